@@ -1,91 +1,29 @@
 // Owns: the calls about who may do what: users, tokens, logins, the audit log, and what they send and get.
 
+import type * as answers from "../api/answers.ts";
+import type * as schemas from "../api/access/schemas.ts";
 import type { Caller, ClientCall } from "./caller.ts";
 import { companyCalls, type CompanyCalls } from "./oidc.ts";
 import type { ChangeOptions, Page, PageOptions } from "./types.ts";
+import type { AddedLater, Input, Override, Shape } from "./derive.ts";
 
 const API = "/api/v1";
 
 /** A grant is one text, like "submitter@reports" or "viewer@*". */
-export type User = {
-  name: string;
-  grants: readonly string[];
-  rate: number | null;
-  made_at: string;
-  made_by: string;
-  /** False until the first login by a code. */
-  has_password: boolean;
-  code_expires_at: string | null;
-  /** Present if the user logs in with a company account. */
-  company?: true;
-};
+export type User = Shape<typeof schemas.user>;
 /** `code` is told once: null when the request was answered before. */
-export type UserCode = { name: string; code: string | null; expires_at: string };
-export type AccessToken = {
-  id: string;
-  name: string;
-  /** Whose it is, if it is a user's own. */
-  owner: string | null;
-  grants: readonly string[];
-  rate: number | null;
-  made_at: string;
-  made_by: string;
-  expires_at: string | null;
-};
-export type NewAccessToken = {
-  name: string;
-  grants?: readonly string[] | undefined;
-  /** Like "90d" or "P90D"; a year when absent. */
-  expires?: string | undefined;
-  rate?: number | undefined;
-  /** For the user who asks: it may never do more than he may. */
-  own?: boolean | undefined;
-};
+export type UserCode = Shape<typeof schemas.userCode>;
+export type AccessToken = Shape<typeof schemas.token>;
+export type NewAccessToken = Input<Shape<typeof schemas.newOwnOrService>>;
 /** `token` is told once: null when the request was answered before. */
-export type MadeToken = { id: string; name: string; expires_at: string; token: string | null };
-export type LoggedIn = { name: string; expires_at: string; token?: string };
-export type Me = {
-  name: string;
-  /** Permissions that one has anywhere; `grants` says where. */
-  may: readonly string[];
-  /** Those that count in all namespaces; absent in answers of an older server. */
-  may_everywhere?: readonly string[];
-  grants: readonly string[];
-  via: string | null;
-  expires_at: string | null;
-  node_id: string;
-  version: string;
-  cluster: { id: string; name: string };
-  /** Present if the node catches mail in an inbox. */
-  inbox?: true;
-  /** Present after a company login. */
-  company?: true;
-};
-export type AuditRecord = {
-  number: number;
-  at: string;
-  book: "access" | "work";
-  principal: string;
-  via?: string;
-  from?: string;
-  node?: string;
-  action: string;
-  target?: string;
-  namespace?: string;
-  /** Of a record that stands for several: how many, and the last of them. */
-  count?: number;
-  until?: string;
-  change?: Readonly<Record<string, readonly [before: unknown, after: unknown]>>;
-  previous: string;
-  hash: string;
-};
-export type AuditFilter = {
-  book?: "access" | "work" | undefined;
-  principal?: string | undefined;
-  from?: string | undefined;
-  to?: string | undefined;
-  limit?: number | undefined;
-};
+export type MadeToken = Shape<typeof schemas.madeToken>;
+export type LoggedIn = Shape<typeof answers.signedIn>;
+export type Me = AddedLater<Shape<typeof answers.me>, "may_everywhere">;
+export type AuditRecord = Override<
+  Shape<typeof schemas.auditRecord>,
+  { change?: Readonly<Record<string, readonly [before: unknown, after: unknown]>> }
+>;
+export type AuditFilter = Input<Omit<Shape<typeof schemas.auditQuery>, "consistency" | "cursor">>;
 
 /** What the calls are made of. */
 export type AccessParts = {
@@ -95,8 +33,8 @@ export type AccessParts = {
   readonly pages: <T>(caller: Caller, path: string, filter: AuditFilter) => AsyncGenerator<T, void>;
 };
 
-type Deleted = { status: "deleted"; name: string };
-type UserChange = { grants?: readonly string[] | undefined; rate?: number | null | undefined };
+type Deleted = Shape<typeof schemas.deleted>;
+type UserChange = Input<Shape<typeof schemas.userChange>>;
 type LoginBy = { name: string; password: string } | { code: string; password?: string };
 
 export type AccessCalls = CompanyCalls & {

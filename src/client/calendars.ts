@@ -1,21 +1,16 @@
 // Owns: the calls about calendars: which days are days off, for the jobs that name one.
 
+import type { Static } from "typebox";
+import type * as answers from "../api/answers.ts";
 import type { ClientCall } from "./caller.ts";
 import type { ChangeOptions, ReadOptions } from "./types.ts";
+import type { Override } from "./derive.ts";
 
 export type Weekday = "SUN" | "MON" | "TUE" | "WED" | "THU" | "FRI" | "SAT";
 /** `date` like "2026-12-25". */
 export type Holiday = { date: string; name?: string | undefined };
 export type NewCalendar = { readonly dates?: readonly Holiday[] | undefined; readonly weekend?: readonly Weekday[] | undefined };
-export type Calendar = {
-  name: string;
-  weekend: Weekday[];
-  dates: Holiday[];
-  updated_at: string;
-  updated_by: string;
-  /** Jobs that are never due any more, as all their times are on its days off; the first of them by id. */
-  never_due?: { count: number; job_ids: string[] };
-};
+export type Calendar = Override<Static<typeof answers.calendar>, { weekend: Weekday[]; dates: Holiday[] }>;
 /** `days`: how many dates it has; `next`: the next of them. */
 export type ListedCalendar = Omit<Calendar, "dates"> & { days: number; next: Holiday[] };
 

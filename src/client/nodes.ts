@@ -1,9 +1,12 @@
 // Owns: the calls about nodes: members that run jobs, and workers that are no members; and their shapes.
 
+import type { Static } from "typebox";
+import type * as answers from "../api/answers.ts";
 import { parseDuration } from "../base/time.ts";
 import type { ClientCall } from "./caller.ts";
 import type { TakeAnswer, TakeRequest } from "./take.ts";
-import type { Halt, ReadOptions, Resources } from "./types.ts";
+import type { ReadOptions } from "./types.ts";
+import type { AddedLater } from "./derive.ts";
 
 type Parts = {
   readonly json: <T>(call: ClientCall) => Promise<T>;
@@ -11,27 +14,12 @@ type Parts = {
 };
 
 /** "draining": it is given nothing new; "leaving": it ends what it runs, and goes. */
-export type NodeState = "up" | "draining" | "leaving" | "down";
+export type NodeState = Node["state"];
 /**
  * `draining`: who stopped new starts there. `offered`: what it has for jobs that say what they need, null while it has not told;
  * `reserved`: what those have that run there. All three are absent in answers of a server that is older.
  */
-export type Node = {
-  node_id: string;
-  state: NodeState;
-  session: number;
-  slots: number;
-  running: number;
-  tags: string[];
-  draining?: Halt | null;
-  offered?: Required<Resources> | null;
-  reserved?: Required<Resources>;
-  // Absent in answers of a server that is older.
-  kind?: "member" | "worker";
-  /** Of jobs that it runs; null while it has not told. */
-  types?: string[] | null;
-  version?: string | null;
-};
+export type Node = AddedLater<Static<typeof answers.nodes>[number], "draining" | "offered" | "reserved" | "kind" | "types" | "version">;
 
 /** `ahead`: how far it looks, at most PT1H. */
 export type DemandOptions = {
@@ -40,20 +28,7 @@ export type DemandOptions = {
   readonly ahead?: string | undefined;
 };
 /** `wanted`: slots of workers. Of jobs that are content with the tags: those that run, that wait for a slot, and that are due soon. */
-export type Demand = {
-  tags: string[];
-  types: string[] | null;
-  ahead: string;
-  within: string;
-  wanted: number;
-  running: number;
-  waiting: number;
-  coming: number;
-  /** Slots of members, which are not wanted of workers. */
-  members: number;
-  workers: number;
-  run_time_ms: number;
-};
+export type Demand = Static<typeof answers.demand>;
 
 type OfNode<Status extends string> = { status: Status; node_id: string };
 

@@ -1,17 +1,12 @@
 // The calls of company login, and of the groups that are mapped to grants.
 
+import type * as schemas from "../api/oidc/schemas.ts";
 import type { ClientCall } from "./caller.ts";
 import type { ChangeOptions } from "./types.ts";
+import type { Override, Shape } from "./derive.ts";
 
-export type MappedGroup = {
-  group: string;
-  grants: readonly string[];
-  /** Users who were in this group at their last login. */
-  users: number;
-  made_at: string;
-  made_by: string;
-};
-export type CompanyBegun = { url: string; expires_at: string; pending: string; user_code?: string; interval_seconds?: number };
+export type MappedGroup = Shape<typeof schemas.group>;
+export type CompanyBegun = Override<Shape<typeof schemas.begun>, { pending: string }>;
 export type CompanyFinished = { name: string; expires_at: string; token: string } | { status: "pending" | "slow_down" };
 
 export type CompanyCalls = {

@@ -1,15 +1,10 @@
 // Owns: the shapes of what executions wrote, as the API answers it.
 
+import type * as answers from "../api/answers.ts";
 import type { LastStatus } from "./types.ts";
+import type { Shape } from "./derive.ts";
 
-export type Output = {
-  attempt: number;
-  stream: "stdout" | "stderr" | "response" | "log";
-  text: string;
-  truncated: boolean;
-  /** The server that has the output of this attempt and cannot be reached now; the text says so. */
-  away?: string;
-};
+export type Output = Shape<typeof answers.outputs>[number];
 
 /** What was written since the last one, and at last how the execution ended. */
 export type FollowedOutput = { attempt: number; stream: Output["stream"]; text: string } | { status: LastStatus };

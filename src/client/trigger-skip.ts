@@ -1,5 +1,8 @@
 // The client's types for one run that differs: a trigger with inputs, and skipped runs.
 
+import type * as answers from "../api/answers.ts";
+import type { Shape } from "./derive.ts";
+
 type Keyed = { readonly idempotencyKey?: string };
 
 /** `inputs` must be among those that the job declares. */
@@ -14,7 +17,7 @@ export type UnskipOptions = Keyed & {
 export type SkipOptions = UnskipOptions & { readonly reason?: string | undefined };
 
 /** An upcoming run that will be skipped. `at` is null while an interval that counts from the end has no next due time. */
-export type Skip = { at: string | null; by: string; reason: string; requested_at: string };
+export type Skip = Skipped["skips"][number];
 
 /** All of the job's skips after the change, and its first run that isn't skipped. */
-export type Skipped = { status: "skipped" | "unskipped"; job_id: string; skips: readonly Skip[]; next_run: string | null };
+export type Skipped = Shape<typeof answers.skipped>;

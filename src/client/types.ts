@@ -1,11 +1,14 @@
 // Owns: what the client sends and gets, as TypeScript: the JSON of the HTTP API with its own names. Instants are RFC 3339 texts,
 // durations ISO 8601 texts, fencing tokens decimal texts (they may exceed what a number can hold).
 
+import type * as answers from "../api/answers.ts";
+import type * as schemas from "../api/schemas.ts";
 import type { ChangeableFields, NewFields, ShownFields } from "../definition/table.ts";
-import type { Alert, AlertNews } from "./alerts.ts";
+import type { Alert } from "./alerts.ts";
 import type { ClockChange, Schedule } from "./times.ts";
 import type { Skip } from "./trigger-skip.ts";
 import type { JobCopies } from "./copies.ts";
+import type { AddedLater, Input, Override, Shape } from "./derive.ts";
 
 export type { Alert, AlertEvent, AlertNews, AlertState, NewsEvent } from "./alerts.ts";
 export type { JobCopies, JobCopy } from "./copies.ts";
@@ -91,14 +94,10 @@ export type RefusedLine = { line: number; code: string; message: string; field?:
 export type ImportProgress = { cursor: number; bytes: number; submitted: number; refused: number; errors: readonly RefusedLine[] };
 
 /** `queue` is absent in answers of a server that is older. */
-export type ListedJob = ShownFields & {
+export type ListedJob = Override<Shape<typeof answers.jobs>[number], ShownFields & {
   /** The name under which `pawl apply` manages it. */
   managed_by?: string;
-  job_id: string;
-  job_type: string;
-  status: JobStatus;
   detail?: "retrying" | "cancelling";
-  schedule_time: string | null;
   schedule: Schedule | null;
   /** By its schedule, where that has max_executions. */
   executions_made?: number;
@@ -106,19 +105,10 @@ export type ListedJob = ShownFields & {
   schedule_warning?: string;
   depends_on?: readonly Required<Upstream>[];
   alert?: Alert;
-  next_run: string | null;
   /** Upcoming runs that will be skipped. `next_run` is the first one that won't. */
   skips?: readonly Skip[];
-  last_run: string | null;
-  start_time: string | null;
-  end_time: string | null;
-  retries: number;
-  execution_id: string | null;
-  error: string | null;
   /** If its newest run completed with one. */
   warning?: string;
-  running: number;
-  revision: number;
   /** Why it does not start though it is due. */
   waiting_for?: WaitingFor;
   /** Of a job that runs on every node. */
@@ -127,16 +117,11 @@ export type ListedJob = ShownFields & {
   copy_of?: string;
   /** Its newest executions, newest first, where they were asked for. */
   recent?: readonly RecentRun[];
-};
+}>;
 /** Of due times that became no execution the id is null. */
-export type RecentRun = {
-  execution_id: string | null;
-  scheduled_at: string;
-  status: ExecutionStatus;
-  detail?: "retrying" | "cancelling" | "warned";
-  /** Of those that started and ended; absent in answers of a server that is older. */
-  took_ms?: number | null;
-};
+export type RecentRun = Override<
+  AddedLater<NonNullable<Shape<typeof answers.job>["recent"]>[number], "took_ms">, { status: ExecutionStatus }
+>;
 /** `schedule_text` is the schedule in a line of words; absent in answers of a server that is older. */
 export type Job = ListedJob & {
   schedule_text?: string;
@@ -146,125 +131,33 @@ export type Job = ListedJob & {
   awaited_run?: AwaitedRun;
 };
 /** The run of a chain's first job that some upstream jobs have ended for, while others haven't. `job_id`: null in another namespace. */
-export type AwaitedRun = { execution_id: string; job_id: string | null };
+export type AwaitedRun = NonNullable<Shape<typeof answers.job>["awaited_run"]>;
 
-export type Execution = {
-  execution_id: string | null;
-  job_id: string;
-  job_type: string;
-  scheduled_at: string;
-  status: ExecutionStatus;
-  detail?: "retrying" | "cancelling" | "warned";
-  /** Of a run that completed with a warning, like "exit code 1". */
-  warning?: string;
-  attempt: number;
-  retries: number;
-  fencing_token: string | null;
-  node_id: string | null;
-  start_time: string | null;
-  end_time: string | null;
-  lateness_ms: number | null;
-  error: string | null;
-  reason: string | null;
-  kind?: "trigger" | "redrive" | "backfill";
-  waiting_for?: WaitingFor;
-  next_attempt_at?: string;
-  range_to?: string;
-  range_count?: number;
-  /** Not in lists: those that the server that was asked remembers. */
-  attempts?: readonly Attempt[];
-  /** The execution that failed and is run once more; neither this nor what follows is in lists. */
-  redrive_of?: string;
-  /** Which executions of the jobs before it it follows. */
-  upstream?: readonly { job_id: string; execution_id: string | null; status: string; result?: unknown; result_omitted?: string }[];
-  /** The execution of its chain's first job that it is for. */
-  for_run?: string;
-  /** What an alert tells: events, and how many there were besides. */
-  news?: AlertNews;
-  /** What it gave back, where the job keeps that. */
-  result?: unknown;
-  /** Until it ends: how far it has got, and when that was saved. */
-  checkpoint?: unknown; checkpoint_at?: string;
-  /** If its trigger set any: all of its inputs, defaults included. */
-  inputs?: Record<string, string>;
-  put_aside?: { by: string; at: string; reason: string };
-};
+export type Execution = Override<Shape<typeof answers.execution>, { status: ExecutionStatus; waiting_for?: WaitingFor }>;
 /** `more`: jobs that belong to it and are left out, the farthest first. */
-export type JobGraph = {
-  nodes: readonly {
-    job_id: string; status: JobStatus; detail?: "retrying" | "cancelling"; last_status: LastStatus | null; running: number;
-    awaited_run?: AwaitedRun;
-  }[];
-  edges: readonly { from: string; to: string; on: CountingEnd; met: boolean }[];
-  more: number;
-};
+export type JobGraph = Override<Shape<typeof answers.graph>, {
+  nodes: readonly Override<Shape<typeof answers.graph>["nodes"][number], Pick<ListedJob, "detail"> & { last_status: LastStatus | null }>[];
+}>;
 
 /** A job whose newest execution failed for good. The id is null where nobody knows whether it ran. */
-export type DeadLetter = {
-  job_id: string;
-  execution_id: string | null;
-  job_type: string;
-  namespace: string;
-  status: "failed" | "unknown";
-  error: string;
-  attempts: number;
-  scheduled_at: string;
-  ended_at: string;
-  /** Executions that failed one after the other. */
-  failures: number;
-  failing_since: string;
-};
-export type DeadLetterFilter = {
-  namespace?: string;
-  /** A part of the error's text, in any case. */
-  error?: string;
-  /** What job ids begin with. */
-  prefix?: string;
-  /** Per page, not in all. */
-  limit?: number;
-  consistency?: Consistency;
-};
+export type DeadLetter = Shape<typeof answers.deadLetters>[number];
+export type DeadLetterFilter = Omit<Shape<typeof schemas.deadLettersQuery>, "cursor">;
 /** `count`: all dead letters that there are; of `errors` the most frequent, each with some of its jobs. */
-export type DeadLetterErrors = {
-  count: number;
-  errors: readonly { error: string; count: number; newest_at: string; jobs: readonly string[] }[];
-};
-export type Redriven = { status: "redriven"; job_id: string; execution_id: string };
-export type AllRedriven = {
-  redriven: number;
-  refused: readonly { job_id: string; code: string; message: string }[];
-};
+export type DeadLetterErrors = Shape<typeof answers.errors>;
+export type Redriven = Shape<typeof answers.redriven>;
+export type AllRedriven = Shape<typeof answers.allRedriven>;
 
 /** "retried": it failed, was not started or was lost with its node, and was to be tried again. */
-export type Attempt = {
-  attempt: number;
-  fencing_token: string;
-  node_id: string | null;
-  start_time: string;
-  end_time: string | null;
-  status: "running" | "retried" | "completed" | "failed" | "cancelled" | "unknown";
-  error: string | null;
-  /** Of commands and containers, as far as the node that is asked ran them: processor time, and the highest memory that was seen. */
-  cpu_ms?: number;
-  memory_mb?: number;
-};
+export type Attempt = NonNullable<Execution["attempts"]>[number];
 
 /** A due time: a past one with what became of it, or a coming one, which is "scheduled". */
-export type Occurrence = {
-  at: string;
-  status: ExecutionStatus | "scheduled";
-  execution_id: string | null;
-  reason: string | null;
-  lateness_ms: number | null;
-  range_to?: string;
-  range_count?: number;
-};
+export type Occurrence = Override<Shape<typeof answers.occurrences>["occurrences"][number], { status: ExecutionStatus | "scheduled" }>;
 
 export type Changed<Status extends string> = { status: Status; job_id: string; managed_by?: string };
 /** `next_run` is an instant in UTC, `timezone` that of its schedule. Both are absent for a paused job, and when the server is older. */
 export type Submitted = Changed<"submitted"> & { next_run?: string; timezone?: string };
 export type Triggered = Changed<"triggered"> & { execution_id: string };
-export type CancelledExecution = { status: "cancelling" | "cancelled"; execution_id: string };
+export type CancelledExecution = Shape<typeof answers.executionCancelled>;
 
 export type PreviewedSchedule = Omit<Schedule, "at"> & { after?: string; count?: number; job_id?: string };
 export type Preview =
@@ -272,75 +165,25 @@ export type Preview =
   | { error: { code: string; detail: string; field?: string } };
 
 /** Who stopped new starts, when and why. */
-export type Halt = { by: string; at: string; reason: string };
+export type Halt = NonNullable<Shape<typeof answers.queue>["paused"]>;
 /** So many starts in any `per`, and `burst` more after a pause. */
-export type RateLimit = { count: number; per: string; burst: number };
+export type RateLimit = NonNullable<Queue["rate_limit"]>;
 /** `jobs`: those that have not ended. */
-export type Namespace = { name: string; jobs: number; jobs_max: number | null };
-export type Queue = {
-  name: string;
-  weight: number;
-  max_concurrent: number | null;
-  rate_limit: RateLimit | null;
-  paused: Halt | null;
-  running: number;
-  /** Null while the leader is not heard. */
-  waiting: number | null;
-  /** How many of them wait for what; absent in answers of a server that is older. */
-  waiting_by_reason?: Partial<Record<WaitingFor["reason"], number>> | null;
-  oldest_due_at: string | null;
-};
+export type Namespace = Shape<typeof answers.namespace>;
+export type Queue = Override<Shape<typeof answers.queue>, Pick<Live, "waiting_by_reason">>;
 /** What is absent stays as it is; null takes back what was set. */
-export type QueueChange = { weight?: number | null; max_concurrent?: number | null; rate_limit?: Changing<Partial<RateLimit>> | null };
+export type QueueChange = Shape<typeof schemas.queueChange>;
 /** What is told of a secret: never its value. */
-export type Secret = {
-  name: string;
-  namespace: string;
-  revision: number;
-  /** False after a restore without the cluster's key, until it is set again. */
-  readable: boolean;
-  updated_at: string;
-  updated_by: string;
-};
+export type Secret = Shape<typeof answers.secret>;
 /** `default` when absent. */
 export type OfNamespace = { readonly namespace?: string | undefined };
 /** What something waits for that is due. */
 export type WaitingFor = { reason: "slot" | "self" | "key" | "queue" | "rate" | "paused" | "placement"; text: string };
 /** Numbers are null where the node that was asked does not know them: of the others' progress only the leader does. */
-export type ClusterMember = {
-  id: string;
-  role: "leader" | "voter" | "learner";
-  state: "up" | "catching_up" | "snapshot" | "regressed" | "unreachable" | "no_leader";
-  api: string;
-  peer: string;
-  healthy: boolean;
-  applied_index: number | null;
-  match_index: number | null;
-  /** Committed entries that it lacks. */
-  lag: number | null;
-  /** How far its wall clock is ahead of that of the node that was asked. */
-  clock_skew_ms: number | null;
-  version: string;
-  /** How many jobs it has room for; null while the asked node does not know. Absent in answers of an older server. */
-  job_capacity?: number | null;
-  /** Which of its certificates ends first; `expires_soon`: within 30 days. Absent without TLS, and while the asked node does not know. */
-  certificate?: { file: "ca.pem" | "node.pem"; expires_at: string; expires_soon: boolean; renew_with: string };
-};
+export type ClusterMember = AddedLater<Shape<typeof answers.cluster>["members"][number], "job_capacity">;
 /** `peer` is "host:port"; a voter, which is the default, begins as a learner and is promoted when it has caught up. */
-export type NewMember = { id: string; peer: string; api: string; role?: "voter" | "learner" };
-export type Cluster = {
-  cluster_id: string;
-  name: string;
-  term: number;
-  leader_id: string | null;
-  commit_index: number;
-  /** How many jobs there are that you may see, and how many the cluster may have. Absent in answers of an older server. */
-  jobs?: number;
-  jobs_max?: number;
-  /** Nothing starts anywhere; absent in answers of a server that is older. */
-  paused?: Halt | null;
-  members: ClusterMember[];
-};
+export type NewMember = Shape<typeof schemas.newMember>;
+export type Cluster = Override<AddedLater<Shape<typeof answers.cluster>, "jobs" | "jobs_max" | "paused">, { members: ClusterMember[] }>;
 
 export type PawlEvent = {
   /** Resume after it. */
@@ -356,44 +199,13 @@ export type PawlEvent = {
   lateness_ms?: number;
 };
 
-export type JobFilter = {
-  status?: JobStatus | "retrying" | "cancelling";
-  /** How the newest run of a job ended that has not ended itself; what became of one that has is its status. */
-  last_status?: LastStatus;
-  job_type?: string;
+export type JobFilter = Override<Omit<Shape<typeof schemas.jobsQuery>, "cursor">, {
   /** Only these, a hundred at most; `find` takes any number. */
   job_ids?: readonly string[];
-  queue?: string;
-  namespace?: string;
-  /** What their ids begin with. */
-  prefix?: string;
-  /** A label that they have: "team=a", or "team" for any value. */
-  label?: string;
-  owner?: string;
-  /** Words in the id, description, owner, a label, the URL or the command, in any order, ignoring case and accents. */
-  search?: string;
-  /** An instant: from it on; or "from/to". */
-  start_time?: string;
   /** Per page, not in all. */
   limit?: number;
-  consistency?: Consistency;
-  /** Jobs are listed as `get` shows them, with their payloads, a hundred on a page at most. */
-  payload?: boolean;
-  /** Of each job so many of its newest executions, 24 at most; a hundred jobs on a page then. */
-  recent?: number;
-};
-export type ExecutionFilter = {
-  job_id?: string;
-  /** What runs there now. */
-  node_id?: string;
-  /** "warned": those that completed with a warning. */
-  status?: ExecutionStatus | "warned" | "retrying" | "cancelling";
-  job_type?: string;
-  from?: string;
-  to?: string;
-  limit?: number;
-  consistency?: Consistency;
-};
+}>;
+export type ExecutionFilter = Omit<Shape<typeof schemas.executionsQuery>, "cursor">;
 export type PageOptions = { cursor?: string };
 /** The cursor is the one of the next page; absent on the last. A page before the last may be short, even empty. */
 export type Page<T> = { items: readonly T[]; cursor?: string };
@@ -403,51 +215,15 @@ export type ChangeOptions = { idempotencyKey?: string };
 /** The revision that the change was made from, as `get` shows it: refused as "conflict" when the job has another one by then. */
 export type UpdateOptions = ChangeOptions & { revision?: number };
 
-export type SpanOptions = {
-  /** Instants (RFC 3339). */
-  readonly from?: string | undefined;
-  readonly to?: string | undefined;
-};
+export type SpanOptions = Readonly<Input<Pick<Shape<typeof schemas.activityQuery>, "from" | "to">>>;
 
-export type ActivityStep = {
-  readonly at: string;
-  readonly started: number;
-  readonly completed: number;
-  readonly failed: number;
-  readonly cancelled: number;
-  readonly missed: number;
-  readonly skipped: number;
-  readonly unknown: number;
-};
+export type ActivityStep = Readonly<Activity["steps"][number]>;
 
 /** Steps in which nothing happened are left out. */
-export type Activity = {
-  readonly from: string;
-  readonly to: string;
-  readonly step_minutes: number;
-  /** From when on the server that answered knows it. */
-  readonly counted_since: string;
-  readonly steps: readonly ActivityStep[];
-};
+export type Activity = Readonly<Shape<typeof answers.activity>>;
 
 /** Minutes in which nothing is due are left out. */
-export type Forecast = {
-  readonly from: string;
-  readonly to: string;
-  readonly as_of: string;
-  /** False where there are too many schedules to play them all: the rarest are missing. */
-  readonly whole: boolean;
-  readonly slots: number;
-  readonly steps: readonly { readonly at: string; readonly count: number }[];
-  readonly busiest: readonly {
-    readonly at: string;
-    readonly count: number;
-    /** Examples, each with how many jobs are due together with it. */
-    readonly jobs: readonly { readonly job_id: string; readonly count: number; readonly followers?: number }[];
-    /** Where far more are due than around it: a jitter that spreads them, about how many would be left, and what to type. */
-    readonly spread?: { readonly jitter: string; readonly count: number; readonly commands: readonly string[] };
-  }[];
-};
+export type Forecast = Readonly<Shape<typeof answers.forecast>>;
 
 /** How things stand at a moment, in the namespaces that the caller may see; slots, members and a pause are the cluster's. */
 export type Live = {

@@ -35,7 +35,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   worker: ["base", "definition", "jobs", "config/admin-token.ts", ...everywhere],
   dispatch: ["base", "definition", "jobs", "worker:types", ...everywhere],
   cluster: ["base", "definition", "raft", "wheel", "schedule", "jobs", "planner", "storage", "net", "dispatch", "worker", ...everywhere],
-  client: ["base", "definition", "jobs", ...everywhere],
+  client: ["base", "definition", "jobs", "api:types", ...everywhere],
   api: ["base", "definition", "jobs", "schedule", "client", "worker", "net/connections.ts", ...everywhere],
   cli: [
     "base", "definition", "jobs", "schedule", "net", "client", "api", "config", "node", "offline", "workernode", "threads/logoutput.ts",

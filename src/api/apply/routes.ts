@@ -3,7 +3,6 @@
 
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant, parseInstant } from "../../base/time.ts";
-import { applyFeatures } from "../../client/apply.ts";
 import type { AppliedName, ApplyItem, ApplyStepItem, ItemError, PlannedItem, PlanResult } from "../../client/apply.ts";
 import { runsPrograms } from "../../jobs/access.ts";
 import { EVERYWHERE, sourceDigest, type ClassRoom, type ItemLook, type ItemStanding, type SetRow } from "../../jobs/managed.ts";
@@ -20,7 +19,7 @@ import { noQuery } from "../schemas.ts";
 import { checkSecrets } from "../routes/secrets.ts";
 import { decide, type ItemDecision } from "./decide.ts";
 import { roomUse, rowsNeeded } from "./replacement.ts";
-import { appliedAnswer, appliedQuery, beginAnswer, beginBody, planAnswer, planBody, stepsAnswer, stepsBody } from "./schemas.ts";
+import * as schemas from "./schemas.ts";
 import { checkName, wantedOf, type WantedItem } from "./desired-state.ts";
 import { shownRefusal } from "../responses/stored-errors.ts";
 
@@ -34,8 +33,8 @@ export function applyRoutes(backend: Backend, system: System): readonly Route[] 
       reach: "list",
       change: false,
       summary: "Returns the last apply under a name, and a page of what it manages. A name that was never applied has version 0",
-      query: appliedQuery,
-      answers: { 200: appliedAnswer },
+      query: schemas.appliedQuery,
+      answers: { 200: schemas.appliedAnswer },
       handle: async ({ param, query, origin, caller }) => {
         const name = param("apply_name");
         const asked = { kind: "managed_set", set: name, limit: limits.applyPageMax, cursor: query.cursor } as const;
@@ -44,7 +43,7 @@ export function applyRoutes(backend: Backend, system: System): readonly Route[] 
           headers,
         } = await read(backend, origin, asked, query.consistency);
         const listed = items.map(({ kind, id, source }) => ({ kind, name: id, digest: source }));
-        const features = stateVersion < 4 ? [] : [...applyFeatures];
+        const features = stateVersion < 4 ? [] : [...schemas.applyFeatures];
         const body = { name, version: row?.version ?? 0, features, last_apply: lastApply(row, caller), items: listed, cursor };
         return { body, headers };
       },
@@ -56,9 +55,9 @@ export function applyRoutes(backend: Backend, system: System): readonly Route[] 
       reach: "list",
       change: false,
       summary: "Compares items with the cluster, and lists those that differ or can't be applied. Changes nothing",
-      body: planBody,
+      body: schemas.planBody,
       query: noQuery,
-      answers: { 200: planAnswer },
+      answers: { 200: schemas.planAnswer },
       handle: async ({ param, body: { items, adopt = false }, caller }) => {
         const asking = { backend, caller, set: param("apply_name"), mayAdopt: adopt, nowMs: system.wallMs() };
         return { body: { results: await resultsOf(asking, await examine(asking, items)) } };
@@ -72,9 +71,9 @@ export function applyRoutes(backend: Backend, system: System): readonly Route[] 
       change: true,
       audit: "command",
       summary: "Begins an apply and stops the one before it. Refused as superseded if the name has changed since `planned_on`",
-      body: beginBody,
+      body: schemas.beginBody,
       query: noQuery,
-      answers: { 200: beginAnswer },
+      answers: { 200: schemas.beginAnswer },
       handle: async ({ param, body: { planned_on: plannedOn, commit: given }, origin }) => {
         const details = { ...(given?.dirty === true && { isDirty: true as const }), repository: given?.repository };
         const commit = given && { id: given.id, atMs: parseInstant(given.committed_at, "commit.committed_at"), ...details };
@@ -90,9 +89,9 @@ export function applyRoutes(backend: Backend, system: System): readonly Route[] 
       change: true,
       audit: "command",
       summary: "Carries out planned items, in any order, and lists those that failed",
-      body: stepsBody,
+      body: schemas.stepsBody,
       query: noQuery,
-      answers: { 200: stepsAnswer },
+      answers: { 200: schemas.stepsAnswer },
       handle: async ({ param, body: { apply_id: apply, items, adopt = false }, origin, caller }) => {
         // The door lets a request with an Idempotency-Key pass unchecked.
         need(caller, "jobs:write", undefined);

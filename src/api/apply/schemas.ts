@@ -1,10 +1,14 @@
 // The requests and answers of the apply routes as JSON Schema. Their types for callers are in client/apply.ts.
 
 import Type from "typebox";
-import { applyFeatures, planActions } from "../../client/apply.ts";
 import { itemKinds } from "../../jobs/managed.ts";
 import { limits } from "../../limits.ts";
 import { consistency } from "../schemas.ts";
+
+/** What a cluster can do once all its members are upgraded. */
+export const applyFeatures = ["atomic_replace", "commit_details"] as const;
+/** "record": the cluster already matches, but the last apply said something else. "none": there is only a note. */
+const planActions = ["create", "update", "replace", "remove", "adopt", "record", "none"] as const;
 
 const closed = { additionalProperties: false } as const;
 const text = Type.String();

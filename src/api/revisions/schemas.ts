@@ -1,8 +1,9 @@
 // The requests and answers of the revision routes as JSON Schema. Their types for callers are in client/revisions.ts.
 
 import Type from "typebox";
-import { revisionActions } from "../../client/revisions.ts";
 import { consistency } from "../schemas.ts";
+
+const revisionActions = ["created", "changed", "paused", "resumed", "deleted"] as const;
 
 const closed = { additionalProperties: false } as const;
 const text = Type.String();

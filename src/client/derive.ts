@@ -1,0 +1,21 @@
+// Turns the API's schemas into the client's types. The client imports the schemas as types only, so it never loads them.
+
+import type { Static, TSchema } from "typebox";
+
+type ReadonlyArrays<T> = T extends readonly (infer Item)[]
+  ? readonly ReadonlyArrays<Item>[]
+  : T extends object
+    ? { [Name in keyof T]: ReadonlyArrays<T[Name]> }
+    : T;
+
+/** Like `Static`, but with read-only arrays. */
+export type Shape<Schema extends TSchema> = ReadonlyArrays<Static<Schema>>;
+
+/** Replaces the fields whose released type differs from the schema's. */
+export type Override<T, Fields> = Omit<T, keyof Fields> & Fields;
+
+/** Makes the fields optional that an older server leaves out. */
+export type AddedLater<T, Names extends keyof T> = Omit<T, Names> & Partial<Pick<T, Names>>;
+
+/** Lets a caller pass `undefined` for an optional field. */
+export type Input<T> = { [Name in keyof T]: undefined extends T[Name] ? T[Name] | undefined : T[Name] };
