@@ -7,6 +7,7 @@ import { gzipSync } from "node:zlib";
 import Type from "typebox";
 import { COMPANY_RETURN_PATH } from "../base/oidc.ts";
 import { ownFilesIn, readOwn } from "../base/packed.ts";
+import { reads } from "./endpoint.ts";
 import { route, type Result, type Route } from "./registry.ts";
 import { anyQuery } from "./schemas.ts";
 
@@ -67,11 +68,7 @@ function fileRoute(path: string, file: string): Route {
     return { body: gzipped, contentType, headers: { ...headers, "content-encoding": "gzip" } };
   };
   return route({
-    method: "GET",
-    path,
-    permission: "public",
-    reach: "any",
-    change: false,
+    ...reads("GET", path, "public", "any"),
     summary: "The dashboard",
     query: anyQuery,
     isPage: true,

@@ -2,17 +2,14 @@
 
 import { nextLink, pageLimit, pagesSummary, read, span } from "../reading.ts";
 import type { Backend } from "../backend.ts";
+import { reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
 import * as forms from "./schemas.ts";
 
 export function auditRoutes(backend: Backend): readonly Route[] {
   return [
     route({
-      method: "GET",
-      path: `${PREFIX}/audit`,
-      permission: "audit:read",
-      reach: "list",
-      change: false,
+      ...reads("GET", `${PREFIX}/audit`, "audit:read", "list"),
       summary: `Lists audit records, newest first: who changed what, when and from where. ${pagesSummary}`,
       query: forms.auditQuery,
       answers: { 200: forms.auditRecords },

@@ -8,8 +8,9 @@ import type { Principal } from "../../jobs/tables/principals.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import type { Json } from "../present.ts";
+import { changes, reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
-import { noQuery, readQuery } from "../schemas.ts";
+import { readQuery } from "../schemas.ts";
 import { need, type Requester } from "./authentication.ts";
 import { newToken } from "./credentials.ts";
 import * as forms from "./schemas.ts";
@@ -20,14 +21,10 @@ import { byName, changeable, checkGrants, grantsSeen, sees } from "./user-routes
 
 export function tokenRoutes(rows: PrincipalRows, system: System): readonly Route[] {
   const path = `${PREFIX}/tokens`;
-  const own = { permission: "signed-in", reach: "list", query: noQuery } as const;
   const { people } = rows;
   return [
     route({
-      ...own,
-      method: "GET",
-      path,
-      change: false,
+      ...reads("GET", path, "signed-in", "list"),
       summary: "Lists your own tokens and those whose grants you can give",
       query: readQuery,
       answers: { 200: forms.tokens },
@@ -38,11 +35,7 @@ export function tokenRoutes(rows: PrincipalRows, system: System): readonly Route
       },
     }),
     route({
-      ...own,
-      method: "POST",
-      path,
-      change: true,
-      audit: "command",
+      ...changes("POST", path, "signed-in", "list"),
       body: forms.newOwnOrService,
       answers: { 201: forms.madeToken },
       summary: "Creates a token for a program, or with `own` a personal one. Only this response contains it",
@@ -62,11 +55,7 @@ export function tokenRoutes(rows: PrincipalRows, system: System): readonly Route
       },
     }),
     route({
-      ...own,
-      method: "DELETE",
-      path: `${path}/{token}`,
-      change: true,
-      audit: "command",
+      ...changes("DELETE", `${path}/{token}`, "signed-in", "list"),
       answers: { 200: forms.deleted },
       summary: "Revokes a token. For a personal token of yours, you can omit the user name",
       handle: async ({ param, caller, origin }) => {

@@ -9,25 +9,20 @@ import type { Principal, PrincipalFields } from "../../jobs/tables/principals.ts
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import type { Json } from "../present.ts";
+import { changes, reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
-import { noQuery, readQuery } from "../schemas.ts";
+import { readQuery } from "../schemas.ts";
 import type { Requester } from "./authentication.ts";
 import { newCode } from "./credentials.ts";
 import * as forms from "./schemas.ts";
 import { change, fieldsOf, fresh, make, unknownName, type PrincipalRows } from "./principal-changes.ts";
-
-const own = { permission: "access:admin", reach: "list", query: noQuery } as const;
-const written = { ...own, change: true, audit: "command" } as const;
 
 export function userRoutes(rows: PrincipalRows, system: System): readonly Route[] {
   const path = `${PREFIX}/users`;
   const one = `${path}/{user}`;
   return [
     route({
-      ...own,
-      method: "GET",
-      path,
-      change: false,
+      ...reads("GET", path, "access:admin", "list"),
       summary: "Lists users and their grants, by name",
       answers: { 200: forms.users },
       query: readQuery,
@@ -38,10 +33,7 @@ export function userRoutes(rows: PrincipalRows, system: System): readonly Route[
       },
     }),
     route({
-      ...own,
-      method: "GET",
-      path: one,
-      change: false,
+      ...reads("GET", one, "access:admin", "list"),
       summary: "Returns a user",
       answers: { 200: forms.user },
       query: readQuery,
@@ -51,9 +43,7 @@ export function userRoutes(rows: PrincipalRows, system: System): readonly Route[
       },
     }),
     route({
-      ...written,
-      method: "POST",
-      path,
+      ...changes("POST", path, "access:admin", "list"),
       body: forms.newUser,
       answers: { 201: forms.userCode },
       summary: "Creates a user, and returns a one-time code for setting their password",
@@ -66,9 +56,7 @@ export function userRoutes(rows: PrincipalRows, system: System): readonly Route[
       },
     }),
     route({
-      ...written,
-      method: "PUT",
-      path: one,
+      ...changes("PUT", one, "access:admin", "list"),
       body: forms.userChange,
       answers: { 200: forms.user },
       summary: "Updates a user. The given grants replace all existing ones",
@@ -84,9 +72,7 @@ export function userRoutes(rows: PrincipalRows, system: System): readonly Route[
       },
     }),
     route({
-      ...written,
-      method: "DELETE",
-      path: one,
+      ...changes("DELETE", one, "access:admin", "list"),
       summary: "Deletes a user and revokes their tokens and logins",
       answers: { 200: forms.deleted },
       handle: async ({ param, origin, caller }) => {
@@ -103,9 +89,7 @@ export function userRoutes(rows: PrincipalRows, system: System): readonly Route[
 function loginsOf(rows: PrincipalRows, system: System, one: string): readonly Route[] {
   return [
     route({
-      ...written,
-      method: "POST",
-      path: `${one}/code`,
+      ...changes("POST", `${one}/code`, "access:admin", "list"),
       answers: { 201: forms.userCode },
       summary: "Creates a one-time code with which the user sets a new password",
       handle: async ({ param, origin, caller }) => {
@@ -120,9 +104,7 @@ function loginsOf(rows: PrincipalRows, system: System, one: string): readonly Ro
       },
     }),
     route({
-      ...written,
-      method: "POST",
-      path: `${one}/logout`,
+      ...changes("POST", `${one}/logout`, "access:admin", "list"),
       answers: { 200: forms.user },
       summary: "Logs a user out everywhere, such as after a lost laptop. The password stays",
       handle: async ({ param, origin, caller }) => {

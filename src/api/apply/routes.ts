@@ -14,8 +14,8 @@ import { need, type Requester } from "../access/authentication.ts";
 import { checkMayMake } from "../access/new-jobs.ts";
 import type { Backend } from "../backend.ts";
 import { read } from "../reading.ts";
+import { changes, reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
-import { noQuery } from "../schemas.ts";
 import { checkSecrets } from "../routes/secrets.ts";
 import { decide, type ItemDecision } from "./decide.ts";
 import { roomUse, rowsNeeded } from "./replacement.ts";
@@ -27,11 +27,7 @@ export function applyRoutes(backend: Backend, system: System): readonly Route[] 
   const path = `${PREFIX}/apply/{apply_name}`;
   return [
     route({
-      method: "GET",
-      path,
-      permission: "jobs:read",
-      reach: "list",
-      change: false,
+      ...reads("GET", path, "jobs:read", "list"),
       summary: "Returns the last apply under a name, and a page of what it manages. A name that was never applied has version 0",
       query: schemas.appliedQuery,
       answers: { 200: schemas.appliedAnswer },
@@ -49,14 +45,9 @@ export function applyRoutes(backend: Backend, system: System): readonly Route[] 
       },
     }),
     route({
-      method: "POST",
-      path: `${path}/plan`,
-      permission: "jobs:read",
-      reach: "list",
-      change: false,
+      ...reads("POST", `${path}/plan`, "jobs:read", "list"),
       summary: "Compares items with the cluster, and lists those that differ or can't be applied. Changes nothing",
       body: schemas.planBody,
-      query: noQuery,
       answers: { 200: schemas.planAnswer },
       handle: async ({ param, body: { items, adopt = false }, caller }) => {
         const asking = { backend, caller, set: param("apply_name"), mayAdopt: adopt, nowMs: system.wallMs() };
@@ -64,15 +55,9 @@ export function applyRoutes(backend: Backend, system: System): readonly Route[] 
       },
     }),
     route({
-      method: "POST",
-      path: `${path}/begin`,
-      permission: "jobs:write",
-      reach: "any",
-      change: true,
-      audit: "command",
+      ...changes("POST", `${path}/begin`, "jobs:write", "any"),
       summary: "Begins an apply and stops the one before it. Refused as superseded if the name has changed since `planned_on`",
       body: schemas.beginBody,
-      query: noQuery,
       answers: { 200: schemas.beginAnswer },
       handle: async ({ param, body: { planned_on: plannedOn, commit: given }, origin }) => {
         const details = { ...(given?.dirty === true && { isDirty: true as const }), repository: given?.repository };
@@ -82,15 +67,9 @@ export function applyRoutes(backend: Backend, system: System): readonly Route[] 
       },
     }),
     route({
-      method: "POST",
-      path: `${path}/steps`,
-      permission: "jobs:write",
-      reach: "any",
-      change: true,
-      audit: "command",
+      ...changes("POST", `${path}/steps`, "jobs:write", "any"),
       summary: "Carries out planned items, in any order, and lists those that failed",
       body: schemas.stepsBody,
-      query: noQuery,
       answers: { 200: schemas.stepsAnswer },
       handle: async ({ param, body: { apply_id: apply, items, adopt = false }, origin, caller }) => {
         // The door lets a request with an Idempotency-Key pass unchecked.

@@ -10,6 +10,7 @@ import { deleted } from "../access/schemas.ts";
 import { fresh, merged, type PrincipalRows } from "../access/principal-changes.ts";
 import { byName, checkGrants, grantsSeen, sees } from "../access/user-routes.ts";
 import type { Json } from "../present.ts";
+import { reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
 import { noQuery, readQuery } from "../schemas.ts";
 import * as forms from "./schemas.ts";
@@ -26,10 +27,7 @@ export function groupRoutes(rows: PrincipalRows): readonly Route[] {
   };
   return [
     route({
-      ...shared,
-      method: "GET",
-      path,
-      change: false,
+      ...reads("GET", path, "access:admin", "list"),
       query: readQuery,
       answers: { 200: forms.groups },
       summary: "Lists the groups of the company login that have grants",

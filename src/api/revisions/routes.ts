@@ -21,8 +21,9 @@ import { changed, isNotFound, notThere } from "../responses/change-result.ts";
 import { refuseCopy } from "../job-input/every-node.ts";
 import { withoutPayloadDetails } from "../job-input/redacted-errors.ts";
 import { read, type Reader } from "../reading.ts";
+import { changes, reads } from "../endpoint.ts";
 import { PREFIX, route, type Call, type Result, type Route } from "../registry.ts";
-import { noQuery, readQuery } from "../schemas.ts";
+import { readQuery } from "../schemas.ts";
 import { checkSecrets } from "../routes/secrets.ts";
 import { checkFuture } from "../job-input/schedule.ts";
 import { checkCondition, conditionOf, etagOf, firstAnswer } from "../routes/update-job.ts";
@@ -37,11 +38,7 @@ export function revisionRoutes(backend: Backend, system: System): readonly Route
   const one = `${PREFIX}/jobs/{job_id}`;
   return [
     route({
-      method: "GET",
-      path: `${one}/revisions`,
-      permission: "jobs:read",
-      reach: "job",
-      change: false,
+      ...reads("GET", `${one}/revisions`, "jobs:read", "job"),
       summary: `Lists who changed the job, when and how, newest first: the current revision and up to ${limits.revisionsKeptMax} before it`,
       query: readQuery,
       answers: { 200: revisionsAnswer },
@@ -61,11 +58,7 @@ export function revisionRoutes(backend: Backend, system: System): readonly Route
       },
     }),
     route({
-      method: "GET",
-      path: `${one}/diff`,
-      permission: "jobs:read",
-      reach: "job",
-      change: false,
+      ...reads("GET", `${one}/diff`, "jobs:read", "job"),
       summary: "Lists the fields that differ between two revisions of the job",
       query: diffQuery,
       answers: { 200: diffAnswer },
@@ -78,15 +71,9 @@ export function revisionRoutes(backend: Backend, system: System): readonly Route
       },
     }),
     route({
-      method: "POST",
-      path: `${one}/rollback`,
-      permission: "jobs:write",
-      reach: "job",
-      change: true,
-      audit: "command",
+      ...changes("POST", `${one}/rollback`, "jobs:write", "job"),
       summary: "Creates a new revision from an earlier one, without pausing or resuming the job. Accepts If-Match, like PUT",
       body: rollbackBody,
-      query: noQuery,
       answers: { 200: answers.updated },
       handle: (call) => rollBack(backend, system, call),
     }),

@@ -11,18 +11,15 @@ import { changedJob } from "../responses/change-result.ts";
 import { presentFollowing } from "../job-input/dependencies.ts";
 import type { Json } from "../present.ts";
 import { read } from "../reading.ts";
+import { changes, reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
-import { muting, noQuery, readQuery } from "../schemas.ts";
+import { muting, readQuery } from "../schemas.ts";
 
 export function alertRoutes(backend: Backend, system: System): readonly Route[] {
   const path = `${PREFIX}/alerts`;
   return [
     route({
-      method: "GET",
-      path,
-      permission: "jobs:read",
-      reach: "list",
-      change: false,
+      ...reads("GET", path, "jobs:read", "list"),
       isShared: true,
       summary: "Lists alerts: what each reports, when it last did, and whether its messages are undelivered or were late",
       query: readQuery,
@@ -33,15 +30,9 @@ export function alertRoutes(backend: Backend, system: System): readonly Route[] 
       },
     }),
     route({
-      method: "POST",
-      path: `${path}/{job_id}/mute`,
-      permission: "settings:write",
-      reach: "job",
-      change: true,
-      audit: "command",
+      ...changes("POST", `${path}/{job_id}/mute`, "settings:write", "job"),
       summary: "Mutes an alert for a while. Events during that time are dropped",
       body: muting,
-      query: noQuery,
       answers: { 200: answers.muted },
       handle: async ({ param, body, origin }) => {
         const jobId = param("job_id");
@@ -53,14 +44,8 @@ export function alertRoutes(backend: Backend, system: System): readonly Route[] 
       },
     }),
     route({
-      method: "POST",
-      path: `${path}/{job_id}/test`,
-      permission: "jobs:trigger",
-      reach: "job",
-      change: true,
-      audit: "command",
+      ...changes("POST", `${path}/{job_id}/test`, "jobs:trigger", "job"),
       summary: "Sends a test message. Its execution shows whether it was delivered",
-      query: noQuery,
       answers: { 200: answers.triggered },
       handle: async ({ param, origin }) => {
         const jobId = param("job_id");

@@ -12,8 +12,9 @@ import * as answers from "../answers.ts";
 import type { Backend } from "../backend.ts";
 import type { Json } from "../present.ts";
 import { read, type Reader } from "../reading.ts";
+import { changes, reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
-import { newCalendar, noQuery, readQuery, type NewCalendarBody } from "../schemas.ts";
+import { newCalendar, readQuery, type NewCalendarBody } from "../schemas.ts";
 
 const LOOK_EVERY_MS = 50;
 
@@ -24,11 +25,7 @@ export function calendarRoutes(backend: Backend, system: System): readonly Route
   const one = `${path}/{calendar}`;
   return [
     route({
-      method: "GET",
-      path,
-      permission: "schedules:preview",
-      reach: "any",
-      change: false,
+      ...reads("GET", path, "schedules:preview", "any"),
       summary: "Lists calendars by name, each with its next holidays",
       query: readQuery,
       answers: { 200: answers.calendars },
@@ -38,11 +35,7 @@ export function calendarRoutes(backend: Backend, system: System): readonly Route
       },
     }),
     route({
-      method: "GET",
-      path: one,
-      permission: "schedules:preview",
-      reach: "any",
-      change: false,
+      ...reads("GET", one, "schedules:preview", "any"),
       summary: "Returns a calendar and its dates",
       query: readQuery,
       answers: { 200: answers.calendar },
@@ -53,15 +46,9 @@ export function calendarRoutes(backend: Backend, system: System): readonly Route
       },
     }),
     route({
-      method: "PUT",
-      path: one,
-      permission: "settings:write",
-      reach: "cluster",
-      change: true,
-      audit: "command",
+      ...changes("PUT", one, "settings:write", "cluster"),
       summary: "Creates a calendar or replaces its days off. Jobs that use it are rescheduled",
       body: newCalendar,
-      query: noQuery,
       answers: { 200: answers.calendar },
       handle: async ({ param, body, origin }) => {
         const name = param("calendar");
@@ -70,14 +57,8 @@ export function calendarRoutes(backend: Backend, system: System): readonly Route
       },
     }),
     route({
-      method: "DELETE",
-      path: one,
-      permission: "settings:write",
-      reach: "cluster",
-      change: true,
-      audit: "command",
+      ...changes("DELETE", one, "settings:write", "cluster"),
       summary: "Deletes a calendar that no job uses",
-      query: noQuery,
       answers: { 200: answers.calendarDeleted },
       handle: async ({ param, origin }) => {
         const name = param("calendar");

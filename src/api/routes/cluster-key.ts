@@ -8,20 +8,15 @@ import { limits } from "../../limits.ts";
 import * as answers from "../answers.ts";
 import type { Backend } from "../backend.ts";
 import { read } from "../reading.ts";
+import { changes } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
-import { noQuery } from "../schemas.ts";
 
 export function clusterKeyRoutes(backend: Backend): readonly Route[] {
   return [
     route({
-      method: "POST",
-      path: `${PREFIX}/cluster/key`,
-      permission: "cluster:admin",
-      reach: "cluster",
-      change: true,
+      ...changes("POST", `${PREFIX}/cluster/key`, "cluster:admin", "cluster"),
       audit: "cluster.key",
       summary: "Rotates the cluster key and re-encrypts all secrets. Every member must be reachable",
-      query: noQuery,
       answers: { 200: answers.keyReplaced },
       handle: async ({ origin }) => {
         await backend.cluster.renewKey("replace");

@@ -12,8 +12,9 @@ import type { Backend } from "../backend.ts";
 import { changed, changedJob } from "../responses/change-result.ts";
 import type { Json } from "../present.ts";
 import { nextLink, pageLimit, pagesSummary, read } from "../reading.ts";
+import { changes, reads } from "../endpoint.ts";
 import { PREFIX, route, type Result, type Route } from "../registry.ts";
-import { asideQuery, deadLettersQuery, errorsQuery, noQuery, redrive, redrives } from "../schemas.ts";
+import { asideQuery, deadLettersQuery, errorsQuery, redrive, redrives } from "../schemas.ts";
 import type { DeadLettersQuery, RedrivesBody } from "../schemas.ts";
 import { shownRefusal } from "../responses/stored-errors.ts";
 
@@ -25,11 +26,7 @@ function listRoutes(backend: Backend): readonly Route[] {
   const path = `${PREFIX}/dead-letters`;
   return [
     route({
-      method: "GET",
-      path,
-      permission: "executions:read",
-      reach: "list",
-      change: false,
+      ...reads("GET", path, "executions:read", "list"),
       isShared: true,
       summary: `Lists dead letters by job id. The Pawl-Total header counts those that the caller can see. ${pagesSummary}`,
       query: deadLettersQuery,
@@ -42,11 +39,7 @@ function listRoutes(backend: Backend): readonly Route[] {
       },
     }),
     route({
-      method: "GET",
-      path: `${path}/errors`,
-      permission: "executions:read",
-      reach: "list",
-      change: false,
+      ...reads("GET", `${path}/errors`, "executions:read", "list"),
       isShared: true,
       summary: "Groups dead letters by error, most frequent first. Errors that differ only in numbers are grouped together",
       query: errorsQuery,
@@ -61,19 +54,16 @@ function listRoutes(backend: Backend): readonly Route[] {
 
 function decisionRoutes(backend: Backend): readonly Route[] {
   const path = `${PREFIX}/dead-letters`;
-  const one = { method: "POST", permission: "jobs:trigger", reach: "job", change: true, audit: "command", query: noQuery } as const;
   return [
     route({
-      ...one,
-      path: `${path}/redrive`,
+      ...changes("POST", `${path}/redrive`, "jobs:trigger", "job"),
       summary: "Redrives many dead letters, each at most once, and lists those that were refused",
       body: redrives,
       answers: { 200: answers.allRedriven },
       handle: ({ body, origin }) => redriveAll(backend, body, origin),
     }),
     route({
-      ...one,
-      path: `${path}/{job_id}/redrive`,
+      ...changes("POST", `${path}/{job_id}/redrive`, "jobs:trigger", "job"),
       answers: { 200: answers.redriven },
       summary: "Redrives a job whose last execution failed. With an execution id, only if that is still the last one",
       body: redrive,
@@ -83,8 +73,7 @@ function decisionRoutes(backend: Backend): readonly Route[] {
       },
     }),
     route({
-      ...one,
-      path: `${PREFIX}/executions/{execution_id}/redrive`,
+      ...changes("POST", `${PREFIX}/executions/{execution_id}/redrive`, "jobs:trigger", "job"),
       answers: { 200: answers.redriven },
       summary: "Redrives a failed execution, if it is its job's latest",
       handle: async ({ param, origin }) => {
@@ -96,12 +85,7 @@ function decisionRoutes(backend: Backend): readonly Route[] {
       },
     }),
     route({
-      method: "DELETE",
-      path: `${path}/{job_id}`,
-      permission: "jobs:trigger",
-      reach: "job",
-      change: true,
-      audit: "command",
+      ...changes("DELETE", `${path}/{job_id}`, "jobs:trigger", "job"),
       summary: "Sets a dead letter aside without running it again. The job itself continues",
       query: asideQuery,
       answers: { 200: answers.putAside },

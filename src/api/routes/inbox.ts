@@ -4,8 +4,8 @@ import Type from "typebox";
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import type { MailSource } from "../backend.ts";
+import { reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
-import { noQuery } from "../schemas.ts";
 
 const text = Type.String();
 const heading = {
@@ -27,11 +27,9 @@ const listQuery = Type.Object(
 
 export function inboxRoutes(inbox: MailSource): readonly Route[] {
   // A mail shows what its job sends, and the inbox mixes all namespaces.
-  const reading = { method: "GET", permission: "jobs:payload", reach: "cluster", change: false } as const;
   return [
     route({
-      ...reading,
-      path: `${PREFIX}/inbox`,
+      ...reads("GET", `${PREFIX}/inbox`, "jobs:payload", "cluster"),
       summary: "Lists the emails that were caught instead of sent, newest first, without text",
       query: listQuery,
       answers: { 200: listedMails },
@@ -47,10 +45,8 @@ export function inboxRoutes(inbox: MailSource): readonly Route[] {
       },
     }),
     route({
-      ...reading,
-      path: `${PREFIX}/inbox/{mail_id}`,
+      ...reads("GET", `${PREFIX}/inbox/{mail_id}`, "jobs:payload", "cluster"),
       summary: "Returns an email from the inbox, with its text",
-      query: noQuery,
       answers: { 200: wholeMail },
       handle: async ({ param }) => {
         const mail = await inbox.get(Number(param("mail_id")));

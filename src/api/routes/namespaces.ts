@@ -7,18 +7,15 @@ import * as answers from "../answers.ts";
 import type { Backend } from "../backend.ts";
 import type { Json } from "../present.ts";
 import { read } from "../reading.ts";
+import { changes, reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
-import { namespaceChange, noQuery, readQuery } from "../schemas.ts";
+import { namespaceChange, readQuery } from "../schemas.ts";
 
 export function namespaceRoutes(backend: Backend): readonly Route[] {
   const path = `${PREFIX}/namespaces`;
   return [
     route({
-      method: "GET",
-      path,
-      permission: "jobs:read",
-      reach: "list",
-      change: false,
+      ...reads("GET", path, "jobs:read", "list"),
       isShared: true,
       summary: "Lists namespaces by name, with each one's job count and limit",
       query: readQuery,
@@ -29,15 +26,9 @@ export function namespaceRoutes(backend: Backend): readonly Route[] {
       },
     }),
     route({
-      method: "PUT",
-      path: `${path}/{namespace}`,
-      permission: "access:admin",
-      reach: "cluster",
-      change: true,
-      audit: "command",
+      ...changes("PUT", `${path}/{namespace}`, "access:admin", "cluster"),
       summary: "Sets a namespace's job limit; null removes it. Existing jobs are kept",
       body: namespaceChange,
-      query: noQuery,
       answers: { 200: answers.namespace },
       handle: async ({ param, body: { jobs_max: most }, origin }) => {
         const name = param("namespace");

@@ -12,6 +12,7 @@ import * as answers from "../answers.ts";
 import type { Backend } from "../backend.ts";
 import { calendared } from "../job-input/calendar-days.ts";
 import { presentExecution, type Json } from "../present.ts";
+import { reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
 import { read, span, type Reader, type Span } from "../reading.ts";
 import { occurrencesQuery } from "../schemas.ts";
@@ -24,11 +25,7 @@ const PAGES_MAX = 8;
 export function occurrenceRoutes(backend: Backend): readonly Route[] {
   return [
     route({
-      method: "GET",
-      path: `${PREFIX}/jobs/{job_id}/occurrences`,
-      permission: "executions:read",
-      reach: "job",
-      change: false,
+      ...reads("GET", `${PREFIX}/jobs/{job_id}/occurrences`, "executions:read", "job"),
       summary: "Lists a job's past scheduled times with their outcomes, then its next ones, oldest first. The limit applies to each",
       query: occurrencesQuery,
       answers: { 200: answers.occurrences },

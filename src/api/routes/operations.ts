@@ -11,8 +11,9 @@ import * as answers from "../answers.ts";
 import type { Backend } from "../backend.ts";
 import type { Json } from "../present.ts";
 import { read, span, startTimeSpan, type Reader } from "../reading.ts";
+import { changes, reads } from "../endpoint.ts";
 import { PREFIX, route, type Call, type Result, type Route } from "../registry.ts";
-import { backfill, newOperation, noQuery, readQuery, type BackfillBody, type NewOperationBody } from "../schemas.ts";
+import { backfill, newOperation, readQuery, type BackfillBody, type NewOperationBody } from "../schemas.ts";
 import { shownRefusal } from "../responses/stored-errors.ts";
 
 export function operationRoutes(backend: Backend): readonly Route[] {
@@ -20,24 +21,14 @@ export function operationRoutes(backend: Backend): readonly Route[] {
   const one = `${path}/{operation_id}`;
   return [
     route({
-      method: "POST",
-      path,
-      permission: "jobs:trigger",
-      reach: "any",
-      change: true,
-      audit: "command",
+      ...changes("POST", path, "jobs:trigger", "any"),
       summary: "Starts an operation that pauses, resumes, cancels, triggers or redrives the selected jobs, and returns its id",
       body: newOperation,
-      query: noQuery,
       answers: { 202: answers.operation },
       handle: (call) => begin(backend, call),
     }),
     route({
-      method: "GET",
-      path,
-      permission: "jobs:read",
-      reach: "list",
-      change: false,
+      ...reads("GET", path, "jobs:read", "list"),
       isShared: true,
       summary: "Lists operations running or finished in the last day, newest first. Callers limited to some namespaces see only their own",
       query: readQuery,
@@ -48,11 +39,7 @@ export function operationRoutes(backend: Backend): readonly Route[] {
       },
     }),
     route({
-      method: "GET",
-      path: one,
-      permission: "jobs:read",
-      reach: "list",
-      change: false,
+      ...reads("GET", one, "jobs:read", "list"),
       summary: "Returns an operation's progress",
       query: readQuery,
       answers: { 200: answers.operation },
@@ -63,14 +50,8 @@ export function operationRoutes(backend: Backend): readonly Route[] {
       },
     }),
     route({
-      method: "POST",
-      path: `${one}/cancel`,
-      permission: "jobs:trigger",
-      reach: "any",
-      change: true,
-      audit: "command",
+      ...changes("POST", `${one}/cancel`, "jobs:trigger", "any"),
       summary: "Stops an operation. What it has already done is not undone",
-      query: noQuery,
       answers: { 200: answers.operation },
       handle: async ({ param, origin }) => {
         const id = param("operation_id");
@@ -86,15 +67,9 @@ export function operationRoutes(backend: Backend): readonly Route[] {
 export function backfillRoutes(backend: Backend, system: System): readonly Route[] {
   return [
     route({
-      method: "POST",
-      path: `${PREFIX}/jobs/{job_id}/backfill`,
-      permission: "jobs:trigger",
-      reach: "job",
-      change: true,
-      audit: "command",
+      ...changes("POST", `${PREFIX}/jobs/{job_id}/backfill`, "jobs:trigger", "job"),
       summary: "Starts a backfill of past scheduled times, oldest first, using the current schedule. Returns an operation",
       body: backfill,
-      query: noQuery,
       answers: { 202: answers.operation },
       handle: (call) => beginBackfill(backend, system, call),
     }),

@@ -7,19 +7,12 @@ import type { System } from "../../system.ts";
 import * as answers from "../answers.ts";
 import type { Backend } from "../backend.ts";
 import { read } from "../reading.ts";
+import { changes } from "../endpoint.ts";
 import { PREFIX, route, type Call, type Route } from "../registry.ts";
-import { halting, noQuery } from "../schemas.ts";
+import { halting } from "../schemas.ts";
 
 export function haltRoutes(backend: Backend, system: System): readonly Route[] {
   const node = `${PREFIX}/nodes/{node_id}`;
-  const admin = {
-    method: "POST",
-    permission: "cluster:operate",
-    reach: "cluster",
-    change: true,
-    audit: "command",
-    query: noQuery,
-  } as const;
   const withReason = { body: halting, revised: (body: unknown) => body ?? {} } as const;
   const halt = ({ body: { reason = "" }, origin }: Call<{ reason?: string }, unknown>): object => {
     return { reason, by: origin.principal, atMs: system.wallMs() };
@@ -27,9 +20,8 @@ export function haltRoutes(backend: Backend, system: System): readonly Route[] {
   const set = (name: string, value: object | undefined, what: string): Change => ({ kind: "set", name, value, what });
   return [
     route({
-      ...admin,
+      ...changes("POST", `${node}/drain`, "cluster:operate", "cluster"),
       ...withReason,
-      path: `${node}/drain`,
       answers: { 200: answers.nodeDrained },
       summary: "Drains a node: it gets no new work until resumed. Running attempts continue, and leadership moves to another member",
       handle: async (call) => {
@@ -39,8 +31,7 @@ export function haltRoutes(backend: Backend, system: System): readonly Route[] {
       },
     }),
     route({
-      ...admin,
-      path: `${node}/resume`,
+      ...changes("POST", `${node}/resume`, "cluster:operate", "cluster"),
       answers: { 200: answers.nodeResumed },
       summary: "Resumes a drained node",
       handle: async ({ param, origin }) => {
@@ -50,9 +41,8 @@ export function haltRoutes(backend: Backend, system: System): readonly Route[] {
       },
     }),
     route({
-      ...admin,
+      ...changes("POST", `${PREFIX}/cluster/pause`, "cluster:operate", "cluster"),
       ...withReason,
-      path: `${PREFIX}/cluster/pause`,
       answers: { 200: answers.clusterPaused },
       summary: "Pauses the cluster: nothing starts until it is resumed. Running attempts continue, and due runs wait",
       handle: async (call) => {
@@ -61,8 +51,7 @@ export function haltRoutes(backend: Backend, system: System): readonly Route[] {
       },
     }),
     route({
-      ...admin,
-      path: `${PREFIX}/cluster/resume`,
+      ...changes("POST", `${PREFIX}/cluster/resume`, "cluster:operate", "cluster"),
       answers: { 200: answers.clusterResumed },
       summary: "Resumes the cluster",
       handle: async ({ origin }) => {

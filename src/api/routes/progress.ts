@@ -15,6 +15,7 @@ import type { Backend } from "../backend.ts";
 import { changed } from "../responses/change-result.ts";
 import { Throttle } from "../http/throttle.ts";
 import { read } from "../reading.ts";
+import { changes } from "../endpoint.ts";
 import { PREFIX, route, type Call, type Route } from "../registry.ts";
 import { beating, noQuery, saving } from "../schemas.ts";
 
@@ -23,15 +24,10 @@ export function progressRoutes(backend: Backend, system: System): readonly Route
   const throttle = new Throttle(system, limits.progressEveryMs, limits.progressThrottledMax);
   return [
     route({
-      method: "POST",
-      path: `${one}/checkpoint`,
-      permission: "executions:report",
-      reach: "execution",
-      change: true,
+      ...changes("POST", `${one}/checkpoint`, "executions:report", "execution"),
       audit: "never",
       summary: `Saves a checkpoint for the next attempt to start from: up to ${limits.progressMaxBytes} bytes, at most once a second`,
       body: saving,
-      query: noQuery,
       answers: { 200: answers.checkpointSaved },
       handle: async (call) => {
         const executionId = call.param("execution_id");

@@ -15,8 +15,9 @@ import * as answers from "../answers.ts";
 import type { Backend } from "../backend.ts";
 import { presentQueue } from "../present.ts";
 import { nextLink, pageLimit, pagesSummary, read, type Reader } from "../reading.ts";
+import { changes, reads } from "../endpoint.ts";
 import { PREFIX, route, type Result, type Route } from "../registry.ts";
-import { halting, noQuery, queueChange, queuesQuery, readQuery, type QueueChangeBody } from "../schemas.ts";
+import { halting, queueChange, queuesQuery, readQuery, type QueueChangeBody } from "../schemas.ts";
 
 const ofSome = "Callers limited to some namespaces see only the queues of their jobs, and counts of only those jobs";
 
@@ -25,11 +26,7 @@ export function queueRoutes(backend: Backend, system: System): readonly Route[] 
   const one = `${path}/{queue}`;
   return [
     route({
-      method: "GET",
-      path,
-      permission: "cluster:read",
-      reach: "list",
-      change: false,
+      ...reads("GET", path, "cluster:read", "list"),
       isShared: true,
       summary: `Lists queues by name. ${ofSome}. ${pagesSummary}`,
       query: queuesQuery,
@@ -41,11 +38,7 @@ export function queueRoutes(backend: Backend, system: System): readonly Route[] 
       },
     }),
     route({
-      method: "GET",
-      path: one,
-      permission: "cluster:read",
-      reach: "list",
-      change: false,
+      ...reads("GET", one, "cluster:read", "list"),
       summary: `Returns a queue. ${ofSome}`,
       query: readQuery,
       answers: { 200: answers.queue },
@@ -56,15 +49,9 @@ export function queueRoutes(backend: Backend, system: System): readonly Route[] 
       },
     }),
     route({
-      method: "PUT",
-      path: one,
-      permission: "settings:write",
-      reach: "cluster",
-      change: true,
-      audit: "command",
+      ...changes("PUT", one, "settings:write", "cluster"),
       summary: "Creates a queue or updates the given settings; null resets a setting",
       body: queueChange,
-      query: noQuery,
       answers: { 200: answers.queue },
       handle: async ({ param, body, origin }) => {
         const name = param("queue");
@@ -73,14 +60,8 @@ export function queueRoutes(backend: Backend, system: System): readonly Route[] 
       },
     }),
     route({
-      method: "DELETE",
-      path: one,
-      permission: "settings:write",
-      reach: "cluster",
-      change: true,
-      audit: "command",
+      ...changes("DELETE", one, "settings:write", "cluster"),
       summary: "Resets a queue's settings. Its jobs stay in it, and a paused queue stays paused",
-      query: noQuery,
       answers: { 200: answers.queueDeleted },
       handle: async ({ param, origin }) => {
         const { name } = await known(backend, param("queue"));
@@ -95,16 +76,10 @@ export function queueRoutes(backend: Backend, system: System): readonly Route[] 
 function pauseRoutes(backend: Backend, system: System, one: string): readonly Route[] {
   return [
     route({
-      method: "POST",
-      path: `${one}/pause`,
-      permission: "settings:write",
-      reach: "cluster",
-      change: true,
-      audit: "command",
+      ...changes("POST", `${one}/pause`, "settings:write", "cluster"),
       summary: "Pauses a queue. Running attempts continue, and due runs wait",
       body: halting,
       revised: (body) => body ?? {},
-      query: noQuery,
       answers: { 200: answers.queuePaused },
       handle: async ({ param, body: { reason = "" }, origin }) => {
         const { name } = await known(backend, param("queue"));
@@ -114,14 +89,8 @@ function pauseRoutes(backend: Backend, system: System, one: string): readonly Ro
       },
     }),
     route({
-      method: "POST",
-      path: `${one}/resume`,
-      permission: "settings:write",
-      reach: "cluster",
-      change: true,
-      audit: "command",
+      ...changes("POST", `${one}/resume`, "settings:write", "cluster"),
       summary: "Resumes a queue",
-      query: noQuery,
       answers: { 200: answers.queueResumed },
       handle: async ({ param, origin }): Promise<Result> => {
         const { name } = await known(backend, param("queue"));

@@ -17,6 +17,7 @@ import type { Backend } from "../backend.ts";
 import type { ReadChunk } from "../bulkchunk.ts";
 import type { Json } from "../present.ts";
 import { nextLink, pageLimit, pagesSummary, read, type Reader } from "../reading.ts";
+import { changes, reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
 import { newSecret, secretQuery, secretsQuery } from "../schemas.ts";
 
@@ -25,11 +26,7 @@ export function secretRoutes(backend: Backend): readonly Route[] {
   const one = `${path}/{secret}`;
   return [
     route({
-      method: "GET",
-      path,
-      permission: "secrets:write",
-      reach: "list",
-      change: false,
+      ...reads("GET", path, "secrets:write", "list"),
       summary: `Lists secrets by namespace and name, without their values. ${pagesSummary}`,
       query: secretsQuery,
       answers: { 200: answers.secrets },
@@ -42,11 +39,7 @@ export function secretRoutes(backend: Backend): readonly Route[] {
       },
     }),
     route({
-      method: "GET",
-      path: one,
-      permission: "secrets:write",
-      reach: "list",
-      change: false,
+      ...reads("GET", one, "secrets:write", "list"),
       summary: "Returns a secret, without its value",
       query: secretQuery,
       answers: { 200: answers.secret },
@@ -59,12 +52,7 @@ export function secretRoutes(backend: Backend): readonly Route[] {
       },
     }),
     route({
-      method: "PUT",
-      path: one,
-      permission: "secrets:write",
-      reach: "body",
-      change: true,
-      audit: "command",
+      ...changes("PUT", one, "secrets:write", "body"),
       isSecret: true,
       summary: "Sets a secret. Jobs in its namespace use it from their next start. The API never returns the value",
       body: newSecret,
@@ -81,12 +69,7 @@ export function secretRoutes(backend: Backend): readonly Route[] {
       },
     }),
     route({
-      method: "DELETE",
-      path: one,
-      permission: "secrets:write",
-      reach: "body",
-      change: true,
-      audit: "command",
+      ...changes("DELETE", one, "secrets:write", "body"),
       summary: "Deletes a secret; jobs that refer to it fail until it is set again",
       query: secretQuery,
       answers: { 200: answers.secretDeleted },

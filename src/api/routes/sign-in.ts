@@ -15,6 +15,7 @@ import { change, fieldsOf, merged, vouched } from "../access/principal-changes.t
 import * as answers from "../answers.ts";
 import { refuseCrossSite } from "../auth.ts";
 import type { Backend } from "../backend.ts";
+import { reads } from "../endpoint.ts";
 import { PREFIX, route, type Call, type Result, type Route } from "../registry.ts";
 import { read } from "../reading.ts";
 import { newCode, noQuery } from "../schemas.ts";
@@ -34,13 +35,8 @@ export function signInRoutes(parts: SignInParts): readonly Route[] {
   return [
     ...comingAndGoing(parts),
     route({
-      method: "GET",
-      path: `${PREFIX}/auth/me`,
-      permission: "signed-in",
-      reach: "any",
-      change: false,
+      ...reads("GET", `${PREFIX}/auth/me`, "signed-in", "any"),
       summary: "Returns the caller, their permissions, and the cluster they are calling",
-      query: noQuery,
       answers: { 200: answers.me },
       handle: async ({ caller }) => ({ body: { ...about(caller, parts), ...(await askedNode(backend)) } }),
     }),

@@ -13,8 +13,9 @@ import type { Backend } from "../backend.ts";
 import { changedJob } from "../responses/change-result.ts";
 import { presentListedJob } from "../present.ts";
 import { read } from "../reading.ts";
+import { changes } from "../endpoint.ts";
 import { PREFIX, route, type Result, type Route } from "../registry.ts";
-import { noQuery, whyQuery } from "../schemas.ts";
+import { whyQuery } from "../schemas.ts";
 import { checkZone, momentOf } from "../why/moment.ts";
 
 const closed = { additionalProperties: false } as const;
@@ -36,26 +37,15 @@ export function skipRoutes(backend: Backend, system: System): readonly Route[] {
   };
   return [
     route({
-      method: "POST",
-      path,
-      permission: "jobs:write",
-      reach: "job",
-      change: true,
-      audit: "command",
+      ...changes("POST", path, "jobs:write", "job"),
       summary: "Skips the job's next run, or the one at a time",
       body: skipBody,
       revised: (body) => body ?? {},
-      query: noQuery,
       answers: { 200: answers.skipped },
       handle: ({ param, body, origin }) => send({ kind: "skip", jobId: param("job_id"), reason: body.reason }, body, origin),
     }),
     route({
-      method: "DELETE",
-      path,
-      permission: "jobs:write",
-      reach: "job",
-      change: true,
-      audit: "command",
+      ...changes("DELETE", path, "jobs:write", "job"),
       summary: "Undoes the job's earliest skip, or the one at a time",
       query: undoQuery,
       answers: { 200: answers.skipped },

@@ -15,9 +15,10 @@ import * as answers from "../answers.ts";
 import type { Backend } from "../backend.ts";
 import { presentHalt } from "../present.ts";
 import { writeForecast } from "../responses/forecast-json.ts";
+import { reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
 import { read, span } from "../reading.ts";
-import { activityQuery, forecastQuery, noQuery } from "../schemas.ts";
+import { activityQuery, forecastQuery } from "../schemas.ts";
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 3_600_000;
@@ -36,13 +37,8 @@ export function insight(backend: Backend, system: System): Insight {
   const live = new Streams(backend, system);
   const routes = [
     route({
-      method: "GET",
-      path: `${PREFIX}/live`,
-      permission: "cluster:read",
-      reach: "list",
-      change: false,
+      ...reads("GET", `${PREFIX}/live`, "cluster:read", "list"),
       summary: `Streams the status once a second, as server-sent events named live. ${ofSeen}; slots, members and pauses are cluster-wide`,
-      query: noQuery,
       answers: { 200: Type.String() },
       contentType: "text/event-stream",
       handle: ({ caller: { rights } }) => {
@@ -51,11 +47,7 @@ export function insight(backend: Backend, system: System): Insight {
       },
     }),
     route({
-      method: "GET",
-      path: `${PREFIX}/activity`,
-      permission: "executions:read",
-      reach: "list",
-      change: false,
+      ...reads("GET", `${PREFIX}/activity`, "executions:read", "list"),
       isShared: true,
       summary: `Counts started and finished executions in steps of whole minutes, omitting empty steps. ${ofSeen}`,
       query: activityQuery,
@@ -70,11 +62,7 @@ export function insight(backend: Backend, system: System): Insight {
       },
     }),
     route({
-      method: "GET",
-      path: `${PREFIX}/forecast`,
-      permission: "jobs:read",
-      reach: "list",
-      change: false,
+      ...reads("GET", `${PREFIX}/forecast`, "jobs:read", "list"),
       isShared: true,
       summary: `Forecasts how many jobs are due each minute, up to a week ahead, omitting empty minutes. ${ofSeen}`,
       query: forecastQuery,

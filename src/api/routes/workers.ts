@@ -7,8 +7,9 @@ import * as answers from "../answers.ts";
 import type { Backend } from "../backend.ts";
 import { HttpRefusal } from "../problem.ts";
 import { read } from "../reading.ts";
+import { reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
-import { demandQuery, noQuery } from "../schemas.ts";
+import { demandQuery } from "../schemas.ts";
 import { WORKERS_PATH } from "../workers/websockets.ts";
 
 const wantedOf = [
@@ -21,12 +22,7 @@ const wantedOf = [
 export function workerRoutes(backend: Backend): readonly Route[] {
   return [
     route({
-      method: "GET",
-      path: WORKERS_PATH,
-      permission: "worker:run",
-      reach: "cluster",
-      change: false,
-      query: noQuery,
+      ...reads("GET", WORKERS_PATH, "worker:run", "cluster"),
       answers: {},
       contentType: "application/octet-stream",
       summary: "Opens the WebSocket that `pawl worker` uses. Its protocol is internal and can change between versions",
@@ -36,11 +32,7 @@ export function workerRoutes(backend: Backend): readonly Route[] {
       },
     }),
     route({
-      method: "GET",
-      path: `${PREFIX}/workers/demand`,
-      permission: "metrics:read",
-      reach: "cluster",
-      change: false,
+      ...reads("GET", `${PREFIX}/workers/demand`, "metrics:read", "cluster"),
       isShared: true,
       summary: wantedOf,
       query: demandQuery,

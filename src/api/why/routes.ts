@@ -14,6 +14,7 @@ import type { Backend } from "../backend.ts";
 import { calendaredAll } from "../job-input/calendar-days.ts";
 import { presentExecution, type Json } from "../present.ts";
 import { read, type Reader } from "../reading.ts";
+import { reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
 import { whyQuery } from "../schemas.ts";
 import { wholePast } from "./past-state.ts";
@@ -32,11 +33,7 @@ const BESIDE = 5;
 export function whyRoutes(backend: Backend, system: System): readonly Route[] {
   return [
     route({
-      method: "GET",
-      path: `${PREFIX}/jobs/{job_id}/why`,
-      permission: "executions:read",
-      reach: "job",
-      change: false,
+      ...reads("GET", `${PREFIX}/jobs/{job_id}/why`, "executions:read", "job"),
       summary: "Explain why a job did, didn't or will run at a given time, or without `at`, why it isn't running now",
       query: whyQuery,
       answers: { 200: answers.why },
