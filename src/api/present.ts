@@ -267,7 +267,7 @@ function present(name: string, value: unknown): Json {
   return value === undefined ? {} : { [name]: value };
 }
 
-function instantOrNull(atMs: number | undefined): string | null {
+export function instantOrNull(atMs: number | undefined): string | null {
   return atMs === undefined ? null : formatInstant(atMs);
 }
 

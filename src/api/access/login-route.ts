@@ -66,10 +66,8 @@ export class LogIn {
   }
 
   private async byPassword(name: string, password: string, address: string): Promise<Principal> {
-    const {
-      rows: { people },
-      passwords,
-    } = this.parts;
+    const { passwords } = this.parts;
+    const { people } = this.parts.rows;
     const right = this.begin(name, address);
     const row = people.named(name);
     // What was hashed is what is looked at: he may be gone by then, and have another password.

@@ -1,17 +1,13 @@
 // Owns: what users, tokens, grants and audit records look like in requests and answers.
 
 import Type from "typebox";
-import type { Static, TObject, TProperties } from "typebox";
+import type { Static } from "typebox";
 import { roles } from "../../jobs/access.ts";
 import { books } from "../../jobs/auditrecord.ts";
 import { limits } from "../../limits.ts";
 import { consistency } from "../schemas.ts";
+import { input, instant, text } from "../schema-parts.ts";
 
-function input<T extends TProperties>(properties: T): TObject<T> {
-  return Type.Object(properties, { additionalProperties: false });
-}
-const text = Type.String();
-const instant = Type.String({ format: "date-time" });
 const instantOrNull = Type.Union([instant, Type.Null()]);
 
 const NAME = "^(?!admin$)[a-z0-9][a-z0-9._@+-]{0,62}$";

@@ -39,13 +39,8 @@ const fixedNames: readonly string[] = allFields.filter(({ fixed, name }) => fixe
 
 /** Undefined if there is nothing to do or to say. Throws what keeps the item from being applied. */
 export function decide(given: ItemCase): ItemDecision | undefined {
-  const {
-    set,
-    item,
-    wanted,
-    standing: { row, text, isManaged },
-    mayAdopt,
-  } = given;
+  const { set, item, wanted, mayAdopt } = given;
+  const { row, text, isManaged } = given.standing;
   if (wanted === undefined) return row?.set === set ? removal(given, row.namespace) : undefined;
   if (row !== undefined && row.set !== set) {
     throw new PawlError("exists", `it is managed by \`pawl apply --name ${row.set}\`; prune it there first, or rename it here`);
@@ -103,11 +98,8 @@ function ofSetting({ item, standing: { row, text } }: ItemCase, wanted: WantedIt
 }
 
 function ofJob(given: ItemCase, wanted: WantedItem, spec: JobSpec): ItemDecision | undefined {
-  const {
-    item,
-    standing: { row, text, isManaged, job },
-    nowMs,
-  } = given;
+  const { item, nowMs } = given;
+  const { row, text, isManaged, job } = given.standing;
   if (text === undefined || job === undefined) return creation(given, wanted, spec);
   const present = specIn(text);
   checkNamespace(item, present, spec);

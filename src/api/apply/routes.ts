@@ -21,6 +21,7 @@ import { decide, type ItemDecision } from "./decide.ts";
 import { roomUse, rowsNeeded } from "./replacement.ts";
 import * as schemas from "./schemas.ts";
 import { checkName, wantedOf, type WantedItem } from "./desired-state.ts";
+import { asRefusal, refusalOf } from "../responses/change-result.ts";
 import { shownRefusal } from "../responses/stored-errors.ts";
 
 export function applyRoutes(backend: Backend, system: System): readonly Route[] {
@@ -34,10 +35,8 @@ export function applyRoutes(backend: Backend, system: System): readonly Route[] 
       handle: async ({ param, query, origin, caller }) => {
         const name = param("apply_name");
         const asked = { kind: "managed_set", set: name, limit: limits.applyPageMax, cursor: query.cursor } as const;
-        const {
-          answer: { row, stateVersion, items, cursor = null },
-          headers,
-        } = await read(backend, origin, asked, query.consistency);
+        const { answer, headers } = await read(backend, origin, asked, query.consistency);
+        const { row, stateVersion, items, cursor = null } = answer;
         const listed = items.map(({ kind, id, source }) => ({ kind, name: id, digest: source }));
         const features = stateVersion < 4 ? [] : [...schemas.applyFeatures];
         const body = { name, version: row?.version ?? 0, features, last_apply: lastApply(row, caller), items: listed, cursor };
@@ -201,12 +200,8 @@ async function resultsOf({ backend, caller, set }: Asking, examined: readonly Ex
 
 function resultOf(examined: Examined<ApplyItem>, caller: Requester): PlanResult {
   if ("error" in examined) return { at: examined.at, error: shown(examined.error) };
-  const {
-    at,
-    wanted,
-    standing: { fingerprint },
-    decision,
-  } = examined;
+  const { at, wanted, decision } = examined;
+  const { fingerprint } = examined.standing;
   const plan: PlannedItem = { ...decision.plan, fingerprint };
   if (wanted?.spec?.class.everyNode === true) plan.every_node = true;
   try {
@@ -228,12 +223,8 @@ function checkAllowed({ item: { kind }, wanted, decision: { plan, namespace, cha
 }
 
 async function carryOut(asking: Asking, decided: Decided<ApplyStepItem>, apply: number, origin: ChangeOrigin): Promise<void> {
-  const {
-    item,
-    wanted,
-    standing,
-    decision: { plan, namespace, changes, row },
-  } = decided;
+  const { item, wanted, standing } = decided;
+  const { plan, namespace, changes, row } = decided.decision;
   // The first half of a replacement was done before.
   if (plan.action === "none" || (item.replace === true && item.atomic !== true && plan.action === "create")) return;
   if (item.fingerprint !== standing.fingerprint || (item.replace === true) !== (plan.action === "replace")) {
@@ -247,15 +238,6 @@ async function carryOut(asking: Asking, decided: Decided<ApplyStepItem>, apply: 
     const own = { ...step, from, source, text: wanted?.text ?? "", row: at < changes.length - 1 ? "keep" : row } as const;
     await asking.backend.change({ kind: "manage_step", step: own, change: changes[at] }, origin);
   }
-}
-
-function asRefusal(error: unknown): PawlError {
-  if (error instanceof PawlError) return error;
-  throw error;
-}
-
-function refusalOf(work: Promise<void>): Promise<PawlError | undefined> {
-  return work.then(() => undefined, asRefusal);
 }
 
 function shown({ code, message, outcome }: PawlError): ItemError {

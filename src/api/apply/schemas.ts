@@ -4,15 +4,13 @@ import Type from "typebox";
 import { itemKinds } from "../../jobs/managed.ts";
 import { limits } from "../../limits.ts";
 import { consistency } from "../schemas.ts";
+import { closed, count, input, text } from "../schema-parts.ts";
 
 /** What a cluster can do once all its members are upgraded. */
 export const applyFeatures = ["atomic_replace", "commit_details"] as const;
 /** "record": the cluster already matches, but the last apply said something else. "none": there is only a note. */
 const planActions = ["create", "update", "replace", "remove", "adopt", "record", "none"] as const;
 
-const closed = { additionalProperties: false } as const;
-const text = Type.String();
-const count = Type.Integer({ minimum: 0 });
 const kind = Type.Enum([...itemKinds]);
 const adopt = Type.Optional(Type.Boolean({ description: "Take over items that exist and that no apply manages" }));
 const commit = Type.Object(
@@ -32,15 +30,15 @@ const item = {
 };
 const some = { maxItems: limits.applyRequestItemsMax };
 
-export const appliedQuery = Type.Object({ consistency, cursor: Type.Optional(Type.String({ minLength: 1, maxLength: 256 })) }, closed);
-export const planBody = Type.Object({ items: Type.Array(Type.Object(item, closed), some), adopt }, closed);
-export const beginBody = Type.Object(
-  { planned_on: Type.Integer({ minimum: 0, description: "The name's version before the plan began" }), commit: Type.Optional(commit) },
-  closed,
-);
+export const appliedQuery = input({ consistency, cursor: Type.Optional(Type.String({ minLength: 1, maxLength: 256 })) });
+export const planBody = input({ items: Type.Array(input(item), some), adopt });
+export const beginBody = input({
+  planned_on: Type.Integer({ minimum: 0, description: "The name's version before the plan began" }),
+  commit: Type.Optional(commit),
+});
 const atomic = Type.Optional(Type.Boolean({ description: "With replace: delete the job and create the new one in this step" }));
-const step = Type.Object({ ...item, fingerprint: Type.String({ maxLength: 64, description: "From the item's plan" }), atomic }, closed);
-export const stepsBody = Type.Object({ apply_id: Type.Integer({ minimum: 1 }), items: Type.Array(step, some), adopt }, closed);
+const step = input({ ...item, fingerprint: Type.String({ maxLength: 64, description: "From the item's plan" }), atomic });
+export const stepsBody = input({ apply_id: Type.Integer({ minimum: 1 }), items: Type.Array(step, some), adopt });
 
 const DIGEST = "For a job unchanged since it was applied: the first 24 hex digits of the SHA-256 of that definition as compact JSON";
 const last = Type.Object({ id: count, at: text, by: text, commit: Type.Union([commit, Type.Null()]) });

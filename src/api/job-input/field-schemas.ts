@@ -5,14 +5,13 @@ import type { TOptional, TSchema, TUnsafe } from "typebox";
 import type { FieldKind } from "../../definition/row.ts";
 import { inputFields, shownFields, type ChangeableFields, type Field, type NewFields, type ShownFields } from "../../definition/table.ts";
 import { limits } from "../../limits.ts";
+import { closed, text } from "../schema-parts.ts";
 
 type Shapes<T> = {
   [Name in keyof T]-?: undefined extends T[Name] ? TOptional<TUnsafe<Exclude<T[Name], undefined>>> : TUnsafe<T[Name]>;
 };
 
 export const LABEL_KEY_CHARS = `[A-Za-z0-9._/-]{1,${limits.labelKeyMaxChars}}`;
-const closed = { additionalProperties: false } as const;
-const text = Type.String();
 const tag = Type.String({ minLength: 1, maxLength: limits.tagMaxChars });
 
 export const duration = Type.String({ maxLength: 64, description: "a duration like 30s, 1h30m or PT30S" });

@@ -76,11 +76,8 @@ export class Flows {
   }
 
   async finish(call: Finish): Promise<Result> {
-    const {
-      rows,
-      callers: { sessions },
-      system,
-    } = this.parts;
+    const { rows, system } = this.parts;
+    const { sessions } = this.parts.callers;
     this.admit(call);
     const pending = await this.counted(call, async () => this.pendingOf(call));
     // A code works only once, so it is saved for a retry while the cluster has no majority.

@@ -2,25 +2,20 @@
 
 import Type from "typebox";
 import { limits } from "../../limits.ts";
+import { input, instant, text } from "../schema-parts.ts";
 
-const closed = { additionalProperties: false } as const;
-const text = Type.String();
-const instant = Type.String({ format: "date-time" });
 const optional = (description: string, maxLength = 3_000): Type.TOptional<Type.TString> => {
   return Type.Optional(Type.String({ maxLength, description }));
 };
 
 export const offer = Type.Object({ enabled: Type.Boolean(), dashboard_url: optional("The address at which a browser must begin") });
 
-export const begin = Type.Object(
-  {
-    flow: Type.Enum(["dashboard", "browser", "device"], { description: "browser and device are for the command line" }),
-    back: optional("dashboard: the path to return to", limits.companyBackMaxChars),
-    silent: Type.Optional(Type.Boolean({ description: "dashboard: come back at once if the provider would have to ask" })),
-    port: Type.Optional(Type.Integer({ minimum: 1_024, maximum: 65_535, description: "browser: where the caller listens on 127.0.0.1" })),
-  },
-  closed,
-);
+export const begin = input({
+  flow: Type.Enum(["dashboard", "browser", "device"], { description: "browser and device are for the command line" }),
+  back: optional("dashboard: the path to return to", limits.companyBackMaxChars),
+  silent: Type.Optional(Type.Boolean({ description: "dashboard: come back at once if the provider would have to ask" })),
+  port: Type.Optional(Type.Integer({ minimum: 1_024, maximum: 65_535, description: "browser: where the caller listens on 127.0.0.1" })),
+});
 
 export const begun = Type.Object({
   url: Type.String({ description: "The provider's page to open" }),
@@ -30,10 +25,10 @@ export const begun = Type.Object({
   interval_seconds: Type.Optional(Type.Integer({ description: "device: how long to wait between calls to finish" })),
 });
 
-export const finish = Type.Object(
-  { pending: optional("From begin"), answer: optional("The query string that the provider sent the browser back with", 3_500) },
-  closed,
-);
+export const finish = input({
+  pending: optional("From begin"),
+  answer: optional("The query string that the provider sent the browser back with", 3_500),
+});
 
 export const finished = Type.Object({
   name: text,
@@ -46,10 +41,9 @@ export const waiting = Type.Object({
   status: Type.Enum(["pending", "slow_down"], { description: "After slow_down, wait 5 seconds longer between calls" }),
 });
 
-export const mapping = Type.Object(
-  { grants: Type.Array(Type.String({ maxLength: 100, examples: ["submitter@reports"] }), { minItems: 1, maxItems: limits.grantsMax }) },
-  closed,
-);
+export const mapping = input({
+  grants: Type.Array(Type.String({ maxLength: 100, examples: ["submitter@reports"] }), { minItems: 1, maxItems: limits.grantsMax }),
+});
 export const group = Type.Object({
   group: text,
   grants: Type.Array(text),

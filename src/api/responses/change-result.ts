@@ -55,3 +55,12 @@ export function notThere(jobId: string, job: JobView | undefined): PawlError {
       : `${jobId} already finished (${job.status}) at ${at}; to run it again, delete and resubmit it, or submit it with another id`;
   return new PawlError("not_found", text, { field: "job_id" });
 }
+
+export function asRefusal(error: unknown): PawlError {
+  if (error instanceof PawlError) return error;
+  throw error;
+}
+
+export function refusalOf(work: Promise<unknown>): Promise<PawlError | undefined> {
+  return work.then(() => undefined, asRefusal);
+}

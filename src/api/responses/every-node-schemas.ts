@@ -2,9 +2,8 @@
 
 import Type from "typebox";
 import { copyStatuses } from "../../jobs/views/statuses.ts";
+import { count, text } from "../schema-parts.ts";
 
-const text = Type.String();
-const count = Type.Integer({ minimum: 0 });
 const copy = Type.Object({
   node_id: text,
   job_id: text,

@@ -83,10 +83,8 @@ export function revisionRoutes(backend: Backend, system: System): readonly Route
 type ReadJob = { readonly job: JobView; readonly headers: Readonly<Record<string, string>> };
 
 async function readJob(backend: Backend, reader: Reader, jobId: string, consistency: Consistency | undefined): Promise<ReadJob> {
-  const {
-    answer: { job },
-    headers,
-  } = await read(backend, reader, { kind: "job", jobId }, consistency);
+  const { answer, headers } = await read(backend, reader, { kind: "job", jobId }, consistency);
+  const { job } = answer;
   if (job === undefined) throw notThere(jobId, undefined);
   return { job, headers: { ...headers, etag: etagOf(job) } };
 }
@@ -156,11 +154,8 @@ async function rollBack(backend: Backend, system: System, call: Call<{ readonly 
 /** What was valid then may not be now: a job type can be off, a secret gone, a schedule over. */
 async function patchBack(backend: Backend, caller: Requester, job: JobView, to: number, nowMs: number): Promise<JobPatch> {
   const wanted = specOfRevision(job, to, "to");
-  const {
-    schedule,
-    payload,
-    class: { jobType },
-  } = wanted;
+  const { schedule, payload } = wanted;
+  const { jobType } = wanted.class;
   const isRetimed = fieldChanges(jobFields(job.spec), jobFields(wanted), undefined).some(({ field }) => DUE_FIELD.test(field));
   if (isRetimed && schedule.kind === "at" && schedule.atMs <= nowMs) {
     const why = `the time of revision ${to} has passed, so the job would run immediately; update its other fields instead`;

@@ -2,25 +2,21 @@
 
 import Type from "typebox";
 import { consistency } from "../schemas.ts";
+import { input, text } from "../schema-parts.ts";
 
 const revisionActions = ["created", "changed", "paused", "resumed", "deleted"] as const;
 
-const closed = { additionalProperties: false } as const;
-const text = Type.String();
 const textOrNull = Type.Union([text, Type.Null()]);
 const bounds = { minimum: 1, maximum: 0xffff_ffff };
 const number = Type.Integer(bounds);
 const anything = Type.Optional(Type.Unknown());
 
-export const diffQuery = Type.Object(
-  {
-    consistency,
-    from: Type.Optional(Type.Integer({ ...bounds, description: "Default: the revision before `to`" })),
-    to: Type.Optional(Type.Integer({ ...bounds, description: "Default: the current revision" })),
-  },
-  closed,
-);
-export const rollbackBody = Type.Object({ to: Type.Integer({ ...bounds, description: "The revision to go back to" }) }, closed);
+export const diffQuery = input({
+  consistency,
+  from: Type.Optional(Type.Integer({ ...bounds, description: "Default: the revision before `to`" })),
+  to: Type.Optional(Type.Integer({ ...bounds, description: "Default: the current revision" })),
+});
+export const rollbackBody = input({ to: Type.Integer({ ...bounds, description: "The revision to go back to" }) });
 
 const hidden = Type.Optional(Type.Boolean({ description: "The payload changed, and the caller may not see how" }));
 const differences = {

@@ -9,7 +9,7 @@ import * as answers from "../answers.ts";
 import type { Backend } from "../backend.ts";
 import { changedJob } from "../responses/change-result.ts";
 import { presentFollowing } from "../job-input/dependencies.ts";
-import type { Json } from "../present.ts";
+import { instantOrNull, type Json } from "../present.ts";
 import { read } from "../reading.ts";
 import { changes, reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
@@ -88,8 +88,4 @@ function presentAlert({ jobId, spec, pending, nextAtMs, toldAtMs, mutedUntilMs, 
 
 function presentUndelivered({ count, sinceMs, nextAttemptAtMs }: NonNullable<AlertView["undelivered"]>): Json {
   return { count, since: formatInstant(sinceMs), next_attempt_at: formatInstant(nextAttemptAtMs) };
-}
-
-function instantOrNull(atMs: number | undefined): string | null {
-  return atMs === undefined ? null : formatInstant(atMs);
 }

@@ -9,7 +9,7 @@ import type { Change, ChangeOrigin, DeadLetterQuery, DeadLetterView, FailureView
 import { limits } from "../../limits.ts";
 import * as answers from "../answers.ts";
 import type { Backend } from "../backend.ts";
-import { changed, changedJob } from "../responses/change-result.ts";
+import { changed, changedJob, refusalOf } from "../responses/change-result.ts";
 import type { Json } from "../present.ts";
 import { nextLink, pageLimit, pagesSummary, read } from "../reading.ts";
 import { changes, reads } from "../endpoint.ts";
@@ -121,7 +121,6 @@ function presentError({ error, count, newestAtMs, jobs }: FailureView): Json {
   return { error, count, newest_at: formatInstant(newestAtMs), jobs };
 }
 
-type Named = RedrivesBody["jobs"][number];
 type Refused = { readonly job_id: string; readonly code: string; readonly message: string };
 
 /** (D1) */
@@ -132,7 +131,8 @@ async function redriveAll(backend: Backend, { jobs }: RedrivesBody, origin: Chan
   let broken: PawlError | undefined;
   await atOnce(left, limits.redrivesAtOnce, async ([name, job]) => {
     if (broken !== undefined) return;
-    const error = await redriveOne(backend, job, { ...origin, key: origin.key && `${origin.key}#${name}` });
+    const change: Change = { kind: "redrive", jobId: job.job_id, executionId: job.execution_id };
+    const error = await refusalOf(backend.change(change, { ...origin, key: origin.key && `${origin.key}#${name}` }));
     if (error === undefined) redriven++;
     else if (ofOne.has(error.code)) refused.push({ job_id: job.job_id, code: error.code, message: shownRefusal(error.message) });
     else if (broken === undefined || error.outcome === "unknown") broken = error;
@@ -146,14 +146,3 @@ async function redriveAll(backend: Backend, { jobs }: RedrivesBody, origin: Chan
 
 /** Refusals that say nothing of the others. */
 const ofOne: ReadonlySet<string> = new Set(["not_found", "conflict", "superseded", "gone", "unprocessable", "key_reused"]);
-
-async function redriveOne(backend: Backend, job: Named, origin: ChangeOrigin): Promise<PawlError | undefined> {
-  const change: Change = { kind: "redrive", jobId: job.job_id, executionId: job.execution_id };
-  try {
-    await backend.change(change, origin);
-    return undefined;
-  } catch (error) {
-    if (error instanceof PawlError) return error;
-    throw error;
-  }
-}

@@ -6,8 +6,8 @@ import { limits } from "../../limits.ts";
 import type { MailSource } from "../backend.ts";
 import { reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
+import { input, text } from "../schema-parts.ts";
 
-const text = Type.String();
 const heading = {
   mail_id: Type.Integer({ minimum: 1 }),
   received_at: Type.String({ format: "date-time" }),
@@ -20,10 +20,7 @@ const heading = {
 export const listedMails = Type.Array(Type.Object(heading));
 export const wholeMail = Type.Object({ ...heading, text, truncated: Type.Boolean({ description: "Whether the text was truncated" }) });
 
-const listQuery = Type.Object(
-  { after: Type.Optional(Type.Integer({ minimum: 0, description: "Only emails with a higher mail_id" })) },
-  { additionalProperties: false },
-);
+const listQuery = input({ after: Type.Optional(Type.Integer({ minimum: 0, description: "Only emails with a higher mail_id" })) });
 
 export function inboxRoutes(inbox: MailSource): readonly Route[] {
   // A mail shows what its job sends, and the inbox mixes all namespaces.

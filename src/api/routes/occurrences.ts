@@ -63,12 +63,8 @@ async function pastOf(backend: Backend, origin: Reader, jobId: string, within: S
 }
 
 function comingOf(job: JobView, { fromMs = 0, toMs = Infinity }: Span, limit: number): Json[] {
-  const {
-    jobId,
-    nextDueAtMs,
-    runsMade = 0,
-    spec: { schedule },
-  } = job;
+  const { jobId, nextDueAtMs, runsMade = 0 } = job;
+  const { schedule } = job.spec;
   const runsMax = schedule.kind === "any" ? schedule.runsMax : undefined;
   let left = (runsMax ?? Infinity) - runsMade;
   const coming: Json[] = [];

@@ -19,6 +19,7 @@ import type { Json } from "../present.ts";
 import { nextLink, pageLimit, pagesSummary, read, type Reader } from "../reading.ts";
 import { changes, reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
+import { refusalOf } from "../responses/change-result.ts";
 import { newSecret, secretQuery, secretsQuery } from "../schemas.ts";
 
 export function secretRoutes(backend: Backend): readonly Route[] {
@@ -140,6 +141,7 @@ export async function withKnownSecrets(backend: Backend, read: ReadChunk, lines:
     const names = JSON.stringify([spec.namespace, spec.class.jobType, ...secretNamesIn(spec.payload)]);
     if (!known.has(names)) known.set(names, await refusalOf(checkSecrets(backend, everything, spec, spec.payload)));
     const refusal = known.get(names);
+    if (refusal !== undefined && refusal.code !== "unprocessable") throw refusal;
     if (refusal !== undefined) refusals.set(place, refusal);
     else {
       writer.add(bulk.jobId(at), spec);
@@ -147,14 +149,4 @@ export async function withKnownSecrets(backend: Backend, read: ReadChunk, lines:
     }
   }
   return { ...read, refusals, places, batch: places.length === 0 ? undefined : writer.take() };
-}
-
-async function refusalOf(check: Promise<void>): Promise<PawlError | undefined> {
-  try {
-    await check;
-    return undefined;
-  } catch (error) {
-    if (error instanceof PawlError && error.code === "unprocessable") return error;
-    throw error;
-  }
 }

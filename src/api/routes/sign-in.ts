@@ -26,12 +26,8 @@ const MINUTE_MS = 60_000;
 export type SignInParts = Pick<LoginParts, "rows" | "callers" | "codes" | "system"> & { readonly logIn: LogIn; readonly warn: Warn };
 
 export function signInRoutes(parts: SignInParts): readonly Route[] {
-  const {
-    rows: { backend },
-    codes,
-    system,
-    warn,
-  } = parts;
+  const { codes, system, warn } = parts;
+  const { backend } = parts.rows;
   return [
     ...comingAndGoing(parts),
     route({
@@ -64,10 +60,8 @@ export function signInRoutes(parts: SignInParts): readonly Route[] {
 }
 
 function comingAndGoing(parts: SignInParts): readonly Route[] {
-  const {
-    callers: { sessions },
-    logIn,
-  } = parts;
+  const { logIn } = parts;
+  const { sessions } = parts.callers;
   const open = { method: "POST", reach: "any", change: false, query: noQuery } as const;
   return [
     route({

@@ -17,12 +17,12 @@ import { changes } from "../endpoint.ts";
 import { PREFIX, route, type Result, type Route } from "../registry.ts";
 import { whyQuery } from "../schemas.ts";
 import { checkZone, momentOf } from "../why/moment.ts";
+import { input } from "../schema-parts.ts";
 
-const closed = { additionalProperties: false } as const;
 const { at, timezone } = whyQuery.properties;
 const REASON = { maxLength: limits.skipReasonMaxChars, description: "Shown with the skip, and kept in the history" };
-const skipBody = Type.Object({ at, timezone, reason: Type.Optional(Type.String(REASON)) }, closed);
-const undoQuery = Type.Object({ at, timezone }, closed);
+const skipBody = input({ at, timezone, reason: Type.Optional(Type.String(REASON)) });
+const undoQuery = input({ at, timezone });
 
 type When = { readonly at?: string; readonly timezone?: string };
 

@@ -40,11 +40,8 @@ export function workerRoutes(backend: Backend): readonly Route[] {
       handle: async ({ query }) => {
         const { tags, types } = { tags: namesIn(query.tags), types: query.types === undefined ? undefined : namesIn(query.types) };
         const aheadMs = aheadOf(query.ahead);
-        const {
-          answer: { demand },
-          headers,
-        } = await read(backend, "itself", { kind: "demand", tags, types, aheadMs }, "stale");
-        const { wanted, running, waiting, coming, members, workers, runTimeMs } = demand;
+        const { answer, headers } = await read(backend, "itself", { kind: "demand", tags, types, aheadMs }, "stale");
+        const { wanted, running, waiting, coming, members, workers, runTimeMs } = answer.demand;
         const within = formatDuration(limits.demandWithinMs);
         const asked = { tags, types: types ?? null, ahead: formatDuration(aheadMs), within };
         return { body: { ...asked, wanted, running, waiting, coming, members, workers, run_time_ms: runTimeMs }, headers };

@@ -84,12 +84,8 @@ function thenOf({ job, past }: Pick<Facts, "job" | "past">, atMs: number): Then 
 /** Of a job that had ended by then. */
 function endOf(facts: Facts, atMs: number): Cause | undefined {
   const { job, past, clock } = facts;
-  const {
-    jobId,
-    endedAtMs,
-    status,
-    spec: { schedule },
-  } = job;
+  const { jobId, endedAtMs, status } = job;
+  const { schedule } = job.spec;
   if (endedAtMs === undefined) return undefined;
   const deleted = past?.turns.findLast(({ did }) => did === "delete");
   const isDeleted = deleted !== undefined || status === "cancelled";

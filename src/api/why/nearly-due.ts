@@ -16,10 +16,8 @@ type Clocks = { readonly gap?: "run_at_gap_end"; readonly overlap?: "both" };
 
 /** Undefined where the job was not due by any reading. */
 export function nearlyDue(facts: Facts, spec: ScheduleSpec, { fromMs, toMs }: Moment): Cause | undefined {
-  const {
-    job: { jobId },
-    clock,
-  } = facts;
+  const { clock } = facts;
+  const { jobId } = facts.job;
   const isDueBy = (other: ScheduleSpec): boolean => dueIn(scheduleOfJob(other, hashText(jobId)), fromMs, toMs) !== undefined;
   const next = `\`pawl job trigger ${jobId}\` runs it now`;
   if (spec.kind === "any") {

@@ -39,10 +39,8 @@ export function whyRoutes(backend: Backend, system: System): readonly Route[] {
       answers: { 200: answers.why },
       handle: async ({ param, query, origin, caller }) => {
         const jobId = param("job_id");
-        const {
-          answer: { job: stored },
-          headers,
-        } = await read(backend, origin, { kind: "job", jobId }, query.consistency);
+        const { answer, headers } = await read(backend, origin, { kind: "job", jobId }, query.consistency);
+        const { job: stored } = answer;
         if (stored === undefined) throw new PawlError("not_found", `there is no job ${jobId}`, { field: "job_id" });
         const { job, past: changes } = await withDays(backend, stored, wholePast(stored));
         const timezone = query.timezone ?? zoneIn(job);

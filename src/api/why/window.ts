@@ -9,10 +9,8 @@ const code = "outside_window";
 
 /** Of a time that would be a due time but for the beginning or the end. */
 export function ofOutside({ job, clock, nowMs }: Facts, spec: AnySpec, atMs: number): Cause {
-  const {
-    jobId,
-    spec: { schedule },
-  } = job;
+  const { jobId } = job;
+  const { schedule } = job.spec;
   const isBefore = spec.startMs !== undefined && atMs < spec.startMs;
   const edgeMs = (isBefore ? spec.startMs : spec.endMs) ?? atMs;
   const [did, does] = isBefore ? ["started", "starts"] : ["ended", "ends"];
@@ -23,11 +21,8 @@ export function ofOutside({ job, clock, nowMs }: Facts, spec: AnySpec, atMs: num
 
 /** Of a job that has ended with its schedule; undefined where the schedule has no end. */
 export function ofEnded({ job, clock }: Facts, schedule: DueTimes | undefined): Cause | undefined {
-  const {
-    jobId,
-    lastScheduledAtMs,
-    spec: { schedule: spec },
-  } = job;
+  const { jobId, lastScheduledAtMs } = job;
+  const { schedule: spec } = job.spec;
   if (spec.kind !== "any") return undefined;
   const { endMs, runsMax } = spec;
   const last = lastScheduledAtMs === undefined ? "" : `, the last one at ${clock.at(lastScheduledAtMs)}`;
@@ -43,13 +38,8 @@ export function ofEnded({ job, clock }: Facts, schedule: DueTimes | undefined): 
 
 /** Of a due time that comes when the schedule has made all executions that it may make; undefined where there are enough of them. */
 export function ofUsedUp({ job, clock, nowMs }: Facts, schedule: DueTimes, dueAtMs: number): Cause | undefined {
-  const {
-    jobId,
-    nextDueAtMs,
-    lastScheduledAtMs = 0,
-    runsMade = 0,
-    spec: { schedule: spec },
-  } = job;
+  const { jobId, nextDueAtMs, lastScheduledAtMs = 0, runsMade = 0 } = job;
+  const { schedule: spec } = job.spec;
   if (spec.kind !== "any" || spec.runsMax === undefined) return undefined;
   const left = spec.runsMax - runsMade;
   const next = `\`pawl job update ${jobId} --max-executions\` raises the limit`;

@@ -5,8 +5,8 @@ import type { Static, TOptional, TString } from "typebox";
 import { NAMESPACE } from "../../definition/fields.ts";
 import { limits } from "../../limits.ts";
 import { callOutcomes } from "../../worker/remote/calls.ts";
+import { input, text } from "../schema-parts.ts";
 
-const closed = { additionalProperties: false } as const;
 const optional = Type.Optional;
 const token = Type.String({ pattern: "^[0-9]{1,18}$", description: "A fencing token, as a decimal string" });
 const name = Type.String({ minLength: 1, maxLength: 64 });
@@ -16,47 +16,41 @@ const progress = {
   output: optional(Type.String({ description: "Appended to the run's output" })),
 };
 
-const running = Type.Object(
-  { token, ...progress, heartbeat: optional(Type.Boolean({ description: "The work has made progress since the last call" })) },
-  closed,
-);
+const running = input({
+  token,
+  ...progress,
+  heartbeat: optional(Type.Boolean({ description: "The work has made progress since the last call" })),
+});
 
-const result = Type.Object(
-  {
-    token,
-    outcome: optional(Type.Enum(callOutcomes, { description: "By default failed if there is an error, and otherwise completed" })),
-    result: optional(Type.Unknown({ description: "Kept if the job has keep_result" })),
-    warning: optional(Type.String({ description: "Marks a successful run" })),
-    error: optional(Type.String()),
-    retry: optional(Type.Boolean({ description: "With false, a failure is final" })),
-    retry_after: duration("The minimum delay before the next attempt, like 30s"),
-    duration_ms: optional(Type.Number({ minimum: 0 })),
-    ...progress,
-  },
-  closed,
-);
+const result = input({
+  token,
+  outcome: optional(Type.Enum(callOutcomes, { description: "By default failed if there is an error, and otherwise completed" })),
+  result: optional(Type.Unknown({ description: "Kept if the job has keep_result" })),
+  warning: optional(Type.String({ description: "Marks a successful run" })),
+  error: optional(Type.String()),
+  retry: optional(Type.Boolean({ description: "With false, a failure is final" })),
+  retry_after: duration("The minimum delay before the next attempt, like 30s"),
+  duration_ms: optional(Type.Number({ minimum: 0 })),
+  ...progress,
+});
 
-export const takeRequest = Type.Object(
-  {
-    instance: Type.String({ minLength: 8, maxLength: 64, description: "A random id, chosen when the worker's process starts" }),
-    types: Type.Array(name, { minItems: 1, maxItems: limits.workerTypesMax, description: "The job types that it runs" }),
-    slots: optional(Type.Integer({ minimum: 1, maximum: limits.slotsMax, description: "Total attempts it can hold at once. Default: 1" })),
-    tags: optional(Type.Array(name, { maxItems: limits.workerTagsMax })),
-    namespaces: optional(Type.Array(Type.String({ pattern: NAMESPACE }), { maxItems: limits.workerTypesMax })),
-    cpu: optional(Type.Number({ minimum: 0, maximum: 1_000_000 })),
-    memory_mb: optional(Type.Integer({ minimum: 0, maximum: 2 ** 31 })),
-    lost_after: duration("How long it can be silent, from 15s to 1h. Default: 15s"),
-    newest: optional(token),
-    results: optional(Type.Array(result, { maxItems: limits.takeBatchMax })),
-    running: optional(Type.Array(running, { maxItems: 2 * limits.slotsMax })),
-    wait: duration("How long to wait for work or updates, up to 30s. Default: 0s"),
-    limit: optional(Type.Integer({ minimum: 0, description: `The most attempts to return, up to ${limits.takeBatchMax}` })),
-    leaving: optional(Type.Boolean({ description: "The worker wants to exit, and takes no new attempts" })),
-  },
-  closed,
-);
+export const takeRequest = input({
+  instance: Type.String({ minLength: 8, maxLength: 64, description: "A random id, chosen when the worker's process starts" }),
+  types: Type.Array(name, { minItems: 1, maxItems: limits.workerTypesMax, description: "The job types that it runs" }),
+  slots: optional(Type.Integer({ minimum: 1, maximum: limits.slotsMax, description: "Total attempts it can hold at once. Default: 1" })),
+  tags: optional(Type.Array(name, { maxItems: limits.workerTagsMax })),
+  namespaces: optional(Type.Array(Type.String({ pattern: NAMESPACE }), { maxItems: limits.workerTypesMax })),
+  cpu: optional(Type.Number({ minimum: 0, maximum: 1_000_000 })),
+  memory_mb: optional(Type.Integer({ minimum: 0, maximum: 2 ** 31 })),
+  lost_after: duration("How long it can be silent, from 15s to 1h. Default: 15s"),
+  newest: optional(token),
+  results: optional(Type.Array(result, { maxItems: limits.takeBatchMax })),
+  running: optional(Type.Array(running, { maxItems: 2 * limits.slotsMax })),
+  wait: duration("How long to wait for work or updates, up to 30s. Default: 0s"),
+  limit: optional(Type.Integer({ minimum: 0, description: `The most attempts to return, up to ${limits.takeBatchMax}` })),
+  leaving: optional(Type.Boolean({ description: "The worker wants to exit, and takes no new attempts" })),
+});
 
-const text = Type.String();
 const upstream = Type.Object({
   job_id: text,
   execution_id: Type.Union([text, Type.Null()]),

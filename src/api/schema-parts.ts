@@ -1,0 +1,14 @@
+// The building blocks of request and response schemas.
+
+import Type from "typebox";
+import type { TObject, TProperties } from "typebox";
+
+export const closed = { additionalProperties: false } as const;
+export const text = Type.String();
+export const count = Type.Integer({ minimum: 0 });
+export const instant = Type.String({ format: "date-time" });
+
+/** An object that a caller sends. Unknown fields are refused (A9). */
+export function input<T extends TProperties>(properties: T): TObject<T> {
+  return Type.Object(properties, closed);
+}
