@@ -10,16 +10,14 @@ import { deleted } from "../access/schemas.ts";
 import { fresh, merged, type PrincipalRows } from "../access/principal-changes.ts";
 import { byName, checkGrants, grantsSeen, sees } from "../access/user-routes.ts";
 import type { Json } from "../present.ts";
-import { reads } from "../endpoint.ts";
+import { changes, reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
-import { noQuery, readQuery } from "../schemas.ts";
+import { readQuery } from "../schemas.ts";
 import * as forms from "./schemas.ts";
 
 export function groupRoutes(rows: PrincipalRows): readonly Route[] {
   const { backend, people } = rows;
   const path = `${PREFIX}/groups`;
-  const shared = { permission: "access:admin", reach: "list" } as const;
-  const written = { ...shared, path: `${path}/{group}`, query: noQuery, change: true, audit: "command" } as const;
   const seen = (group: string, caller: Requester): Principal => {
     const row = people.named(rowNameOfGroup(group));
     if (row !== undefined && sees(caller, row)) return row;
@@ -38,8 +36,7 @@ export function groupRoutes(rows: PrincipalRows): readonly Route[] {
       },
     }),
     route({
-      ...written,
-      method: "PUT",
+      ...changes("PUT", `${path}/{group}`, "access:admin", "list"),
       body: forms.mapping,
       answers: { 200: forms.group },
       summary: "Sets the grants of a group of the company login, replacing the ones it had",
@@ -56,8 +53,7 @@ export function groupRoutes(rows: PrincipalRows): readonly Route[] {
       },
     }),
     route({
-      ...written,
-      method: "DELETE",
+      ...changes("DELETE", `${path}/{group}`, "access:admin", "list"),
       answers: { 200: deleted },
       summary: "Removes a group's grants, also from members who are logged in",
       handle: async ({ param, origin, caller }) => {
