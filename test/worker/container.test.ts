@@ -3,7 +3,8 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import fs, { existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { after, test } from "node:test";
@@ -14,11 +15,9 @@ import { realSystem } from "../../src/system.ts";
 import { EngineError } from "../../src/worker/container/engine.ts";
 import { openEngine, removeAllOf, usualSocket } from "../../src/worker/container/discovery.ts";
 import { pullReasonOf, reasonOf } from "../../src/worker/container/failures.ts";
-import { ownerIn } from "../../src/worker/container/owner.ts";
+import { makerOf, ownerIn } from "../../src/worker/container/owner.ts";
 import { partsOf } from "../../src/worker/container/pull.ts";
 import { handingBack } from "../../src/worker/remote/hand-back.ts";
-import { processTable } from "../../src/worker/shell/processes.ts";
-import { linux, requires } from "../support/requires.ts";
 import { FakeEngine, type FakeContainer } from "./engine.ts";
 import { ProcessSystem, contextOf, settled, silent } from "./fixtures.ts";
 
@@ -278,8 +277,7 @@ test("a container finds all upstream results in its file, even if they don't fit
   );
 });
 
-test("what an earlier process of the same node left is removed at the next start, and nobody else's", async (t) => {
-  if (!requires(t, linux)) return;
+test("what an earlier process of the same node left is removed at the next start, and nobody else's", async () => {
   const dataDir = folderOf();
   const { engine, run } = await started([], dataDir);
   const other = await started([], folderOf(), engine);
@@ -311,14 +309,36 @@ test("after a failed create, a container of that name is removed only if its lab
   assert.equal(engine.containers.size, 1);
 });
 
-test("a node on a copy of a data directory leaves the containers of the running original alone", async (t) => {
-  if (!requires(t, linux)) return;
+test("a node on a copy of a data directory leaves the containers of the running original alone", async () => {
   const dataDir = folderOf();
   const { engine } = await started([], dataDir);
-  const { id, maker } = ownerIn(dataDir, realSystem);
-  const parent = [...maker.split(" ", 2), process.ppid, processTable().startOf(process.ppid)].join(" ");
+  const { id } = ownerIn(dataDir, realSystem);
+  const parent = makerOf(process.ppid) ?? "";
   engine.add("of-the-original", { "pawl.owner": id, "pawl.process": parent });
   engine.add("left-behind", { "pawl.owner": id, "pawl.process": `${parent}0` });
+  await started([], dataDir, engine);
+  assert.deepEqual([...engine.containers.keys()], ["of-the-original"]);
+});
+
+test("without /proc, only the containers of ended processes are removed, whatever the time zone", async (t) => {
+  const { platform, env } = process;
+  const readlink = t.mock.method(fs, "readlinkSync", () => assert.fail("there is no /proc"));
+  Object.defineProperty(process, "platform", { value: "darwin" });
+  syncBuiltinESMExports();
+  t.after(() => {
+    Object.defineProperty(process, "platform", { value: platform });
+    process.env = env;
+    readlink.mock.restore();
+    syncBuiltinESMExports();
+  });
+  const dataDir = folderOf();
+  const { engine } = await started([], dataDir);
+  const worker = spawn("cat");
+  engine.add("of-the-original", { "pawl.owner": ownerIn(dataDir, realSystem).id, "pawl.process": makerOf(process.ppid) ?? "" });
+  engine.add("of-a-dead-worker", { "pawl.owner": "gone", "pawl.process": makerOf(Number(worker.pid)) ?? "" });
+  worker.stdin.end();
+  await once(worker, "exit");
+  process.env = { ...env, TZ: "NPT-5:45" };
   await started([], dataDir, engine);
   assert.deepEqual([...engine.containers.keys()], ["of-the-original"]);
 });

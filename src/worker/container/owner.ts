@@ -2,7 +2,9 @@
 // - Only what is surely left behind is removed: what has the id of this data directory, which one process has at a time, before that
 //   process starts anything; and what a process made that was seen from here and has ended. Others share the engine.
 
+import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, readlinkSync, statSync, writeFileSync } from "node:fs";
+import { hostname } from "node:os";
 import { join } from "node:path";
 import type { System } from "../../system.ts";
 import type { RunContext, RunLogFields } from "../executor.ts";
@@ -17,6 +19,8 @@ const OWNER = "pawl.owner";
 const MAKER = "pawl.process";
 const JOB = "pawl.job";
 const EXECUTION = "pawl.execution";
+
+let bootSession: string | undefined;
 
 export function randomId(system: System): string {
   return Math.floor(system.random() * 2 ** 48)
@@ -37,14 +41,31 @@ export function labelsOf({ id, maker }: Owner, { jobId, executionId }: Pick<RunC
   return { [OWNER]: id, [MAKER]: maker, [JOB]: jobId, [EXECUTION]: executionId };
 }
 
-/** Undefined where the system does not tell. */
-function makerOf(pid: number): string | undefined {
+/** Empty if the process has ended, and undefined if the system can't tell. */
+export function makerOf(pid: number): string | undefined {
   try {
-    const boot = readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim();
-    return [boot, readlinkSync("/proc/self/ns/pid"), pid, processTable().startOf(pid)].join(" ");
+    return process.platform === "linux" ? makerFromProc(pid) : makerFromPs(pid);
   } catch {
     return undefined;
   }
+}
+
+function makerFromProc(pid: number): string {
+  const boot = readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim();
+  const found = processTable().read(pid);
+  return found?.hasEnded === false ? [boot, readlinkSync("/proc/self/ns/pid"), pid, found.startedAt].join(" ") : "";
+}
+
+function makerFromPs(pid: number): string | undefined {
+  // Every process must read the same start time, whatever its own time zone and language.
+  const options = { encoding: "utf8", env: { PATH: "/bin:/usr/bin:/sbin:/usr/sbin", TZ: "UTC0" } } as const;
+  const { status, stdout, stderr } = spawnSync("ps", ["-o", "stat=", "-o", "lstart=", "-p", String(pid)], options);
+  if (status === null || stderr !== "") return undefined;
+  const [state = "", ...startedAt] = stdout.trim().split(/\s+/);
+  if (state === "" || state.startsWith("Z")) return "";
+  // A Mac's host name changes with its network, so it is only the fallback.
+  bootSession ??= spawnSync("sysctl", ["-n", "kern.bootsessionuuid"], options).stdout?.trim() || hostname();
+  return [bootSession, process.platform, pid, ...startedAt].join(" ");
 }
 
 /** Undefined when the process that made a container can't be seen from here. */
@@ -52,7 +73,8 @@ function isMakerAlive(labels: Labels, own: Owner): boolean | undefined {
   const maker = labels[MAKER] ?? "";
   const [boot = "", space = "", pid] = maker.split(" ");
   if (boot === "" || !own.maker.startsWith(`${boot} ${space} `)) return undefined;
-  return makerOf(Number(pid)) === maker && processTable().read(Number(pid))?.hasEnded === false;
+  const current = makerOf(Number(pid));
+  return current === undefined ? undefined : current === maker;
 }
 
 function isLeft(labels: Labels, own: Owner, mayBeCopy: boolean): boolean {
