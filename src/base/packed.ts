@@ -41,7 +41,9 @@ const threads: Readonly<Partial<Record<Part, WorkerOptions>>> = {
 export function startThread(part: Part, workerData?: unknown): Worker {
   const options = { ...threads[part], workerData };
   if (packed !== undefined) return new Worker(packed.boot, { ...options, eval: true, argv: [part, ...packed.folders] });
-  return new Worker(urlOf(part), options);
+  // A thread inherits --input-type, with which Node refuses a file as the entry point.
+  const entry = `import ${JSON.stringify(urlOf(part))};`;
+  return new Worker(new URL(`data:text/javascript,${encodeURIComponent(entry)}`), options);
 }
 
 /** The data directory, for addons where nothing else may be written to; to be said before a thread is started. */

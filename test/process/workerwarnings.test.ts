@@ -2,8 +2,6 @@
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { test } from "node:test";
 import { layOut, until } from "../support/processes.ts";
 
@@ -13,7 +11,6 @@ test("an application's worker doesn't fail in silence", async (t) => {
   const {
     nodes: [node],
     client,
-    folder,
   } = await layOut(t, ["a"]);
   assert.ok(node);
   node.start();
@@ -23,9 +20,8 @@ test("an application's worker doesn't fail in silence", async (t) => {
     const program = `import { createWorker } from ${JSON.stringify(WORKER)};
       await createWorker(${JSON.stringify({ servers: [node.api], token })});
       console.log("attached");`;
-    const file = join(folder, "app.mjs");
-    writeFileSync(file, program);
-    const child = spawn(process.execPath, [file]);
+    // Threads inherit --input-type, which Node refuses for a file.
+    const child = spawn(process.execPath, ["--input-type=module", "--eval", program]);
     t.after(() => child.kill("SIGKILL"));
     const seen: ReturnType<typeof start> = { stdout: "", stderr: "" };
     for (const stream of ["stdout", "stderr"] as const) child[stream].on("data", (part) => void (seen[stream] += String(part)));
