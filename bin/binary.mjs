@@ -51,12 +51,8 @@ const addons = { "classic-level.node": ["node-gyp-build", "classic-level"] };
 const insteadOfAddons = {
   name: "addons",
   setup: ({ onLoad }) => {
-    for (const [filter, name] of [
-      [/classic-level[\\/]binding\.js$/, "classic-level"],
-      [/node_modules[\\/]koffi[\\/]/, "koffi"],
-    ]) {
-      onLoad({ filter }, () => ({ contents: `module.exports = globalThis.pawlPacked.addon("${name}");` }));
-    }
+    const contents = 'module.exports = globalThis.pawlPacked.addon("classic-level");';
+    onLoad({ filter: /classic-level[\\/]binding\.js$/ }, () => ({ contents }));
   },
 };
 
@@ -196,15 +192,6 @@ copyFileSync(node, bare);
 strip(bare);
 const assets = { ...(await code()), ...filesIn("dist/dashboard"), "package.json": at("package.json") };
 for (const [name, packages] of Object.entries(addons)) assets[name] = addonOf(packages);
-/** Where there is none for this kind of machine, freedmemory.ts does without. */
-const caller = at(
-  "node_modules",
-  "@koromix",
-  `koffi-${process.platform}-${process.arch}`,
-  `${process.platform}_${process.arch}`,
-  "koffi.node",
-);
-if (existsSync(caller)) assets["koffi.node"] = caller;
 const forkHandler = at("src", "base", "native", `children-${process.arch}.node`);
 if (existsSync(forkHandler)) assets["children.node"] = forkHandler;
 const noted = join(work, "compiled");

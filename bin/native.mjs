@@ -1,16 +1,20 @@
 // Compiles src/base/native/children.c. The results are committed, so that installing Pawl needs no compiler.
 // `node bin/native.mjs` builds all three, with Debian 12's gcc, gcc-aarch64-linux-gnu and gcc-arm-linux-gnueabihf.
 // `node bin/native.mjs --here` builds one for this machine with `cc`, whatever its processor.
+// `--out FOLDER` writes the results there instead.
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
+import { parseArgs } from "node:util";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 const folder = join(root, "src", "base", "native");
-const headers = join(root, "node_modules", "node", "node_modules", `node-linux-${process.arch}`, "include", "node");
-const isHere = process.argv[2] === "--here";
+// A later `npm install` can prune the first of these. Node-API is stable, so the system's headers do as well.
+const prefixes = [join(root, "node_modules", "node", "node_modules", `node-linux-${process.arch}`), "/usr/local", "/usr"];
+const includes = prefixes.flatMap((prefix) => ["-I", join(prefix, "include", "node")]);
+const { here: isHere, out = folder } = parseArgs({ options: { here: { type: "boolean" }, out: { type: "string" } } }).values;
 const compilers = isHere
   ? { [process.arch]: "cc" }
   : { x64: "x86_64-linux-gnu-gcc", arm64: "aarch64-linux-gnu-gcc", arm: "arm-linux-gnueabihf-gcc" };
@@ -19,14 +23,15 @@ const compilers = isHere
 // oxfmt-ignore
 const flags = ["-Os", "-Wall", "-Werror", "-fPIC", "-fno-strict-aliasing", "-shared", "-nostdlib", "-s", "-Wl,-z,now,-z,nodelete,--build-id=none"];
 for (const [arch, compiler] of Object.entries(compilers)) {
-  execFileSync(compiler, [...flags, "-I", headers, "children.c", "-o", `children-${arch}.node`], { cwd: folder, stdio: "inherit" });
+  const output = resolve(out, `children-${arch}.node`);
+  execFileSync(compiler, [...flags, ...includes, "children.c", "-o", output], { cwd: folder, stdio: "inherit" });
 }
 
 if (!isHere) {
   const files = ["children.c", ...Object.keys(compilers).map((arch) => `children-${arch}.node`)];
   const sumOf = (file) =>
     createHash("sha256")
-      .update(readFileSync(join(folder, file)))
+      .update(readFileSync(join(file === "children.c" ? folder : out, file)))
       .digest("hex");
-  writeFileSync(join(folder, "SHA256SUMS"), files.map((file) => `${sumOf(file)}  ${file}\n`).join(""));
+  writeFileSync(join(out, "SHA256SUMS"), files.map((file) => `${sumOf(file)}  ${file}\n`).join(""));
 }

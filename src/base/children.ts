@@ -1,5 +1,6 @@
 // Owns: what child processes inherit. LevelDB opens its files without close-on-exec, at any moment, and Node passes on whatever is open.
 // On Linux, native/children.c stops that for every child, whoever starts it. On macOS, Node does, unless the user changes.
+// The same addon returns freed memory to the system.
 
 import { fileURLToPath } from "node:url";
 import { messageOf } from "./errors.ts";
@@ -8,7 +9,7 @@ import { packed } from "./packed.ts";
 /** A system user other than that of this process. */
 export type Account = { readonly name: string; readonly uid: number; readonly gid: number; readonly home: string };
 
-type Addon = { withholdCapabilities(): void };
+type Addon = { withholdCapabilities(): void; trimMemory(): Promise<void> | undefined };
 
 /** The three streams, and the folder that the shell opens to list them. */
 const EXPECTED_DESCRIPTORS = 4;
@@ -31,6 +32,12 @@ export function withholdDescriptors(): void {
 export function withholdCapabilities(): void {
   withholdDescriptors();
   addon?.withholdCapabilities();
+}
+
+/** glibc keeps freed pages until it is asked to return them. That runs on another thread, but can briefly delay allocations. */
+export async function giveBackFreed(): Promise<void> {
+  withholdDescriptors();
+  await addon?.trimMemory();
 }
 
 /** Asks a real child, since the answer depends on how this version of Node starts one. */

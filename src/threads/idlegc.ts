@@ -3,7 +3,7 @@
 // - The collection shrinks the heap, which discards some compiled code. V8 does the same by itself after a longer rest, but not reliably.
 // - Only where that takes some hundredths of a second: not on a large heap, and not before the thread has rested for a while.
 
-import { giveBackFreed } from "./freedmemory.ts";
+import { giveBackFreed } from "../base/children.ts";
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
 import { collectGarbage } from "./v8settings.ts";
@@ -12,7 +12,7 @@ export type V8Heap = {
   size(): { readonly usedBytes: number; readonly heldBytes: number };
   /** Undefined in a program that embeds a node. */
   readonly collect: (() => void) | undefined;
-  /** Memory of the whole process, and what was freed of it beside V8's heap (freedmemory.ts). */
+  /** Memory of the whole process, and what was freed of it beside V8's heap. */
   processBytes(): number;
   giveBack(): Promise<void>;
   /** Processor time that all threads have used so far. */

@@ -1,4 +1,5 @@
 // Owns: what runs in every child of this process between fork and exec. Only there can no other thread open another file.
+// It also exports malloc_trim, for which Node has no call.
 // After a change, run `node bin/native.mjs`. The reasons are in docs/decisions/0048-what-a-child-inherits.md.
 
 #define _GNU_SOURCE
@@ -7,6 +8,7 @@
 #include <linux/capability.h>
 #include <linux/close_range.h>
 #include <node_api.h>
+#include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -16,6 +18,8 @@
 // glibc exports the first and musl the second, so one build serves both.
 extern int __register_atfork(void (*)(void), void (*)(void), void (*)(void), void *) __attribute__((weak));
 extern int pthread_atfork(void (*)(void), void (*)(void), void (*)(void)) __attribute__((weak));
+// Only glibc has this one.
+extern int malloc_trim(size_t) __attribute__((weak));
 
 static volatile bool withholds_capabilities;
 
@@ -67,9 +71,42 @@ static napi_value withhold_capabilities(napi_env env, napi_callback_info info) {
   return NULL;
 }
 
+struct trim {
+  napi_async_work work;
+  napi_deferred deferred;
+};
+
+static void run_trim(napi_env env, void *data) {
+  malloc_trim(0);
+}
+
+static void finish_trim(napi_env env, napi_status status, void *data) {
+  struct trim *trim = data;
+  napi_value undefined;
+  if (napi_get_undefined(env, &undefined) == napi_ok) napi_resolve_deferred(env, trim->deferred, undefined);
+  if (trim->work) napi_delete_async_work(env, trim->work);
+  free(trim);
+}
+
+// Runs on libuv's thread pool and returns a promise. Without glibc, it returns undefined.
+static napi_value trim_memory(napi_env env, napi_callback_info info) {
+  napi_value name, promise;
+  if (!malloc_trim || napi_create_string_utf8(env, "malloc_trim", NAPI_AUTO_LENGTH, &name) != napi_ok) return NULL;
+  struct trim *trim = calloc(1, sizeof *trim);
+  if (!trim || napi_create_promise(env, &trim->deferred, &promise) != napi_ok) {
+    free(trim);
+    return NULL;
+  }
+  napi_status status = napi_create_async_work(env, NULL, name, run_trim, finish_trim, trim, &trim->work);
+  if (status == napi_ok) status = napi_queue_async_work(env, trim->work);
+  if (status != napi_ok) finish_trim(env, status, trim);
+  return promise;
+}
+
 NAPI_MODULE_INIT() {
-  napi_value function;
-  if (napi_create_function(env, NULL, 0, withhold_capabilities, NULL, &function) != napi_ok) return NULL;
-  napi_set_named_property(env, exports, "withholdCapabilities", function);
-  return exports;
+  static const napi_property_descriptor functions[] = {
+    {.utf8name = "withholdCapabilities", .method = withhold_capabilities},
+    {.utf8name = "trimMemory", .method = trim_memory},
+  };
+  return napi_define_properties(env, exports, sizeof functions / sizeof *functions, functions) == napi_ok ? exports : NULL;
 }
