@@ -222,6 +222,8 @@ function guardedFolder(socket = ""): string {
   return folder;
 }
 
+type Reply = Extract<FromThread, { kind: "saved" | "findings" }>;
+
 class RemoteWorker implements RunningWorker {
   readonly name: string;
   readonly attached: Promise<void>;
@@ -232,10 +234,8 @@ class RemoteWorker implements RunningWorker {
   private readonly thread: Worker;
   private readonly runner: Runner;
   private readonly outputs = new OutgoingOutputs(realSystem, (outputs, isAnswered) => this.post({ kind: "outputs", outputs, isAnswered }));
-  private readonly saves = new Map<number, { readonly resolve: () => void; readonly reject: (error: Error) => void }>();
-  private lastSave = 0;
-  private readonly investigations = new Map<number, (findings: Findings | undefined) => void>();
-  private lastInvestigation = 0;
+  private readonly questions = new Map<number, (reply: Reply) => void>();
+  private lastQuestion = 0;
   private cluster = "";
   private running = 0;
   private idleSinceMs = realSystem.monotonicMs();
@@ -320,9 +320,8 @@ class RemoteWorker implements RunningWorker {
       case "heard":
         return this.runner.heard(message.executionId, message.token);
       case "saved":
-        return this.saved(message);
       case "findings":
-        return this.investigations.get(message.id)?.(message.findings);
+        return this.questions.get(message.id)?.(message);
       case "outputs_left":
         return this.outputs.left();
       case "warn":
@@ -345,46 +344,30 @@ class RemoteWorker implements RunningWorker {
     for (const executor of this.executors.values()) executor.close?.();
   }
 
-  private save(executionId: string, token: number, progress: SavedProgress): Promise<void> {
-    const id = ++this.lastSave;
-    return new Promise((resolve, reject) => {
-      const timer = realSystem.after(limits.proposalTimeoutMs, () => {
-        this.saves.delete(id);
-        reject(new PawlError("timeout", "no member answered in time", { outcome: "unknown" }));
-      });
-      this.saves.set(id, {
-        resolve: () => {
-          timer.cancel();
-          resolve();
-        },
-        reject: (error) => {
-          timer.cancel();
-          reject(error);
-        },
-      });
-      this.post({ kind: "save", id, executionId, token, ...progress });
-    });
-  }
-
-  private saved({ id, error }: Extract<FromThread, { kind: "saved" }>): void {
-    const waiting = this.saves.get(id);
-    this.saves.delete(id);
-    if (error === undefined) waiting?.resolve();
-    else waiting?.reject(new PawlError(error.code, error.message));
+  private async save(executionId: string, token: number, progress: SavedProgress): Promise<void> {
+    const reply = await this.ask({ kind: "save", id: ++this.lastQuestion, executionId, token, ...progress }, limits.proposalTimeoutMs);
+    if (reply?.kind !== "saved") throw new PawlError("timeout", "no member answered in time", { outcome: "unknown" });
+    if (reply.error !== undefined) throw new PawlError(reply.error.code, reply.error.message);
   }
 
   /** A worker has neither the state nor the output, so it asks its member. */
-  private investigate(executionId: string, withinMs: number): Promise<Findings | undefined> {
-    const id = ++this.lastInvestigation;
+  private async investigate(executionId: string, withinMs: number): Promise<Findings | undefined> {
+    const timeoutMs = withinMs + Math.min(withinMs, limits.alertFetchRelayMs);
+    const reply = await this.ask({ kind: "investigate", id: ++this.lastQuestion, executionId, withinMs }, timeoutMs);
+    return reply?.kind === "findings" ? reply.findings : undefined;
+  }
+
+  /** Undefined if no member replies in time. */
+  private ask(question: Extract<ToThread, { id: number }>, timeoutMs: number): Promise<Reply | undefined> {
     return new Promise((resolve) => {
-      const settle = (findings: Findings | undefined): void => {
+      const settle = (reply?: Reply): void => {
         timer.cancel();
-        this.investigations.delete(id);
-        resolve(findings);
+        this.questions.delete(question.id);
+        resolve(reply);
       };
-      const timer = realSystem.after(withinMs + Math.min(withinMs, limits.alertFetchRelayMs), () => settle(undefined));
-      this.investigations.set(id, settle);
-      this.post({ kind: "investigate", id, executionId, withinMs });
+      const timer = realSystem.after(timeoutMs, () => settle());
+      this.questions.set(question.id, settle);
+      this.post(question);
     });
   }
 

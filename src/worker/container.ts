@@ -157,9 +157,7 @@ class Containers {
   private async outcomeOf(name: string, { image, memoryMib }: ContainerOrder, context: RunContext): Promise<RunOutcome> {
     const { engine } = this.options;
     const inspect = async (): Promise<Inspected> => (await engine.ask(`/containers/${name}/json`)) as Inspected;
-    const {
-      HostConfig: { NetworkMode: network },
-    } = await step(`cannot start ${image}`, inspect());
+    const network = (await step(`cannot start ${image}`, inspect())).HostConfig.NetworkMode;
     if (network === "host") return failedWith("containers default to the host network on this node: change that in Docker or Podman");
     const reading = new AbortController();
     const written = await step(`cannot start ${image}`, this.read(name, context, reading.signal));
@@ -170,9 +168,7 @@ class Containers {
     } finally {
       reading.abort();
     }
-    const {
-      State: { ExitCode: code, OOMKilled: wasShort },
-    } = await step("the container was lost", inspect());
+    const { ExitCode: code, OOMKilled: wasShort } = (await step("the container was lost", inspect())).State;
     if (code === 0) return exitOutcome(code, context.codes, false);
     if (context.signal.aborted) return failedWith(messageOf(context.signal.reason));
     if (memoryMib === undefined || (code !== KILLED && !wasShort)) return exitOutcome(code, context.codes, wasShort);

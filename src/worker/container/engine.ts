@@ -82,16 +82,7 @@ export class Engine {
 
   /** Of an answer that may be long: `maxBytes` at least, where it has so many. What comes behind them is not waited for. */
   beginningOf(path: string, ask: Ask, maxBytes: number): Promise<Buffer> {
-    return this.bounded(limits.engineAnswerMs, async (signal) => {
-      const pieces: Uint8Array[] = [];
-      let bytes = 0;
-      for await (const piece of await this.stream(path, { ...ask, signal })) {
-        pieces.push(piece);
-        bytes += piece.length;
-        if (bytes >= maxBytes) break;
-      }
-      return Buffer.concat(pieces);
-    });
+    return this.bounded(limits.engineAnswerMs, async (signal) => firstBytes(await this.stream(path, { ...ask, signal }), maxBytes));
   }
 
   close(): void {
@@ -144,15 +135,22 @@ export async function* linesOf(answer: AsyncIterable<Uint8Array>): AsyncIterable
   yield rest;
 }
 
-async function textOf(body: AsyncIterable<Uint8Array>): Promise<string> {
+/** Stops reading once it has at least `maxBytes`. */
+async function firstBytes(body: AsyncIterable<Uint8Array>, maxBytes: number): Promise<Buffer> {
   const pieces: Uint8Array[] = [];
   let bytes = 0;
   for await (const piece of body) {
-    bytes += piece.length;
-    if (bytes > limits.engineAnswerMaxBytes) throw new EngineError(502, "the response is too large");
     pieces.push(piece);
+    bytes += piece.length;
+    if (bytes >= maxBytes) break;
   }
-  return Buffer.concat(pieces).toString();
+  return Buffer.concat(pieces);
+}
+
+async function textOf(body: AsyncIterable<Uint8Array>): Promise<string> {
+  const bytes = await firstBytes(body, limits.engineAnswerMaxBytes + 1);
+  if (bytes.length > limits.engineAnswerMaxBytes) throw new EngineError(502, "the response is too large");
+  return bytes.toString();
 }
 
 /** Its errors are {"message": "..."}. */

@@ -26,9 +26,7 @@ export type AttachRefusal = {
 type Of<T> = { readonly connection: number } & T;
 
 export type FromWorker =
-  | Of<{ readonly kind: "hello"; readonly hello: WorkerHello }>
-  | Of<Beat>
-  | Of<{ readonly kind: "results"; readonly batch: ResultBatch }>
+  | Of<Extract<WorkerFrame, { kind: "hello" | "beat" | "results" }>>
   /** `isOver`: the process ends now; else only the connection has ended. */
   | Of<{ readonly kind: "gone"; readonly isOver: boolean }>;
 
@@ -43,11 +41,7 @@ export type Beat = {
 
 export type ToWorker =
   | Of<{ readonly kind: "welcome"; readonly clusterId: string }>
-  | Of<{ readonly kind: "refused"; readonly refusal: AttachRefusal }>
-  | Of<Lease>
-  | Of<{ readonly kind: "start"; readonly batch: StartBatch }>
-  | Of<{ readonly kind: "stop"; readonly batch: StopBatch }>
-  | Of<Forget>;
+  | Of<Extract<MemberFrame, { kind: "refused" | "lease" | "start" | "stop" | "forget" }>>;
 
 /** It may begin what it is given until limits.leaseNodeMs after `atMs`, which is when it sent its beat. */
 type Lease = { readonly kind: "lease"; readonly atMs: number };

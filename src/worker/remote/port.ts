@@ -1,7 +1,6 @@
 // Owns: what the thread that speaks to the cluster and the one that runs executions say to each other.
 
 import type { ErrorCode } from "../../base/errors.ts";
-import type { ResultBatch, StartBatch, StopBatch } from "../types.ts";
 import type { MemberFrame, OutputFrame, WorkerFrame, WorkerHello } from "./messages.ts";
 
 export type ThreadOptions = {
@@ -13,10 +12,9 @@ export type ThreadOptions = {
 };
 
 export type ToThread =
-  | { readonly kind: "results"; readonly batch: ResultBatch }
   /** Where they are to be answered, "outputs_left" says that a member has taken them. */
   | { readonly kind: "outputs"; readonly outputs: readonly OutputFrame[]; readonly isAnswered: boolean }
-  | Extract<WorkerFrame, { kind: "save" | "investigate" }>
+  | Extract<WorkerFrame, { kind: "results" | "save" | "investigate" }>
   /** It takes nothing new. */
   | { readonly kind: "leaving" }
   /** Nothing runs any more: what has ended is to reach the log within this time. Answered by "left". */
@@ -24,9 +22,7 @@ export type ToThread =
 
 export type FromThread =
   | { readonly kind: "attached"; readonly clusterId: string }
-  | { readonly kind: "start"; readonly batch: StartBatch }
-  | { readonly kind: "stop"; readonly batch: StopBatch }
-  | Extract<MemberFrame, { kind: "saved" | "heard" | "findings" }>
+  | Extract<MemberFrame, { kind: "start" | "stop" | "saved" | "heard" | "findings" }>
   | { readonly kind: "outputs_left" }
   | { readonly kind: "warn"; readonly text: string }
   | { readonly kind: "failed"; readonly code: ErrorCode; readonly message: string }

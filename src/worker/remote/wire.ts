@@ -180,21 +180,10 @@ function startFrames(batch: StartBatch): Uint8Array[] {
   return [...frames, out.take()];
 }
 
-type Start = {
-  readonly sequence: number;
-  readonly token: number;
-  readonly attempt: number;
-  readonly scheduledAtMs: number;
-  readonly past: number;
-  readonly timeoutMs: number;
-  readonly type: number;
-  readonly details: Uint8Array;
-};
-
 function startsIn(input: ByteReader): StartBatch {
   const [notAfterMs, mayGiveBack] = [finite(input.f64()), input.u8() === 1];
   const [idSpace = "", ...typeNames] = JSON.parse(input.string()) as string[];
-  const starts: Start[] = [];
+  const starts = [];
   while (input.left > 0) {
     const [sequence, token, attempt, scheduledAtMs] = [input.u48(), input.f64(), input.u16(), input.f64()];
     const [past, timeoutMs, type] = [input.u8(), input.f64(), input.u16()];
