@@ -21,6 +21,7 @@ import { test, type TestContext } from "node:test";
 import type { Client, NewJob } from "../../src/client/index.ts";
 import { underLoad } from "../support/load.ts";
 import { TOKEN, launcher, layOut, processesNaming, program, root, temporaryFolder, until, type RealNode } from "../support/processes.ts";
+import { installed, requires, rootUser } from "../support/requires.ts";
 
 const skip = process.platform !== "linux";
 const isRoot = process.getuid?.() === 0;
@@ -34,7 +35,6 @@ const bounded = { timeout: underLoad(240_000), killSignal: "SIGKILL" } as const;
 
 const PLUGIN = `import { exec, execSync } from "node:child_process";
 import { promisify } from "node:util";
-import { installed, requires, rootUser } from "../support/requires.ts";
 export const list = { type: "list", run: async ({ logger }) => {
   logger.info(String(execSync("${LIST}")).trim() + " and " + (await promisify(exec)("${LIST}")).stdout.trim());
 } };`;
