@@ -1,6 +1,6 @@
-// The floor of archiving: what it asks of LevelDB, and nothing else. For each job, a definition is read and deleted and the row that a
-// real node archived is written. There is a thread for each replica, with the state's options and synced batches as large as a
-// checkpoint's. The reads matter: LevelDB compacts a file as soon as a few hundred reads have looked there in vain.
+// Measures the minimum cost of archiving: only its LevelDB operations. For each job, it reads and deletes a definition, then writes the row
+// that a real node archived. Each replica is a thread that uses the state store's options and checkpoint-sized synced batches. The reads
+// matter, because LevelDB compacts a file once a few hundred reads have missed in it.
 
 import { ClassicLevel } from "classic-level";
 import { once } from "node:events";
@@ -16,13 +16,13 @@ type Task = { readonly bareRows: string; readonly target: string };
 type Row = [key: string, value: Uint8Array];
 
 const ENDED = { gte: "x/ended/burst-", lt: "x/ended/burst." };
-/** An archived row ends with the job's definition, which begins here. */
+/** Offset of the job's definition, which is the last part of an archived row. */
 const DEFINITION_AT = 44;
-/** Jobs at the ends of a list's commands don't fill a block: one in 64 has a row of its own. */
+/** Jobs at either end of a batch command don't fill a block, so about one job in 64 gets its own row. */
 const ALONE_EVERY = 64;
 const OPTIONS = { valueEncoding: "view", writeBufferSize: limits.stateWriteBufferBytes, maxOpenFiles: limits.stateOpenFilesMax };
 
-/** Processor time of all replicas for one job. `dataDir` belongs to a node that has stopped. */
+/** Returns the CPU time per job, summed over all replicas. `dataDir` must belong to a stopped node. */
 export async function bareRowsUs(dataDir: string, replicas: number, jobs: number): Promise<number> {
   const state = join(dataDir, readdirSync(dataDir).find((name) => name.startsWith("state-")) as string);
   const folder = mkdtempSync(join(tmpdir(), "pawl-rows-"));
@@ -44,7 +44,7 @@ export async function bareRowsUs(dataDir: string, replicas: number, jobs: number
   }
 }
 
-/** Packed into one buffer, so that the collector has nothing to do with them while they are timed. */
+/** Packs the rows into one buffer, so they cause no garbage collection during the measurement. */
 async function readRows(path: string): Promise<{ count: number; rowAt: (at: number) => Row }> {
   const level = new ClassicLevel<string, Uint8Array>(path, OPTIONS);
   const numbered = (await level.iterator(ENDED).all()).map((row) => ({ row, number: Number(row[0].slice(row[0].lastIndexOf("-") + 1)) }));
@@ -59,7 +59,7 @@ async function readRows(path: string): Promise<{ count: number; rowAt: (at: numb
   return { count: numbered.length, rowAt };
 }
 
-/** The key of the definitions that begin with this job, if any do, and how many they are. */
+/** Returns the key and job count of the definition row that starts at this job, if there is one. */
 function definitionsAt(job: number): readonly [key: string, jobs: number] | undefined {
   const block = Math.floor(job / BLOCK_JOBS);
   if (block % ALONE_EVERY === 0) return [`x/${coldKeys.definition(job, 1)}`, 1];

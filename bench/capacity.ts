@@ -1,5 +1,5 @@
-// Owns: `npm run capacity`, and the table in docs/capacity.md: what a workload needs, computed from the records in docs/benchmarks/.
-// (C1) Measured figures are read from the records, so the answers follow when a benchmark is recorded again.
+// Estimates the resources a workload needs, for `npm run capacity` and the table in docs/capacity.md.
+// (C1) Measurements are read from docs/benchmarks/, so the estimates update whenever a benchmark is recorded again.
 
 import { limits } from "../src/limits.ts";
 import { nameOf } from "./figure.ts";
@@ -10,13 +10,13 @@ const DAY_SECONDS = 86_400;
 const MIB = 2 ** 20;
 const MILLION = 1e6;
 const NODES = 3;
-/** A stored definition besides its payload: id, schedule and framing. Assumed not to compress. */
+/** Size of a stored definition without its payload: id, schedule and framing. Assumed to be incompressible. */
 const DEFINITION_BYTES = 100;
 
 export type Workload = {
-  /** That exist at the same time. */
+  /** Number of jobs that exist at the same time. */
   readonly jobs: number;
-  /** Of recurring jobs. */
+  /** Counts recurring jobs only. */
   readonly runsPerDay: number;
   readonly oneShotsPerDay: number;
   /** One-shots that are due in the same second. */
@@ -25,13 +25,13 @@ export type Workload = {
   readonly retentionDays: number;
 };
 
-/** All but `clusters` are of one node. */
+/** All values except `clusters` are per node. */
 export type Needs = {
   readonly clusters: number;
   readonly memoryMib: number;
   readonly diskMib: number;
   readonly latenessMs: number;
-  /** Until the peak is through; 0 without one. */
+  /** Time to clear the peak, or 0 if there is no peak. */
   readonly peakSeconds: number;
   readonly restartSeconds: number;
 };
@@ -75,7 +75,7 @@ function readerOf(records: Records): Read {
   };
 }
 
-/** At ten million jobs and beyond. `grown` has simpler jobs than `scale`, so only its slope is used. */
+/** Memory use from ten million jobs up. The `grown` benchmark has simpler jobs than `scale`, so only its slope is used. */
 function largeMemory(read: Read): Point[] {
   const firing = "while firing: own memory of a node";
   const before = read("grown", "schedules before growing");
@@ -88,7 +88,7 @@ function largeMemory(read: Read): Point[] {
   ];
 }
 
-/** Straight lines between measured points; the last one continues beyond them. */
+/** Interpolates linearly between measured points, and extrapolates past the last one. */
 function along(points: readonly Point[], x: number): number {
   const above = points.findIndex(([each], at) => at > 0 && each >= x);
   const to = above < 0 ? points.length - 1 : above;
@@ -100,7 +100,7 @@ function perSecond({ runsPerDay, oneShotsPerDay }: Workload): number {
   return (runsPerDay + oneShotsPerDay) / DAY_SECONDS;
 }
 
-/** What the jobs take at rest, plus what the busiest moment adds. */
+/** Memory used by idle jobs, plus the extra needed at peak load. */
 function memoryOf(workload: Workload, read: Read): number {
   const idle = read("start", "one of three: own memory");
   const million = read("start", "a million schedules: memory beyond that of an empty node: half a minute after they were submitted");
@@ -112,7 +112,7 @@ function memoryOf(workload: Workload, read: Read): number {
   return along(atRest, workload.jobs) + Math.max(ofPeak, ofRate);
 }
 
-/** The log, the jobs, the history of their runs, and what is kept of one-shots that have ended. */
+/** Disk space for the log, the jobs, their run history and retained one-shots that have finished. */
 function diskOf({ jobs, runsPerDay, oneShotsPerDay, payloadBytes, retentionDays }: Workload, read: Read): number {
   const log = read("sustained", "minute 1: disk of a node");
   const ofJobs = jobs * (read("grown", "in the end: disk for a million") / MILLION + (DEFINITION_BYTES + payloadBytes) / MIB);
@@ -121,7 +121,7 @@ function diskOf({ jobs, runsPerDay, oneShotsPerDay, payloadBytes, retentionDays 
   return log + ofJobs + retentionDays * (runsPerDay * ofRun + oneShotsPerDay * ofEnded);
 }
 
-/** The worst of the benchmarks that the workload reaches into, by rate and by size. */
+/** Returns the worst lateness among the benchmarks that apply to the workload's rate and size. */
 function latenessOf(workload: Workload, read: Read): number {
   const rate = perSecond(workload);
   const firing = "lateness p95 while firing";
@@ -134,7 +134,7 @@ function latenessOf(workload: Workload, read: Read): number {
   );
 }
 
-/** Rounded up to two digits. */
+/** Rounds up to two significant digits. */
 function roughly(value: number): string {
   const step = 10 ** (Math.floor(Math.log10(value)) - 1);
   return (Math.ceil(value / step - 1e-9) * step).toLocaleString("en", { maximumSignificantDigits: 2 });
@@ -161,7 +161,7 @@ const examples: readonly (readonly [string, Workload])[] = [
   ["1 million one-off jobs a day, all at 9:00", { ...none, jobs: MILLION, oneShotsPerDay: MILLION, peak: MILLION }],
 ];
 
-/** The table of docs/capacity.md. */
+/** Builds the table in docs/capacity.md. */
 export function exampleTable(): { readonly head: readonly string[]; readonly rows: readonly (readonly string[])[] } {
   const rows = examples.map(([name, workload]) => {
     const needs = needsOf(workload);
@@ -170,7 +170,7 @@ export function exampleTable(): { readonly head: readonly string[]; readonly row
   return { head: ["Workload", ...columns.map(([head]) => head)], rows };
 }
 
-/** "200k", "2.5M", "1_000"; undefined if the option wasn't given. */
+/** Parses a count like "200k", "2.5M" or "1_000". Returns undefined if the option wasn't given. */
 function countOf(option: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   const [, digits, unit = ""] = /^(\d+(?:\.\d+)?)([km]?)$/.exec(text.replaceAll("_", "").toLowerCase()) ?? [];

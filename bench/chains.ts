@@ -1,6 +1,6 @@
-// Owns: what it takes from the end of one job to the start of the next: chains of three for many customers beside plain jobs at the same
-// rate, and one job with a hundred thousand that run after it, which must not hold the leader's loop.
-// (C1) Both kinds take turns within one run, since a machine that others use too is not the same for long. Times are those of the nodes.
+// Measures the delay from the end of one job to the start of its dependent. Compares many three-job chains with plain jobs at the same
+// rate, then checks that a job with 100,000 dependents doesn't block the leader's event loop.
+// (C1) Plain and chained rounds alternate, because the load on a shared machine varies. Timestamps come from the nodes.
 
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -12,7 +12,7 @@ import { type BenchOptions, type Figure, known, quantile, say, type Scale } from
 import { HOLDS_FOLDER, HOLDS_WRITTEN_MS, longestHoldsMs } from "./holds.ts";
 
 const LINKS = ["a", "b", "c"];
-/** Before the first is due: everything is loaded by then. */
+/** Delay before the first job is due, long enough to load all jobs. */
 const LEAD_MS = 8_000;
 const PAGE = 1_000;
 const LINES_PER_REQUEST = 20_000;
@@ -69,7 +69,7 @@ export async function benchChains(scale: Scale, { nodes: count = 1, jobs = 10_00
   }
 }
 
-/** As many one-shots as the chains have jobs, evenly over the same time; how late each started. */
+/** Runs one-shots at the same rate as the chained jobs, and returns how late each one started. */
 async function plain(cluster: BenchCluster, node: BenchNode, { customers, seconds, leadMs }: Plan, round: number): Promise<number[]> {
   const count = LINKS.length * customers;
   const fromMs = Date.now() + leadMs;
@@ -82,7 +82,7 @@ async function plain(cluster: BenchCluster, node: BenchNode, { customers, second
   return (await done(cluster, node, `plain-${round}-`, count)).map(({ lateness_ms: ms }) => ms);
 }
 
-/** From each end to the start of the next in its chain. */
+/** Returns the delay from each job's end to the start of the next job in its chain. */
 async function chained(cluster: BenchCluster, node: BenchNode, { customers, seconds, leadMs }: Plan, round: number): Promise<number[]> {
   const fromMs = Date.now() + leadMs;
   const idOf = (link: number, customer: number): string => `chain-${round}-${customer}-${LINKS[link]}`;
@@ -100,7 +100,7 @@ async function chained(cluster: BenchCluster, node: BenchNode, { customers, seco
   return Array.from({ length: customers }, (_, at) => [gapOf(1, at), gapOf(2, at)]).flat();
 }
 
-/** One end that releases all of them. */
+/** Measures a fan-out: one job finishes and releases all the others. */
 async function fanned(cluster: BenchCluster, node: BenchNode, { fan, leadMs }: Plan, holds: string): Promise<Figure[]> {
   const atMs = Date.now() + 2 * leadMs;
   const after = Array.from({ length: fan }, (_, at) => ({ job_id: `fan-0-${at}`, job_type: WORK, depends_on: [{ job_id: "fan-first" }] }));
@@ -136,7 +136,7 @@ async function send(cluster: BenchCluster, node: BenchNode, lines: readonly Line
   }
 }
 
-/** The executions of all jobs with ids that begin so, once they have completed. */
+/** Waits for all jobs with this id prefix to complete, and returns their executions. */
 async function done(cluster: BenchCluster, node: BenchNode, prefix: string, count: number): Promise<Execution[]> {
   for (const untilMs = performance.now() + DRAIN_MAX_MS; performance.now() < untilMs; await wait(500)) {
     let left = 0;

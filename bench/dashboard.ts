@@ -1,10 +1,10 @@
-// Owns: what the dashboard's questions cost a node that holds ten million schedules: how soon each is answered, how long it holds the loops
-// of the core and the face, and how much more the core has to do when many dashboards are open while jobs fire (onlookers.ts).
-// (D1) Questions that look for one job among all: it is the last of the table, or there is none. A page may end before the search does
-//      (src/cluster/answers/joblist.ts, J1), so these are told a second time, from the first page to the last. They come first: until
-//      one has looked through the whole table, jobs of a prefix are pages that end early too.
-// (D2) Every question is asked again and again, as pages do. What only the first one costs is told by the first looks after the start, once
-//      the node has done what a start leaves it to do: to read again which jobs have ended, and the first checkpoint.
+// Measures the cost of dashboard queries on a node with ten million schedules: response times, how long they block the core and main
+// threads, and the extra load on the core from many open dashboards while jobs fire.
+// (D1) Searches match either the last job in the table or none. A page may end before the search does (src/cluster/answers/joblist.ts, J1),
+//      so each search is also timed across all its pages. Searches run first, because prefix queries also return short pages until the
+//      whole table has been scanned once.
+// (D2) Every query is repeated, as the dashboard does when it polls. The cost of the first call is measured separately, after the node has
+//      finished its startup work: rereading which jobs have ended, and writing the first checkpoint.
 
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -34,7 +34,7 @@ type Plan = {
   readonly perSecond: number;
   readonly asks: number;
   readonly settleMs: number;
-  /** In a browser, after the first time. */
+  /** How many times to reload the dashboard in a browser after the first load. */
   readonly openings: number;
   readonly looking: Looking;
 };
@@ -42,7 +42,7 @@ type Place = { readonly cluster: BenchCluster; readonly node: BenchNode; readonl
 
 const later = (hours: number): string => encodeURIComponent(new Date(Date.now() + hours * HOUR_MS).toISOString());
 
-/** By name; the path is made anew each time, since it tells the time. */
+/** Each path is built per request, because it may contain the current time. */
 const questions: readonly (readonly [name: string, path: () => string])[] = [
   ["activity of a day", () => `/activity?from=${later(-24)}&step_minutes=15`],
   ["forecast of a day", () => "/forecast"],
@@ -55,10 +55,10 @@ const questions: readonly (readonly [name: string, path: () => string])[] = [
   ["what this node is called", () => "/auth/me"],
 ];
 
-/** (D2) Of what the overview and the list of jobs ask. */
+/** The queries of the overview and the job list, whose first call is timed separately (D2). */
 const firstLooks = questions.slice(0, 4);
 
-/** (D1) */
+/** Worst-case searches, which match the last job or none (D1). */
 const searches: readonly (readonly [name: string, path: string])[] = [
   ["jobs that failed last: the last of all", "/jobs?last_status=failed&recent=24"],
   ["jobs that were cancelled last: none", "/jobs?last_status=cancelled"],
@@ -68,7 +68,7 @@ const searches: readonly (readonly [name: string, path: string])[] = [
   ["jobs by prefix: none", "/jobs?prefix=nobody-"],
 ];
 
-/** "full" asks one node with ten million schedules, of which `rate` fire each second in the end. */
+/** At "full" scale, queries one node with ten million schedules. In the last phase, `rate` of them fire per second. */
 export async function benchDashboard(scale: Scale, { jobs = limits.jobsMax, rate = 50_000 }: BenchOptions): Promise<Figure[]> {
   const few = { dashboards: 3, rounds: 1, seconds: 0.3 };
   const looking = { dashboards: 50, rounds: 5, seconds: 10, perSecond: rate };
@@ -120,7 +120,7 @@ async function searchedTexts(place: Place, { jobs, asks }: Plan): Promise<Figure
   const memoryMib = (): number => memoryOf(node.pid)?.anonymousMib ?? Number.NaN;
   const beforeMib = memoryMib();
   const first = await timed(place, 1, firstSearch.name, (at) => searchText(cluster, node, firstSearch, at));
-  // The aim for the time is that of repeated searches.
+  // The latency target applies only to repeated searches.
   const figures = first.map(({ aim, ...figure }): Figure => (figure.figure === "p99" || aim === undefined ? figure : { ...figure, aim }));
   for (const search of laterSearches(jobs)) {
     if (search.name.includes("again")) await searchText(cluster, node, search, 0);
@@ -133,7 +133,7 @@ function asked(place: Place, times: number, name: string, path: () => string): P
   return timed(place, times, name, () => ask(place.cluster, place.node, path()));
 }
 
-/** One after the other, with a little time between them. */
+/** Times sequential calls, with a short pause between them. */
 async function timed({ node, holds }: Place, times: number, name: string, once: (at: number) => Promise<unknown>): Promise<Figure[]> {
   const tookMs: number[] = [];
   const spans: (readonly [fromMs: number, toMs: number])[] = [];
@@ -165,7 +165,7 @@ async function timed({ node, holds }: Place, times: number, name: string, once: 
   );
 }
 
-/** From the first page until something is found, or to the last one. */
+/** Times a search that follows the pages until it finds a job or reaches the end. */
 async function searched({ cluster, node }: Place, name: string, path: string): Promise<Figure[]> {
   const headers = { authorization: `Bearer ${cluster.token}` };
   const sinceMs = performance.now();
@@ -191,7 +191,7 @@ async function searched({ cluster, node }: Place, name: string, path: string): P
   );
 }
 
-/** The last job of the table, which has a label and has failed. */
+/** Adds a labeled, failing job as the last row of the table. */
 async function addLast({ cluster, node }: Place): Promise<void> {
   const job = { job_id: LAST, job_type: WORK, schedule: { every: "PT24H" }, labels: { place: "last" }, retry: { max_attempts: 1 } };
   await ask(cluster, node, "/jobs", "POST", { ...job, payload: { fails: true } });

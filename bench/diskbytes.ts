@@ -1,9 +1,9 @@
-// Owns: how much a folder holds, while a running node makes and removes what is in it.
+// Measures the size of a folder while a running node creates and deletes files in it.
 
 import { readdirSync, statSync, type Dirent } from "node:fs";
 import { join } from "node:path";
 
-/** Bytes of all files below a folder; what goes meanwhile counts as none. */
+/** Returns the total size of all files under a folder. Files deleted during the scan count as 0. */
 export function bytesIn(folder: string): number {
   return entriesOf(folder).reduce((sum, entry) => {
     const path = join(folder, entry.name);

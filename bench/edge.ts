@@ -1,4 +1,4 @@
-// Owns: what one node does on a small machine: many schedules in little memory and half a processor, and a start after it was switched off.
+// Measures one node on a small machine: many schedules with little memory and half a CPU, and a restart after a crash.
 
 import { setTimeout as wait } from "node:timers/promises";
 import { load } from "./bulkload.ts";
@@ -44,7 +44,7 @@ async function measured(cluster: BenchCluster, plan: Plan, machine: SmallMachine
     await wait(Math.min(10, plan.seconds) * 1_000);
     return scrape(cluster, again);
   });
-  // One-shots have ended meanwhile: of the mix one in ten, within a day.
+  // Some one-shots have finished by now: they make up a tenth of the mix and are due within a day.
   const kept = after.get("pawl_jobs") ?? 0;
   if (kept < 0.99 * (plan.jobs + plan.ticks)) throw new Error(`${kept} of ${plan.jobs + plan.ticks} schedules were there after the kill`);
   return known([

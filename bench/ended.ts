@@ -1,7 +1,7 @@
-// Owns: whether a node's disk stays level while very many one-shots are created, run and forgotten.
-// (G1) The clock is the benchmark's, and a day of it some seconds: at each end of a day the wall clock alone is set forward, while nothing
-//      is under way. What is paced by the second keeps its pace, so that for each job that ended there is as much of it as in true days.
-// (G2) The clock goes faster than the true one only while node and disk keep up with it: a write that seems to hang ends a node.
+// Checks that a node's disk usage stays flat while large numbers of one-shots are created, run and expired.
+// (G1) The benchmark controls the clock, and a day lasts a few seconds. At the end of each day, with no jobs in progress, only the wall
+//      clock jumps forward. Per-second background work keeps its rate, so each finished job gets as much of it as in real time.
+// (G2) The clock outruns real time only while the node and disk keep up, because a node exits if a write appears to hang.
 
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -55,7 +55,7 @@ class Load {
   private readonly writer = new BulkWriter();
   private readonly spec;
   private turnedMs = performance.now();
-  /** How many writes the log has had, and for how long it has had no further one, by the moved clock. */
+  /** The log's write count, and how long it has been unchanged in simulated time. */
   private writes = 0;
   private writingMs = 0;
 
@@ -94,14 +94,14 @@ class Load {
     this.node.make(count, writer.take());
   }
 
-  /** (G1) */
+  /** Waits for jobs in progress, then skips the wall clock to the next day (G1). */
   private async endDay(): Promise<void> {
     const { clock, plan } = this;
     await this.turnsUntil(() => this.node.underWay === 0);
     clock.skip(DAY_MS - plan.daySeconds * 1_000);
   }
 
-  /** (G2) */
+  /** Advances the clock until the condition holds, slowing to real time if the node falls behind (G2). */
   private async turnsUntil(isReached: () => boolean): Promise<void> {
     const most = this.plan.perSecond;
     while (!isReached()) {
@@ -151,7 +151,7 @@ function figures(samples: readonly Sample[], { perSecond }: Plan): Figure[] {
   ];
 }
 
-/** Of a part of the run: means, and how many jobs were forgotten a second. */
+/** Returns the averages for part of the run, and the number of jobs that expired per second. */
 function told(part: readonly Sample[]): { readonly mib: number; readonly kept: number; readonly forgotten: number } {
   const [first, last] = [part[0] as Sample, part.at(-1) as Sample];
   const mean = (of: (each: Sample) => number): number => part.reduce((sum, each) => sum + of(each), 0) / part.length;

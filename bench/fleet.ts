@@ -1,5 +1,5 @@
-// Owns: many workers that are no members, as one process can have them: each with its own connection and attachment, as `pawl worker` has
-// them (src/worker/remote), and executors that answer at once.
+// Simulates many remote workers in one process. Like `pawl worker`, each has its own connection and attachment, but its runs complete
+// instantly.
 
 import { setTimeout as wait } from "node:timers/promises";
 import { limits } from "../src/limits.ts";
@@ -13,7 +13,7 @@ import type { BenchCluster, BenchNode } from "./cluster.ts";
 type FleetWorker = { readonly line: MemberLine; readonly attachment: Attachment };
 
 export class Fleet {
-  /** Of first attempts, from the due time to the worker. */
+  /** Delay from the due time until a first attempt reaches its worker. */
   latenessMs: number[] = [];
   private readonly workers: readonly FleetWorker[];
   private isOver = false;
@@ -25,7 +25,7 @@ export class Fleet {
     void this.live();
   }
 
-  /** Each runs jobs of this type alone. Resolves when all of them are attached. */
+  /** Starts workers that run only this job type. Resolves when all of them are attached. */
   static async start(cluster: BenchCluster, nodes: readonly BenchNode[], count: number, type: string): Promise<Fleet> {
     const fleet = new Fleet(cluster, nodes, count, type);
     while (fleet.workers.some(({ attachment }) => !attachment.isAttached)) await wait(limits.workerBeatsMs);
@@ -66,7 +66,7 @@ export class Fleet {
     return { count, sequences, tokens, outcomes: new Uint8Array(count), startAtMs: atMs, endAtMs: atMs, texts: undefined };
   }
 
-  /** Beats spread over the second, as those of many machines are. */
+  /** Sends heartbeats spread across each second, as separate machines would. */
   private async live(): Promise<void> {
     const sliceMs = 20;
     const slices = limits.workerBeatMs / sliceMs;
@@ -76,7 +76,7 @@ export class Fleet {
     }
   }
 
-  /** All at once, without a word. */
+  /** Disconnects all workers at once, without a graceful shutdown. */
   async vanish(): Promise<void> {
     this.isOver = true;
     await Promise.all(this.workers.map(({ line }) => line.close()));

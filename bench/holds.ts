@@ -1,13 +1,13 @@
-// Owns: how long the loops of a node's threads are held, for bench/dashboard.ts, which has the node load this file before its own program.
-// (H1) A timer looks each millisecond how long its loop was busy since it looked last. Only a turn that held the loop can make that much
-//      more than a millisecond. What the thread waited for a processor meanwhile is taken off, since this machine is not idle.
-// (H2) Each thread writes to a file of its own, a few times a second, and only what lasted: `<when it ended> <milliseconds>` a line.
+// Measures how long a node's event loops are blocked. Benchmarks preload this file into the node.
+// (H1) Every millisecond, a timer checks how long its loop was busy since the last check. Much more than a millisecond means that the loop
+//      was blocked. Time spent waiting for a CPU is subtracted, because the machine isn't idle.
+// (H2) A few times a second, each thread appends its longer stalls to its own file, one `<end time> <milliseconds>` per line.
 
 import { appendFileSync, mkdirSync, openSync, readFileSync, readSync } from "node:fs";
 import { join } from "node:path";
 import { isMainThread } from "node:worker_threads";
 
-/** The folder of the files, in the environment of the node. */
+/** The node's environment variable that names the output folder. */
 export const HOLDS_FOLDER = "BENCH_HOLDS";
 const LOOK_MS = 1;
 const TOLD_FROM_MS = 1.5;
@@ -15,7 +15,7 @@ const WRITE_MS = 100;
 
 export type Thread = "core" | "face";
 
-/** How long this thread has been ready to run without a processor, in milliseconds; 0 where Linux does not tell. */
+/** Returns a function that reads how many milliseconds this thread has waited for a CPU. Always 0 outside Linux. */
 function waiting(): () => number {
   if (process.platform !== "linux") return () => 0;
   const file = openSync("/proc/thread-self/schedstat", "r");
@@ -39,7 +39,7 @@ function watch(file: string): void {
   }, WRITE_MS).unref();
 }
 
-/** The longest hold of a thread in each of these spans; 0 where none lasted. The last one must be over for HOLDS_WRITTEN_MS. */
+/** Returns the thread's longest stall in each span, or 0 for none. Wait `HOLDS_WRITTEN_MS` after the last span before calling. */
 export function longestHoldsMs(folder: string, thread: Thread, spans: readonly (readonly [fromMs: number, toMs: number])[]): number[] {
   const lines = readFileSync(join(folder, thread), "utf8").trimEnd().split("\n");
   const holds = lines.map((line) => line.split(" ").map(Number) as [atMs: number, heldMs: number]);
@@ -49,7 +49,7 @@ export function longestHoldsMs(folder: string, thread: Thread, spans: readonly (
   });
 }
 
-/** From the end of a span to when all of it can be read. */
+/** How long to wait after a span ends until all of its stalls are on disk. */
 export const HOLDS_WRITTEN_MS = 3 * WRITE_MS;
 
 const folder = process.env[HOLDS_FOLDER];

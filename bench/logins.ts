@@ -1,10 +1,10 @@
-// Owns: whether people who try passwords make jobs late: two hundred wrong logins a second beside jobs that fire, and beside the same jobs
-// as many requests that are refused for want of a token.
-// (O1) Both take turns within one run, since a machine that others use too is not the same for long.
-// (O2) The logins come from many addresses, as those of an attacker do: from one alone nearly all would only be told to wait.
-// (O3) Each login is a request, too, and its client is on the same processors: any two hundred connections a second make jobs later. So the
-//      same client asks as often in both halves, and what is left is due to passwords. How late jobs are without it is told besides.
-// (O4) Counting begins a moment after the first: the first password of many is worked out at once, as that of a person would be.
+// Measures whether password guessing delays jobs. Compares lateness under 200 failed logins a second with lateness under the same rate of
+// requests that are rejected for having no token.
+// (O1) The two loads alternate within one run, because the load on a shared machine varies.
+// (O2) Logins come from many addresses, like an attacker's. From a single address, nearly all would just be throttled.
+// (O3) The client shares the node's CPUs, so any 200 connections a second delay jobs. Sending the same rate in both phases isolates the
+//      cost of checking passwords. Lateness without any requests is also reported.
+// (O4) Measuring starts shortly after the first login, because the first password is hashed right away, as a real user's would be.
 
 import { request } from "node:http";
 import { setTimeout as wait } from "node:timers/promises";
@@ -66,10 +66,10 @@ function p99Ms(spans: readonly Pair[]): number {
   return 1000 * percentiles(spans, "pawl_start_lateness_seconds").evenlyAt(0.99);
 }
 
-/** `answers`: their number by status; 401 for a wrong password, 429 and 503 where nobody looked at it. */
+/** `answers` counts responses by status: 401 for a wrong password, 429 or 503 if the password wasn't checked. */
 type Ask = { readonly path: string; readonly prefix: string; readonly answers: Map<number, number> };
 
-/** One by one, as they come from callers who do not know of each other. */
+/** Sends requests at a steady rate without waiting for responses, as independent callers would. */
 async function askOften(node: BenchNode, { logins, seconds, leadSeconds }: Plan, ask: Ask): Promise<void> {
   const sinceMs = performance.now();
   const tries: Promise<void>[] = [];
@@ -82,7 +82,7 @@ async function askOften(node: BenchNode, { logins, seconds, leadSeconds }: Plan,
 
 function askOnce({ api }: BenchNode, { path, prefix, answers }: Ask, at: number): Promise<void> {
   return new Promise((resolve, reject) => {
-    // Linux alone has all of 127.0.0.0/8.
+    // Only Linux treats all of 127.0.0.0/8 as loopback.
     const from = process.platform === "linux" ? { localAddress: `127.0.0.${1 + (at % ADDRESSES)}` } : {};
     const headers = { "content-type": "application/json" };
     const sent = request(`${api}${path}`, { method: "POST", headers, agent: false, ...from });

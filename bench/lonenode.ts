@@ -1,5 +1,4 @@
-// Owns: a node without others, without an HTTP API and without executors, whose clock is the benchmark's: the real replica on its real
-// disk. What it starts has completed at once.
+// A single node on the benchmark's clock: a real replica and disk, but no HTTP API or executors. Its runs complete instantly.
 
 import { assemble, type Assembled } from "../src/cluster/assemble.ts";
 import { usualPace, type Pace } from "../src/cluster/time/pace.ts";
@@ -27,10 +26,10 @@ export type LoneNodeOptions = {
 
 export class LoneNode {
   readonly assembled: Assembled;
-  /** Creates that were not answered yet, in jobs. */
+  /** Number of jobs submitted but not yet acknowledged. */
   private asked = 0;
   private made = 0;
-  /** What it could not go on after. */
+  /** The fatal error, if the node has failed. */
   private broken: Error | undefined;
   private readonly disk: LevelDisk;
 
@@ -73,24 +72,24 @@ export class LoneNode {
     return node;
   }
 
-  /** Jobs that were sent or made and have not ended. Throws when the node has failed. */
+  /** Number of submitted jobs that haven't finished. Throws if the node has failed. */
   get underWay(): number {
     if (this.broken !== undefined) throw this.broken;
     return this.asked + this.assembled.replica.state.jobs.pool.count;
   }
 
-  /** Jobs that have ended, forgotten ones too. */
+  /** Number of finished jobs, including those that have expired. */
   get ended(): number {
     return this.made - this.assembled.replica.state.jobs.pool.count;
   }
 
-  /** Jobs of one batch (src/jobs/bulk.ts). */
+  /** Creates one batch of jobs (see src/jobs/bulk.ts). */
   make(count: number, batch: Uint8Array<ArrayBuffer>): void {
     this.asked += count;
     this.send(count, batch, false);
   }
 
-  /** A disk that took too long leaves in doubt what was written: then they are sent again, and those that are there are refused. */
+  /** After a disk timeout the outcome is unknown, so the batch is resent. Jobs that already exist are then rejected. */
   private send(count: number, batch: Uint8Array<ArrayBuffer>, isAgain: boolean): void {
     const change: Change = { kind: "create_many", batch };
     this.assembled.replica.submit(change, undefined, batch.length, (outcome) => {

@@ -1,4 +1,4 @@
-// Owns: a clock that a benchmark moves, for what takes a node hours: its timers go by it, and days pass when the benchmark says so.
+// A manually advanced clock with its own timers, so a benchmark can fast-forward through hours or days.
 
 import { realSystem, type System, type Timer } from "../src/system.ts";
 
@@ -29,14 +29,14 @@ export class MovedClock implements System {
     return { cancel: () => void this.timers.delete(timer) };
   }
 
-  /** Time goes on, and timers run whose time has come. */
+  /** Advances time and runs the timers that are due. */
   move(byMs: number): void {
     this.nowMs += byMs;
     const due = [...this.timers].filter(({ atMs }) => atMs <= this.nowMs).sort((a, b) => a.atMs - b.atMs);
     for (const timer of due) if (this.timers.delete(timer)) timer.run();
   }
 
-  /** The wall clock alone is set forward. */
+  /** Advances only the wall clock. */
   skip(byMs: number): void {
     this.aheadMs += byMs;
   }

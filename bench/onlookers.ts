@@ -1,7 +1,7 @@
-// Owns: many open dashboards beside a cluster that works, as browsers would have them: each has the stream of live figures and asks what
-// its page shows, as often as the page does (src/dashboard/pages); and how much more the leader's core has to do for them.
-// (O1) Spans with and without them take turns, since a machine that others use too is not the same for long. What the core used
-//      beyond the processor time of its executions, by the spans before and after, is what the dashboards cost; the median is told.
+// Simulates many open dashboards on a busy cluster, and measures the extra load on the leader's core. Each dashboard streams live
+// statistics and polls the same queries as its real page, at the same rate.
+// (O1) Periods with and without dashboards alternate, because the load on a shared machine varies. The dashboards' cost is the core's CPU
+//      time minus the cost of its executions, estimated from the periods before and after. The median is reported.
 
 import { setTimeout as wait } from "node:timers/promises";
 import { Pool } from "undici";
@@ -15,7 +15,7 @@ export type Looking = {
   readonly dashboards: number;
   readonly rounds: number;
   readonly seconds: number;
-  /** Executions that are due. */
+  /** Executions due per second. */
   readonly perSecond: number;
 };
 
@@ -25,7 +25,7 @@ const HOUR_MS = 3_600_000;
 const STEP_MS = 300_000;
 const SETTLE_SHARE = 0.1;
 
-/** Pages cut what they show into whole steps, so that those who look at the same time ask the same. */
+/** Pages round their time ranges to whole steps, so concurrent viewers send identical queries. */
 function instant(hours: number): string {
   return encodeURIComponent(new Date(Math.floor(Date.now() / STEP_MS) * STEP_MS + hours * HOUR_MS).toISOString());
 }
@@ -40,7 +40,7 @@ const overview: readonly Poll[] = [
 const jobs: readonly Poll[] = [{ path: () => "/jobs?recent=24&limit=100", everyMs: 10_000 }];
 const ticks: readonly Poll[] = [{ path: () => "/jobs?prefix=tick-&recent=24&limit=100", everyMs: 10_000 }];
 const forecast: readonly Poll[] = [{ path: () => `/forecast?to=${instant(24)}`, everyMs: 15_000 }];
-/** Of ten people six look at the overview. */
+/** Six in ten viewers are on the overview. */
 const pages = [overview, jobs, overview, ticks, overview, overview, forecast, overview, jobs, overview];
 
 class Onlookers {
@@ -69,7 +69,7 @@ class Onlookers {
     const { signal } = this.stop;
     const headers = { ...this.headers, "cache-control": `max-age=${Math.floor((0.8 * everyMs) / 1_000)}` };
     await this.unlessStopped(async () => {
-      // They were not all opened at the same moment.
+      // Stagger the dashboards, since real ones aren't all opened at once.
       await wait(Math.random() * everyMs, undefined, { signal });
       for (;;) {
         const asked = path();
@@ -101,7 +101,7 @@ class Onlookers {
 
 type Span = { readonly usedS: number; readonly completed: number };
 
-/** What the core's processor time was, and how many executions completed meanwhile. */
+/** Measures the core's CPU time and the number of completed executions over a period. */
 async function spanOf(cluster: BenchCluster, node: BenchNode, seconds: number): Promise<Span> {
   const before = await scrape(cluster, node);
   const ranS = coreRanOf(node.pid) ?? Number.NaN;
@@ -112,7 +112,7 @@ async function spanOf(cluster: BenchCluster, node: BenchNode, seconds: number): 
   return { usedS, completed };
 }
 
-/** (O1) */
+/** Measures the extra CPU time that open dashboards cost the core (O1). */
 export async function burden(cluster: BenchCluster, node: BenchNode, looking: Looking): Promise<Figure[]> {
   const { dashboards, rounds, seconds, perSecond } = looking;
   const alone = [await spanOf(cluster, node, seconds)];

@@ -1,7 +1,7 @@
-// Owns: how soon the dashboard can be used in a browser beside the node: from the navigation to a link with a one-time code until the
-// sentence at the top has its figures, and until all of the overview is there.
-// (P1) The page tells the moment itself, by its own clock, when it has drawn what was waited for.
-// (P2) Each opening is somebody else's: nothing is in the browser's cache, and nobody is signed in.
+// Measures the dashboard's load time in a local browser: from opening a sign-in link until the headline shows its statistics, and until the
+// whole overview is rendered.
+// (P1) The page records the render times itself, using its own clock.
+// (P2) Each load acts as a new visitor, with an empty cache and no session.
 
 import type { Browser } from "playwright-core";
 import { launch, onThisMachine } from "../test/dashboard/chromium.ts";
@@ -9,7 +9,7 @@ import { ask } from "./asking.ts";
 import type { BenchCluster, BenchNode } from "./cluster.ts";
 import { type Figure, figuresOf, known, quantile, say } from "./figure.ts";
 
-/** (P1) The sentence's figures, and the last section of the overview. */
+/** Records when the headline's statistics and the overview's last section are rendered (P1). */
 const DRAWN = `globalThis.drawn = Promise.all([".facts b", ".two section"].map((wanted) => new Promise((resolve) => {
   const look = () => requestAnimationFrame(() => {
     if (document.querySelector(wanted) === null) look();
@@ -20,7 +20,7 @@ const DRAWN = `globalThis.drawn = Promise.all([".facts b", ".two section"].map((
 
 type Opened = readonly [figuresMs: number, allMs: number];
 
-/** Nothing where there is no Chromium. */
+/** Returns no results if Chromium isn't installed. */
 export async function opened(cluster: BenchCluster, node: BenchNode, times: number): Promise<Figure[]> {
   const path = onThisMachine();
   if (path === undefined) {
@@ -38,7 +38,7 @@ export async function opened(cluster: BenchCluster, node: BenchNode, times: numb
   }
 }
 
-/** (P2) */
+/** Loads the dashboard in a fresh browser context (P2). */
 async function open(browser: Browser, cluster: BenchCluster, node: BenchNode): Promise<Opened> {
   const { code } = await ask<{ code: string }>(cluster, node, "/auth/codes", "POST", {});
   const context = await browser.newContext({ viewport: { width: 1280, height: 900 } });

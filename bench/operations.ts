@@ -1,5 +1,5 @@
-// Owns: what one command on ten million jobs takes, and what it does to others meanwhile: how late jobs of another queue start while all
-// the others are paused, and resumed, beside the spans before and after it in the same run.
+// Measures how long it takes to pause and resume ten million jobs, and how late jobs in another queue start during the operation, compared
+// with before and after it.
 
 import { setTimeout as wait } from "node:timers/promises";
 import { limits } from "../src/limits.ts";
@@ -10,7 +10,7 @@ import { fill } from "./filled.ts";
 import { percentiles, scrape } from "./scrape.ts";
 import { caughtUp } from "./ticking.ts";
 
-/** Whoever starts later than this is a one-shot whose time came while it was paused. */
+/** Any run later than this is a one-shot that came due while paused. */
 const CAUGHT_UP_S = 1;
 const LATENESS = "pawl_start_lateness_seconds";
 const LOOK_MS = 250;
@@ -47,7 +47,7 @@ export async function benchOperations(scale: Scale, { jobs = limits.jobsMax, rat
   }
 }
 
-/** Recurring jobs of one second, whose lateness is told: the others have longer periods, and are few at a time. */
+/** Adds the once-a-second jobs whose lateness is reported. The remaining jobs have longer periods, so few are due at a time. */
 async function addOthers(cluster: BenchCluster, node: BenchNode, count: number): Promise<void> {
   const lines = Array.from({ length: count }, (_, at) =>
     JSON.stringify({
@@ -63,7 +63,7 @@ async function addOthers(cluster: BenchCluster, node: BenchNode, count: number):
   };
   let response = await send();
   let answer = await response.text();
-  // A new cluster takes a queue once it knows that all of it is of the newest version.
+  // A new cluster accepts queues only once it knows that every node runs the latest version.
   for (; answer.includes("upgrade_pending"); await wait(LOOK_MS)) {
     response = await send();
     answer = await response.text();

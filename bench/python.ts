@@ -1,5 +1,5 @@
-// Measures how many no-ops one Python worker process runs a second, and what each costs it and the members.
-// The jobs wait in a paused queue first, so that submitting them isn't part of the measurement.
+// Measures how many no-op jobs one Python worker runs per second, and the CPU cost per run on the worker and the members. The jobs wait in
+// a paused queue first, so submitting them isn't part of the measurement.
 
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";

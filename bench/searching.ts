@@ -1,5 +1,5 @@
-// The searches for a text that `--only dashboard` makes. Each follows the cursors until it has a screen of jobs or reaches the end,
-// as the list of jobs does, so a page that ends early doesn't count as an answer.
+// The text searches of `--only dashboard`. Like the job list, each follows cursors until it has a screenful of jobs or reaches the end, so
+// a short page doesn't count as a complete result.
 
 import type { BenchCluster, BenchNode } from "./cluster.ts";
 
@@ -7,12 +7,12 @@ const SCREEN_JOBS = 25;
 const SEARCH_MAX_MS = 900_000;
 const TYPED = "zz-last";
 
-/** `text` gets the number of the repetition. `found` is how many jobs there must be, where that doesn't depend on the size. */
+/** `text` takes the iteration number. `found` is the expected number of matches, if that doesn't depend on the job count. */
 export type TextSearch = { readonly name: string; readonly text: (at: number) => string; readonly found?: number };
 
 export const firstSearch: TextSearch = { name: "search, the first since the start", text: () => "nowhere", found: 0 };
 
-/** One whose name has "again" is made once before it is timed. */
+/** A search with "again" in its name runs once as a warm-up before it is timed. */
 export function laterSearches(jobs: number): readonly TextSearch[] {
   return [
     { name: "search again: none", text: () => "nowhere", found: 0 },

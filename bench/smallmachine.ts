@@ -1,5 +1,4 @@
-// Owns: a machine that is smaller than this one, for programs that are to show what they do there: control groups of Linux, of version 2
-// or 1, whichever has the controllers of memory and processors here. Only root may make them.
+// Emulates a small machine with Linux cgroups (v1 or v2, whichever has the memory and CPU controllers). Requires root.
 
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -15,7 +14,7 @@ type Group = {
   readonly bounds: readonly (readonly [file: string, value: string | number])[];
 };
 
-/** Where the bounds are kept, and where the highest memory is read; the first that is there counts. */
+/** Returns the cgroups and their limits, using v1 if it is present. Peak memory is read from the first group. */
 function groupsFor({ memoryMib, cores }: Size, name: string): readonly Group[] {
   const [bytes, quotaUs] = [memoryMib * 2 ** 20, Math.round(cores * PERIOD_US)];
   const cpu = ["cpu", "cpu,cpuacct"].find((each) => existsSync(join(ROOT, each, "cpu.cfs_quota_us"))) ?? "cpu";
@@ -56,7 +55,7 @@ export class SmallMachine {
     this.groups = groups;
   }
 
-  /** Undefined where this process may make none. */
+  /** Returns undefined if this process can't create cgroups. */
   static make(size: Size): SmallMachine | undefined {
     const machine = new SmallMachine(groupsFor(size, `pawl-bench-${process.pid}`));
     try {
@@ -71,20 +70,20 @@ export class SmallMachine {
     }
   }
 
-  /** What to put before a command so that it runs there, as the same process. */
+  /** A command prefix that joins the cgroups and then execs the command, keeping its pid. */
   get enter(): readonly string[] {
     const lists = this.groups.map(({ folder }) => join(folder, "cgroup.procs"));
     return ["/bin/sh", "-c", `n=${lists.length}; while [ $n -gt 0 ]; do echo $$ >"$1"; shift; n=$((n-1)); done; exec "$@"`, "sh", ...lists];
   }
 
-  /** The highest memory of all in it, with what the system keeps of files as long as nobody needs the room. */
+  /** Peak memory of all processes in the cgroup, including the page cache. */
   get peakMib(): number {
     const { folder } = this.groups[0] as Group;
     const file = ["memory.peak", "memory.max_usage_in_bytes"].map((name) => join(folder, name)).find(existsSync);
     return file === undefined ? Number.NaN : Number(readFileSync(file, "utf8")) / 2 ** 20;
   }
 
-  /** All that ran there must have ended. */
+  /** All processes in the cgroups must have exited first. */
   remove(): void {
     for (const { folder } of this.groups) if (existsSync(folder)) rmdirSync(folder);
   }

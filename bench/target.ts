@@ -29,7 +29,7 @@ export async function startTarget(): Promise<Target> {
   };
 }
 
-/** The length of the first request in `text`; infinite while its head is incomplete. */
+/** Returns the length of the first request in `text`, or Infinity while its headers are incomplete. */
 function requestLength(text: string): number {
   const headEnd = text.indexOf("\r\n\r\n");
   if (headEnd < 0) return Number.POSITIVE_INFINITY;

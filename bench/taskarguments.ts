@@ -1,5 +1,4 @@
-// Owns: what is typed behind `npm run TASK --`, read alike for all of the project's tasks. What a task does not know is refused in one line
-// that says what there is, with 2.
+// Parses the arguments after `npm run TASK --`. An unknown argument prints the valid choices and exits with status 2.
 
 import { parseArgs, type ParseArgsOptionsConfig } from "node:util";
 
@@ -12,7 +11,7 @@ function list(names: readonly string[]): string {
   return `${names.length === 1 ? "there is" : "there are"} ${names.join(", ")}`;
 }
 
-/** The options, and the words that stand by themselves; with `names`, only these. */
+/** Parses options and positional arguments. If `names` is given, only those positionals are allowed. */
 export function taskArguments<const Options extends ParseArgsOptionsConfig>(options: Options, names?: readonly string[]) {
   const flags = list(Object.keys(options).map((name) => `--${name}`));
   const { tokens } = parseArgs({ options, strict: false, allowPositionals: true, tokens: true });
@@ -28,14 +27,14 @@ export function taskArguments<const Options extends ParseArgsOptionsConfig>(opti
   return parseArgs({ options, allowPositionals: true });
 }
 
-/** Refuses what is not among `names`. */
+/** Exits with an error unless `text` is one of `names`. */
 export function known(option: string, text: string, names: readonly string[], flags = ""): void {
   if (names.includes(text)) return;
   const there = names.length === 0 ? flags : list(names);
   refuse(`${option}${option && ": "}there is no "${text}"; ${there}`);
 }
 
-/** The number above 0 of an option; thousands may be parted by "_". */
+/** Parses an option's value as a positive number. Allows "_" as a thousands separator. */
 export function positive(option: string, text: string, isWhole = true): number {
   const value = Number(text.replaceAll("_", ""));
   if (value > 0 && Number.isFinite(value) && (!isWhole || Number.isSafeInteger(value))) return value;

@@ -1,4 +1,4 @@
-// Owns: what waiting costs others: a thousand executions a second, without and then with a million due jobs that no node can take.
+// Measures how a backlog affects other jobs: 1,000 runs a second, with and without a million due jobs that no node can run.
 
 import { setTimeout as wait } from "node:timers/promises";
 import { load } from "./bulkload.ts";

@@ -1,6 +1,5 @@
-// Owns: what workers that are no members cost the cluster: many that have nothing to do, some that do all the work, and many that are gone
-// from one moment to the next.
-// (W1) The same load is run by the members, and by workers, one after the other in one run. Processor time is that of the members.
+// Measures what remote workers cost the cluster when many are idle, when they do all the work, and when many disappear at once.
+// (W1) The members run the load first, then the workers run the same load. Only the members' CPU time is counted.
 
 import { setTimeout as wait } from "node:timers/promises";
 import { WORK, type BenchCluster, type BenchNode } from "./cluster.ts";
@@ -16,7 +15,7 @@ type Plan = {
   readonly idle: number;
   readonly busy: number;
   readonly ticks: number;
-  /** One-shots. */
+  /** One-shots submitted per second. */
   readonly perSecond: number;
   readonly seconds: number;
 };
@@ -32,7 +31,7 @@ export function benchWorkers(scale: Scale, { rate = 2_000 }: BenchOptions): Prom
     await wait(plan.seconds * 250);
     const beside = await watch(cluster, nodes, plan.seconds);
     await idle.vanish();
-    // The cluster gives them up in this time, and looks through what they may have run.
+    // During this period, the cluster declares the workers lost and scans for their runs.
     const gone = await watch(cluster, nodes, plan.seconds);
     const members = (await during(cluster, nodes, () => submit(cluster, nodes, plan, WORK))).window;
     const fleet = await Fleet.start(cluster, nodes, plan.busy, REMOTE);
@@ -60,7 +59,7 @@ export function benchWorkers(scale: Scale, { rate = 2_000 }: BenchOptions): Prom
   });
 }
 
-/** One-shots that are due at once, some lists a second. */
+/** Submits one-shots that are due immediately, in several batches per second. */
 async function submit(cluster: BenchCluster, nodes: readonly BenchNode[], { perSecond, seconds }: Plan, type: string): Promise<void> {
   const headers = { authorization: `Bearer ${cluster.token}`, "content-type": "application/x-ndjson" };
   const sinceMs = performance.now();

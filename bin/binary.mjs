@@ -1,6 +1,6 @@
-// Makes one executable of the whole program, for the kind of machine that it runs on: `node bin/binary.mjs [FILE]`, dist.binary/pawl when
-// absent. What is up to date is left as it is. It is the pinned Node with everything inside that src/base/packed.ts asks for. It is made twice: the first one runs a node for a
-// moment, and what V8 has compiled for that goes into the second, which so starts in half the time.
+// Builds a single executable for this platform, unless it is up to date: `node bin/binary.mjs [FILE]` (default: dist.binary/pawl). The
+// executable is the pinned Node plus the assets that src/base/packed.ts needs. It is built twice: the first build briefly runs a node to
+// produce a V8 code cache, and the second embeds that cache, which halves startup time.
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
@@ -32,7 +32,7 @@ const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 const at = (...parts) => join(root, ...parts);
 const node = at("node_modules", "node", "bin", "node");
 const target = resolve(process.argv[2] ?? at("dist.binary", "pawl"));
-/** Of what it was made; without a stamp beside it, it is made anew. */
+/** Holds a hash of the build inputs. If this file is missing, the executable is rebuilt. */
 const stamp = `${target}.built`;
 const wanted = createHash("sha256")
   .update(readFileSync(at("dist", ".built")))
@@ -42,11 +42,11 @@ if (existsSync(target) && existsSync(stamp) && readFileSync(stamp, "utf8") === w
 mkdirSync(dirname(target), { recursive: true });
 const work = mkdtempSync(`${target}-`);
 
-/** As in src/base/packed.ts. */
+/** Must match the list in src/base/packed.ts. */
 const parts = ["cli/main", "core", "api/access/passwordthread", "worker/remote/thread", "worker/remote/guardian"];
 const common = { platform: "node", target: "node24", minify: true, charset: "ascii", legalComments: "none", logLevel: "warning" };
 
-/** Libraries for the system to load, as the package itself chooses among those that it brings. */
+/** Native addons, each with the resolver that picks the package's prebuilt binary. */
 const addons = { "classic-level.node": ["node-gyp-build", "classic-level"] };
 const insteadOfAddons = {
   name: "addons",
@@ -61,7 +61,7 @@ function addonOf([chooser, name]) {
   return execFileSync(node, ["-e", code], { cwd: root, encoding: "utf8" });
 }
 
-/** `noted`: what becomes of a script that was loaded. */
+/** Bundles the boot script. `noted` is the source of a callback that receives each loaded script. */
 async function bootOf(noted) {
   const file = join(work, "boot.js");
   await build({
@@ -76,8 +76,8 @@ async function bootOf(noted) {
 }
 
 /**
- * A thread may be ended without a last word, so it writes down all the time what V8 has compiled. V8 takes that only where it is set as it
- * was then: this executable leaves it as it began (src/threads/v8settings.ts).
+ * Saves the V8 code cache periodically, because a thread may be terminated without warning. V8 accepts a cache only if its flags match, so
+ * the first build ignores the flag changes in src/threads/v8settings.ts.
  */
 const noting = (folder) => `(name, script) => {
   require("node:v8").setFlagsFromString = () => undefined;
@@ -86,7 +86,7 @@ const noting = (folder) => `(name, script) => {
   process.setMaxListeners(0).once("exit", write);
 }`;
 
-/** What several parts need, or one of them only at times, becomes a file of its own. Each is a function that boot.ts calls. */
+/** Bundles the code, splitting out shared and lazily loaded chunks. Each file is wrapped in a function that boot.ts calls. */
 async function code() {
   const folder = join(work, "code");
   const entryPoints = parts.map((part) => ({ in: at("src", `${part}.ts`), out: part.replaceAll("/", "-") }));
@@ -103,7 +103,7 @@ async function code() {
   });
   const made = {};
   for (const name of readdirSync(folder)) {
-    // `import.meta` is left in packages that do without it here.
+    // Some packages still refer to `import.meta`, but work without it.
     const options = { ...common, format: "cjs", supported: { "dynamic-import": false }, logOverride: { "empty-import-meta": "silent" } };
     const { code: text } = await transform(readFileSync(join(folder, name), "utf8"), options);
     writeFileSync(join(folder, name), `(function(module,exports,require){${text}\n})`);
@@ -112,7 +112,7 @@ async function code() {
   return { ...made, "licenses.txt": licencesOf(Object.keys(metafile.inputs)) };
 }
 
-/** Their licences ask that the text goes with every copy. */
+/** Collects the licenses of the bundled packages, which must ship with every copy. */
 function licencesOf(inputs) {
   const folders = inputs
     .map((file) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+(?=\/)/.exec(file)?.[0])
@@ -146,7 +146,7 @@ async function makeExecutable(file, assets) {
   await inject(file, "NODE_SEA_BLOB", readFileSync(output), { sentinelFuse: "NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2" });
 }
 
-/** A sixth of it are names for debuggers. */
+/** Removes debug symbols, which make up a sixth of the Node binary. */
 function strip(file) {
   const { error } = spawnSync("strip", [file], { stdio: "inherit" });
   if (error !== undefined) process.stderr.write(`pawl: strip is missing (package binutils): the executable is 18 MB larger than need be\n`);
@@ -161,7 +161,7 @@ async function freePort() {
   return port;
 }
 
-/** Until it leads and has answered, and what was compiled for that is noted. */
+/** Runs a node until it is ready and has saved its code cache. */
 async function runNode(file) {
   const token = join(work, "token");
   writeFileSync(token, "of-this-build-alone-and-never-used", { mode: 0o600 });
@@ -204,8 +204,8 @@ for (const name of readdirSync(noted)) assets[`${name}.compiled`] = join(noted, 
 if (!existsSync(join(noted, "core.js"))) throw new Error("V8 noted nothing of what it compiled");
 const made = join(work, "made");
 await makeExecutable(made, { ...assets, ...(await bootOf("() => undefined")) });
-// As whoever installs it does: of a file that was written in one piece the system maps less at once, and an idle node takes half as much
-// time again. One that runs is replaced, not written to.
+// Copy the file as an installer would. The kernel maps a file written in one piece in smaller chunks, which makes an idle node take 50%
+// more time. Then rename it, so a running executable is replaced rather than overwritten.
 const copied = join(work, "copied");
 copyFileSync(made, copied);
 renameSync(copied, target);

@@ -1,5 +1,5 @@
-// Builds the dashboard: `node bin/dashboard.mjs FOLDER` writes the page and its files into FOLDER, for any server to serve side by side.
-// All but index.html have a hash in their names, so that browsers may keep them for good. Runs on any Node from 18 on.
+// Builds the dashboard's static files into a folder: `node bin/dashboard.mjs FOLDER`. Runs on Node 18 or later. Assets have a hash in their
+// names, so browsers can cache everything except index.html forever.
 import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
@@ -35,7 +35,7 @@ writeFileSync(
   page.replace(/(?<="\/)(main\.js|pawl\.css|icon\.svg)(?=")/g, (name) => names[name]),
 );
 
-// Their licences ask that the text goes with every copy.
+// These packages' licenses must ship with every copy.
 const licences = ["preact", "@preact/signals", "@preact/signals-core"].map(
   (name) => `${name}\n\n${readFileSync(join(root, "node_modules", name, "LICENSE"), "utf8")}`,
 );

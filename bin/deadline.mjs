@@ -1,11 +1,11 @@
-// Ends a test run that takes too long, and names what was still running. Node's own timeout covers a test, but not its process: a file
-// that blocks, or leaves a server or a child behind, would hold up the runner for ever, without a word.
+// Kills a test run that takes too long, and lists the processes still running. Node's own timeout covers a test but not its process, so a
+// file that blocks or leaks a server or child would silently hang the runner forever.
 import { spawnSync } from "node:child_process";
 
 const MINUTE_MS = 60_000;
 const LIST_MAX_MS = 10_000;
 
-/** Parents come before their children. Empty where there is no `ps`. */
+/** Lists parents before their children. Returns an empty list if `ps` is missing. */
 function descendantsOf(pid) {
   const { stdout } = spawnSync("ps", ["-Aww", "-o", "pid=,ppid=,etime=,args="], { encoding: "utf8", timeout: LIST_MAX_MS });
   const all = (stdout ?? "").split("\n").map((line) => line.trim().split(/\s+/));
@@ -13,7 +13,7 @@ function descendantsOf(pid) {
     all
       .filter(([, ppid]) => ppid === parent)
       .flatMap(([own, , age, ...words]) => {
-        // The runner hands each file dozens of Node's options.
+        // Hide the dozens of Node options that the runner passes to each file.
         const command = words.filter((word) => indent !== "" || !word.startsWith("-")).join(" ");
         return [{ pid: Number(own), line: `${indent}${own}, for ${age}: ${command.slice(0, 200)}` }, ...below(own, `${indent}  `)];
       });
@@ -24,7 +24,7 @@ function kill(pid) {
   try {
     process.kill(pid, "SIGKILL");
   } catch (error) {
-    // It has ended since it was listed.
+    // ESRCH means that the process exited after it was listed.
     if (error.code !== "ESRCH") throw error;
   }
 }

@@ -1,4 +1,4 @@
-// Formats the code that is newer than the linter. With --check, it only lists the files that would change, and exits with 1.
+// Formats all files except those that predate the linter. With --check, lists the files that would change and exits with 1.
 import { spawnSync } from "node:child_process";
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";

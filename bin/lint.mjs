@@ -1,5 +1,5 @@
-// Lints the code that is newer than the linter, in the folder that it is started in: all of it with the recommended rules, and the product's
-// source with its types too. One line for each finding: file:line:column: what is wrong [rule]. Exits with 1 when there is one.
+// Lints all files under the working directory except those that predate the linter. src/ also gets the type-aware rules. Prints each
+// finding as `file:line:column: message [rule]`, and exits with 1 if there are any.
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";

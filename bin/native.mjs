@@ -19,7 +19,7 @@ const compilers = isHere
   ? { [process.arch]: "cc" }
   : { x64: "x86_64-linux-gnu-gcc", arm64: "aarch64-linux-gnu-gcc", arm: "arm-linux-gnueabihf-gcc" };
 
-// No C library is linked: the one in the process is used. The fork handler can't be taken back, so the addon is never unloaded.
+// Don't link libc: the addon uses the one already in the process. It is never unloaded, because a fork handler can't be removed.
 // oxfmt-ignore
 const flags = ["-Os", "-Wall", "-Werror", "-fPIC", "-fno-strict-aliasing", "-shared", "-nostdlib", "-s", "-Wl,-z,now,-z,nodelete,--build-id=none"];
 for (const [arch, compiler] of Object.entries(compilers)) {

@@ -1,11 +1,11 @@
-// Which test files run in `npm test`, and which in each part of `npm run test:all`.
+// Assigns test files to `npm test` and to the parts of `npm run test:all`.
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 
 const testFolder = join(import.meta.dirname, "..", "test");
 const under = (folder, names) => names.split(" ").map((name) => `${folder}/${name}.`);
 
-/** Path prefixes below test/, slowest first. A file belongs to the first part that names it. */
+/** Path prefixes under test/, slowest first. A file belongs to the first part that matches it. */
 export const parts = {
   static: ["tidy/", "constants.", "monitoring/promtool.", "bench/tasks."],
   simulator: ["sim/sim.", "sim/"],
@@ -16,7 +16,7 @@ export const parts = {
   bench: under("bench", "smoke peers"),
 };
 
-/** `npm test` runs these, and every file that no part names. */
+/** `npm test` runs these, plus every file that isn't in any part. */
 const quick = [...under("process", "failover node"), "dashboard/pages.", ...under("sim", "sim linear causes"), "python/generated."];
 /** Slowest first. The remaining folders share one process. */
 const largeFolders = ["api", "cluster", "storage", "cli", "schedule", "jobs", "planner", "worker", "net", "raft", "dashboard"];
@@ -45,7 +45,7 @@ export function quickGroups() {
   return [...folders.slice(0, 3), ...eachAlone(others, quick), ...folders.slice(3)];
 }
 
-/** A file of `npm test` runs again only if it has a larger size. Property tests then join the simulator. */
+/** Files from `npm test` run again only if they have a full-size mode. Property tests then run in the simulator part. */
 export function partGroups(part) {
   const files = allFiles().filter((file) => (partOf(file) ?? "simulator") === part && (!isQuick(file) || hasSizes(file)));
   return eachAlone(files, [...parts[part], ""]);

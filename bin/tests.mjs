@@ -1,4 +1,4 @@
-// Runs the named parts of the tests, or all of them. Prints a line when a file ends, and its whole output if it failed.
+// Runs the named parts of the test suite, or all of them. Prints one line per file, plus its full output if it failed.
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
@@ -58,7 +58,7 @@ async function runGroup(group, env) {
   return result;
 }
 
-/** Empty where it can't be built, which test/process/executable.test.ts reports. */
+/** Returns "" if the build fails. test/process/executable.test.ts reports that failure. */
 function buildExecutable() {
   const { status } = spawnSync(process.execPath, [join(root, "bin", "binary.mjs")], { stdio: ["ignore", "ignore", "inherit"] });
   return status === 0 ? join(root, "dist.binary", "pawl") : "";

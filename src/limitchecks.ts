@@ -1,11 +1,10 @@
-// Owns: the relations between bounds (limits.ts) that the code relies on.
+// Asserts the relationships between limits that the code relies on.
 
 import { assert } from "./base/errors.ts";
 import { limits } from "./limits.ts";
 
 const MIB = 1024 * 1024;
 
-/** Checked once, at start. */
 export function checkLimits(): void {
   assert(limits.leaseNodeMs + 2 * limits.beatMs < limits.leaseLeaderMs, "a node's lease must lapse before the leader's");
   assert(limits.leaseNodeMs + 2.5 * limits.electionTimeoutMs < limits.leaseLeaderMs, "so must one that a deposed leader renewed (H24)");
@@ -35,7 +34,7 @@ export function checkLimits(): void {
   );
   assert(limits.bodyMaxBytes < limits.entryMaxBytes && limits.bulkChunkMaxBytes < limits.entryMaxBytes, "a chunk must fit into an entry");
   assert(limits.noQuorumPatienceMs + 2 * limits.heartbeatMs < limits.noQuorumAnswerMs, "who lacks a quorum is told of it in time");
-  // A job that is due within minutes is moved three times until then: out of two slots that hold many times, and to those that are due.
+  // The wheel moves a job that is due within minutes three times: out of two coarse slots, and then onto the due list.
   assert(limits.wheelMovesPerTurnMax >= 3 * limits.entryItemsMax, "the wheel keeps up with entries that are full");
   const buffersBytes = limits.logWriteBufferBytes + limits.stateWriteBufferBytes;
   const checkpointBytes = limits.checkpointMaxBytes * (1 + limits.sweepPagesPerDelta);

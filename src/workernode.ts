@@ -1,6 +1,7 @@
-// Owns: a worker that is no member: the executors of a node, and a thread that attaches them to a cluster (worker/remote/thread.ts). It
-// keeps nothing on a disk, listens nowhere, and may end at any moment. Used by `pawl worker`, and by programs as createWorker().
-// (W1) It ends in order: takes nothing new, lets what runs end for a while, gives back the rest, and waits until the cluster has it all.
+// A standalone worker, used by `pawl worker` and createWorker(): a node's executors plus a thread that attaches them to a cluster. It
+// stores no state, opens no port and may exit at any time.
+// (W1) A graceful stop refuses new work, lets running attempts finish within the grace period, hands back the rest, and waits for the
+//      cluster to acknowledge all results.
 
 import { spawn } from "node:child_process";
 import { mkdtempSync } from "node:fs";
@@ -34,42 +35,42 @@ import { runtimeFolder } from "./worker/shell/pipes.ts";
 export { usualSocket };
 
 export type WorkerOptions = {
-  /** URLs of members; one is enough, the others are found. */
+  /** Member URLs. One is enough, since the others are discovered. */
   readonly servers: readonly string[];
-  /** With worker:run for all namespaces. */
+  /** A token with worker:run in all namespaces. */
   readonly token?: string | undefined;
-  /** Its file instead, which is read again for each new connection. */
+  /** A file to read the token from instead. It is reread for each new connection. */
   readonly tokenFile?: string | undefined;
-  /** PEM text of the authority to trust instead of the system's. */
+  /** A CA certificate (PEM) to trust instead of the system's. */
   readonly ca?: string | undefined;
-  /** 1 to 63 characters, of one worker at a time; that of the machine and four digits by default. */
+  /** 1 to 63 characters, unique among running workers. Defaults to the host name plus four random hex digits. */
   readonly name?: string | undefined;
-  /** Code to run by job_type. */
+  /** Handler functions, keyed by job_type. */
   readonly handlers?: Readonly<Record<string, Handler>> | undefined;
   readonly plugins?: readonly PluginRow[] | undefined;
-  /** Whether it runs commands. */
+  /** Whether to run shell jobs. */
   readonly shell?: boolean | undefined;
   /** The user that commands run as, instead of this process's own. Implies `shell`, unless that is false. */
   readonly shellUser?: string | undefined;
-  /** Whether it runs containers; with the socket of Docker or Podman, and the folders that jobs may mount, where that is not the usual. */
+  /** Whether to run container jobs. Pass an object to set the Docker or Podman socket, or the folders that jobs may mount. */
   readonly container?: boolean | { readonly socket?: string | undefined; readonly mounts?: readonly string[] | undefined } | undefined;
-  /** Whether it runs HTTP jobs; true by default. */
+  /** Whether to run HTTP jobs. Defaults to true. */
   readonly http?: boolean | undefined;
-  /** Private networks that HTTP jobs may reach. It hands back jobs for other private addresses. */
+  /** Private networks that HTTP jobs may reach. The worker hands back jobs for other private addresses. */
   readonly httpAllowAddresses?: readonly string[] | undefined;
-  /** Attempts that run here at a time; 100 by default. */
+  /** The maximum number of concurrent attempts. Defaults to 100. */
   readonly slots?: number | undefined;
   readonly tags?: readonly string[] | undefined;
-  /** Takes jobs of these namespaces only. */
+  /** Run only jobs in these namespaces. */
   readonly namespaces?: readonly string[] | undefined;
-  /** For jobs that say what they need: processors, and memory in MiB; those of the machine by default. */
+  /** The CPUs and memory (MiB) offered to jobs that declare resources. The defaults are based on the machine's. */
   readonly cpu?: number | undefined;
   readonly memoryMb?: number | undefined;
-  /** How long what runs may go on when the worker is stopped; 20 s by default. */
+  /** How long running attempts get to finish when the worker is stopped. Defaults to 20 s. */
   readonly graceMs?: number | undefined;
-  /** How long the cluster leaves alone what runs here while nothing is heard of it; 15 s by default. */
+  /** How long the worker can be silent before the cluster considers its attempts lost. Defaults to 15 s. */
   readonly lostAfterMs?: number | undefined;
-  /** It leaves when it has had nothing to do for so long. */
+  /** Exit after being idle for this long. */
   readonly exitWhenIdleMs?: number | undefined;
   /** A pino logger. By default, warnings and errors go to stderr. */
   readonly logger?: Logger | undefined;
@@ -77,19 +78,21 @@ export type WorkerOptions = {
 
 export type RunningWorker = {
   readonly name: string;
-  /** Settles when it has left: by stop(), since it was idle, or with the reason why it may not come in.
-   * If it ends with an error and your program never read this or called stop(), the exit code becomes 1. */
+  /**
+   * Resolves when the worker exits: after stop(), when idle, or with an error if the cluster rejects it. If it ends with an error and your
+   * program never read this or called stop(), the exit code becomes 1.
+   */
   readonly ended: Promise<WorkerEnd>;
-  /** Takes nothing new, lets what runs end within the grace, and leaves. */
+  /** Stops taking work, gives running attempts the grace period to finish, and disconnects. */
   stop(): Promise<WorkerEnd>;
-  /** Ends at once what runs here. */
+  /** Kills running attempts immediately. */
   abandon(): void;
 };
 
-/** `unsettled`: results that no member has acknowledged. */
+/** `unsettled` counts the results that no member has acknowledged. */
 export type WorkerEnd = { readonly unsettled: number; readonly error?: PawlError | undefined };
 
-/** Attaches this process to a cluster as a worker; resolves once it takes work. Rejects with a PawlError when it may never come in. */
+/** Joins a cluster as a worker, and resolves once it is ready for work. Rejects with a PawlError if permanently refused. */
 export async function createWorker(options: WorkerOptions): Promise<RunningWorker> {
   const logger = options.logger ?? pino({ level: "warn", base: null }, process.stderr);
   const worker = await startWorker({ ...options, logger });
@@ -114,7 +117,7 @@ export async function createWorker(options: WorkerOptions): Promise<RunningWorke
   };
 }
 
-/** As createWorker(), without waiting for the cluster. `inbox` is that of a `pawl dev` on this machine. */
+/** Like createWorker(), but doesn't wait for the cluster. `inbox` is the inbox of a local `pawl dev`. */
 export async function startWorker(
   options: WorkerOptions & { readonly inbox?: InboxSettings | undefined },
 ): Promise<RunningWorker & { readonly attached: Promise<void> }> {
@@ -209,7 +212,7 @@ function containerOf({ container = false }: WorkerOptions): (ContainerSettings &
   return { socket, mounts };
 }
 
-/** For what is noted of commands and containers that run; a process beside this one clears up when this one is gone. */
+/** Creates the folder that tracks running commands and containers, and a guardian to clean up when this process dies. */
 function guardedFolder(socket = ""): string {
   const folder = mkdtempSync(join(runtimeFolder() ?? tmpdir(), "pawl-worker-"));
   const guardian = spawn(process.execPath, [...processArguments("worker/remote/guardian"), folder, socket], {
@@ -249,7 +252,7 @@ class RemoteWorker implements RunningWorker {
     this.executors = executors;
     this.logger = logger;
     this.attached = new Promise((resolve, reject) => (this.settleAttached = { resolve, reject }));
-    // Whoever does not wait for it looks at `ended`.
+    // Avoid an unhandled rejection. Callers that don't await this get the error from `ended`.
     this.attached.catch(() => undefined);
     this.ended = new Promise((resolve) => (this.settleEnded = resolve));
     this.thread = this.startThread();
@@ -259,7 +262,7 @@ class RemoteWorker implements RunningWorker {
       system: realSystem,
       shard: 0,
       slots: options.slots ?? limits.workerSlots,
-      // What is secret comes opened: this machine has no key of the cluster.
+      // Secrets arrive decrypted, because a worker doesn't have the cluster key.
       vault: { isOpen: true, decrypt: (_namespace, _name, value) => value },
       outputs: this.outputs,
       report: (batch) => {
@@ -380,7 +383,7 @@ class RemoteWorker implements RunningWorker {
     });
   }
 
-  /** (W1) */
+  /** Shuts down gracefully (W1). */
   async stop(): Promise<WorkerEnd> {
     if (this.isStopping) return this.ended;
     this.isStopping = true;

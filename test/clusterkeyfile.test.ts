@@ -1,4 +1,4 @@
-// Checks: the file of the cluster's key: whole, for its owner alone, and never taken for something else.
+// The cluster key file round-trips, is readable only by its owner, and is rejected if malformed.
 
 import assert from "node:assert/strict";
 import { statSync, writeFileSync } from "node:fs";

@@ -1,6 +1,6 @@
-// The handler that Pawl's nodes run in the comparison. Like the peers' handlers, it notes how late it was called.
-// Connect to <pid>.sock in the folder BENCH_NOTES to get what it has noted since the last time (`Noted` in tally.ts).
-// It is JavaScript because Node would load its TypeScript compiler into every node, which would count as the node's memory.
+// The handler that Pawl's nodes run in the comparison. Like the other schedulers' handlers, it records how late it was called. Connect to
+// <pid>.sock in the BENCH_NOTES folder to collect the samples since the last read (`Noted` in tally.ts). Written in JavaScript because
+// loading Node's TypeScript compiler would inflate each node's memory use.
 
 import { createServer } from "node:net";
 import { join } from "node:path";

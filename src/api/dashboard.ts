@@ -1,6 +1,6 @@
-// Owns: serving the dashboard: the files of its build, read once, and the headers that hold a browser to them.
-// - A page runs only what this server sends, and can speak to nobody else: text that users wrote cannot become more than text.
-// (B2) Files whose names hold a hash of their content never change; the page itself is asked for anew each time.
+// Serves the dashboard's built files with security and cache headers.
+// - The CSP restricts scripts and connections to this server, so user-supplied text can't run as code.
+// (B2) Files with a content hash in their names are immutable. The HTML page is revalidated on every load.
 
 import { extname } from "node:path";
 import { gzipSync } from "node:zlib";
@@ -28,7 +28,7 @@ const types: Readonly<Record<string, string>> = {
 };
 
 // oxfmt-ignore
-/** Addresses that show the page, which reads from them what it is to show. */
+/** Client-side routes, which all serve index.html. */
 const pages = [
   "/", "/jobs", "/jobs/{job_id}", "/jobs/{job_id}/edit", "/new", "/executions", "/executions/{execution_id}", "/failures", "/queues",
   "/forecast", "/alerts", "/nodes", "/nodes/{node_id}", "/cluster", "/people", "/secrets", "/audit", "/settings", "/login",
@@ -37,7 +37,7 @@ const pages = [
 
 const folder = "dist/dashboard";
 
-/** None where there is no build of it. */
+/** Returns no routes if the dashboard hasn't been built. */
 export function dashboardRoutes(hasInbox = false): readonly Route[] {
   const files = ownFilesIn(folder);
   const index = `${folder}/index.html`;
@@ -51,7 +51,7 @@ const TAKES_GZIP = /\bgzip\b(?! *; *q=0(\.0*)?(,|$))/;
 
 function fileRoute(path: string, file: string): Route {
   const contentType = types[extname(file)] ?? "application/octet-stream";
-  // Nobody may ever ask for it.
+  // Read lazily, because the file may never be requested.
   let body: Buffer | undefined;
   let gzipped: Buffer | undefined;
   const isImmutable = /[-.][0-9A-Za-z]{8,}\.\w+$/.test(file);

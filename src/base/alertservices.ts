@@ -1,12 +1,12 @@
-// The request bodies of the chat and paging services that alerts can go to, and Discord's addresses.
-// Stored alerts contain these bodies, and a node recognizes them when it sends a message (worker/alerts/webhook.ts). If you change one,
-// the stored alerts lose their details. They use only places that every released Pawl fills.
+// Request bodies for the chat and paging services that alerts support. Stored alerts contain these bodies, and nodes recognize them when
+// sending (worker/alerts/webhook.ts), so changing one makes stored alerts lose their details. Use only placeholders that every released
+// version fills in.
 
 export const serviceBodies = {
-  /** An incoming webhook. Only a plain_text object shows <, > and & as they are; the title has none of them. */
+  /** For an incoming webhook. Only plain_text shows <, > and & literally. The title never contains them. */
   slack: () => ({ text: "{{title}}", blocks: [{ type: "section", text: { type: "plain_text", text: "{{text}}", emoji: false } }] }),
 
-  /** A workflow that begins "when a Teams webhook request is received". A TextRun has no Markdown. */
+  /** For a workflow triggered by "When a Teams webhook request is received". A TextRun doesn't interpret Markdown. */
   teams: () => ({
     type: "message",
     attachments: [
@@ -26,10 +26,10 @@ export const serviceBodies = {
     ],
   }),
 
-  /** Nobody is mentioned, whatever the text says. */
+  /** Disables mentions, so the text can't ping anyone. */
   discord: () => ({ content: "{{text}}", allowed_mentions: { parse: [] } }),
 
-  /** `key`: of an integration with the Events API v2. The sender sets the action and dedup key (worker/alerts/pagerduty.ts). */
+  /** `key` is an Events API v2 integration key. The sender sets the action and dedup key (worker/alerts/pagerduty.ts). */
   pagerduty: (key: unknown) => ({
     routing_key: key,
     event_action: "trigger",
@@ -46,7 +46,7 @@ export function isDiscordUrl(url: string): boolean {
   return DISCORD.test(url);
 }
 
-/** Discord hands out URLs without a version, which means version 6. Before version 8, Retry-After is in milliseconds. */
+/** Upgrades the URL to API v10. Unversioned URLs mean v6, and before v8, Retry-After is in milliseconds. */
 export function withDiscordVersion(url: string): string {
   return url.replace(DISCORD, (whole, api: string, version = "6") => (Number(version) < 8 ? `${api}v10/` : whole));
 }

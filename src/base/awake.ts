@@ -1,18 +1,17 @@
-// Owns: time that a machine slept, added to a clock that stops meanwhile. The monotonic clock of Linux does: a leader that slept for an
-// hour would take itself for one of a moment ago.
-// (A1) The result never goes back. Two threads of a process agree to within a second, whenever each of them began: what was slept is
-//      counted from the start of the machine. Else one would take what the other says of a lease for long over.
-// (A2) A process that is stopped between two looks did not sleep: the clocks are compared only when both were read at one moment.
-// (A3) Sleep is known to the first who asks for the time after it, though the other clock is looked at now and then only: the wall clock,
-//      which costs nothing, went on as well. Else work could begin on a lease that was over.
+// A monotonic clock that includes time spent suspended. Linux's doesn't, so a leader could sleep for an hour without noticing.
+// (A1) The clock never goes backward. Sleep is counted from boot, so all threads agree to within a second, whenever they started. Otherwise
+//      one thread could see another's lease as long expired.
+// (A2) The two clocks are compared only if they were read close together, so a stopped process isn't mistaken for a sleeping machine.
+// (A3) The first call after a sleep detects it, because the wall clock, which is cheap to read, has jumped. Otherwise work could start on
+//      an expired lease.
 
-/** A longer difference between both clocks is sleep; a shorter one is how roughly the second is read. */
+/** The smallest gap between the clocks that counts as sleep. Smaller gaps come from the uptime clock's low resolution. */
 const ASLEEP_MIN_MS = 1_000;
-/** So often the other clock is looked at where nothing speaks of sleep (A3): it costs a read of a file. */
+/** How often to check the uptime clock when there is no sign of sleep (A3). Each check reads a file. */
 const LOOK_MS = 10_000;
 const MOMENT_MS = 50;
 
-/** `runsMs` stops while the machine sleeps, `passesMs` does not; both count from its start. `wallMs` only tells when to look (A3). */
+/** Both clocks count from boot, but `runsMs` stops during sleep and `passesMs` doesn't. `wallMs` only triggers a check (A3). */
 export function withSleep(runsMs: () => number, passesMs: () => number, wallMs: () => number): () => number {
   let asleepMs = 0;
   let lookedAtMs = Number.NEGATIVE_INFINITY;

@@ -6,12 +6,12 @@ import { fileURLToPath } from "node:url";
 import { messageOf } from "./errors.ts";
 import { packed } from "./packed.ts";
 
-/** A system user other than that of this process. */
+/** A system user other than the one running this process. */
 export type Account = { readonly name: string; readonly uid: number; readonly gid: number; readonly home: string };
 
 type Addon = { withholdCapabilities(): void; trimMemory(): Promise<void> | undefined };
 
-/** The three streams, and the folder that the shell opens to list them. */
+/** The three standard streams, plus the directory that the shell opens to list them. */
 const EXPECTED_DESCRIPTORS = 4;
 const PROBE_MAX_MS = 5_000;
 
@@ -40,7 +40,7 @@ export async function giveBackFreed(): Promise<void> {
   await addon?.trimMemory();
 }
 
-/** Asks a real child, since the answer depends on how this version of Node starts one. */
+/** Checks for leaked descriptors with a real child, because the result depends on how this Node version spawns processes. */
 export function inheritanceWarning(changesUser = false): string | undefined {
   if (process.platform === "darwin" && !changesUser) return undefined;
   if (process.platform !== "linux") return warningOf(`Pawl can't prevent that on ${process.platform}`);

@@ -1,6 +1,6 @@
-// Owns: much waiting work done several at once.
+// Runs async work with a concurrency limit.
 
-/** Does it with all items, at most so many at once, begun in their order. Rejects with the first failure, after which none is begun. */
+/** Processes the items in order, up to `most` at a time. Rejects on the first failure, and starts no more items after that. */
 export async function atOnce<Item>(items: Iterable<Item>, most: number, run: (item: Item) => Promise<void>): Promise<void> {
   const left = each(items);
   const work = async (): Promise<void> => {
@@ -9,7 +9,7 @@ export async function atOnce<Item>(items: Iterable<Item>, most: number, run: (it
   await Promise.all(Array.from({ length: most }, work));
 }
 
-/** All loops over one generator share its items, and who breaks off ends it for all. */
+/** The workers share one generator, so when one of them throws, the generator closes for all. */
 function* each<Item>(items: Iterable<Item>): Generator<Item, void, undefined> {
   yield* items;
 }

@@ -1,9 +1,9 @@
-// Owns: the right name beside one that was misspelt, for every message that refuses a name.
+// Finds "did you mean" suggestions for misspelled names.
 
-/** Of two texts of which one is longer than this, only equal ones are near. */
+/** Strings longer than this match only if they are equal. */
 const LONG_CHARS = 64;
 
-/** The name that was meant, if one of them is near enough; capitals, "-" and "_" count for nothing: jobId is job_id. */
+/** Returns the closest name, if any is close enough. Ignores case, "-" and "_", so jobId matches job_id. */
 export function nearest(name: string, names: readonly string[], editsMax = LONG_CHARS): string | undefined {
   const own = bare(name);
   let best: string | undefined;
@@ -20,7 +20,7 @@ function bare(name: string): string {
   return name.toLowerCase().replace(/[-_ ]/g, "");
 }
 
-/** How many letters are missing, too many, wrong or swapped with their neighbour; `enough` when they are as many or more. */
+/** Counts insertions, deletions, substitutions and adjacent swaps. May stop early and return `enough`. */
 function distanceOf(a: string, b: string, enough: number): number {
   if (Math.abs(a.length - b.length) >= enough || Math.max(a.length, b.length) > LONG_CHARS) return enough;
   let older: number[] = [];

@@ -12,7 +12,7 @@ const PART = /(\d+(?:\.\d+)?)\s*(?:(ms)|(s)(?:ec(?:ond)?s?)?|m(?:in(?:ute)?s?)?|
 /** A leading capital M may mean months, unless hours or seconds follow it. */
 const MAYBE_MONTHS = /^\s*[\d.]+\s*M(?![a-zA-Z]|\s*[\d.]+\s*(?:[hH]|[mM]?[sS]))/;
 
-/** The amount of each unit in "1h 30m", "1.5H" or "10 Minutes". Undefined if the text isn't such a duration. */
+/** Parses "1h 30m", "1.5H" or "10 Minutes" into an amount per unit. */
 export function durationAmounts(text: string): Partial<Record<Unit, number>> | undefined {
   const lower = text.trim().toLowerCase();
   if (lower === "" || lower.replace(PART, "") !== "" || MAYBE_MONTHS.test(text)) return undefined;

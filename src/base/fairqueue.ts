@@ -1,7 +1,6 @@
-// Owns: what a thread does soon, one thing after the other: as much of it in one turn of the loop as fits into a few milliseconds, one
-// thing at least. How long one thing may take is its own business.
-// - They run in the order in which they were asked for; what one of them asks for runs in a later turn.
-// - One that throws does not keep the others from running.
+// A task queue that runs for a few milliseconds per event loop turn, and always runs at least one task.
+// - Tasks run in order and aren't interrupted. A task queued by another task runs in a later turn.
+// - If a task throws, the others still run.
 
 export class FairQueue {
   private readonly waiting: (() => void)[] = [];
@@ -11,7 +10,7 @@ export class FairQueue {
   private readonly nextTurn: (run: () => void) => void;
   private readonly turn = (): void => this.runSome();
 
-  /** `nextTurn`: runs something once, in the next turn of the loop. */
+  /** `nextTurn` schedules a callback for the next event loop turn. */
   constructor(sliceMs: number, nowMs: () => number, nextTurn: (run: () => void) => void) {
     this.sliceMs = sliceMs;
     this.nowMs = nowMs;

@@ -1,4 +1,4 @@
-// Owns: how much room a file system has left. It is full when it runs out of bytes or out of inodes.
+// Measures a file system's free space. It is full when it runs out of either bytes or inodes.
 
 import { statfs } from "node:fs/promises";
 
@@ -9,11 +9,11 @@ export const unlimitedSpace: FreeSpace = { bytes: Infinity, inodes: Infinity };
 
 export async function freeSpaceOf(path: string): Promise<FreeSpace> {
   const { bavail, bsize, files, ffree } = await statfs(path);
-  // Btrfs and others have no fixed number of inodes, and report none.
+  // File systems without a fixed inode count, such as Btrfs, report 0.
   return { bytes: bavail * bsize, inodes: files === 0 ? Infinity : ffree };
 }
 
-/** What is short of that share of the reserve, in words; undefined when there is enough of both. */
+/** Describes the bytes or inodes that are below `share` of the reserve. Returns undefined if there is enough of both. */
 export function shortageOf(free: FreeSpace, { minBytes, minInodes }: Reserve, share = 1): string | undefined {
   const bytes = free.bytes < share * minBytes ? [`${Math.floor(free.bytes / 2 ** 20)} MiB free`] : [];
   const inodes = free.inodes < share * minInodes ? [`${free.inodes} inodes free, see \`df -i\``] : [];

@@ -1,4 +1,4 @@
-// Owns: why this machine does not let a program listen, as its owner is told.
+// Turns listen errors into messages that suggest a fix.
 
 import { formatAddress, type Address } from "./address.ts";
 import { PawlError, messageOf } from "./errors.ts";
@@ -9,7 +9,7 @@ const advice: Readonly<Record<string, string>> = {
   EACCES: "ports below 1024 require privileges; choose a higher port",
 };
 
-/** `what`: for whom, like "links". */
+/** `what` names the listener's purpose, such as "links". */
 export function cannotListen(what: string, address: Address, cause: unknown): PawlError {
   const code = cause instanceof Error && "code" in cause ? String(cause.code) : messageOf(cause);
   const next = advice[code] ?? "check this node's address in the configuration";

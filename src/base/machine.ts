@@ -1,8 +1,8 @@
-// Owns: how much memory there is for this process: the machine's, or the container's.
+// Reports the memory available to this process, respecting container limits.
 
 import { totalmem } from "node:os";
 
-/** Below it heaps grow slowly, and glibc keeps one arena (bin/process.json). */
+/** With less memory than this, heaps grow slowly and glibc uses a single arena (bin/process.json). */
 const SMALL_BYTES = 2 ** 30;
 
 export function usableMemoryBytes(): number {

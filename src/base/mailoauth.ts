@@ -1,11 +1,11 @@
-// The settings of an OAuth login to the mail server, as the configuration hands them to the email executor.
+// The email executor's settings for logging in to the mail server with OAuth.
 
 export type MailOAuth = {
   readonly user: string;
   readonly tokenUrl: string;
   readonly clientId: string;
   readonly clientSecret?: string | undefined;
-  /** Without one, the grant is client credentials. */
+  /** If absent, the client credentials grant is used. */
   readonly refreshToken?: string | undefined;
   readonly scope?: string | undefined;
 };

@@ -1,8 +1,8 @@
-// The error of an attempt that found its node's disk full, and so did no work. The state counts such attempts with the interrupted ones.
+// The error for an attempt that never started because its node's disk was full. Such attempts count as interrupted.
 
 type RunCounts = { readonly attempt: number; readonly losses?: number | undefined; readonly error?: string | undefined };
 
-/** It names the attempt, because a run still shows this error after a later attempt was lost. */
+/** Includes the attempt number, because the run keeps showing this error if a later attempt is lost. */
 export function notStartedError(attempt: number): string {
   return `attempt ${attempt} didn't start, because its node's disk was full`;
 }

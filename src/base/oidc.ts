@@ -1,23 +1,23 @@
-// The settings of company login, as the configuration hands them to the API.
+// The API's settings for OIDC (company) login.
 
 export type CompanySettings = {
   readonly issuer: string;
   readonly clientId: string;
-  /** Undefined for a public client. Never in an answer or a log line. */
+  /** Undefined for a public client. Must never appear in a response or log. */
   readonly clientSecret: string | undefined;
-  /** For logins by code, where the provider requires another kind of client than a web application. */
+  /** A separate client for the device flow, for providers that don't allow it with a web client. */
   readonly deviceClient?: Pick<CompanySettings, "clientId" | "clientSecret"> | undefined;
-  /** Without a slash at the end. */
+  /** Has no trailing slash. */
   readonly dashboardUrl: string;
   readonly sessionMaxMs: number;
   readonly groupsClaim: string;
-  /** These two are undefined where Pawl chooses. */
+  /** If this or `scopes` is undefined, Pawl picks a default. */
   readonly nameClaim: string | undefined;
   readonly scopes: readonly string[] | undefined;
   readonly proxy: string | undefined;
-  /** PEM. */
+  /** Extra CA certificates, in PEM format. */
   readonly ca: string | undefined;
 };
 
-/** The dashboard page to which the provider sends people back. */
+/** The dashboard page that the provider redirects back to. */
 export const COMPANY_RETURN_PATH = "/login/company";

@@ -1,28 +1,27 @@
-// Owns: where the parts of this program are: its threads, the processes that it starts of itself, and its files. They lie in folders around
-// this file, or all in one executable, which src/packed/boot.ts opens.
+// Locates Pawl's own entry points and files, whether they are on disk or embedded in the single executable.
 
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Worker, type WorkerOptions } from "node:worker_threads";
 
-/** Parts that run in threads or processes of their own, by the names of their files. */
+/** Entry points that run in their own thread or process, named by source path. */
 export type Part = "core" | "cli/main" | "api/access/passwordthread" | "worker/remote/thread" | "worker/remote/guardian";
 
 export type Packed = {
-  /** Names as below the folder of the package: `package.json`, `dist/dashboard/index.html`. */
+  /** Paths relative to the package root, such as `package.json` or `dist/dashboard/index.html`. */
   readonly files: readonly string[];
   readonly read: (name: string) => Uint8Array;
-  /** The text of a script that runs the part which its first argument names. */
+  /** Source of a script that runs the part named by its first argument. */
   readonly boot: string;
-  /** An addon can be loaded only from a folder that may be written to: one of these, the last first. */
+  /** Loading an addon needs a writable folder. These are the candidates, tried from last to first. */
   readonly folders: string[];
   readonly addon: (name: string) => unknown;
-  /** `import()` from outside. */
+  /** Imports a module from outside the executable. */
   readonly importModule: (name: string) => Promise<unknown>;
 };
 
-/** The first argument by which the executable knows that it is to run another part than its command line. */
+/** As the first argument, this makes the executable run another part instead of the CLI. */
 export const partFlag = "--pawl-part";
 
 export const packed = (globalThis as { pawlPacked?: Packed }).pawlPacked;
@@ -32,7 +31,7 @@ function urlOf(part: Part): URL {
 }
 
 const threads: Readonly<Partial<Record<Part, WorkerOptions>>> = {
-  // Of what a burst makes much survives: more room for what is new would only make each pause to copy it longer.
+  // Many objects survive during a burst, so a larger young generation would only make GC pauses longer.
   core: { name: "pawl-core", resourceLimits: { maxYoungGenerationSizeMb: 12 } },
   "api/access/passwordthread": { name: "pawl-passwords" },
   "worker/remote/thread": { name: "pawl-gate" },
@@ -46,23 +45,22 @@ export function startThread(part: Part, workerData?: unknown): Worker {
   return new Worker(new URL(`data:text/javascript,${encodeURIComponent(entry)}`), options);
 }
 
-/** The data directory, for addons where nothing else may be written to; to be said before a thread is started. */
+/** Adds the data directory as a last resort for loading addons. Call this before starting any thread. */
 export function loadAlsoFrom(dataDir: string): void {
   packed?.folders.unshift(dataDir);
 }
 
-/** What to give `process.execPath` so that it runs this part. */
+/** Returns the arguments that make `process.execPath` run this part. */
 export function processArguments(part: Part): readonly string[] {
   if (packed === undefined) return [fileURLToPath(urlOf(part))];
   return part === "cli/main" ? [] : [partFlag, part];
 }
 
-/** What to give `process.execPath` so that it runs this text. */
+/** Returns the arguments that make `process.execPath` evaluate this script. */
 export function scriptArguments(text: string): readonly string[] {
   return packed === undefined ? ["-e", text] : [partFlag, "-e", text];
 }
 
-/** What follows `process.execPath` in the command line of this process. */
 export function ownArguments(): readonly string[] {
   return packed === undefined ? [...process.execArgv, ...process.argv.slice(1)] : process.argv.slice(2);
 }
@@ -71,7 +69,7 @@ export function readOwn(name: string): Uint8Array {
   return packed === undefined ? readFileSync(new URL(`../../${name}`, import.meta.url)) : packed.read(name);
 }
 
-/** The names of all files in that folder, as `readOwn` takes them; none when there is no such folder. */
+/** Recursively lists a package folder as paths for `readOwn`. Returns an empty list if the folder doesn't exist. */
 export function ownFilesIn(folder: string): readonly string[] {
   if (packed !== undefined) return packed.files.filter((name) => name.startsWith(`${folder}/`));
   const path = fileURLToPath(new URL(`../../${folder}`, import.meta.url));

@@ -1,4 +1,4 @@
-// Owns: the version of this program, from its package.
+// Pawl's version, read from package.json.
 
 import { readOwn } from "./packed.ts";
 

@@ -1,5 +1,4 @@
-// Warns about a PAWL_ variable that nearly names one that the command reads. Unknown names can't be refused: Kubernetes sets
-// PAWL_SERVICE_HOST and others for a service called pawl.
+// Warns about misspelled PAWL_ environment variables. They can't be errors, because Kubernetes sets names like PAWL_SERVICE_HOST.
 
 import type { Command } from "commander";
 import { nearest } from "../base/didyoumean.ts";
@@ -8,7 +7,7 @@ import type { Io } from "./output.ts";
 const EDITS_MAX = 2;
 
 export function warnOfMisspelledVariables(command: Command, { env, stderr }: Io): void {
-  // Scripts parse stderr then.
+  // With --json, scripts parse stderr.
   if (command.optsWithGlobals()["json"] === true) return;
   const known = variablesOf(command);
   for (const [variable, value] of Object.entries(env)) {
@@ -20,13 +19,13 @@ export function warnOfMisspelledVariables(command: Command, { env, stderr }: Io)
   }
 }
 
-/** Without their prefix. Each option's help names its variables. */
+/** Collects variable names from the options' help text, without the PAWL_ prefix. */
 function variablesOf({ options, parent }: Command): string[] {
   const own = options.flatMap(({ description }) => description.match(/(?<=\bPAWL_)\w+/g) ?? []);
   return parent === null ? own : [...new Set([...own, ...variablesOf(parent)])];
 }
 
-/** The only name that ends like this one, as NODE_DATA_DIR does for DATA_DIR. */
+/** Returns the known name with this suffix if there is exactly one, such as NODE_DATA_DIR for DATA_DIR. */
 function completed(name: string, known: readonly string[]): string | undefined {
   const found = known.filter((each) => each.endsWith(`_${name}`));
   return found.length === 1 ? found[0] : undefined;

@@ -1,4 +1,4 @@
-// Owns: the calls about who may do what: users, tokens, logins, the audit log, and what they send and get.
+// Client calls and types for access control: users, tokens, logins and the audit log.
 
 import type * as answers from "../api/answers.ts";
 import type * as schemas from "../api/access/schemas.ts";
@@ -9,13 +9,13 @@ import type { AddedLater, Input, Override, Shape } from "./derive.ts";
 
 const API = "/api/v1";
 
-/** A grant is one text, like "submitter@reports" or "viewer@*". */
+/** Each grant is a string like "submitter@reports" or "viewer@*". */
 export type User = Shape<typeof schemas.user>;
-/** `code` is told once: null when the request was answered before. */
+/** `code` is only returned once. It is null if the request is a repeat. */
 export type UserCode = Shape<typeof schemas.userCode>;
 export type AccessToken = Shape<typeof schemas.token>;
 export type NewAccessToken = Input<Shape<typeof schemas.newOwnOrService>>;
-/** `token` is told once: null when the request was answered before. */
+/** `token` is only returned once. It is null if the request is a repeat. */
 export type MadeToken = Shape<typeof schemas.madeToken>;
 export type LoggedIn = Shape<typeof answers.signedIn>;
 export type Me = AddedLater<Shape<typeof answers.me>, "may_everywhere">;
@@ -25,7 +25,6 @@ export type AuditRecord = Override<
 >;
 export type AuditFilter = Input<Omit<Shape<typeof schemas.auditQuery>, "consistency" | "cursor">>;
 
-/** What the calls are made of. */
 export type AccessParts = {
   readonly caller: Caller;
   readonly json: <T>(call: ClientCall) => Promise<T>;
@@ -41,12 +40,12 @@ export type AccessCalls = CompanyCalls & {
   readonly users: {
     list(): Promise<User[]>;
     get(name: string): Promise<User>;
-    /** With a code that is good for one login, which sets the password. */
+    /** Returns a one-time login code, which the user needs to set a password. */
     add(added: { name: string; grants?: readonly string[]; rate?: number | undefined }, options?: ChangeOptions): Promise<UserCode>;
-    /** The grants take the place of all that he has. */
+    /** `grants` replaces all of the user's grants. */
     set(name: string, next: UserChange, options?: ChangeOptions): Promise<User>;
     code(name: string, options?: ChangeOptions): Promise<UserCode>;
-    /** Ends all his logins. */
+    /** Ends all of the user's sessions. */
     logout(name: string, options?: ChangeOptions): Promise<User>;
     remove(name: string, options?: ChangeOptions): Promise<Deleted>;
   };
@@ -56,13 +55,13 @@ export type AccessCalls = CompanyCalls & {
     remove(name: string, options?: ChangeOptions): Promise<Deleted>;
   };
   readonly auth: {
-    /** By name and password, or by a code and a new password. The answer has the token of the login. */
+    /** Logs in with a name and password, or with a code and a new password. Returns the session token. */
     login(by: LoginBy): Promise<LoggedIn>;
     logout(): Promise<{ status: "signed_out" }>;
     setPassword(password: string, next: string): Promise<LoggedIn>;
     me(): Promise<Me>;
   };
-  /** Who changed what, newest first. */
+  /** The audit log, newest first. */
   readonly audit: {
     list(filter?: AuditFilter): AsyncGenerator<AuditRecord, void>;
     page(filter?: AuditFilter & PageOptions): Promise<Page<AuditRecord>>;

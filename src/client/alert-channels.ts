@@ -1,7 +1,5 @@
-// Owns: the jobs that carry an alert to where people are: type and payload for each, out of the URL or key that the service gives them.
-// Who needs something else writes the payload by hand.
-// - Each is what the service documents. The places in it ({{text}}, ...) are filled when there is news (worker/alerts/templates.ts).
-// - An error may hold anything: nobody is called by it, and where the service can, it is shown as it is.
+// Builds the job type and payload for each alert channel, in the format that the service documents. Placeholders like {{text}} are filled
+// in at delivery. Error text is untrusted, so it can't @-mention anyone and is shown verbatim where possible.
 
 import { serviceBodies, withDiscordVersion } from "../base/alertservices.ts";
 import { PawlError } from "../base/errors.ts";
@@ -11,7 +9,7 @@ export type AlertForm = { readonly job_type: "http" | "email" | "shell"; readonl
 const PAGERDUTY = "https://events.pagerduty.com/v2/enqueue";
 const PAGERDUTY_EU = "https://events.eu.pagerduty.com/v2/enqueue";
 
-/** By the name of the service; each takes its URL, key, address or command. */
+/** Keyed by service name. Each function takes the service's URL, key, address or command. */
 export const alertForms = {
   slack: (url: string): AlertForm => post(url, "slack", serviceBodies.slack()),
 
@@ -19,19 +17,19 @@ export const alertForms = {
 
   discord: (url: string): AlertForm => post(withDiscordVersion(url), "discord", serviceBodies.discord()),
 
-  /** `key`: of an integration with the Events API v2. */
+  /** `key` is an Events API v2 integration key. */
   pagerduty: (key: string, url: string = PAGERDUTY): AlertForm => page(key, url, "pagerduty"),
 
   /** For an account in PagerDuty's EU service region. */
   "pagerduty-eu": (key: string): AlertForm => page(key, PAGERDUTY_EU, "pagerduty-eu"),
 
-  /** Gets {"text", "details", "events", "more"}. */
+  /** The URL receives {"text", "details", "events", "more"}. */
   webhook: (url: string): AlertForm => ({ job_type: "http", payload: { url: checkedUrl(url, "webhook") } }),
 
-  /** `to`: one address, or several with commas between them. */
+  /** `to` is a comma-separated list of addresses. */
   email: (to: string): AlertForm => ({ job_type: "email", payload: { to } }),
 
-  /** Reads $PAWL_TEXT, $PAWL_DETAILS, $PAWL_TITLE and $PAWL_EVENTS. */
+  /** The command can read $PAWL_TEXT, $PAWL_DETAILS, $PAWL_TITLE and $PAWL_EVENTS. */
   command: (command: string): AlertForm => ({ job_type: "shell", payload: { command } }),
 } as const;
 
@@ -40,7 +38,7 @@ function page(key: string, url: string, field: string): AlertForm {
   throw new PawlError("invalid", `${field}: expected an Events API v2 integration key of 32 letters and digits`, { field });
 }
 
-/** What whoever adds this alert should know. None of it stops the alert from being added. */
+/** Returns non-fatal warnings to show when an alert is added. */
 export function alertWarnings(kind: keyof typeof alertForms, target: string, on: readonly string[]): string[] {
   const url = URL.parse(target);
   const warnings: string[] = [];

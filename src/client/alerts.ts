@@ -1,16 +1,16 @@
-// Owns: the types of alerts as the API takes and returns them. Part of types.ts.
+// API types for alerts.
 
 import type * as answers from "../api/answers.ts";
 import type { Override, Shape } from "./derive.ts";
 
 export type AlertEvent = Shape<typeof answers.alerts>[number]["on"][number];
-/** Of what a job tells. All that is named in `match` has to fit; in its `job_id` * stands for any text. */
+/** The events that an alert reports. Every field in `match` must match, and * is a wildcard in `job_id`. */
 export type Alert = {
   on: readonly AlertEvent[];
-  /** How long after its due time a job is overdue. */
+  /** How long after its due time a job counts as overdue. */
   after?: string;
   match?: { namespace?: string; job_id?: string; labels?: Readonly<Record<string, string>> };
-  /** What happens within this time is told together; PT5M when absent. */
+  /** Events within this interval are batched into one message. Defaults to PT5M. */
   at_most_every?: string;
 };
 

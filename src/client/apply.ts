@@ -1,4 +1,4 @@
-// The calls behind `pawl apply`: what a name manages, a plan for some items, the beginning of an apply, and its steps.
+// Client calls for `pawl apply`: list the items managed under a name, plan changes, begin an apply and run its steps.
 
 import type { Static } from "typebox";
 import type * as schemas from "../api/apply/schemas.ts";
@@ -13,7 +13,7 @@ export type AppliedName = Static<typeof schemas.appliedAnswer>;
 
 export type ApplyItem = Readonly<Input<Static<typeof schemas.planBody>["items"][number]>>;
 
-/** A side is absent where the field is. `drift`: the present value was set by hand. */
+/** `from` or `to` is absent if the field isn't set on that side. `drift` means the current value was set manually. */
 export type FieldChange = { field: string; from?: unknown; to?: unknown; drift?: true };
 
 export type PlanAction = PlannedItem["action"];
@@ -31,10 +31,10 @@ export type PlannedItem = Override<
 >;
 
 export type RoomUse = NonNullable<PlannedItem["frees"]>;
-/** The namespace's count and limit, and how many more of each the cluster takes. */
+/** The namespace's job count and limit, and the cluster's remaining capacity. */
 export type Room = NonNullable<PlannedItem["needs"]>["room"];
 
-/** `at` is a place in the request. Items that need nothing aren't listed. */
+/** `at` is the item's index in the request. Unchanged items are omitted. */
 export type PlanResult = { at: number; plan?: PlannedItem; error?: ItemError };
 
 /** A replacement is one step with `replace` and `atomic`, or two: one with `replace`, which deletes the job, and one without. */
@@ -43,7 +43,7 @@ export type ApplyStepItem = Readonly<Input<Static<typeof schemas.stepsBody>["ite
 export type ApplyCalls = {
   get(name: string, cursor?: string): Promise<AppliedName>;
   plan(name: string, items: readonly ApplyItem[], adopt?: boolean): Promise<PlanResult[]>;
-  /** Refused as "superseded" unless the name still has the version `planned_on`. Returns the id that the steps name. */
+  /** Returns the apply id to pass to `steps`. Fails with "superseded" if the version is no longer `planned_on`. */
   begin(name: string, plan: { readonly planned_on: number; readonly commit?: ApplyCommit | undefined }): Promise<number>;
   /** The steps are independent of each other. Returns those that failed. */
   steps(name: string, applyId: number, items: readonly ApplyStepItem[], adopt?: boolean): Promise<{ at: number; error: ItemError }[]>;

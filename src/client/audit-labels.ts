@@ -1,4 +1,4 @@
-// The actions of the audit log in words, for the dashboard and the command line. A record's target follows the words.
+// Display labels for audit log actions in the dashboard and CLI. The record's target is printed after the label.
 
 export const auditWords: Readonly<Record<string, string>> = {
   "user.create": "added the user",

@@ -1,4 +1,4 @@
-// Owns: the calls about calendars: which days are days off, for the jobs that name one.
+// Client calls for calendars, which define the days off for the jobs that use them.
 
 import type { Static } from "typebox";
 import type * as answers from "../api/answers.ts";
@@ -7,11 +7,11 @@ import type { ChangeOptions, ReadOptions } from "./types.ts";
 import type { Override } from "./derive.ts";
 
 export type Weekday = "SUN" | "MON" | "TUE" | "WED" | "THU" | "FRI" | "SAT";
-/** `date` like "2026-12-25". */
+/** `date` has the form "2026-12-25". */
 export type Holiday = { date: string; name?: string | undefined };
 export type NewCalendar = { readonly dates?: readonly Holiday[] | undefined; readonly weekend?: readonly Weekday[] | undefined };
 export type Calendar = Override<Static<typeof answers.calendar>, { weekend: Weekday[]; dates: Holiday[] }>;
-/** `days`: how many dates it has; `next`: the next of them. */
+/** `days` is the total number of dates, and `next` lists the next few. */
 export type ListedCalendar = Omit<Calendar, "dates"> & { days: number; next: Holiday[] };
 
 const CALENDARS = "/api/v1/calendars";
@@ -21,9 +21,9 @@ type Parts = { readonly json: <T>(call: ClientCall) => Promise<T>; readonly quer
 export type CalendarCalls = {
   list(read?: ReadOptions): Promise<ListedCalendar[]>;
   get(name: string, read?: ReadOptions): Promise<Calendar>;
-  /** All of its days; due times of the jobs that name it follow. */
+  /** Replaces all of the calendar's days, and reschedules the jobs that use it. */
   set(name: string, days: NewCalendar, options?: ChangeOptions): Promise<Calendar>;
-  /** Refused as "in_use" while jobs name it. */
+  /** Fails with "in_use" while any job uses the calendar. */
   remove(name: string, options?: ChangeOptions): Promise<{ status: "deleted"; calendar: string }>;
 };
 

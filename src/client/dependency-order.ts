@@ -1,13 +1,13 @@
-// Owns: the order in which jobs can be made that run after each other: a job can only name those that are there.
+// Sorts jobs into creation order, since a job can only depend on jobs that already exist.
 
-/** As they come, but each behind those of its `upstreamsOf` that are among them. A circle, which no cluster takes, stays one. */
+/** Topological sort that otherwise keeps the input order. Cycles are left for the cluster to reject. */
 export function upstreamsFirst<T>(items: readonly T[], idOf: (item: T) => string, upstreamsOf: (item: T) => readonly string[]): T[] {
   const byId = new Map(items.toReversed().map((item) => [idOf(item), item]));
-  // Not by id: of two items with the same one, neither may get lost.
+  // Track items rather than ids, so that items with duplicate ids aren't dropped.
   const left = new Set(items);
   const ordered: T[] = [];
   for (const item of items) {
-    // No recursion: a chain may be as long as all of them.
+    // Iterative, because a long chain could overflow the stack.
     const chain = [{ item, before: upstreamsOf(item).values() }];
     if (!left.delete(item)) continue;
     for (let last = chain.at(-1); last !== undefined; last = chain.at(-1)) {

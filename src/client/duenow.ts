@@ -5,7 +5,7 @@ import type { ChangeOptions, Dated, NewJob } from "./types.ts";
 
 const TRIGGERS = ["schedule_time", "schedule", "depends_on", "alert"] as const;
 
-/** A time that is present but undefined is left for the server to refuse: a reminder whose date is missing must not go out now. */
+/** An explicitly undefined time is left for the server to reject: a reminder with a missing date must not be sent now. */
 export function withDefaultTime(job: Dated<NewJob>, options: ChangeOptions | undefined, nowMs: number): Dated<NewJob> {
   if (TRIGGERS.some((name) => name in job)) return job;
   if (options?.idempotencyKey === undefined) return { ...job, schedule_time: new Date(nowMs) };

@@ -1,5 +1,4 @@
-// Owns: many jobs by their ids: how many go into one request, and several requests at once. How one is sent is client.ts's business.
-// - A server that is older and knows no lists by ids is asked for one job after the other.
+// Fetches many jobs by id in concurrent batches, falling back to one request per job on older servers.
 
 import { atOnce } from "../base/concurrency.ts";
 import { PawlError } from "../base/errors.ts";
@@ -7,7 +6,7 @@ import { limits } from "../limits.ts";
 import type { Job } from "./types.ts";
 
 export type Asking = {
-  /** Those that there are. */
+  /** Yields only the jobs that exist. */
   readonly several: (jobIds: readonly string[]) => AsyncIterable<Job>;
   readonly one: (jobId: string) => Promise<Job>;
 };
@@ -20,7 +19,7 @@ export async function findJobs(jobIds: Iterable<string>, asking: Asking): Promis
   return found;
 }
 
-/** As many as fit into an address. */
+/** Splits the ids into batches that fit in a URL. */
 function* groupsOf(jobIds: Iterable<string>): Generator<readonly string[], void, undefined> {
   let group: string[] = [];
   let chars = 0;

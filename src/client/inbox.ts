@@ -1,4 +1,4 @@
-// Owns: the calls that read the inbox, where `pawl dev` catches mail. A cluster without an inbox answers "not_found".
+// Client calls for the inbox where `pawl dev` captures email. A cluster without an inbox returns "not_found".
 
 import type { ClientCall } from "./caller.ts";
 
@@ -16,7 +16,7 @@ export type ListedMail = {
 export type Mail = ListedMail & { text: string; truncated: boolean };
 
 export type InboxCalls = {
-  /** Newest first. With `after`, only mails with a higher `mail_id`. */
+  /** Newest first. With `after`, returns only emails with a higher `mail_id`. */
   list(filter?: { readonly after?: number | undefined }): Promise<ListedMail[]>;
   get(mailId: number): Promise<Mail>;
 };

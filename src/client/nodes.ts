@@ -1,4 +1,4 @@
-// Owns: the calls about nodes: members that run jobs, and workers that are no members; and their shapes.
+// Client calls and types for nodes: both cluster members and standalone workers.
 
 import type { Static } from "typebox";
 import type * as answers from "../api/answers.ts";
@@ -13,21 +13,18 @@ type Parts = {
   readonly queryOf: (given: Readonly<Record<string, string | undefined>>) => string;
 };
 
-/** "draining": it is given nothing new; "leaving": it ends what it runs, and goes. */
+/** "draining": the node gets no new runs. "leaving": it is finishing its runs before it exits. */
 export type NodeState = Node["state"];
-/**
- * `draining`: who stopped new starts there. `offered`: what it has for jobs that say what they need, null while it has not told;
- * `reserved`: what those have that run there. All three are absent in answers of a server that is older.
- */
+/** `draining`: who drained it. `offered`: its capacity, null until reported. `reserved`: in use. Older servers omit all three. */
 export type Node = AddedLater<Static<typeof answers.nodes>[number], "draining" | "offered" | "reserved" | "kind" | "types" | "version">;
 
-/** `ahead`: how far it looks, at most PT1H. */
+/** `ahead` is the look-ahead period, up to PT1H. */
 export type DemandOptions = {
   readonly tags?: readonly string[] | undefined;
   readonly types?: readonly string[] | undefined;
   readonly ahead?: string | undefined;
 };
-/** `wanted`: slots of workers. Of jobs that are content with the tags: those that run, that wait for a slot, and that are due soon. */
+/** `wanted` is the number of worker slots needed. `running`, `waiting` and `coming` (due soon) count jobs that match the tags. */
 export type Demand = Static<typeof answers.demand>;
 
 type OfNode<Status extends string> = { status: Status; node_id: string };
@@ -36,12 +33,12 @@ const API = "/api/v1";
 
 export type NodeCalls = {
   readonly list: (read?: ReadOptions) => Promise<Node[]>;
-  /** Gives it nothing new until it is resumed; what runs there goes on. */
+  /** Stops new runs from starting on the node until it is resumed. Runs in progress continue. */
   readonly drain: (id: string, reason?: string) => Promise<OfNode<"draining">>;
   readonly resume: (id: string) => Promise<OfNode<"resumed">>;
-  /** How many slots of workers with these tags are wanted. */
+  /** Returns how many worker slots are needed for the given tags. */
   readonly demand: (options?: DemandOptions) => Promise<Demand>;
-  /** One call of an HTTP worker; createWorker() is easier. */
+  /** The low-level HTTP worker call. createWorker() is easier to use. */
   readonly take: (name: string, request: TakeRequest, options?: { readonly signal?: AbortSignal }) => Promise<TakeAnswer>;
 };
 

@@ -1,4 +1,4 @@
-// The calls of company login, and of the groups that are mapped to grants.
+// Client calls for OIDC login and for mapping groups to grants.
 
 import type * as schemas from "../api/oidc/schemas.ts";
 import type { ClientCall } from "./caller.ts";
@@ -12,7 +12,7 @@ export type CompanyFinished = { name: string; expires_at: string; token: string 
 export type CompanyCalls = {
   readonly groups: {
     list(): Promise<MappedGroup[]>;
-    /** These grants replace the ones that the group had. */
+    /** Replaces the group's grants. */
     map(group: string, grants: readonly string[], options?: ChangeOptions): Promise<MappedGroup>;
     unmap(group: string, options?: ChangeOptions): Promise<{ status: "deleted"; name: string }>;
   };
@@ -20,7 +20,7 @@ export type CompanyCalls = {
   readonly companyLogin: {
     offer(): Promise<{ enabled: boolean; dashboard_url?: string }>;
     begin(how: { flow: "browser"; port: number } | { flow: "device" }): Promise<CompanyBegun>;
-    /** `answer` is the query string that the browser came back with. The device flow has none. */
+    /** `answer` is the query string of the browser's redirect. Omit it for the device flow. */
     finish(pending: string, answer?: string): Promise<CompanyFinished>;
   };
 };

@@ -1,4 +1,4 @@
-// Owns: the calls about operations on many jobs, and their shapes.
+// Client calls and types for bulk operations on jobs.
 
 import type * as answers from "../api/answers.ts";
 import type * as schemas from "../api/schemas.ts";
@@ -7,7 +7,7 @@ import type { ChangeOptions, ExecutionStatus, JobStatus } from "./types.ts";
 import type { Input, Override, Shape } from "./derive.ts";
 
 export type BulkAction = NewOperation["action"];
-/** All that is named must fit. */
+/** A job must match all of the given fields. */
 export type JobSelection = Input<
   Override<Shape<typeof schemas.newOperation>["select"], { last_status?: ExecutionStatus; status?: JobStatus }>
 >;
@@ -19,12 +19,12 @@ export type Backfill = Input<Shape<typeof schemas.backfill>>;
 const PATH = "/api/v1/operations";
 
 export type OperationCalls = {
-  /** It goes on by itself, whoever leads the cluster; `get` says how far it is. */
+  /** Starts an operation, which runs in the background and survives leader changes. Poll `get` for progress. */
   begin(operation: NewOperation, options?: ChangeOptions): Promise<Operation>;
-  /** Those that go on, or ended within a day, newest first. */
+  /** Lists operations that are running or ended in the last day, newest first. */
   list(): Promise<Operation[]>;
   get(id: string): Promise<Operation>;
-  /** What it has done stays. */
+  /** Changes that were already made aren't undone. */
   cancel(id: string, options?: ChangeOptions): Promise<Operation>;
 };
 

@@ -1,4 +1,4 @@
-// Owns: the shapes of what executions wrote, as the API answers it.
+// API types for execution output.
 
 import type * as answers from "../api/answers.ts";
 import type { LastStatus } from "./types.ts";
@@ -6,5 +6,5 @@ import type { Shape } from "./derive.ts";
 
 export type Output = Shape<typeof answers.outputs>[number];
 
-/** What was written since the last one, and at last how the execution ended. */
+/** A chunk of new output or, as the last item, the execution's final status. */
 export type FollowedOutput = { attempt: number; stream: Output["stream"]; text: string } | { status: LastStatus };

@@ -1,12 +1,12 @@
-// What the API answers about a job's revisions.
+// API types for job revisions.
 
 import type { Static } from "typebox";
 import type * as schemas from "../api/revisions/schemas.ts";
 
-/** `from` or `to` is missing where the field wasn't set. `hidden`: the payload changed, and you may not see how. */
+/** `from` or `to` is absent if the field wasn't set. `hidden` means the payload changed, but you lack permission to see it. */
 export type RevisionChange = JobDiff["changes"][number];
 
-/** `more`: how many further fields differ. */
+/** `more` is the number of changed fields that aren't listed. */
 export type RevisionChanges = Pick<JobDiff, "changes" | "more">;
 
 export type JobRevision = JobRevisions["revisions"][number];

@@ -1,17 +1,17 @@
-// Owns: which reads can be answered by one node alone, and how a client asks for that and learns how old the answer is.
+// Stale reads, which one node can serve without a majority: the routes that support them, and the age of a response.
 
 import type { TransportResponse } from "./transport.ts";
 
 /** `ageMs` is null if the node hasn't caught up with a leader since it started. */
 export type StaleAnswer = { readonly node: string; readonly ageMs: number | null };
 
-/** Lets a client accept stale answers for all its reads. */
+/** Lets a client accept stale responses for all its reads. */
 export type StaleReads = {
-  /** Whether to ask for a stale answer right away. */
+  /** Whether to request a stale read on the first attempt. */
   isWanted(): boolean;
-  /** Called when no majority confirmed a read. Returns whether to ask for a stale answer instead. */
+  /** Called when a read fails for lack of a majority. Returns whether to retry it as a stale read. */
   fallBack(): boolean;
-  /** Called for each stale answer. */
+  /** Called for each stale response. */
   received(answer: StaleAnswer): void;
 };
 
@@ -19,7 +19,7 @@ const COLLECTIONS =
   "apply|jobs|executions|nodes|queues|operations|secrets|calendars|alerts|dead-letters|namespaces|users|groups|tokens|audit";
 const TAKES_CONSISTENCY = new RegExp(`^/api/v1/(?:(?:${COLLECTIONS})(?:[/?]|$)|cluster(?:[?]|$))`);
 
-/** Undefined if the route has no stale answers, or the path already names a consistency. */
+/** Returns undefined if the route doesn't support stale reads, or the path already sets `consistency`. */
 export function stalePathOf(path: string): string | undefined {
   if (!TAKES_CONSISTENCY.test(path) || /[?&]consistency=/.test(path)) return undefined;
   return `${path}${path.includes("?") ? "&" : "?"}consistency=stale`;

@@ -1,4 +1,4 @@
-// The shapes of an HTTP worker's call. docs/http-workers.md explains each field.
+// Request and response types for HTTP workers. docs/http-workers.md explains each field.
 
 import type { Static } from "typebox";
 import type * as schemas from "../api/workers/take-schemas.ts";

@@ -1,31 +1,31 @@
-// Owns: when a job runs, as the client sends and gets it.
+// API types for schedules.
 
 export type Dst = { gap?: "run_at_gap_end" | "skip"; overlap?: "first" | "second" | "both" };
 
-/** Either cron or every. */
+/** Set either `cron` or `every`. */
 export type ScheduleRule = { cron?: string; timezone?: string; dst?: Dst; every?: string; anchor?: string };
 
-/** Exactly one of cron, every, at, any_of, at_boot and when. */
+/** Set exactly one of `cron`, `every`, `at`, `any_of`, `at_boot` and `when`. */
 export type Schedule = ScheduleRule & {
-  /** In English, like "weekdays at 9:30". Only sent: the job comes back with one of the others. */
+  /** Plain English, like "weekdays at 9:30". Request only: responses contain the equivalent structured schedule. */
   when?: string;
   at?: string;
   /** With `every`: the interval counts from the end of each run. */
   after_end?: boolean;
-  /** Once for each boot of each node; implies `every_node`. */
+  /** Runs on each node once per boot. Implies `every_node`. */
   at_boot?: boolean;
-  /** Up to 8 together; what several of them name is one due time. */
+  /** Up to 8 rules. A time that matches several rules runs only once. */
   any_of?: readonly ScheduleRule[];
-  /** Nothing is due before the one or after the other. */
+  /** The job doesn't run before `start_at` or after `end_at`. */
   start_at?: string;
   end_at?: string;
-  /** The job is always due the same time later, up to this. */
+  /** Delays every run by a fixed per-job offset, up to this duration. */
   jitter?: string;
-  /** So many executions the schedule makes, then the job ends. */
+  /** The job ends after this many scheduled executions. */
   max_executions?: number;
-  /** Nothing is due on its days off, or it is on the working day next to them. */
+  /** Runs on the calendar's days off are skipped, or moved to the next or previous working day. */
   calendar?: { name: string; on_holiday?: "skip" | "next" | "previous" };
 };
 
-/** The next change of the clocks that a schedule meets: by how many minutes they go forward, and when it is due first from then on. */
+/** The schedule's next DST change. `minutes` is how far clocks move forward, and `next` is the first run from then on. */
 export type ClockChange = { at: string; minutes: number; next: string; text: string };

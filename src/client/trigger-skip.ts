@@ -1,4 +1,4 @@
-// The client's types for one run that differs: a trigger with inputs, and skipped runs.
+// Client types for triggering a run with inputs and for skipping runs.
 
 import type * as answers from "../api/answers.ts";
 import type { Shape } from "./derive.ts";
@@ -9,14 +9,14 @@ type Keyed = { readonly idempotencyKey?: string };
 export type TriggerOptions = Keyed & { readonly inputs?: Readonly<Record<string, string>> | undefined };
 
 export type UnskipOptions = Keyed & {
-  /** An instant, or a local time like "2027-01-01T03:00". By default, the next run, or the earliest skip. */
+  /** An instant, or a local time like "2027-01-01T03:00". Defaults to the next run, or to the earliest skip when undoing one. */
   readonly at?: string | undefined;
-  /** For a local time; the job's own by default. */
+  /** The time zone of a local `at`. Defaults to the job's. */
   readonly timezone?: string | undefined;
 };
 export type SkipOptions = UnskipOptions & { readonly reason?: string | undefined };
 
-/** An upcoming run that will be skipped. `at` is null while an interval that counts from the end has no next due time. */
+/** An upcoming run that will be skipped. `at` is null if the job uses `after_end` and its next time isn't known yet. */
 export type Skip = Skipped["skips"][number];
 
 /** All of the job's skips after the change, and its first run that isn't skipped. */

@@ -1,4 +1,4 @@
-// Owns: the answer to "why did it not run?", as a client gets it.
+// API types for explaining why a job did or didn't run.
 
 import type { Static } from "typebox";
 import type * as answers from "../api/answers.ts";
@@ -10,8 +10,8 @@ export type Why = Override<Static<typeof answers.why>, { execution: Execution | 
 export type WhyCode = Why["code"];
 
 export type WhyOptions = ReadOptions & {
-  /** An instant, or what the clocks of the zone show: "09:00" is today's. Absent: why does it not run now? */
+  /** An instant or a local time; "09:00" means today. If omitted, explains why the job isn't running now. */
   readonly at?: string | undefined;
-  /** The job's own when absent. */
+  /** Defaults to the job's time zone. */
   readonly timezone?: string | undefined;
 };

@@ -1,5 +1,5 @@
-// The attempts that the state has assigned to one session of an HTTP worker, and what this member reports about them to the leader.
-// All of it is derived from the state, so any member can build it at any time and gets the same attempts in the same order.
+// Tracks the attempts assigned to one HTTP worker session, and reports their results to the leader. The list is derived from the state, so
+// any member can rebuild it at any time, in the same order.
 
 import { executionId } from "../base/token.ts";
 import { specFrom } from "../definition/stored.ts";
@@ -23,18 +23,18 @@ export type CallClocks = { readonly nowMs: number; readonly wallMs: number };
 type Assigned = {
   readonly slot: number;
   readonly token: number;
-  /** Since when this member knows that the worker has it, and when it last showed progress. */
+  /** When this member first knew that the worker had the attempt, and when the attempt last showed progress. */
   sinceMs: number | undefined;
   aliveAtMs: number;
   reportedAtMs: number;
-  /** Of a one-shot, whose result is cheaper to apply with its job's id. */
+  /** Set for one-off jobs, whose results are cheaper to apply if they include the job id. */
   jobId: string | undefined;
 };
 
 export class Assignments {
   readonly session: number;
   private readonly state: State;
-  /** In the order of their tokens. Entries that have ended stay until prune(). */
+  /** In token order. Finished attempts stay until prune(). */
   private readonly byToken = new Map<number, Assigned>();
   private reports: ResultWriter | undefined;
 
@@ -67,7 +67,6 @@ export class Assignments {
     return this.byToken.has(token);
   }
 
-  /** Whether the worker should go on with it. */
   isWanted(token: number): boolean {
     const assigned = this.byToken.get(token);
     return assigned !== undefined && !this.isCancelling(assigned);
@@ -105,8 +104,8 @@ export class Assignments {
   }
 
   /**
-   * The next attempts after `newest`, without a gap: a worker that has one token has all before it. So the batch ends before an attempt
-   * that must not start, until the log has taken that one back.
+   * Returns the attempts after `newest`. There must be no gaps, since a worker that has a token is assumed to have all earlier ones. The
+   * batch therefore stops at an attempt that must not start, until the log has revoked it.
    */
   handOut(newest: number, limit: number, clocks: CallClocks, recordOf: RecordOf): StartBatch | undefined {
     const { state } = this;
@@ -131,7 +130,7 @@ export class Assignments {
     return slots.length === 0 ? undefined : startBatch(state, slots, definitions, 0, recordOf);
   }
 
-  /** Reports the attempts up to `newest` that have run or been silent for too long. This member's clock starts late, never early. */
+  /** Reports attempts up to `newest` that timed out or missed a heartbeat. The local timer may start late, but never early. */
   enforceTimeouts(newest: number, clocks: CallClocks): void {
     const { nowMs } = clocks;
     for (const assigned of this.byToken.values()) {
@@ -146,7 +145,7 @@ export class Assignments {
     }
   }
 
-  /** Returns false once the attempt needs no result any more. */
+  /** Returns false once the attempt no longer needs a result. */
   report(result: CallResult, clocks: CallClocks): boolean {
     const assigned = this.byToken.get(result.token);
     if (assigned === undefined) return false;
@@ -157,7 +156,7 @@ export class Assignments {
     return true;
   }
 
-  /** Such a leader drops every batch of results that has `warned` or `gaveUp` in it. */
+  /** An older leader drops any result batch that contains `warned` or `gaveUp`. */
   private get mayHaveOlderLeader(): boolean {
     return this.state.version < 3;
   }
@@ -182,7 +181,7 @@ export class Assignments {
       const isFinal = result.isFinal === true && !this.mayHaveOlderLeader;
       return this.write(assigned, isFinal ? resultOutcome.gaveUp : resultOutcome.failed, startAtMs, error, clocks, retryAfterMs);
     }
-    // Half of an at-most-once job may have happened. A timeout is how the log says so: the run ends as unknown.
+    // An interrupted at-most-once job may have partly run. Report a timeout, which ends the run as unknown.
     const isUnsure = outcome === "interrupted" && this.state.classOfLive(assigned.slot).delivery === "at_most_once";
     if (outcome === "timeout" || isUnsure) return this.write(assigned, resultOutcome.timeout, startAtMs, error, clocks, retryAfterMs);
     const why = result.error ?? `${outcome} by its worker`;
@@ -200,14 +199,13 @@ export class Assignments {
     else this.reports.add(sequence, token, outcome, startAtMs, wallMs, waitMs === 0 ? 0 : wallMs + waitMs, text);
   }
 
-  /** The packed results that were written since the last time. */
   takeReports(): Uint8Array | undefined {
     const items = this.reports?.take();
     this.reports = undefined;
     return items;
   }
 
-  /** A new leader knows nothing of what was sent to the last one. */
+  /** Marks all results for resending, because a new leader hasn't seen them. */
   reportAgain(): void {
     for (const assigned of this.byToken.values()) assigned.reportedAtMs = Number.NEGATIVE_INFINITY;
   }

@@ -1,12 +1,9 @@
-// Owns: the workers that are attached to this node: for each a session, as the node has one for itself. What a worker
-// and its member say to each other is worker/remote/messages.ts's, what a session does worker/session.ts's.
-// - Nothing here has to outlive the node: what a worker runs, and what it has finished, it tells the next member, and all else are
-//   rows of the state.
-// (G2) Only a sign of life of the worker renews its lease, which counts from when it was sent: neither a member that stood still, nor one
-//      that is cut off from the majority, keeps a worker alive.
-// - A connection has one session at a time, and what is started in it reaches the worker in the order of the tokens.
-// (G4) What the workers of a member say to the leader in one turn leaves as one message, and so does what it answers.
-// (G5) What a worker did for another cluster, whose numbers mean nothing here, is none of this one's.
+// Runs a session for each worker attached to this node. Nothing here is persisted: a worker reports its running and finished attempts to
+// its next member. A connection has one session at a time, and starts reach the worker in token order.
+// (G2) Only a worker's own heartbeat renews its lease, counted from when it was sent. A stalled or partitioned member therefore can't keep
+//      a worker alive.
+// (G4) All worker messages to the leader in one event loop turn are sent as one batch, and so are the replies.
+// (G5) Attempts that a worker ran for another cluster are ignored, since their tokens mean nothing here.
 
 import type { LeaderMessage, Refused, WorkerMessage } from "../dispatch/messages.ts";
 import type { HistoryRow } from "../jobs/history.ts";
@@ -20,13 +17,13 @@ import { HttpWorkers, type CallingHost } from "./httpworkers.ts";
 export type FromWorkers = readonly (readonly [worker: string, message: WorkerMessage])[];
 export type ToWorkers = readonly (readonly [worker: string, message: LeaderMessage | Refused])[];
 
-/** The replica that the workers are attached to; there is nothing while a snapshot takes its place. */
+/** The replica that the workers are attached to. It is unavailable while a snapshot is being installed. */
 type Behind = {
   readonly replica: { readonly state: State; readonly workers: { toLeader(messages: FromWorkers): void } };
   readonly history: { record(ordinal: number): HistoryRow | undefined };
 };
 
-/** Beats that were not answered yet, of the last seconds. */
+/** The maximum number of unacknowledged heartbeats tracked per worker. */
 const BEATS_MAX = 16;
 
 class Attached {
@@ -36,9 +33,9 @@ class Attached {
   heardAtMs: number;
   wallMs = 0;
   isWelcome = false;
-  /** When the worker had sent what this node passed on at a time. */
+  /** Maps the time this node forwarded a heartbeat to the time the worker sent it. */
   readonly beats = new Map<number, number>();
-  /** The highest token that was sent to it, and the highest that has reached it, as it says. */
+  /** The highest token sent to the worker, and the highest it has acknowledged. */
   newest: number;
   confirmed: number;
 
@@ -53,14 +50,14 @@ class Attached {
 }
 
 export class AttachedWorkers {
-  /** The workers that call over HTTP, from the first call on. They share the way to the leader, and hear what apply does. */
+  /** Created on the first call from an HTTP worker. HTTP workers share this class's leader channel and apply callbacks. */
   private http: HttpWorkers | undefined;
   private readonly system: Pick<System, "monotonicMs" | "soon">;
   private readonly behind: () => Behind | undefined;
   private readonly deliver: (messages: readonly ToWorker[]) => void;
   private readonly attached = new Map<number, Attached>();
   private readonly bySession = new Map<number, Attached>();
-  /** By token, whose result is on its way into the log. */
+  /** Workers by token, for attempts whose result hasn't been applied yet. */
   private readonly ending = new Map<number, Attached>();
   private readonly withStarts = new Set<Attached>();
   private toLeader: (readonly [string, WorkerMessage])[] = [];
@@ -94,7 +91,7 @@ export class AttachedWorkers {
     return this.http;
   }
 
-  // From the workers.
+  // Messages from workers.
 
   receive(messages: readonly FromWorker[]): void {
     for (const message of messages) {
@@ -109,9 +106,9 @@ export class AttachedWorkers {
 
   private attach(connection: number, told: WorkerHello): void {
     const state = this.behind()?.replica.state;
-    // Who is not answered asks another member.
+    // A worker that gets no response tries another member.
     if (state === undefined || (state.clusterId === "" && told.cluster !== undefined)) return;
-    // (G5)
+    // Discard attempts that belong to another cluster (G5).
     const hello = told.cluster === undefined || told.cluster === state.clusterId ? told : { ...told, newest: 0, held: [] };
     const nowMs = this.system.monotonicMs();
     const identity = { node: hello.node, incarnation: connection, slots: hello.slots, tags: hello.tags };
@@ -137,7 +134,7 @@ export class AttachedWorkers {
     this.post({ kind: "forget", connection, tokens: [token] });
   }
 
-  /** (G2) */
+  /** Forwards a worker's heartbeat to renew its lease (G2). */
   private beat(one: Attached, { atMs, wallMs, leaving, newest }: Beat): void {
     const nowMs = this.system.monotonicMs();
     one.heardAtMs = nowMs;
@@ -155,7 +152,7 @@ export class AttachedWorkers {
       hello: { node, birth },
       connection,
     } = one;
-    // Also one that is about to be replaced: nobody else ends it soon.
+    // Close the session even if it is about to be replaced; nothing else would end it soon.
     const row = this.behind()?.replica.state.nodes.find(node);
     if (isOver && row?.worker?.birth === birth && row.session !== 0) this.say(node, { kind: "bye", session: row.session });
     this.attached.delete(connection);
@@ -164,7 +161,7 @@ export class AttachedWorkers {
     for (const [token, of] of this.ending) if (of === one) this.ending.delete(token);
   }
 
-  // To and from whoever leads.
+  // Messages to and from the leader.
 
   private tell(one: Attached, message: SessionMessage): boolean {
     const { hello, connection, newest } = one;
@@ -177,7 +174,7 @@ export class AttachedWorkers {
     return true;
   }
 
-  /** (G4) */
+  /** Queues a message for this turn's batch to the leader (G4). */
   private say(worker: string, message: WorkerMessage): void {
     this.toLeader.push([worker, message]);
     if (this.toLeader.length > 1) return;
@@ -223,7 +220,7 @@ export class AttachedWorkers {
     if (alive && atMs !== undefined) this.post({ kind: "lease", connection: one.connection, atMs });
   }
 
-  /** It hears at once who lives, and what has ended; of those alone that were heard just now (G2). */
+  /** Sends heartbeats and results to the new leader immediately, but only for workers heard from recently (G2). */
   leaderChanged(nowMs: number): void {
     this.http?.leaderChanged();
     for (const one of this.attached.values()) {
@@ -234,7 +231,7 @@ export class AttachedWorkers {
     }
   }
 
-  // Called by apply (the Watcher of src/jobs/state.ts), at each of its steps: whoever has no worker pays nothing.
+  // Watcher callbacks. Apply calls them at every step, so they must be cheap when there are no workers.
 
   started(slot: number, session: number): void {
     this.http?.started(slot, session);
@@ -260,7 +257,7 @@ export class AttachedWorkers {
     one.session.sessionOpened(node, incarnation, session);
     if (!one.isWelcome) this.post({ kind: "welcome", connection: one.connection, clusterId: this.behind()?.replica.state.clusterId ?? "" });
     one.isWelcome = true;
-    // Its first lease: what it sent last is young enough, or it sends more soon.
+    // Request the first lease now if the worker's last heartbeat is recent enough. Otherwise its next heartbeat will.
     const atMs = [...one.beats.values()].at(-1);
     const nowMs = this.system.monotonicMs();
     if (atMs === undefined || nowMs - one.heardAtMs > limits.workerSilenceMs) return;
@@ -281,7 +278,6 @@ export class AttachedWorkers {
     this.withStarts.clear();
   }
 
-  /** A snapshot took the place of the state. */
   stateReplaced(state: State): void {
     this.http?.stateReplaced();
     this.bySession.clear();

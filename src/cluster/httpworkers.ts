@@ -1,7 +1,7 @@
-// Answers the calls of HTTP workers (docs/http-workers.md) from the state. To the leader they are attached workers like any other.
-// A session belongs to the worker's instance, not to a member: every member serves it, so calls may go anywhere, twice, or out of order.
-// Only an open call renews the lease, and a call succeeds only under a lease that the leader has just confirmed (H6).
-// What is remembered here between calls saves work; forgetting it loses nothing.
+// Serves HTTP worker calls (docs/http-workers.md). The leader treats these workers like any other attached worker.
+// - A session belongs to a worker instance, not a member, so calls may go to any member, be repeated or arrive out of order.
+// - Only an open call renews the lease, and a call only succeeds under a lease that the leader has just confirmed (H6).
+// - Anything kept between calls is only a cache.
 
 import type { LeaderMessage, Refused, WorkerMessage } from "../dispatch/messages.ts";
 import type { State } from "../jobs/state.ts";
@@ -18,7 +18,7 @@ export type CallingHost = {
 };
 
 export type HttpWorkersIo = {
-  /** Undefined while a snapshot takes its place. */
+  /** Returns undefined while a snapshot is being installed. */
   state(): State | undefined;
   readonly recordOf: RecordOf;
   toLeader(worker: string, message: WorkerMessage): void;
@@ -28,9 +28,9 @@ export type HttpWorkersIo = {
 type OpenCall = TakeCall & {
   readonly id: number;
   readonly arrivedAtMs: number;
-  /** The highest token that it names anywhere. */
+  /** The highest token anywhere in the request. */
   readonly highest: number;
-  /** The session that it has found, 0 until then. */
+  /** The call's session, or 0 until it has one. */
   session: number;
 };
 
@@ -42,14 +42,14 @@ class Caller {
   readonly calls = new Set<OpenCall>();
   assignments: Assignments | undefined;
   calledAtMs = NEVER;
-  /** When the last beat or request for a session was sent, and when the last one was that the leader confirmed. */
+  /** Send times of the latest heartbeat or attach request, and of the latest heartbeat that the leader confirmed. */
   sentAtMs = NEVER;
   leaseFromMs = NEVER;
-  /** The highest token that it has or was sent. */
+  /** The highest token that the worker has reported or been sent. */
   newest = 0;
-  /** When the leader was first told that it leaves. */
+  /** When the leader was first told that the worker is leaving. */
   leavingSinceMs: number | undefined;
-  /** The cancellations that it was told last. Repeating them is no news. */
+  /** The cancellations last sent to the worker. These alone don't end a long poll immediately. */
   told: ReadonlySet<number> = new Set();
   reconcile: Extract<LeaderMessage, { kind: "reconcile" }> | undefined;
 
@@ -61,11 +61,11 @@ class Caller {
 export class HttpWorkers {
   private readonly system: Pick<System, "monotonicMs" | "wallMs">;
   private readonly io: HttpWorkersIo;
-  /** By name and instance; the one that called last comes last. */
+  /** Keyed by name and instance, least recently used first. */
   private readonly callers = new Map<string, Caller>();
   private readonly bySession = new Map<number, Caller>();
   private readonly open = new Map<number, readonly [Caller, OpenCall]>();
-  /** Those that the next entry may have news for. */
+  /** Callers to recheck after the next entry is applied. */
   private readonly watching = new Set<Caller>();
 
   constructor(system: Pick<System, "monotonicMs" | "wallMs">, io: HttpWorkersIo) {
@@ -142,7 +142,6 @@ export class HttpWorkers {
     this.io.reply({ id, ...verdict });
   }
 
-  /** What the state has for this instance now; undefined while it has no session. */
   private assignmentsOf(caller: Caller, state: State): Assignments | undefined {
     const row = state.nodes.find(caller.about.node);
     const session = row?.worker?.birth === caller.about.birth ? row.session : 0;
@@ -164,7 +163,7 @@ export class HttpWorkers {
     caller.leaseFromMs = NEVER;
   }
 
-  /** Answers the calls that can be answered, and tells the leader what the others wait for. */
+  /** Responds to the calls that are ready, and sends pending results and heartbeats to the leader. */
   private look(caller: Caller, checksTimeouts = false): void {
     this.watching.delete(caller);
     if (caller.calls.size === 0) return;
@@ -184,7 +183,7 @@ export class HttpWorkers {
     const { session } = assignments;
     const items = assignments.takeReports();
     if (items !== undefined) this.io.toLeader(caller.about.node, { kind: "results", session, items });
-    // Its silence may begin when a call ends, and must not count from long before.
+    // The worker may go silent once a call ends, so renew its lease now rather than let it run from an old heartbeat.
     const isUrgent = caller.calls.size < before || !hasLease(caller, clocks.nowMs);
     if (clocks.nowMs - caller.sentAtMs >= (isUrgent ? limits.workerBeatsMs : limits.workerBeatMs)) this.beat(caller, session, clocks);
     this.answerReconcile(caller, state);
@@ -200,12 +199,12 @@ export class HttpWorkers {
     this.io.toLeader(node, { kind: "beat", node, session, sentAtMs: nowMs, wallMs, leaving: leavingSinceMs !== undefined, newest });
   }
 
-  /** Undefined while the call has to wait. */
+  /** Returns undefined while the call has to wait. */
   private judge(caller: Caller, call: OpenCall, state: State, clocks: CallClocks): CallVerdict | undefined {
     const { nowMs } = clocks;
     if (call.highest > state.tokenCounter) return nowMs - call.arrivedAtMs < limits.takeBehindMs ? undefined : { kind: "ahead" };
     const { assignments } = caller;
-    // A call that outlives its session asks for no new one: its worker may have left through another call.
+    // If the call's session has ended, don't open a new one: the worker may have left through another call.
     const isOver = assignments === undefined && (call.session !== 0 || call.isLeaving);
     if (isOver) return { kind: "taken", starts: undefined, cancel: call.running, mayLeave: call.isLeaving };
     const row = state.nodes.find(caller.about.node);
@@ -225,18 +224,18 @@ export class HttpWorkers {
     const starts = assignments.handOut(call.newest, call.limit, clocks, this.io.recordOf);
     const cancel = call.running.filter((token) => !assignments.isWanted(token));
     const hasNews = starts !== undefined || call.results.length > 0 || cancel.some((token) => !caller.told.has(token));
-    // A repeated cancellation may be news after all, if the last answer was lost.
+    // Resend cancellations after a short wait, in case the last response was lost.
     const waitMs = cancel.length > 0 ? Math.min(call.waitMs, limits.workerBeatMs) : call.waitMs;
     if (!hasNews && clocks.nowMs - call.arrivedAtMs < waitMs) return undefined;
     if (call.running.length > 0) caller.told = new Set(cancel);
     caller.newest = Math.max(caller.newest, starts?.tokens.at(-1) ?? 0);
-    // It may work in silence from now on, and the leader takes back what it believes has not arrived (dispatch/unconfirmed.ts).
+    // Send a heartbeat now: the worker may go silent, and the leader revokes starts that look undelivered (dispatch/unconfirmed.ts).
     if (starts !== undefined && caller.about.lostAfterMs > limits.leaseLeaderMs) caller.sentAtMs = NEVER;
     const notAfterMs = Math.floor(caller.leaseFromMs + limits.leaseNodeMs - call.arrivedAtMs);
     return { kind: "taken", starts: starts && { ...starts, notAfterMs }, cancel, mayLeave: false };
   }
 
-  /** Ends the session once what the leader planned before it heard of the leaving has had time to arrive here. */
+  /** Ends the session, after allowing time for starts that the leader planned before it knew the worker was leaving. */
   private leave({ about, leaseFromMs, leavingSinceMs = Number.POSITIVE_INFINITY }: Caller, session: number, nowMs: number): undefined {
     const isKnown = leaseFromMs >= leavingSinceMs && nowMs - leavingSinceMs >= limits.workerBeatsMs;
     if (isKnown) this.io.toLeader(about.node, { kind: "bye", session });
@@ -244,13 +243,13 @@ export class HttpWorkers {
 
   private attach(caller: Caller, call: OpenCall, row: NodeRow | undefined, nowMs: number): CallVerdict | undefined {
     const { about } = caller;
-    // It has had attempts, so it was here before the instance that has the name now.
+    // This instance has run attempts before, so it predates the one that now holds the name.
     if (call.highest > 0 && row?.worker !== undefined && row.session !== 0) {
       return refused("conflict", `another process has taken over the name ${about.node}; stop this one`);
     }
     if (nowMs - caller.sentAtMs < limits.workerBeatsMs) return undefined;
     caller.sentAtMs = nowMs;
-    // With the same connection each time and no session known, the leader ignores this if the instance has a session after all.
+    // Safe to repeat: with the same connection and `known: 0`, the leader ignores this if the instance already has a session.
     this.io.toLeader(about.node, { kind: "attach", ...about, connection: about.birth, turn: 0, known: 0, newest: call.newest, held: [] });
     return undefined;
   }
@@ -271,14 +270,14 @@ export class HttpWorkers {
     return true;
   }
 
-  /** The name of a process that has just died is free after a few seconds, so a call waits that long before it fails. */
+  /** A dead process's name is released after a few seconds, so a name conflict waits that long before failing the call. */
   private refuse(caller: Caller, { code, text }: Refused): void {
     const nowMs = this.system.monotonicMs();
     for (const call of caller.calls) {
       if (call.session !== 0 || (code === "conflict" && nowMs - call.arrivedAtMs < limits.takeNameWaitMs)) continue;
       this.answer(call, refused(code, text));
     }
-    // An open call can outlive its machine. A process that lives calls again.
+    // End the other instance's open calls, since a call can outlive its machine. A live process will call again.
     for (const [other, call] of this.open.values()) {
       const isRival = code === "conflict" && other !== caller && other.about.node === caller.about.node && call.session !== 0;
       if (!isRival || call.results.length > 0 || nowMs - call.arrivedAtMs < limits.workerBeatMs) continue;
@@ -286,7 +285,7 @@ export class HttpWorkers {
     }
   }
 
-  /** Nothing gets lost between the log and such a worker, so it holds all that the state has assigned to it. */
+  /** HTTP workers get their starts straight from the state, so none can be lost and all are reported as held. */
   private answerReconcile(caller: Caller, state: State): void {
     const { reconcile } = caller;
     if (reconcile === undefined || state.appliedIndex < reconcile.index) return;
@@ -309,7 +308,7 @@ export class HttpWorkers {
     this.changed(session);
   }
 
-  /** The entry that is being applied concerns this session. */
+  /** Called when the entry being applied affects this session. */
   changed(session: number): void {
     const caller = this.bySession.get(session);
     if (caller !== undefined) this.watching.add(caller);
@@ -318,7 +317,7 @@ export class HttpWorkers {
   entryApplied(): void {
     if (this.watching.size === 0) return;
     for (const caller of [...this.watching]) {
-      // A worker that calls other members by now still collects starts here.
+      // Starts keep accumulating here even after the worker has moved to another member.
       if (caller.calls.size === 0 && (caller.assignments?.count ?? 0) > 2 * caller.about.slots) caller.assignments?.prune();
       this.look(caller);
     }
@@ -341,7 +340,7 @@ function hasLease({ leaseFromMs }: Caller, nowMs: number): boolean {
   return nowMs - leaseFromMs < limits.workerSilenceMs;
 }
 
-/** Sends the worker to another member in time, before its lease runs out. */
+/** Fails a stuck call early enough for the worker to try another member before its lease expires. */
 function overdue({ leaseFromMs }: Caller, call: OpenCall, nowMs: number): CallVerdict | undefined {
   const ageMs = nowMs - call.arrivedAtMs;
   const isCutOff = call.session !== 0 && Math.min(ageMs, nowMs - leaseFromMs) >= limits.workerMemberSilenceMs;
@@ -350,7 +349,7 @@ function overdue({ leaseFromMs }: Caller, call: OpenCall, nowMs: number): CallVe
   return refused("unavailable", "this member can't reach a leader; retry, or try another member");
 }
 
-/** The field of the request that differs from what the session was opened with. */
+/** Returns the name of a request field that has changed since the session was opened. */
 function changedField({ slots, lostAfterMs, tags, offer }: CallingWorker, row: NodeRow): string | undefined {
   const isSame = (one: readonly string[], other: readonly string[] = []): boolean =>
     one.length === other.length && one.every((each) => other.includes(each));

@@ -1,5 +1,4 @@
-// Owns: how the cluster and its queues stand, for who may see all namespaces or some. Of all it is counted as it changes. Of some, what
-// runs and fails is known by a look through the tables a moment ago (answers/namespaces/counts.ts), and what waits by the leader's word.
+// Cluster and queue statistics. Totals come from live counters, and per-namespace counts from a cached table scan and the leader.
 
 import { eventCode } from "../jobs/tables/eventlog.ts";
 import type { Answer, FiguresView, NodeView, Page, Query, QueueView, Waits } from "../jobs/views.ts";
@@ -40,7 +39,7 @@ async function countedFor(query: Asked<"cluster">, core: Core, leader: Leader): 
     slots: slotsIn(state),
     queued,
     retrying,
-    // Where the leader is not heard, what is queued is known to wait.
+    // If the leader is unreachable, at least the queued runs are known to be waiting.
     dueWaiting: Math.max(queued, Math.round(due)),
     jobs,
     failing,
@@ -50,7 +49,7 @@ async function countedFor(query: Asked<"cluster">, core: Core, leader: Leader): 
   };
 }
 
-/** What is not of the cluster itself, some of it by the leader's word. */
+/** Handles every query except "cluster", adding data from the leader where needed. */
 export async function answerFor(
   query: Exclude<Query, { readonly kind: "cluster" }>,
   core: Core,
@@ -68,7 +67,7 @@ export async function answerFor(
   if (answer.kind !== "nodes") return answer;
   const hasWorkers = state.nodes.rows.some(({ session, worker }) => session !== 0 && worker !== undefined);
   const { leaving = [] } = (hasWorkers ? await leader.forTeams() : undefined) ?? {};
-  // The state keeps the row of a removed member, because history names it.
+  // The state keeps a removed member's row, because the history refers to it.
   const present = answer.nodes.filter(({ nodeId, kind, state: now }) => now !== "down" || kind === "worker" || isMember(nodeId));
   const nodes = present.map((node): NodeView => {
     const version = node.version ?? versionOf(node.nodeId);
@@ -77,7 +76,7 @@ export async function answerFor(
   return { kind: "nodes", nodes };
 }
 
-/** Of some namespaces: the queues in which their jobs are, and those that are named like one of them. */
+/** Restricted callers see the queues that their jobs use, plus any queue named after one of their namespaces. */
 export async function queuesFor(query: Asked<"queues">, core: Core, leader: Leader): Promise<Page<QueueView>> {
   const {
     replica: { state },

@@ -1,4 +1,4 @@
-// Owns: who hears on this node what apply does: its own session, those of its attached workers, and the dispatcher while it leads.
+// Fans out apply events to this node's session, its attached workers and, on the leader, the dispatcher.
 
 import type { LeaderDesk } from "../dispatch/desk.ts";
 import type { Watcher } from "../jobs/state.ts";

@@ -1,6 +1,5 @@
-// Owns: how what workers and their leader say to each other gets to the leader and back, through the member that a worker
-// is attached to (attachedworkers.ts).
-// (M1) What one side says in a turn is one message for each member: hundreds of workers live by it each second.
+// Relays messages between workers and the leader, through the member that each worker is attached to.
+// (M1) Each turn's messages are batched per member, because hundreds of workers send heartbeats every second.
 
 import { ResultCounts, type LeaderDesk } from "../dispatch/desk.ts";
 import type { LeaderMessage, Refused } from "../dispatch/messages.ts";
@@ -9,7 +8,6 @@ import type { System } from "../system.ts";
 import type { Frame } from "./frames.ts";
 import type { AttachedWorkers, FromWorkers, ToWorkers } from "./attachedworkers.ts";
 
-/** A replica, as far as it matters here. */
 type Mailing = {
   readonly id: string;
   readonly raft: { status(): RaftStatus };
@@ -21,7 +19,7 @@ type Mailing = {
 type Letters = Extract<Frame, { kind: "workers" | "gate" }>;
 
 export class WorkerMail {
-  /** Of the results of all nodes, while this one leads. */
+  /** Counts results from all nodes while this node is the leader. */
   readonly counts = new ResultCounts();
   private readonly replica: Mailing;
   private readonly system: Pick<System, "soon" | "monotonicMs">;
@@ -34,13 +32,11 @@ export class WorkerMail {
     this.send = send;
   }
 
-  /** Of this member's workers, for whoever leads. */
   toLeader(messages: FromWorkers): void {
     const { leader } = this.replica.raft.status();
     if (leader !== undefined) this.pass(leader, { kind: "workers", messages });
   }
 
-  /** Of the leader, for a worker of that member. */
   add(member: string, worker: string, message: LeaderMessage | Refused): void {
     const known = this.byMember.get(member);
     if (known !== undefined) return void known.push([worker, message]);

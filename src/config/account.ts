@@ -1,13 +1,13 @@
-// Owns: the system user as whom shell jobs run: whether there is one of that name, and whether this process may become it.
+// Looks up the system user for shell jobs, and checks that this process can switch to it.
 
 import { readFileSync } from "node:fs";
 import { withholdDescriptors, type Account } from "../base/children.ts";
 import { PawlError } from "../base/errors.ts";
 
-/** Of Linux: to signal, and to take another group and user. */
+/** Linux's CAP_KILL, CAP_SETGID and CAP_SETUID. */
 const CAPABILITIES = [5n, 6n, 7n];
 
-/** Throws PawlError("config") that completes "shell.user: ...". */
+/** Throws a "config" error whose message is meant to follow "shell.user: ". */
 export function accountOf(name: string): Account {
   const row = rowOf(name).split(":");
   const [uid, gid] = [Number(row[2]), Number(row[3])];
@@ -17,9 +17,9 @@ export function accountOf(name: string): Account {
   return { name, uid, gid, home: row[5] || "/" };
 }
 
-/** As the system has it, which may know users from elsewhere than its own file; "" where there is none. */
+/** Returns the user's passwd entry, or "". Prefers getent, since users may be defined outside /etc/passwd. */
 function rowOf(name: string): string {
-  // Loaded here alone: a node that starts does not wait for it.
+  // Loaded lazily to keep startup fast.
   const { spawnSync } = process.getBuiltinModule("node:child_process");
   withholdDescriptors();
   const { status, stdout } = spawnSync("getent", ["passwd", "--", name], { encoding: "utf8" });

@@ -4,14 +4,14 @@ import { isLoopback, isUnspecified } from "../base/address.ts";
 import { limits } from "../limits.ts";
 import { parseAddress } from "./address.ts";
 
-/** The URL without a slash at the end. Undefined if a path can't be appended to it, or if it would put a password into messages. */
+/** Returns the URL without a trailing slash, or undefined if a path can't be appended or it would leak a password into alerts. */
 export function dashboardUrlIn(text: string): string | undefined {
   const url = URL.parse(text);
   if (url === null || !/^https?:$/.test(url.protocol) || url.href !== url.origin + url.pathname) return undefined;
   return url.href.length > limits.dashboardUrlMaxChars ? undefined : url.href.replace(/\/+$/, "");
 }
 
-/** Undefined for an address that leads nowhere from the reader's machine. */
+/** Returns undefined for loopback and wildcard addresses, which an alert's recipient can't reach. */
 export function memberUrl(api: string, isSecure: boolean): string | undefined {
   const address = parseAddress(api);
   if (address === undefined || isLoopback(address.host) || isUnspecified(address.host)) return undefined;

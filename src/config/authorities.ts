@@ -1,5 +1,4 @@
-// Owns: reading a file of certificates that a setting names: whoever they belong to is believed by what the setting is about.
-// - What is returned is PEM, and each certificate in it can be read.
+// Reads a file of trusted CA certificates, validates each one, and returns them as PEM.
 
 import type { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
@@ -8,7 +7,7 @@ import { textOfFile } from "../base/textfile.ts";
 
 const BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----[^]*?-----END \1-----/g;
 
-/** Throws PawlError("config") that says what the file is instead. One certificate in binary, as Windows saves them, is read too. */
+/** Also accepts a single DER certificate, as Windows exports them. Throws a "config" error that describes an invalid file. */
 export function readAuthorities(file: string): string {
   const bytes = bytesOf(file);
   const binary = bytes[0] === 0x30 ? certificate(bytes) : undefined;
@@ -32,7 +31,6 @@ function bytesOf(file: string): Uint8Array {
   }
 }
 
-/** Undefined for what is none. */
 function certificate(content: string | Uint8Array): X509Certificate | undefined {
   try {
     return new (process.getBuiltinModule("node:crypto").X509Certificate)(content);

@@ -1,5 +1,4 @@
-// Owns: what is too open about the secrets of a node: files that every user of the machine can read, a token that can be guessed. It is
-// told, never refused: whoever runs it so today goes on.
+// Detects exposed secrets, such as world-readable files or a weak token. These are only warnings, so existing setups keep working.
 
 import { statSync } from "node:fs";
 import { dirname } from "node:path";
@@ -39,7 +38,7 @@ export function exposureSamples(config: Settings): readonly (readonly [Exposure[
   return (["admin_token", "node_key", "shell_user"] as const).map((about) => [about, found.includes(about) ? 1 : 0]);
 }
 
-/** Whether each folder on the way lets others in, and the file lets them read. */
+/** Whether the file is world-readable and all its parent folders are world-searchable. */
 export function isOpen(file: string): boolean {
   if (process.platform === "win32") return false;
   const mode = modeOf(file);
@@ -54,7 +53,7 @@ function modeOf(path: string): number | undefined {
   try {
     return statSync(path).mode;
   } catch {
-    // Also a folder that was replaced with one that this user can't enter: that must not end a running node.
+    // This includes a folder that has become inaccessible, which must not crash a running node.
     return undefined;
   }
 }
@@ -64,7 +63,7 @@ function isWeak(file: string): boolean {
     const token = readAdminToken(file);
     return token.length * Math.log2(new Set(token).size) < limits.tokenStrongBits;
   } catch (error) {
-    if (error instanceof PawlError) return false; // none yet, or it is refused elsewhere
+    if (error instanceof PawlError) return false; // Missing, or rejected elsewhere.
     throw error;
   }
 }

@@ -1,4 +1,4 @@
-// Reads the [login] settings, which turn company login on.
+// Reads the [login] settings, which enable OIDC login.
 
 import type { CompanySettings } from "../base/oidc.ts";
 import { messageOf } from "../base/errors.ts";

@@ -1,4 +1,4 @@
-// Checks single values of the [login] and OAuth settings.
+// Validators for the [login] and OAuth settings.
 
 import { isProtected } from "../base/address.ts";
 import { limits } from "../limits.ts";
@@ -9,7 +9,7 @@ export function isTokenUrl(text: string): boolean {
   return url !== null && isProtected(url) && url.href === url.origin + url.pathname + url.search;
 }
 
-/** With the address of the discovery document itself, openid-client would skip its check of the issuer. */
+/** Rejects the discovery document's own URL, because openid-client would then skip its issuer check. */
 export function isIssuer(text: string): boolean {
   const url = URL.parse(text);
   return url !== null && isProtected(url) && url.href === url.origin + url.pathname && !url.pathname.includes("/.well-known/");
@@ -24,7 +24,7 @@ export function isProxyUrl(text: string): boolean {
   return /^https?:$/.test(URL.parse(text)?.protocol ?? "");
 }
 
-/** "30m" or "8h" in milliseconds. Undefined for anything else, and for more than a browser session can last. */
+/** Parses a duration like "30m" or "8h". Returns undefined if it is invalid or longer than a browser session can last. */
 export function sessionMsIn(text: string): number | undefined {
   const [, count, unit] = /^([1-9]\d{0,3})([mh])$/.exec(text) ?? [];
   const ms = Number(count) * (unit === "h" ? 3_600_000 : 60_000);

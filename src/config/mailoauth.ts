@@ -1,4 +1,4 @@
-// Reads the email.oauth_* settings, with which a node logs in to its mail server by an access token instead of a password.
+// Reads the email.oauth_* settings, which let a node log in to its mail server with an access token instead of a password.
 
 import type { MailAddress } from "../base/mailaddress.ts";
 import { keys, type KeySpec } from "./keys.ts";

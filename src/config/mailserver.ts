@@ -1,17 +1,17 @@
-// Owns: what `email.url` says: the server that takes the mail of email jobs, and how it is spoken to. Speaking is src/worker/email.ts's.
+// Parses `email.url` into the SMTP server's address and connection options.
 
 import type { MailOAuth } from "../base/mailoauth.ts";
 
 export type MailServer = {
   readonly host: string;
   readonly port: number;
-  /** TLS from the first byte; else it begins when the server offers it. */
+  /** True for implicit TLS. Otherwise STARTTLS is used if the server offers it. */
   readonly isSecure: boolean;
-  /** For a server without TLS, or whose certificate is wrong. */
+  /** The STARTTLS policy. "never" is for servers with no TLS or an invalid certificate. */
   readonly tls: "offered" | "required" | "never";
   readonly login?: { readonly user: string; readonly password: string } | undefined;
   readonly oauth?: MailOAuth | undefined;
-  /** What the node calls itself in its greeting. */
+  /** The name that the node sends in EHLO. */
   readonly name?: string | undefined;
 };
 
@@ -19,7 +19,6 @@ const PORTS: Readonly<Record<string, number>> = { "smtp:": 587, "smtps:": 465 };
 /** A domain, or an address in brackets (RFC 5321, section 4.1.1.1). */
 const GREETING_NAME = /^(?:[a-z0-9][a-z0-9.-]{0,252}|\[(?:IPv6:)?[0-9a-f:.]{2,45}\])$/i;
 
-/** Undefined for what is no such URL. */
 export function parseMailServer(text: string): MailServer | undefined {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   const port = PORTS[url?.protocol ?? ""];
@@ -42,7 +41,7 @@ function parseQuery(query: URLSearchParams): Pick<MailServer, "tls" | "name"> | 
   return { tls: tls ?? "offered", ...(name !== null && { name }) };
 }
 
-/** What is no %XX of UTF-8 stands for itself: a password may have a % in it. */
+/** Leaves invalid percent escapes unchanged, since a password may contain a literal %. */
 function decoded(text: string): string {
   return text.replace(/(?:%[0-9a-f]{2})+/gi, (part) => {
     try {

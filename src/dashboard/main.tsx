@@ -1,5 +1,4 @@
-// Owns: the page around the pages: the bar at the top, what is said of the connection, and the table of pages. A new page is one file in
-// pages/ and one row here.
+// The app shell: navigation bar, banners and route table. To add a page, create a file in pages/ and add a row to `pages`.
 
 import { render, type ComponentType } from "preact";
 import { useEffect, useErrorBoundary, useRef } from "preact/hooks";
@@ -45,13 +44,13 @@ type Page = {
   readonly path: readonly string[];
   readonly show: ComponentType;
   readonly title?: string;
-  /** It stands behind the name of who is signed in. */
+  /** Listed in the account menu instead of the navigation bar. */
   readonly isOfAccount?: true;
-  /** Who lacks it everywhere is not led there. */
+  /** Links to the page are hidden from users who don't have this permission in any namespace. */
   readonly permission?: Permission;
 };
 
-/** `*` in a path is a name. Those with a title stand in the bar. */
+/** `*` matches any path segment. Pages with a title appear in the navigation. */
 const pages: readonly Page[] = [
   { path: [], show: Overview, title: "Overview" },
   { path: ["jobs"], show: Jobs, title: "Jobs" },
@@ -90,7 +89,7 @@ function findAnything(): void {
   openPalette(allowed.flatMap(({ path, title }) => (title === undefined ? [] : [{ name: title, address: to(path) }])));
 }
 
-/** The list of jobs has its own field. */
+/** Focuses the job list's search field if there is one, and otherwise opens the palette. */
 function findJob(): void {
   const field = document.querySelector<HTMLInputElement>("input#find-job");
   if (field === null) return findAnything();
@@ -102,7 +101,7 @@ function Bar() {
   const [open = ""] = place.value.parts;
   const failing = needing(live.value);
   const nav = useRef<HTMLElement>(null);
-  // On a narrow screen the names of the pages scroll.
+  // On narrow screens the navigation scrolls, so keep the current page's link in view.
   useEffect(() => {
     const at = nav.current?.querySelector<HTMLElement>("[aria-current]");
     if (nav.current !== null && at !== null && at !== undefined) nav.current.scrollLeft = at.offsetLeft - nav.current.clientWidth / 2;
@@ -221,6 +220,6 @@ startClock();
 listenToKeys({ findJob, findAnything });
 const root = document.getElementById("page");
 if (root !== null) render(<App />, root);
-// First, since it takes a code out of the address.
+// Must run before the router, because it removes the login code from the URL.
 void startSession();
 followAddress();

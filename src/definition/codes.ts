@@ -1,5 +1,5 @@
-// The grammar of `exit_codes` and `status_codes`, like "75=retry 100=ok 3=give-up 1=warn", and what such a text says about one code.
-// Stored jobs keep the text as it was typed, so a text that is accepted once must keep its meaning.
+// Parses and evaluates `exit_codes` and `status_codes` rules, such as "75=retry 100=ok 3=give-up 1=warn". Jobs store the rules as typed, so
+// any text that was once accepted must keep its meaning.
 
 import { PawlError } from "../base/errors.ts";
 import { nearest } from "../base/didyoumean.ts";
@@ -7,7 +7,7 @@ import { nearest } from "../base/didyoumean.ts";
 export const codeMeanings = ["ok", "warn", "retry", "give-up"] as const;
 export type CodeMeaning = (typeof codeMeanings)[number];
 
-/** `name` and `key`: of the field, in the API and in a spec. */
+/** `name` is the field's name in the API, and `key` is its name in a job spec. */
 export type CodeField = {
   readonly name: "exit_codes" | "status_codes";
   readonly key: "exitCodes" | "statusCodes";
@@ -40,10 +40,10 @@ export const codeFields: readonly CodeField[] = [exitCodeField, statusCodeField]
 
 type Range = { readonly word: string; readonly from: number; readonly to: number; readonly meaning: CodeMeaning };
 
-/** Ranges are narrowest first. Two of them are either disjoint, or one lies inside the other. */
+/** Ranges are sorted narrowest first. Any two are either disjoint or nested. */
 export type CodeRules = { readonly ranges: readonly Range[]; readonly other: CodeMeaning | undefined };
 
-/** Words that other tools use. They only make a refusal more helpful. */
+/** Synonyms from other tools, used only for "did you mean" hints. */
 const lookalikes: ReadonlyMap<string, CodeMeaning> = new Map([
   ["success", "ok"],
   ["ignore", "ok"],
@@ -53,7 +53,7 @@ const lookalikes: ReadonlyMap<string, CodeMeaning> = new Map([
   ["fatal", "give-up"],
 ]);
 
-/** Throws PawlError("unprocessable"), which quotes the first word that is wrong. */
+/** Throws PawlError("unprocessable"), quoting the first invalid word. */
 export function parseCodes(text: string, field: CodeField): CodeRules {
   const ranges: Range[] = [];
   let other: CodeMeaning | undefined;
@@ -70,7 +70,7 @@ export function parseCodes(text: string, field: CodeField): CodeRules {
   return { ranges: ranges.sort((a, b) => a.to - a.from - (b.to - b.from)), other };
 }
 
-/** `isSuccess`: without any rule, the code would count as a success. `other` leaves such a code alone. */
+/** `isSuccess` is true if the code counts as a success by default. The `other` rule doesn't apply to such codes. */
 export function meaningOf({ ranges, other }: CodeRules, code: number, isSuccess: boolean): CodeMeaning {
   return ranges.find(({ from, to }) => from <= code && code <= to)?.meaning ?? (isSuccess ? "ok" : (other ?? "retry"));
 }
@@ -147,7 +147,7 @@ export function checkCodes(body: NamedCodes, jobType: string | undefined): void 
 
 type StoredCodes = { readonly [Key in CodeField["key"]]?: string | undefined };
 
-/** A job that changes its type loses the codes that the new type can't have. */
+/** Drops the code rules that don't apply to the job's new type. */
 export function withFittingCodes<Spec extends StoredCodes>(spec: Spec, jobType: string): Spec {
   const misfit = (field: CodeField): boolean => spec[field.key] !== undefined && !field.jobTypes.includes(jobType);
   return codeFields.filter(misfit).reduce((left, { key }) => ({ ...left, [key]: undefined }), spec);

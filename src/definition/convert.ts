@@ -1,4 +1,4 @@
-// Converts the fields of a job between the API's form and the one inside. The shape of what callers send is checked before.
+// Converts job fields between their API and internal forms. Input has already passed schema validation.
 
 import { PawlError } from "../base/errors.ts";
 import { formatDuration, parseDuration } from "../base/time.ts";
@@ -8,7 +8,7 @@ import { isOmitted, shownFields, type Field, type FieldValues, type ShownFields 
 
 const DAY_MS = 86_400_000;
 
-/** Adds those of `fields` that the body names to `values`. Null gives the default, which removes an optional field. */
+/** Parses the `fields` present in `body` into `values`. Null resets a field to its default, or removes it if optional. */
 export function parseFields<T extends object>(fields: readonly Field[], body: object, values: T): T {
   for (const field of fields) {
     const given = (body as FieldValues)[field.name];
@@ -26,7 +26,7 @@ function parseValue({ kind, path, parts, minMs = 0, maxMs = limits.timeoutMaxMs,
   throw new PawlError("unprocessable", `${path}: must be between ${minMs} ms and ${maxMs / DAY_MS} days`, { field: path });
 }
 
-/** Most jobs of a list have most of these. */
+/** The default values, formatted once because most jobs in a list use them. */
 const shownOmitted = shownFields.map((field) => showValue(field, field.omitted));
 
 export function showFields(spec: JobSpec): ShownFields {

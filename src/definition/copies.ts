@@ -1,5 +1,4 @@
-// How a node is named in a tag, and how a job that runs on every node (the parent) relates to its copy for one node.
-// Callers can't create ids with an @, so the id of a copy never collides with another job's.
+// Node tags, and the per-node copies of every-node jobs. Callers can't create ids that contain @, so a copy's id never collides.
 
 import type { JobSpec } from "./spec.ts";
 
@@ -22,13 +21,12 @@ export function copyId(parentId: string, node: string): string {
   return `${parentId}@${node}`;
 }
 
-/** Undefined if the id is not that of a copy. */
 export function splitCopyId(jobId: string): { readonly parentId: string; readonly node: string } | undefined {
   const at = jobId.indexOf("@");
   return at < 0 ? undefined : { parentId: jobId.slice(0, at), node: jobId.slice(at + 1) };
 }
 
-/** A copy inherits every field. Its class keeps `everyNode`, so that other jobs pay only a look at their class. */
+/** A copy inherits every field. Its class keeps `everyNode`, so a cheap class check rules out ordinary jobs. */
 export function copySpec(parent: JobSpec, node: string, paused: boolean): JobSpec {
   return { ...parent, paused, class: { ...parent.class, placement: { tags: [nodeTag(node)], mode: "all" } } };
 }

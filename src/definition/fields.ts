@@ -1,6 +1,6 @@
-// The fields of a job, one row each. API shapes, types, parsing, the stored form, version checks, flags, the dashboard's lists and the
-// manual's table all come from these rows (src/adding.md). Rules that span several fields are code, in api/parse.ts, and so are
-// `job_type`, `payload`, `schedule`, `depends_on` and `alert`. New rows go at the end of their table: its order is the stored order.
+// The fields of a job, one row each. API schemas, types, parsing, the stored form, version checks, flags, dashboard lists and the manual's
+// table all derive from these rows (src/adding.md). api/parse.ts handles cross-field rules, `job_type`, `payload`, `schedule`, `depends_on`
+// and `alert`. Add new rows at the end of their table, because fields are stored in table order.
 
 import { limits } from "../limits.ts";
 import type { FieldRows } from "./row.ts";
@@ -9,7 +9,7 @@ export const QUEUE_NAME = "^(?!\\.{1,2}$)[A-Za-z0-9._-]{1,63}$";
 export const NAMESPACE = "^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$";
 
 // oxfmt-ignore
-/** What decides when and where a job runs. Stored once for all jobs that agree on all of them. */
+/** The policies that decide when and where a job runs. Jobs with identical policies share one stored copy. */
 export const policyRows = {
   /** Which jobs start first when there aren't enough slots. */
   priority: {
@@ -42,7 +42,7 @@ export const policyRows = {
       },
     },
   },
-  /** How often a run is attempted, and how long Pawl waits between attempts. */
+  /** How many times a run is attempted, and how long Pawl waits between attempts. */
   retry: {
     key: "retry", kind: "group",
     parts: {
@@ -77,7 +77,7 @@ export const policyRows = {
     flag: "--at-most-once", sets: "at_most_once", help: "never retry a run, even if its node is lost (at_most_once)",
     see: "retries.md#when-an-effect-must-not-happen-twice",
   },
-  /** Which nodes may run it, by their tags. */
+  /** Which nodes may run the job, selected by tag. */
   placement: {
     key: "placement", kind: "group",
     parts: {
@@ -98,7 +98,7 @@ export const policyRows = {
     schema: { pattern: "^[^\\u0000-\\u001f\\u007f]{1,128}$", description: "1 to 128 characters, like customer-7" },
     flag: "--concurrency-key <key>", help: "share the concurrency limit with jobs in the namespace that have this key",
   },
-  /** The queue to wait in, instead of its namespace's queue. */
+  /** The queue that the job's runs wait in. Defaults to its namespace's queue. */
   queue: {
     key: "queue", kind: "text", optional: true, otherwise: "its namespace's queue",
     schema: { pattern: QUEUE_NAME, description: "1 to 63 letters, digits, . _ or -" },
@@ -126,7 +126,7 @@ export const policyRows = {
     key: "heartbeatMs", kind: "duration", minMs: limits.heartbeatTimeoutMinMs, optional: true, since: 2,
     flag: "--heartbeat-timeout <duration>", help: "fail an attempt that is silent for this long", see: "retries.md#resume-long-work",
   },
-  /** Runs it on every member, or on every node with the tags. */
+  /** Runs the job on every member, or on every node with the placement tags. */
   every_node: {
     key: "everyNode", kind: "boolean", optional: true, since: 3,
     schema: { description: "Each member gets a copy of the job; with placement tags, each member or worker that has them" },
@@ -135,7 +135,7 @@ export const policyRows = {
 } as const satisfies FieldRows;
 
 // oxfmt-ignore
-/** What is stored with each job. */
+/** The fields that are stored separately for each job. */
 export const propertyRows = {
   /** The job's namespace, which decides who may see and change it. */
   namespace: {
@@ -148,7 +148,7 @@ export const propertyRows = {
     key: "description", kind: "text", schema: { maxLength: limits.descriptionMaxChars },
     flag: "--description <text>", help: "what the job is for",
   },
-  /** Names and values to find the job by. */
+  /** Key-value pairs for finding and filtering jobs. */
   labels: { key: "labels", kind: "labels", flag: "--label <name=value>", help: "a label to find the job by" },
   /** Creates the job paused. */
   paused: { key: "paused", kind: "boolean", fixed: true, flag: "--paused", help: "create the job paused" },
@@ -164,7 +164,7 @@ export const propertyRows = {
     key: "owner", kind: "text", schema: { maxLength: 128, description: "Who to contact about the job" }, optional: true, since: 3,
     flag: "--owner <text>", help: "who to contact about the job; shown in lists and alerts",
   },
-  /** The encoding of its command's output, such as "latin1". */
+  /** The encoding of the command's output, such as "latin1". */
   output_encoding: {
     key: "outputEncoding", kind: "text", optional: true, otherwise: "UTF-8", since: 3,
     schema: { maxLength: 32, description: "The encoding of the command's output, like latin1 or shift_jis" },

@@ -1,10 +1,9 @@
-// A job's inputs: which names and values are allowed, and which values a run gets.
-// Whoever may change the job picks the names. Whoever may only trigger it picks the values, so a value is one line of plain text, and
-// no name is one that decides which code a program loads or where it connects.
+// Validates a job's inputs and resolves their values for a run. A user who can only trigger the job still chooses the values, so values
+// must be one line of plain text, and names that control which code a program loads or where it connects are reserved.
 
 import { limits } from "../limits.ts";
 
-/** By name. In a job they are the defaults, and an empty one means that there is none. */
+/** Input values by name. In a job definition these are the defaults, and "" means no default. */
 export type InputValues = Readonly<Record<string, string>>;
 
 const NAME = /^[A-Za-z][A-Za-z0-9_]*$/;
@@ -20,13 +19,12 @@ const RESERVED_NAMES = new Set(
   ).split(" "),
 );
 const RESERVED_PREFIX = /^(?:LD_|DYLD_|LC_|BASH_|MALLOC_|XDG_|PYTHON|PERL5|LUA_INIT|DOTNET_|GIT_(?:SSH|CONFIG|EXEC|ASKPASS|PROXY|DIR))/;
-/** Programs read these in either case. */
+/** Programs read these variables in both upper and lower case. */
 const RESERVED_IN_ANY_CASE = /^(?:pawl_|npm_config_|openssl_|ssl_cert_|(?:https?|ftp|all|no)_proxy$)/i;
 
-/** Control characters, line and paragraph separators, and halves of surrogate pairs. */
+/** Control characters, line and paragraph separators, and lone surrogates. */
 const NOT_PLAIN = /[\p{Cc}\p{Zl}\p{Zp}\p{Cs}]/u;
 
-/** Why a job can't have these inputs; undefined if it can. */
 export function declarationProblem(inputs: InputValues): string | undefined {
   const seen = new Map<string, string>();
   for (const name of Object.keys(inputs)) {
@@ -54,7 +52,7 @@ export function valueProblem(values: InputValues): string | undefined {
   return `the value of ${JSON.stringify(name.slice(0, limits.inputNameMaxChars))} must be one line without control characters`;
 }
 
-/** The given values that the job declares, over its defaults. Undefined if that leaves none. */
+/** Merges the given values over the job's defaults, ignoring undeclared names. Returns undefined if the result is empty. */
 export function inputsOfRun(declared: InputValues | undefined, given: InputValues = {}): InputValues | undefined {
   if (declared === undefined) return undefined;
   const values = Object.entries(declared).flatMap(([name, usual]): (readonly [string, string])[] => {

@@ -1,58 +1,57 @@
-// What a row of fields.ts can say, and the types that follow from a table of rows.
+// The shape of a row in fields.ts, and the types derived from a table of rows.
 
-/** Of each kind of field: how callers write a value, and how it is held inside. Words and groups take their types from the row. */
+/** The [API type, internal type] of each field kind. The "word" and "group" kinds take their types from the row. */
 type Forms = {
   text: [string, string];
   boolean: [boolean, boolean];
   integer: [number, number];
   number: [number, number];
-  /** Like 5m or PT5M, and always ISO 8601 in responses; milliseconds inside. */
+  /** Requests use 5m or PT5M, responses always use ISO 8601, and the internal value is in milliseconds. */
   duration: [string, number];
-  /** Thousandths inside. */
+  /** The internal value is in thousandths of a CPU. */
   processors: [number, number];
   mebibytes: [number, number];
   tags: [readonly string[], readonly string[]];
   labels: [Readonly<Record<string, string>>, Readonly<Record<string, string>>];
-  /** Names with their defaults (inputs.ts). */
+  /** Maps input names to their defaults. */
   inputs: [Readonly<Record<string, string>>, Readonly<Record<string, string>>];
 };
 
 export type FieldKind = keyof Forms | "word" | "group";
 
 export type FieldRow = {
-  /** Its name inside and in the stored form. */
+  /** The field's name internally and in storage. */
   readonly key: string;
   readonly kind: FieldKind;
   readonly words?: readonly string[];
-  /** The fields of a group. A change may name just some of them. */
+  /** The fields of a group. An update may set just some of them. */
   readonly parts?: FieldRows;
   /** Bounds and description, as JSON Schema. */
   readonly schema?: Readonly<Record<string, string | number>>;
   readonly minMs?: number;
-  /** 30 days if absent. */
+  /** Defaults to 30 days. */
   readonly maxMs?: number;
-  /** The value that the stored form leaves out; an empty one if absent. Stored jobs depend on it, so it never changes. */
+  /** The value that the stored form leaves out (empty by default). Stored jobs depend on it, so it must never change. */
   readonly omitted?: unknown;
-  /** What a caller gets who doesn't name the field; `omitted` if absent. This may change. */
+  /** The value used when a caller doesn't set the field. Defaults to `omitted`, but may change between releases. */
   readonly default?: unknown;
-  /** An empty value means that the job doesn't have the field, and answers leave it out. Every new field is optional. */
+  /** An empty value means that the field is unset, and responses leave it out. New fields must be optional. */
   readonly optional?: true;
-  /** Only a new job can set it. */
+  /** The field can only be set when the job is created. */
   readonly fixed?: true;
-  /** The state version that introduced the field, or those of its values for which `isNew` holds. */
+  /** The state version that introduced the field or, with `isNew`, the values that match it. */
   readonly since?: number;
   readonly isNew?: (value: unknown, namespace: string) => boolean;
   readonly flag?: string;
-  /** The word that a flag without an argument stands for. */
+  /** The value that the flag sets, if it takes no argument. */
   readonly sets?: string;
-  /** For `--help` and the manual. */
   readonly help?: string;
   /** For the manual: the default in words, and a page that explains the field. */
   readonly otherwise?: string;
   readonly see?: string;
 };
 
-/** By the name in the API. */
+/** Keyed by the field's API name. */
 export type FieldRows = Readonly<Record<string, FieldRow>>;
 
 type Plain<Row, Side extends 0 | 1> = Row extends { words: readonly (infer Word)[] }
@@ -64,7 +63,7 @@ type Flat<T> = { [Name in keyof T]: T[Name] } & {};
 type Optional = { optional: true };
 
 type Value<Row> = Row extends { parts: infer Parts extends FieldRows } ? Values<Parts> : Plain<Row, 1>;
-/** The fields as they are held inside. */
+/** The fields in their internal form. */
 export type Values<T extends FieldRows> = Flat<
   { readonly [Name in keyof T as T[Name] extends Optional ? never : T[Name]["key"]]: Value<T[Name]> } & {
     readonly [Name in keyof T as T[Name] extends Optional ? T[Name]["key"] : never]?: Value<T[Name]> | undefined;
@@ -75,12 +74,11 @@ type Input<Row> = Row extends { parts: infer Parts } ? Inputs<Parts> : Plain<Row
 /** The fields as callers send them. */
 export type Inputs<T> = Flat<{ -readonly [Name in keyof T]?: Input<T[Name]> }>;
 
-/** The fields as answers show them. */
+/** The fields as they appear in responses. */
 export type Shown<T> = Flat<
   { -readonly [Name in keyof T as T[Name] extends Optional ? never : Name]: Required<Input<T[Name]>> } & {
     -readonly [Name in keyof T as T[Name] extends Optional ? Name : never]?: Input<T[Name]>;
   }
 >;
 
-/** The rows that a change may name. */
 export type Changeable<T> = { [Name in keyof T as T[Name] extends { fixed: true } ? never : Name]: T[Name] };

@@ -1,6 +1,5 @@
-// The stored form of a JobSpec, and the texts by which equal schedules and equal policies are found. Every member must make the very
-// same bytes, so neither the order of keys nor what is left out ever changes (test/definition/released.test.ts).
-// The form is JSON without what is usual, which makes a definition little more than its payload.
+// Serializes a JobSpec as JSON with defaults omitted, and builds the keys that intern equal schedules and policies. Every member must
+// produce identical bytes, so key order and omitted values must never change (test/definition/released.test.ts).
 
 import { utf8Bytes, utf8Text } from "../base/bytes.ts";
 import { carriesPayload, countingEnds, isTimed } from "./spec.ts";
@@ -69,19 +68,18 @@ export function specFrom(bytes: Uint8Array): JobSpec {
 
 const UNTIMED = [utf8Bytes('{"after"'), utf8Bytes('{"alert"')];
 
-/** Whether a stored spec is of a job that others make due: what makes it due stands first. */
+/** Whether a stored spec belongs to a dependent job or an alert. Relies on the schedule being the first key. */
 export function isUntimed(bytes: Uint8Array): boolean {
   return UNTIMED.some((begin) => begin.every((byte, at) => bytes[at] === byte));
 }
 
-/** What a due time does while the job is full, unless it says so. */
 export function usualOverlap(schedule: Pick<WhenSpec, "kind">): ClassSpec["overlap"] {
   if (schedule.kind === "after" || schedule.kind === "alert") return "queue";
   return schedule.kind === "at" ? "allow" : "skip";
 }
 
 type Unusual = { readonly kind: WhenSpec["kind"]; readonly of: Partial<ClassSpec> | undefined };
-/** A class is shared by the jobs of a list, which has a million of them. */
+/** Cached per class, because a bulk request can have a million jobs that share one. */
 const unusuals = new WeakMap<ClassSpec, Unusual>();
 
 function unusualIn(shared: ClassSpec, schedule: WhenSpec): Partial<ClassSpec> | undefined {
@@ -92,7 +90,7 @@ function unusualIn(shared: ClassSpec, schedule: WhenSpec): Partial<ClassSpec> | 
   return made.of;
 }
 
-/** What is unusual of a class; undefined for nothing. */
+/** Returns the class's non-default fields, or undefined if there are none. */
 function unusualOf(shared: ClassSpec, schedule: WhenSpec): Partial<ClassSpec> | undefined {
   let unusual: Record<string, unknown> | undefined;
   for (const field of policyFields) {
@@ -106,7 +104,6 @@ export function isUsualRetry(retry: RetrySpec): boolean {
   return policyFields.some((field) => field.key === "retry" && isOmitted(field, retry));
 }
 
-/** "success" is what is usual. */
 function storedUpstreams({ upstreams }: AfterSpec): (readonly [string, number?])[] {
   return upstreams.map(({ jobId, on }) => (on === "success" ? [jobId] : [jobId, countingEnds.indexOf(on)]));
 }
@@ -176,8 +173,8 @@ function ruleFrom(stored: StoredRule): RuleSpec {
 }
 
 /**
- * The text under which equal schedules are interned; "" for a one-shot. An interval's phase is in each row's due time, not here. What runs
- * after others, or tells of events, has a text too, by which it is linked with them (apply/dependencies.ts); that is not interned.
+ * The key that interns equal schedules, or "" for a one-shot. An interval's phase lives in each job's due time, not in the key. For
+ * dependent jobs and alerts, the text isn't interned but is used to link them up (apply/dependencies.ts).
  */
 export function scheduleText(schedule: WhenSpec): string {
   if (schedule.kind === "at" || schedule.kind === "boot") return "";
@@ -190,14 +187,14 @@ export function scheduleText(schedule: WhenSpec): string {
   return runsMax === undefined ? shared : `${runsMax} runs ${shared}`;
 }
 
-/** The text that is interned, and how many executions a job with it makes: that is counted for each job, and stands before the text. */
+/** Splits a schedule text into its interned part and its run limit prefix. The limit is counted per job. */
 export function splitText(scheduleText: string): { readonly shared: string; readonly runsMax: number | undefined } {
   const [before, runs] = /^(\d+) runs /.exec(scheduleText) ?? [];
   if (before === undefined) return { shared: scheduleText, runsMax: undefined };
   return { shared: scheduleText.slice(before.length), runsMax: Number(runs) };
 }
 
-/** Fields in a fixed order. */
+/** Copies the rule with its fields in a fixed order. */
 function inOrder(rule: RuleSpec): RuleSpec {
   if (rule.kind === "every" && rule.afterEnd) return { kind: rule.kind, everyMs: rule.everyMs, anchorMs: 0, afterEnd: true };
   if (rule.kind === "every") return { kind: rule.kind, everyMs: rule.everyMs, anchorMs: rule.anchorMs };
@@ -207,14 +204,14 @@ function inOrder(rule: RuleSpec): RuleSpec {
 }
 
 // oxfmt-ignore
-/** The keys of released classes in their order. Those of newer fields follow. */
+/** The key order that released versions use. Newer fields go after these. */
 const classKeys = [
   "jobType", "priority", "overlap", "misfire", "retry", "timeoutMs", "delivery", "placement", "hasPayload", "maxConcurrent",
   "concurrencyKey", "queue", "resources", "namespace", "heartbeatMs",
 ];
 const blankClass = Object.fromEntries(classKeys.map((key) => [key, undefined]));
 
-/** The text under which equal classes are interned. */
+/** The key that interns equal classes. */
 export function classText(spec: ClassSpec): string {
   const { jobType, hasPayload, namespace } = spec;
   return JSON.stringify(inFixedOrder(policyFields, spec, { ...blankClass, jobType, hasPayload, namespace }));
@@ -229,10 +226,9 @@ function inFixedOrder(fields: readonly Field[], values: FieldValues, out: Record
   return out;
 }
 
-/** Whether the text is of a job without due times of its own. */
 export function untimedIn(scheduleText: string): AfterSpec | AlertSpec | undefined {
   return /^\{"kind":"a(?:fter|lert)"/.test(scheduleText) ? (JSON.parse(scheduleText) as AfterSpec | AlertSpec) : undefined;
 }
 
-/** What an interned schedule says: a bare period, or all of a schedule. */
+/** An interned schedule: either a bare interval or a complete schedule. */
 export type SharedSchedule = Omit<EverySpec, "anchorMs"> | CronSpec | DaysSpec | AnySpec;

@@ -1,4 +1,4 @@
-// The rows of fields.ts as lists to walk, with what each row leaves unsaid filled in. The dashboard loads this too.
+// The rows of fields.ts as lists, with defaults filled in. The dashboard imports this file too.
 
 import { policyRows, propertyRows } from "./fields.ts";
 import type { Changeable, FieldRow, Inputs, FieldKind, FieldRows, Shown } from "./row.ts";
@@ -7,10 +7,10 @@ type AllRows = typeof policyRows & typeof propertyRows;
 export type NewFields = Inputs<AllRows>;
 export type ChangeableFields = Inputs<Changeable<AllRows>>;
 export type GroupFields = Inputs<{ [Name in keyof AllRows as AllRows[Name] extends { kind: "group" } ? Name : never]: AllRows[Name] }>;
-/** That a job is paused shows in its status. */
+/** Leaves out `paused`, which the job's status already shows. */
 export type ShownFields = Shown<Omit<AllRows, "paused">>;
 
-/** Values by name or by key, where the rows decide which there are. */
+/** Field values, keyed by either API name or internal key. */
 export type FieldValues = Readonly<Record<string, unknown>>;
 
 export type Field = Omit<FieldRow, "parts"> & {
@@ -28,13 +28,12 @@ function fieldsOf(rows: FieldRows, isPolicy: boolean, prefix = ""): readonly Fie
     const parts = fieldsOf(row.parts ?? {}, isPolicy, `${name}.`);
     const omitted = row.parts ? valuesOf(parts, "omitted") : (row.omitted ?? empty[row.kind] ?? 0);
     const initial = row.parts ? valuesOf(parts, "default") : (row.default ?? omitted);
-    // One shape for all keeps the loops over fields fast.
+    // Giving every field the same object shape keeps loops over them fast.
     const head = { name, path: prefix + name, key: row.key, kind: row.kind, optional: row.optional, isPolicy, omitted, parts };
     return Object.assign(head, row, { omitted, default: initial, parts }) as Field;
   });
 }
 
-/** By key, without the optional fields. */
 export function valuesOf(fields: readonly Field[], which: "omitted" | "default"): FieldValues {
   return Object.fromEntries(fields.filter(({ optional }) => !optional).map((field) => [field.key, field[which]]));
 }
@@ -44,7 +43,7 @@ export const propertyFields: readonly Field[] = fieldsOf(propertyRows, false);
 export const allFields: readonly Field[] = [...policyFields, ...propertyFields];
 export const groupNames: readonly string[] = allFields.filter(({ kind }) => kind === "group").map(({ name }) => name);
 
-/** Released requests and answers each have their own order of fields, and keep it. Newer fields follow. */
+/** Preserves the field order that released requests and responses use. Newer fields go last. */
 function inOrder(names: string): readonly Field[] {
   const released = names.split(" ").flatMap((name) => allFields.filter((field) => field.name === name));
   return [...new Set([...released, ...allFields])];
@@ -58,18 +57,16 @@ export const shownFields: readonly Field[] = inOrder(
   "priority namespace description labels overlap delivery timeout heartbeat_timeout retry misfire placement queue max_concurrent " +
     "concurrency_key resources keep_result",
 ).filter(({ name }) => name !== "paused");
-/** An Idempotency-Key belongs to the bytes of a body, so the same flags must keep making the same body. */
+/** An Idempotency-Key is tied to the exact request body, so the same flags must always produce the same bytes. */
 export const typedFields: readonly Field[] = inOrder(
   "priority description labels timeout heartbeat_timeout overlap misfire delivery placement max_concurrent concurrency_key queue " +
     "namespace resources retry paused keep_result",
 );
 
-/** With each group replaced by its parts. */
 export function leavesOf(fields: readonly Field[]): readonly Field[] {
   return fields.flatMap((field) => (field.kind === "group" ? field.parts : [field]));
 }
 
-/** Whether the stored form leaves this value out. */
 export function isOmitted(field: Field, value: unknown): boolean {
   if (value === undefined || value === field.omitted) return true;
   if (typeof value !== "object") return false;

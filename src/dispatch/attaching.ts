@@ -1,6 +1,5 @@
-// Owns: whether a worker that is no member may attach itself under its name (H6): a name is of one process at a time.
-// - Another process with the same name is refused while the first is heard, and may have the name soon after it fell silent.
-// - Members have their names from the settings of the cluster: no worker can take one.
+// Decides whether a standalone worker may attach under a name. Only one process can hold a name at a time (H6), so a second one is refused
+// until shortly after the first goes silent. A worker can never take a member's name.
 
 import type { AttachFields } from "../jobs/attach.ts";
 import type { State } from "../jobs/state.ts";
@@ -8,10 +7,10 @@ import { rulesOf } from "../jobs/versions.ts";
 import { limits } from "../limits.ts";
 import type { AttachRefusal } from "../worker/remote/messages.ts";
 
-/** `known`: the newest session of this attachment that its member has applied. */
+/** `known` is the newest session of this attachment that the relaying member has applied. */
 export type AttachMessage = { readonly kind: "attach"; readonly known: number } & Omit<AttachFields, "replaces">;
 
-/** `silentMs`: for how long nothing was heard of the session that has the name now. */
+/** `silentMs` is the time since the session that holds the name was last heard from. */
 export function attachRefusal({ nodes, version }: State, { node, birth }: AttachMessage, silentMs: number): AttachRefusal | undefined {
   if (version === 1) {
     const text = "workers can't connect until a few seconds after every member is upgraded to the same newer version of Pawl";

@@ -1,14 +1,13 @@
-// Owns: which starts a silent worker may never have heard of. They need not wait for as long as what runs there is left alone, which may
-// be an hour.
-// - With each beat a worker says which start was the newest that reached it, and they reach it in the order of their tokens.
-// - The last of them may have begun all the same, in the moment in which the worker was cut off. What may run once at most waits until
-//   the worker is heard again or given up; of all else the worker ends its attempt when it comes back.
-// - Nothing is known of a worker from which this leader has heard no beat.
+// Finds starts that a silent worker may never have received, so that they needn't wait out its grace period (possibly an hour).
+// - Starts arrive in token order, and each heartbeat reports the newest one received.
+// - An unconfirmed attempt may still have begun just as the worker was cut off. At-most-once jobs therefore wait until the worker returns
+//   or is declared lost. For other jobs, the worker stops its attempt when it returns.
+// - Workers that haven't sent this leader a heartbeat are ignored.
 
 import { rowsBySession } from "../jobs/tables/sessionrows.ts";
 import type { State } from "../jobs/state.ts";
 
-/** Live rows; `newest`: by session, what its worker said last. */
+/** Returns slots in the live table. `newest` maps each session to the last token that its worker confirmed. */
 export function unconfirmedStarts(state: State, newest: ReadonlyMap<number, number>): number[] {
   const { live } = state;
   const given = rowsBySession(live);

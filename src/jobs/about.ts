@@ -1,44 +1,43 @@
-// Owns: what few executions have beside their rows, as it is stored: the ends that one follows, the events that an alert tells, what it
-// gave back, what it redrives, and why it was put aside. One cold row, written when there is something to say, kept as long as history.
+// An execution's optional details. They share one cold row, which is written only when needed and kept as long as the history.
 
 import { ByteWriter, utf8Text } from "../base/bytes.ts";
 import type { DueSpan } from "./spans.ts";
 
-/** The end of an execution: ordinal of its history record, and an index into `endings`; KEPT more where what it gave back is kept. */
+/** Refers to a finished execution by history ordinal and index into `endings`. `KEPT` is added if its result was stored. */
 export type EndRef = readonly [ordinal: number, ending: number];
 export const KEPT = 8;
 
 export type About = {
-  /** Time of the entry that wrote it first. */
+  /** Timestamp of the log entry that first wrote this row. */
   readonly atMs: number;
-  /** Number of the execution that it redrives. */
+  /** Sequence number of the execution that this one redrives. */
   readonly redriveOf?: number;
-  /** In the order in which its job names the jobs that it runs after. */
+  /** The upstream runs, in the order that the job lists its dependencies. */
   readonly after?: readonly EndRef[];
-  /** Which runs of its chain's first job it is for. A list, so that chains with several first jobs would need no new form. */
+  /** The runs of the chain's first job that this run covers. A list, so the format can support chains with several roots. */
   readonly spans?: readonly [DueSpan];
-  /** If its trigger set any: all of its inputs, defaults included. */
+  /** All inputs, including defaults. Present only if the trigger set at least one. */
   readonly inputs?: Readonly<Record<string, string>>;
   readonly news?: News;
-  /** As JSON. */
+  /** JSON-encoded. */
   readonly result?: string;
   readonly aside?: Aside;
 };
 
-/** How far a live execution has got. `text`: any value, as JSON; `token`: counter of the fencing token of the attempt that saved it. */
+/** A live execution's saved progress. `text` is any JSON value, and `token` is the saving attempt's fencing counter. */
 export type Checkpoint = { readonly token: number; readonly atMs: number } & SavedProgress;
 
-/** `serial` counts the saves of one attempt, so that one that was delayed can't replace a later one. From state version 3 on. */
+/** `serial` numbers an attempt's saves, so that a delayed save can't overwrite a later one. Since state version 3. */
 export type SavedProgress = { readonly text: string; readonly serial?: number | undefined };
 
-/** Somebody looked at a failure, and nothing more is to be done. */
+/** Records that someone reviewed a failure and dismissed it. */
 export type Aside = { readonly atMs: number; readonly by: string; readonly reason: string };
 
-/** What an alert tells: some events in full, and how many there were besides. */
+/** The content of an alert message: some events in full, and a count of the rest. */
 export type News = {
   readonly events: readonly StoredNewsEvent[];
   readonly more: number;
-  /** From state version 4 on: how many of `more` were followed by a listed event on their subject, and how many others were recoveries. */
+  /** Breaks down `more`: events superseded by a listed one on the same subject, and other recoveries. Since state version 4. */
   readonly counted?: { readonly repeats: number; readonly recoveries: number } | undefined;
   readonly undelivered?: Undelivered | undefined;
 };
@@ -55,34 +54,33 @@ export const newsKinds = ["failed", "recovered", "missed", "overdue", "cluster",
 export type StoredNewsEvent = {
   readonly event: (typeof newsKinds)[number];
   readonly atMs: number;
-  /** Absent where it is about the cluster. */
+  /** Absent for cluster events. */
   readonly jobId?: string | undefined;
   readonly owner?: string | undefined;
   readonly executionId?: string | undefined;
   readonly scheduledAtMs?: number | undefined;
   readonly attempts?: number | undefined;
-  /** Of a `failed` event, from state version 4 on. The text can't tell, because a job chooses its own errors. */
+  /** Marks a `failed` event whose outcome is unknown. `text` can't show this, as jobs write their own errors. Since state version 4. */
   readonly isUnknown?: boolean | undefined;
-  /** The error, or what is wrong; "" for nothing. */
+  /** The error or problem description, or "" if there is none. */
   readonly text: string;
 };
 
-/** One of the executions that another one follows, as its executor is told. */
+/** An upstream execution, as passed to the dependent job's executor. */
 export type UpstreamRun = {
   readonly jobId: string;
   /** Absent when its record has aged out, or is not on this node yet. */
   readonly executionId?: string | undefined;
   readonly status: string;
-  /** What it gave back, as JSON, where that is kept. */
+  /** The result as JSON, if it was kept. */
   readonly result?: string | undefined;
-  /** It gave something back that isn't here, for this reason. */
   readonly resultOmitted?: string | undefined;
 };
 
 const scratch = new ByteWriter(1_024);
 const LENGTH_BYTES = 4;
 
-/** Plain JSON. Each run in a chain writes one, and a writer spares it a buffer of its own. */
+/** Encodes plain JSON. Every run in a chain writes one of these rows, so a shared writer avoids allocating a buffer each time. */
 export function encodeAbout(about: About): Uint8Array {
   scratch.string(JSON.stringify(about));
   return scratch.copy().subarray(LENGTH_BYTES);

@@ -1,6 +1,5 @@
-// Owns: who may do what: permissions, the roles that stand for several of them, and grants, each of which is one text, "role@namespace".
-// Instead of a role it may name a single permission, and * for every namespace. Who has which grants is tables/principals.ts's.
-// (G1) Nobody can grant what he lacks, in a namespace that he lacks.
+// Permissions, roles and grants. A grant is written "role@namespace" or "permission@namespace", with * for all namespaces.
+// (G1) Users can only grant permissions that they hold themselves in that namespace.
 
 // oxfmt-ignore
 export const permissions = [
@@ -28,10 +27,10 @@ const operator: readonly Permission[] = [...submitter, "settings:write", "secret
 const admin: readonly Permission[] = [...operator, "access:admin", "audit:read"];
 
 export const roles = { viewer, submitter, operator, admin } as const;
-/** What only somebody may who is admin everywhere: it concerns all namespaces, or is worth as much. */
+/** Permissions that the admin role includes only as admin@*, because they affect all namespaces or are just as powerful. */
 const ofAll: readonly Permission[] = ["cluster:admin", "shell:write", "worker:run"];
 
-/** Whether a job of this type runs programs on the machine of a node, which shell:write allows. */
+/** Whether this job type runs programs on the node's machine, which requires shell:write. */
 export function runsPrograms(jobType: string): boolean {
   return jobType === "shell" || jobType === "container";
 }
@@ -40,7 +39,6 @@ export type Grant = { readonly what: string; readonly namespace: string; readonl
 
 const NAMESPACE = /^(?:\*|[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?)$/;
 
-/** Undefined for what is no grant. */
 export function grantIn(text: string): Grant | undefined {
   const at = text.lastIndexOf("@");
   const [what, namespace] = [text.slice(0, at), text.slice(at + 1)];
@@ -51,24 +49,24 @@ export function grantIn(text: string): Grant | undefined {
   return { what, namespace, may: new Set(what === "admin" && namespace === "*" ? [...own, ...ofAll] : own) };
 }
 
-/** What somebody may do: what all of these grants allow together, those of a token and those of the user whose it is. */
+/** A caller's effective permissions: the intersection of several grant lists, such as a token's and its owner's. */
 export class Rights {
   private readonly holders: readonly (readonly Grant[])[];
-  /** By permission: asked for each line of a list. */
+  /** Caches `where`, which is called for every row of a list. */
   private readonly places = new Map<Permission, ReadonlySet<string> | undefined>();
 
   constructor(...holders: readonly (readonly string[])[]) {
     this.holders = holders.map((texts) => texts.flatMap((text) => grantIn(text) ?? []));
   }
 
-  /** In a namespace; "*" asks for all of them. */
+  /** Pass "*" to require the permission in all namespaces. */
   may(permission: Permission, namespace: string): boolean {
     return this.holders.every((grants) => {
       return grants.some((grant) => grant.may.has(permission) && (grant.namespace === "*" || grant.namespace === namespace));
     });
   }
 
-  /** The namespaces in which that is allowed; undefined for every one. */
+  /** Returns the namespaces where the permission is granted, or undefined if it is granted in all of them. */
   where(permission: Permission): ReadonlySet<string> | undefined {
     if (!this.places.has(permission)) this.places.set(permission, this.placesOf(permission));
     return this.places.get(permission);
@@ -82,17 +80,16 @@ export class Rights {
     return first && new Set(first.filter((space) => others.every((each) => each.includes(space))));
   }
 
-  /** In any namespace at all. */
   mayAnywhere(permission: Permission): boolean {
     return (this.where(permission)?.size ?? 1) > 0;
   }
 
-  /** (G1) */
+  /** Requires access:admin and every permission being granted (G1). */
   mayGrant(text: string): boolean {
     const grant = grantIn(text);
     return grant !== undefined && [...grant.may, "access:admin" as const].every((permission) => this.may(permission, grant.namespace));
   }
 }
 
-/** Those of the admin's token. */
+/** The rights of the admin token. */
 export const everything = new Rights(["admin@*"]);

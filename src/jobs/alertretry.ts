@@ -1,5 +1,5 @@
-// Owns: how long an alert's message is retried. An alert with the default retry policy keeps that policy's delays, but for a day instead
-// of three attempts. This is derived, never stored, so it also holds for alerts that older versions created.
+// How long alert messages are retried. With the default retry policy, an alert uses the usual delays but retries for a day instead of
+// stopping after three attempts. This is derived, never stored, so it also applies to alerts that older versions created.
 
 import { limits } from "../limits.ts";
 import { decodeAbout, type News } from "./about.ts";
@@ -11,7 +11,7 @@ import { jobFlags, type JobTable } from "./tables/jobtable.ts";
 import type { LiveTable } from "./tables/livetable.ts";
 import { isUsualRetry } from "../definition/stored.ts";
 
-/** The part of the state that is read here. state.ts imports this file. */
+/** The subset of State used here, redeclared because state.ts imports this file. */
 type State = {
   readonly version: number;
   readonly clockMs: number;
@@ -25,7 +25,7 @@ type State = {
 const SCHEDULED = origins.indexOf("scheduled");
 const TRIGGER = origins.indexOf("trigger");
 
-/** The news that an execution carries, unless it is only a test. */
+/** Returns the alert events that an execution carries, or undefined for a test message. */
 export function messageOf({ cold }: State, sequence: number): News | undefined {
   const stored = cold.get(coldKeys.about(sequence));
   const news = stored && decodeAbout(stored).news;
@@ -38,7 +38,7 @@ export function isMessage(state: State, slot: number): boolean {
   return origin === SCHEDULED || (origin !== TRIGGER && messageOf(state, state.live.sequence[slot] as number) !== undefined);
 }
 
-/** A message of an alert that has changed since isn't patient: its events are better off in a new message. */
+/** An alert that has changed gets no extended retries, because its events are better sent in a new message. */
 function isPatient(state: State, slot: number): boolean {
   const { live, jobs } = state;
   const job = live.job[slot] as number;
@@ -48,7 +48,7 @@ function isPatient(state: State, slot: number): boolean {
   return state.clockMs - (live.queuedAtMs[slot] as number) < limits.alertPatienceMs && isMessage(state, slot);
 }
 
-/** The policies of a live execution whose job has the policies `spec`. */
+/** Returns the job's policies, with extended retries if this execution is an alert message that qualifies. */
 export function withPatience(state: State, slot: number, spec: ClassSpec): ClassSpec {
   if (state.version < 3 || !isPatient(state, slot)) return spec;
   // A receiver that accepts the connection and never answers would otherwise hold up all later events for an hour.
@@ -58,8 +58,8 @@ export function withPatience(state: State, slot: number, spec: ClassSpec): Class
 }
 
 /**
- * In state version 2, apply ends a message after its third failure. The leader prevents that by logging the failure as an attempt that was
- * given back, which every member retries without counting it. Returns the policy for such an attempt, and undefined for any other.
+ * State version 2 gives up on a message after its third failure. To prevent that, the leader logs the failure as a requeue, which members
+ * don't count as an attempt. Returns the retry policy for that case, and undefined otherwise.
  */
 export function retryBeyondLast(state: State, slot: number): RetrySpec | undefined {
   if (state.version !== 2 || !isPatient(state, slot)) return undefined;

@@ -1,12 +1,11 @@
-// Owns: what asks for a session, as commands carry it: a member that has started, or a worker that attaches itself to the cluster.
-// (T1) Each attachment has a number of its own, by which the member that it came to knows the session as its worker's.
+// The commands that request a session, for a member that has started or a worker that attaches.
+// (T1) Each attachment has a unique number, which the relaying member uses to match the session to its worker.
 
 import type { ByteReader, ByteWriter } from "../base/bytes.ts";
 
-/** What runs at a node, as it says. */
+/** An attempt that a node reports as still running. */
 export type HeldAttempt = { readonly sequence: number; readonly token: number };
 
-/** What a member says. */
 export type NodeUpFields = {
   readonly node: string;
   readonly incarnation: number;
@@ -15,14 +14,14 @@ export type NodeUpFields = {
   readonly held: readonly HeldAttempt[];
 };
 
-/** What a worker takes: these types of jobs, of these namespaces; none named: of all. */
+/** The job types and namespaces that a worker accepts. An empty namespace list means all namespaces. */
 export type WorkerOffer = {
   readonly types: readonly string[];
   readonly namespaces: readonly string[];
   readonly version: string;
-  /** It leaves when it has had nothing to do for a while: others are given work first. */
+  /** The worker exits after being idle for a while, so other workers get work first. */
   readonly leavesIdle?: boolean | undefined;
-  /** Of its machine. The member adds it from a header, which older members ignore. */
+  /** The machine's boot id. The member copies it from a header, which older members ignore. */
   readonly bootId?: string | undefined;
   readonly cpuMilli: number;
   readonly memoryMib: number;
@@ -30,17 +29,17 @@ export type WorkerOffer = {
 
 export type AttachFields = {
   readonly node: string;
-  /** (T1) */
+  /** Identifies this attachment (T1). */
   readonly connection: number;
-  /** Of the process, and its how-manieth attachment this is. */
+  /** `birth` identifies the worker process, and `turn` counts its attachments. */
   readonly birth: number;
   readonly turn: number;
-  /** The session that it had when the leader looked; 0 for none. */
+  /** The worker's previous session as the leader saw it, or 0 if it had none. */
   readonly replaces: number;
-  /** The highest token that ever reached it: what was given to it with a higher one never began. */
+  /** The highest token that the worker has received. Its attempts with higher tokens never started. */
   readonly newest: number;
   readonly slots: number;
-  /** For so long its silence leaves alone what it runs. */
+  /** How long the worker can be silent before its attempts are considered lost. */
   readonly lostAfterMs: number;
   readonly tags: readonly string[];
   readonly offer: WorkerOffer;

@@ -1,5 +1,5 @@
-// Which changes leave a job due during a break (H9): while its queue or the cluster is paused, or a copy's node is away. Only the end
-// of the break shows how late its scheduled times are, so its misfire policy decides then. Apply and the leader must agree on this.
+// Decides which changes leave a job due while its queue or the cluster is paused, or a copy's node is down (H9). The misfire policy applies
+// only afterward, once the delay is known. The state machine and the leader must agree on this.
 
 import { specFrom } from "../definition/stored.ts";
 import { specOf } from "./definition.ts";
@@ -21,7 +21,7 @@ export function isNodeAway(state: State, job: number): boolean {
   return state.everyNode.copies.has(job) && readyNodeOf(state, job) === undefined;
 }
 
-/** Whether the job's passed scheduled times outlast the change. For a copy, `after` is its parent's. */
+/** Whether the job's overdue runs stay pending through the change. For a copy, `after` is the parent's definition. */
 export function waitsThrough(state: State, job: number, after: SpecAfter | undefined): boolean {
   const isAway = isNodeAway(state, job);
   if (after === undefined || state.version < 4 || !(isAway || isInPausedQueue(state, job))) return false;

@@ -1,13 +1,12 @@
-// Owns: how many jobs fit. The cluster's limit is replicated (State.jobsMax); the room that a node reserved at its start is not.
-// (G1) Apply reads only the limit, so replicas with different room stay equal.
-// (G2) A node whose room is below the limit stops and names the setting. It never goes on with fewer rows than the others.
+// Job capacity. The cluster's limit (State.jobsMax) is replicated, but the capacity that each node reserves at startup is not.
+// (G1) The state machine reads only the limit, so replicas with different capacities stay identical.
+// (G2) A node whose capacity is below the limit stops with an error that names the setting, rather than run with fewer rows.
 
 import { PawlError } from "../base/errors.ts";
 
-/** `jobsMax` is the limit that a new cluster starts with. `jobRoom` is how many rows this node reserves: `jobsMax` unless it is given. */
+/** `jobsMax` is a new cluster's initial limit. `jobRoom` is how many rows this node reserves, and defaults to `jobsMax`. */
 export type Capacity = { readonly jobsMax: number; readonly liveMax: number; readonly jobRoom?: number | undefined };
 
-/** The setting that gives a node its room. */
 export const ROOM_SETTING = "storage.job_capacity";
 
 export function roomIn({ jobsMax, jobRoom }: Capacity): number {

@@ -1,26 +1,25 @@
-// The commands of a log entry, as values. Their numbers and their bytes are in command.ts.
+// The types of the commands in a log entry.
 
 import type { SavedProgress, StoredNewsEvent } from "./about.ts";
 import type { AttachFields, NodeUpFields } from "./attach.ts";
 import type { AuditEvent, Book } from "./auditrecord.ts";
 import type { StepFields } from "./operationitems.ts";
 
-/** Scope of an Idempotency-Key and hash of the body it came with; hex texts. `nameScope` reaches the log through keyForLog() only. */
+/** An Idempotency-Key's scope and request body hash, both in hex. `nameScope` reaches the log only through keyForLog(). */
 export type KeyUse = { readonly scope: string; readonly bodyHash: string; readonly nameScope?: string };
 
-/** Who asked for a change. `number`: 0 for the admin's token; `index`: the entry at which his rights last changed when it was judged. */
+/** The requester of a change. `number` is 0 for the admin token. `index` is the log index of the rights that were checked. */
 export type Actor = {
   readonly number: number;
   readonly index?: number | undefined;
   readonly principal: string;
-  /** "token ci", "login"; absent for the admin's token. */
+  /** How the caller authenticated, such as "token ci" or "login". Absent for the admin token. */
   readonly via?: string | undefined;
-  /** Address, and the node that was asked. */
+  /** The caller's address, and the node that received the request. */
   readonly from?: string | undefined;
   readonly node?: string | undefined;
 };
 
-/** What is written down of it. */
 export type AuditTold = Omit<AuditEvent, "atMs" | "principal" | "via" | "from" | "node"> & { readonly book: Book };
 
 /** The row that a command was computed from. */
@@ -44,7 +43,7 @@ export type Command =
       readonly shard: number;
     }
   | ({ readonly kind: "nodeUp" } & NodeUpFields)
-  /** As nodeUp, of a worker that is no member. */
+  /** Like nodeUp, but for a standalone worker. */
   | ({ readonly kind: "attach" } & AttachFields)
   | { readonly kind: "nodeLost"; readonly session: number }
   | ({ readonly kind: "create"; readonly key: KeyUse | undefined; readonly jobId: string; readonly nextDueMs: number } & DefinitionFields)
@@ -56,7 +55,7 @@ export type Command =
       readonly jobId: string;
       readonly nextDueMs: number;
     } & DefinitionFields)
-  /** New jobs in one batch (bulk.ts), their first due times filled in. */
+  /** Creates a batch of jobs (bulk.ts) whose first due times are already computed. */
   | { readonly kind: "createMany"; readonly key: KeyUse | undefined; readonly batch: Uint8Array }
   | ({
       readonly kind: "update";
@@ -65,14 +64,13 @@ export type Command =
       readonly nextDueMs: number;
       readonly reschedule: boolean;
     } & DefinitionFields)
-  /** `jobId` finds a job that has ended, when `ref` names none. */
+  /** If `ref` is empty, `jobId` is used to look up a finished job. */
   | {
       readonly kind: "cancel";
       readonly key: KeyUse | undefined;
       readonly ref: JobRef;
       readonly jobId: string;
       readonly cancelRunning: boolean;
-      /** Those that run after it too. */
       readonly cancelDependants?: boolean | undefined;
     }
   | { readonly kind: "pause"; readonly key: KeyUse | undefined; readonly ref: JobRef; readonly specJson: Uint8Array }
@@ -87,7 +85,7 @@ export type Command =
   /** `text` is JSON: the inputs of a trigger, or a SkipOrder (onerun.ts). */
   | { readonly kind: "triggerWith" | "skip"; readonly key: KeyUse | undefined; readonly ref: JobRef; readonly text: string }
   | { readonly kind: "cancelExecution"; readonly key: KeyUse | undefined; readonly sequence: number }
-  /** What an operator sets for all nodes (tables/settings.ts), as JSON; "" takes it away. `from`: what it was made from, if that counts. */
+  /** Sets a cluster-wide setting to the JSON in `text`, or deletes it if empty. `from`, if given, must match the old value. */
   | {
       readonly kind: "put";
       readonly key: KeyUse | undefined;
@@ -95,9 +93,9 @@ export type Command =
       readonly text: string;
       readonly from?: string | undefined;
     }
-  /** How far an attempt has got, as JSON. `token`: counter of the attempt's fencing token. */
+  /** Saves an attempt's checkpoint. `token` is the counter of the attempt's fencing token. */
   | ({ readonly kind: "save"; readonly key: KeyUse | undefined; readonly sequence: number; readonly token: number } & SavedProgress)
-  /** The newest execution of a job failed and is run once more, or somebody wants no more of it. `sequence`: only that one; 0 for any. */
+  /** "redrive" reruns a job's dead letter, and "aside" dismisses it. `sequence` is the expected execution, or 0 for any. */
   | { readonly kind: "redrive"; readonly key: KeyUse | undefined; readonly jobId: string; readonly sequence: number }
   | {
       readonly kind: "aside";
@@ -108,11 +106,11 @@ export type Command =
       readonly reason: string;
     }
   | { readonly kind: "mute"; readonly key: KeyUse | undefined; readonly ref: JobRef; readonly untilMs: number }
-  /** A command that somebody asked for. */
+  /** Wraps a command with its requester, for authorization and auditing. */
   | { readonly kind: "as"; readonly actor: Actor; readonly event: AuditTold; readonly command: Command }
-  /** Of `pawl apply`: `text` is an ApplyBegin or ApplyStep (managed.ts) as JSON, `command` what a step does to its item. */
+  /** For `pawl apply`. `text` is an ApplyBegin or ApplyStep as JSON, and `command` is the step's change to its item. */
   | { readonly kind: "manageBegin" | "manageStep"; readonly key: KeyUse | undefined; readonly text: string; readonly command?: Command }
-  /** A user or a token: `number` 0 makes one, an empty text takes it away. `from`: the entry at which the row that it replaces changed. */
+  /** Updates a user or token. `number` 0 creates one, and empty `text` deletes it. `from` is the old row's log index. */
   | {
       readonly kind: "principal";
       readonly key: KeyUse | undefined;
@@ -121,7 +119,7 @@ export type Command =
       readonly by: string;
       readonly text: string;
     }
-  /** An empty text takes it away. What is sealed is opened by faces alone. `from`: the same value as it was sealed before, or empty. */
+  /** Sets a secret, or deletes it if `sealed` is empty. Only main threads decrypt it. When re-encrypting, `from` is the old ciphertext. */
   | {
       readonly kind: "secret";
       readonly key: KeyUse | undefined;
@@ -131,24 +129,24 @@ export type Command =
       readonly sealed: string;
       readonly from: string;
     }
-  /** Long work on many jobs (tables/operations.ts): `text` is its fields as JSON, `times` are the due times of a backfill. */
+  /** Starts a bulk operation. `text` is its fields as JSON, and `times` holds a backfill's due times. */
   | { readonly kind: "begin"; readonly key: KeyUse | undefined; readonly text: string; readonly times: Uint8Array }
   | ({ readonly kind: "step" } & StepFields)
-  /** It ends before its end. */
+  /** Stops a bulk operation early. */
   | { readonly kind: "finish"; readonly key: KeyUse | undefined; readonly number: number; readonly reason: string }
-  /** Days off, as JSON; an empty text takes the calendar away. */
+  /** Sets a calendar's days off from JSON, or deletes the calendar if `text` is empty. */
   | { readonly kind: "calendar"; readonly key: KeyUse | undefined; readonly name: string; readonly by: string; readonly text: string }
-  /** After that: due times of the jobs that name it, from number `from` to before `next`, as `redue` below. */
+  /** New due times for the jobs that use a changed calendar, in batches like `redue` below. */
   | ({ readonly kind: "refresh"; readonly name: string; readonly index: number } & RedueFields)
-  /** The cluster may have this many jobs from now on (capacity.ts). */
+  /** Raises the cluster's job limit. */
   | { readonly kind: "grow"; readonly key: KeyUse | undefined; readonly jobs: number }
-  /** Nothing changes: that somebody did something is written down before it is done. */
+  /** Changes no state. Used to write an audit record before an action is taken. */
   | { readonly kind: "record"; readonly key: KeyUse | undefined }
-  /** Those who run after others and have not heard of all their ends hear of more (apply/dependencies.ts). */
+  /** Delivers more of the pending upstream outcomes to dependent jobs. */
   | { readonly kind: "tell" }
-  /** Up to so many finished jobs get their cold rows (tables/endedrows.ts). */
+  /** Writes the cold rows of up to `most` finished jobs. */
   | { readonly kind: "archive"; readonly most: number }
-  /** Executions that should have completed between these moments, for one alert. */
+  /** Notifies one alert of the executions that became overdue in this time range. */
   | {
       readonly kind: "notice";
       readonly alert: number;
@@ -157,21 +155,21 @@ export type Command =
       readonly events: readonly StoredNewsEvent[];
       readonly more: number;
     }
-  /** Copies of jobs that run on every node are dated, dropped and added: a CopiesOrder (everynode.ts) as JSON. */
+  /** Schedules, drops and adds copies of every-node jobs. `text` is a CopiesOrder as JSON. */
   | { readonly kind: "copies"; readonly text: string }
   | { readonly kind: "clock"; readonly toMs: number }
   | RestoredCommand
-  /** Every member understands state version `to`. */
+  /** Raises the state version, once every member supports `to`. */
   | { readonly kind: "raiseVersion"; readonly to: number }
-  /** Every replica computes the hash of its state at this place of the log. */
+  /** Every replica hashes its state at this point in the log. */
   | { readonly kind: "mark"; readonly number: number }
-  /** History of days before this one, counted from 1970-01-01 UTC, is kept no longer. */
+  /** Drops the history before this day, counted from 1970-01-01 UTC. */
   | { readonly kind: "dropHistory"; readonly beforeDay: number }
-  /** Cold rows of jobs that left, by key; each goes if it is older than the history that is kept. */
+  /** Deletes these cold rows of finished jobs, if they are older than the retained history. */
   | { readonly kind: "forget"; readonly keys: readonly string[] }
   /** An operator sets the clock back (H13). */
   | { readonly kind: "lowerClock"; readonly toMs: number }
-  /** After that: due times of the jobs from number `from` to before `next`, as their schedules say. `next` 0: these were the last. */
+  /** After lowerClock, the recomputed due times of job numbers [from, next). `next` is 0 in the last batch. */
   | ({ readonly kind: "redue" } & RedueFields)
   | { readonly kind: "plan"; readonly items: Uint8Array }
   | { readonly kind: "results"; readonly items: Uint8Array };
@@ -179,12 +177,12 @@ export type Command =
 type RedueFields = { readonly from: number; readonly next: number; readonly rows: readonly RedueRow[] };
 export type RedueRow = JobRef & { readonly seenMs: number; readonly dueMs: number };
 
-/** The state was carried into another cluster: from a backup, or by force out of what was left of a cluster (H5, H15). */
+/** Marks the start of a new cluster, restored from a backup or force-recovered from the old cluster's data (H5, H15). */
 export type RestoredCommand = {
   readonly kind: "restored";
   readonly reason: "restore" | "forced";
   readonly clusterId: string;
-  /** Time of the restore. Nobody knows what became of due times up to here, unless `catchUp` says to treat them as missed ones. */
+  /** The time of the restore. Runs due up to then are recorded as unknown, or treated as missed if `catchUp` is set. */
   readonly atMs: number;
   readonly catchUp: boolean;
   readonly tokenFloor: number;

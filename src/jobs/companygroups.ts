@@ -1,5 +1,5 @@
-// Owns what the groups of a company login stand for. A mapped group is a row among users and tokens (tables/principals.ts), so it is
-// judged, logged, backed up and sent to the API like them. Its name contains a space, which no user's or token's name can.
+// Maps OIDC groups to grants. A mapped group is a row in the principals table, so it is authorized, audited, backed up and sent to the API
+// like a user or token. Its row name contains a space, so it can't collide with theirs.
 
 const PREFIX = "group ";
 
@@ -13,7 +13,7 @@ export function groupOfRow({ name }: Pick<Granted, "name">): string {
   return name.slice(PREFIX.length);
 }
 
-/** Returns a function that gives the grants of a member of some groups, sorted and without duplicates. */
+/** The grants are sorted and deduplicated. */
 export function groupGrantsIn(rows: Iterable<Granted>): (groups: readonly string[]) => readonly string[] {
   const mapped = new Map<string, readonly string[]>();
   for (const row of rows) if (row.kind === "group") mapped.set(groupOfRow(row), row.grants);

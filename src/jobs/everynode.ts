@@ -1,5 +1,4 @@
-// What apply, the leader and the views must agree on about jobs that run on every node: which nodes such a job selects, why a node can't
-// have its copy, and since when a copy's node has been there. Reads the state and changes nothing.
+// Read-only rules for every-node jobs, shared by the state machine, the leader and the views.
 
 import { hashText } from "../base/checksum.ts";
 import { copyId, copySpec } from "../definition/copies.ts";
@@ -17,24 +16,24 @@ import { definitionOf } from "./tables/definitionrows.ts";
 import { jobFlags } from "./tables/jobtable.ts";
 import type { NodeRow } from "./tables/nodes.ts";
 
-/** What the leader decides about copies, in one command. */
+/** The leader's changes to copies, batched in one command. */
 export type CopiesOrder = {
-  /** First due times, computed from `sinceMs`; 0 for none. */
+  /** Each copy's first due time after `sinceMs`, or 0 if it has none. */
   readonly dated: readonly (JobRef & { readonly sinceMs: number; readonly dueMs: number })[];
-  /** Copies whose node is gone or no longer selected, while it had this session. */
+  /** Copies whose node is gone or no longer selected. Ignored if the node's session has changed since. */
   readonly dropped: readonly (JobRef & { readonly session: number; readonly missed?: MissedRuns | undefined })[];
   /** Nodes that lack their copy of this parent. */
   readonly added: readonly (JobRef & { readonly node: string })[];
-  /** From state version 4 on: nodes that lack a copy for which there is no room, and parents that no node has anything left to do for. */
+  /** `waiting` lists nodes whose copy doesn't fit, and `ended` lists parents that are done on all nodes. Since state version 4. */
   readonly waiting?: readonly (JobRef & { readonly node: string })[];
   readonly ended?: readonly JobRef[];
 };
 export type MissedRuns = { readonly fromMs: number; readonly toMs: number; readonly count: number; readonly nextMs: number };
 
-/** The reason in the record of the runs that a node missed before its copy was dropped. */
+/** The reason recorded for runs that a node missed before its copy was dropped. */
 export const NODE_GONE = "node_gone";
 
-/** Members by default, workers only where a tag names them; and only those that can run the job at all. */
+/** Selects among the nodes that can run the job: members by default, and workers only if a placement tag matches. */
 export function selects(parent: ClassSpec, node: NodeRow): boolean {
   const { placement } = parent;
   return (node.worker === undefined || placement.tags.length > 0) && node.slots > 0 && carries(node, placement) && takes(node, parent);
@@ -45,7 +44,7 @@ export function lacksCopy(state: State, parent: number, node: NodeRow): boolean 
   return everyNode.copyOn(parent, node.id) === 0 && selects(state.classOf(parent).spec, node) && !everyNode.hasEndedOn(parent, node.id);
 }
 
-/** A job that runs once, and has begun on a node, must neither count as completed there nor start again if the node returns. */
+/** A one-shot job that has started on a node must neither count as completed there nor start again if the node returns. */
 export function statusIfDropped({ jobs }: State, copy: number): string | undefined {
   return jobs.has(copy, jobFlags.oneShot) && jobs.lastAtMs[copy] !== 0 ? "cancelled" : undefined;
 }
@@ -68,7 +67,6 @@ export function copyFields(state: State, parent: number, node: string, paused?: 
   };
 }
 
-/** Why a node can't get its copy now. */
 export function copyProblem(state: State, parent: number, node: string): Reply | undefined {
   const { everyNode, jobs, classes, schedules } = state;
   if (everyNode.copies.size >= limits.copiesMax) return refused("capacity", `the cluster can have up to ${limits.copiesMax} job copies`);
@@ -85,7 +83,7 @@ export function copyProblem(state: State, parent: number, node: string): Reply |
   return problem ?? calendarProblem(state, shared, true);
 }
 
-/** Why a definition can't run on every node. `job`: the one that is changed, 0 for a new one. */
+/** Refuses a definition that can't run on every node. `job` is the job being updated, or 0 for a new one. */
 export function parentProblem({ everyNode, jobs }: State, text: string, specSize: number, job: number, ahead = 0): Reply | undefined {
   if (!runsOnEveryNode(text) || everyNode.isPassingOn) return undefined;
   if (job !== 0 && jobs.has(job, jobFlags.follows | jobFlags.followed)) {
@@ -103,12 +101,12 @@ export function whyTooLargeToCopy(specSize: number): string | undefined {
   return `${most}; this one has ${specSize}`;
 }
 
-/** Of the text of a class. Quotes inside its values are escaped, so no value can look like this. */
+/** Searches a class's JSON. Quotes inside values are escaped, so no value can cause a false match. */
 export function runsOnEveryNode(text: string): boolean {
   return text.includes('"everyNode":true');
 }
 
-/** Why there is no room for `count` more jobs in this class's namespace, of which one is the first copy of a job. */
+/** Refuses an every-node job if `count` more jobs, including its first copy, would exceed the namespace or cluster limit. */
 export function firstCopyProblem(state: State, text: string, count: number): Reply | undefined {
   if (state.version < 4 || !runsOnEveryNode(text) || state.everyNode.isPassingOn) return undefined;
   const { namespace = "default" } = JSON.parse(text) as ClassSpec;
@@ -118,13 +116,13 @@ export function firstCopyProblem(state: State, text: string, count: number): Rep
   return state.jobs.pool.count + count > state.jobsMax ? refused("capacity", `${why}: the cluster may have ${state.jobsMax}`) : undefined;
 }
 
-/** The node of a copy while it has a session and isn't draining. */
+/** Returns a copy's node if it has a session and isn't draining. */
 export function readyNodeOf({ everyNode, nodes }: State, copy: number): NodeRow | undefined {
   const node = nodes.find(everyNode.copies.get(copy)?.node ?? "");
   return node !== undefined && node.session !== 0 && node.halt === undefined ? node : undefined;
 }
 
-/** For a copy, the absence of its node is a break like an outage of the cluster (H9): Infinity until the node is back. */
+/** A copy treats its node's downtime like a cluster outage (H9). Returns Infinity until the node is back. */
 export function servedOnNodeSince(state: State, job: number, sinceMs: number): number {
   const copy = state.everyNode.copies.get(job);
   if (copy === undefined) return sinceMs;

@@ -1,20 +1,20 @@
-// Owns: the shapes in which is told what follows executions, and what is kept beside jobs: dead letters, alerts, secrets. Part of views.ts.
+// View types for dead letters, alerts, secrets and calendars.
 
 import type { LateMessage } from "./tables/alerts.ts";
 import type { CalendarFields, CalendarRow } from "./tables/calendars.ts";
 import type { JobSpec } from "../definition/spec.ts";
 
-/** All that is named has to fit. `error`: a part of its text. */
+/** All given filters must match. `error` matches a substring. */
 export type DeadLetterQuery = {
   readonly namespace?: string | undefined;
   readonly error?: string | undefined;
   readonly prefix?: string | undefined;
 };
 
-/** A job whose newest execution failed for good, or nobody knows how it ended, and that nobody has decided about. */
+/** A job whose newest execution failed permanently or has an unknown outcome, and hasn't been redriven or dismissed. */
 export type DeadLetterView = {
   readonly jobId: string;
-  /** "" where the cluster was restored and nobody knows whether it ran. */
+  /** Empty if a restore left it unknown whether the job ran. */
   readonly executionId: string;
   readonly jobType: string;
   readonly namespace: string;
@@ -23,23 +23,23 @@ export type DeadLetterView = {
   readonly attempts: number;
   readonly scheduledAtMs: number;
   readonly endedAtMs: number;
-  /** How many executions failed one after the other, and when the first of them ended. */
+  /** The number of consecutive failures, and when the first one ended. */
   readonly failures: number;
   readonly sinceMs: number;
 };
 
-/** Dead letters with one error; numbers in texts do not tell errors apart. `jobs`: some of them. */
+/** Dead letters grouped by error text, ignoring any numbers in it. `jobs` is a sample. */
 export type FailureView = { readonly error: string; readonly count: number; readonly newestAtMs: number; readonly jobs: readonly string[] };
 
 export type AlertView = {
   readonly jobId: string;
   readonly spec: JobSpec;
-  /** Events that it will tell next. */
+  /** The number of events waiting for the next message. */
   readonly pending: number;
   readonly nextAtMs?: number | undefined;
   readonly toldAtMs?: number | undefined;
   readonly mutedUntilMs?: number | undefined;
-  /** Why its messages don't get through. */
+  /** Why the alert's messages aren't being delivered. */
   readonly error?: string | undefined;
   /** The events that the error holds up, pending ones included. */
   readonly undelivered?: { readonly count: number; readonly sinceMs: number; readonly nextAttemptAtMs: number } | undefined;
@@ -53,17 +53,17 @@ export type SecretView = {
   readonly revision: number;
   readonly atMs: number;
   readonly by: string;
-  /** Never leaves a node. */
+  /** The ciphertext. It never leaves the node. */
   readonly sealed: string;
 };
 
 export type { CalendarFields };
-/** In a list with the next of its dates alone, else with all of them; `days` says how many there are. */
+/** In a list, `dates` has only the next few dates. `days` is always the total. */
 export type CalendarView = CalendarRow & {
   readonly days: number;
-  /** Whether the due times of its jobs are still computed anew. */
+  /** Whether the due times of the calendar's jobs are still being recomputed. */
   readonly isRefreshing: boolean;
-  /** Jobs that it leaves without due times: the first of them, and how many are known. */
+  /** The first few jobs that the calendar leaves with no due times, and the known total. */
   readonly stopped: readonly { readonly jobId: string }[];
   readonly stoppedCount: number;
 };

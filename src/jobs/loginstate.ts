@@ -1,6 +1,6 @@
-// Owns: what decides whether a login counts, besides its user's row: the cluster that it was made for, and the admin's logouts.
+// The state that a login's validity depends on, besides the user's row: the cluster's epoch and the admin's logouts.
 
-/** Begins the id of a cluster that was restored or recovered from another one. No founder draws such an id. */
+/** The id prefix of a restored or recovered cluster. A brand-new cluster's id never starts with it. */
 export const RESTORED_PREFIX = "r-";
 
 export type LoginState = {
@@ -11,8 +11,8 @@ export type LoginState = {
 };
 
 /**
- * A restored cluster can have all the keys of the old one and lack its logouts, so it signs under its own id. Other clusters sign without
- * one, as released versions do. A node that doesn't know its cluster yet accepts the logins of neither.
+ * A restored cluster may have the old cluster's keys but not its logouts, so it adds its own id to login signatures. Other clusters add
+ * nothing, like released versions. A node that doesn't know its cluster yet accepts neither kind.
  */
 export function epochOf(clusterId: string): string {
   if (clusterId === "") return "unknown";

@@ -1,5 +1,4 @@
-// The shapes of what `pawl apply` keeps in the state, asks of it and changes in it (H25).
-// Everything applied under one name is a *set*. The rows are in tables/managedrows.ts, the rules in apply/applymanaged.ts.
+// Types for the state, queries and commands of `pawl apply` (H25). Everything applied under one name is a *set*.
 
 import { digest } from "../base/checksum.ts";
 import type { ClassSpec } from "../definition/spec.ts";
@@ -8,39 +7,38 @@ export const itemKinds = ["job", "queue", "calendar", "namespace"] as const;
 export type ItemKind = (typeof itemKinds)[number];
 export type ManagedItem = { readonly kind: ItemKind; readonly id: string };
 
-/** Counts as the namespace of queues, calendars and namespaces, which concern everybody. */
+/** The pseudo-namespace of cluster-wide items: queues, calendars and namespaces. */
 export const EVERYWHERE = "*";
 
 const SOURCE_CHARS = 24;
 
-/** Tells whether a definition is still what the caller sent last time. `json` is what JSON.stringify makes of it. */
+/** Hashes a definition's JSON, to detect whether it has changed since the last apply. */
 export function sourceDigest(json: string): string {
   return digest(json).slice(0, SOURCE_CHARS);
 }
 
-/** A job's row in the table as a step left it. While the row still looks like this, nobody has changed the job, and no read is needed. */
+/** A snapshot of a job's row after a step. While the row still matches, the job is unchanged and needn't be read from disk. */
 export type JobMark = readonly [job: number, generation: number, revision: number, flags: number];
 
 export type SourceCommit = {
   readonly id: string;
   readonly atMs: number;
-  /** From state version 4 on: the files had uncommitted changes, and a digest of the repository's origin. */
+  /** Whether the files had uncommitted changes, and a digest of the repository's origin. Since state version 4. */
   readonly isDirty?: true | undefined;
   readonly repository?: string | undefined;
 };
 
 export type SetRow = {
-  /** Log index at which its newest apply began. Only steps that name it are taken. */
+  /** The log index where the set's newest apply began. Steps from other applies are refused. */
   readonly apply: number;
-  /** Log index of its newest change: that beginning, or a step. */
+  /** The log index of the set's newest begin or step command. */
   readonly version: number;
   readonly atMs: number;
   readonly by: string;
-  /** Of the newest apply that named one. */
+  /** The last commit that any apply specified. */
   readonly commit?: SourceCommit | undefined;
-  /** The newest apply named none, so its changes don't come from that commit. */
+  /** True if the newest apply specified no commit, so its changes don't come from `commit`. */
   readonly isCommitInherited?: boolean | undefined;
-  /** How many items it has in each namespace. */
   readonly counts: readonly (readonly [namespace: string, count: number])[];
 };
 
@@ -55,44 +53,41 @@ export type ItemRow = {
   readonly namespace: string;
   /** The stored form of what was last applied. */
   readonly text: string;
-  /** Of a job. A job with the same id and another uid is somebody else's. 0 between the two steps of a replacement. */
+  /** Jobs only. A job with the same id but another uid isn't managed by this row. 0 midway through a two-step replacement. */
   readonly uid?: number | undefined;
   readonly mark?: JobMark | undefined;
-  /** Between the two steps of a replacement: the old job was paused. */
+  /** Set during a two-step replacement if the old job was paused. */
   readonly wasPaused?: boolean | undefined;
-  /** The job ended, and retention has dropped it since: its stored form at the end. */
+  /** The job's final stored form, if it has ended and retention has since removed it. */
   readonly ended?: string | undefined;
 };
 
-/** `plannedOn`: the set's version when the plan began, 0 for a new name. */
+/** `plannedOn` is the set's version when planning began, or 0 for a new set. */
 export type ApplyBegin = { readonly set: string; readonly plannedOn: number; readonly commit?: SourceCommit | undefined };
 
 export type ApplyStep = ManagedItem & {
   readonly set: string;
   readonly apply: number;
-  /** The item's fingerprint that the step was made from. */
+  /** The item's fingerprint when the step was planned. */
   readonly from: string;
   readonly namespace: string;
-  /** It may take over an item that nobody manages. */
+  /** Whether the step may take over an unmanaged item. */
   readonly adopts: boolean;
-  /**
-   * What becomes of the item's row. "keep" is for all but the last step of one item, "reserve" for the first half of a replacement, and
-   * "renew" for a replacement in one step.
-   */
+  /** "keep" is for all but an item's last step, "reserve" starts a two-step replacement, and "renew" replaces in one step. */
   readonly row: "write" | "renew" | "reserve" | "keep" | "drop";
   readonly text: string;
   /** The sourceDigest() of the definition. */
   readonly source: string;
 };
 
-/** How an item stands in the cluster. */
+/** An item's current state in the cluster. */
 export type ItemStanding = {
-  /** Changes whenever its definition does; "" if there is nothing that could be deleted. */
+  /** Changes whenever the definition does. Empty if there is nothing to delete. */
   readonly fingerprint: string;
   readonly row: ItemRow | undefined;
-  /** The stored form of what is there, or was there until it ended; undefined if there is nothing. */
+  /** The item's stored form, even if it has ended. Undefined if it doesn't exist. */
   readonly text: string | undefined;
-  /** What is there is what the row stands for. */
+  /** Whether the existing item is the one that `row` manages. */
   readonly isManaged: boolean;
   readonly job?: JobStanding | undefined;
 };
@@ -102,32 +97,30 @@ export type JobStanding = {
   readonly hasEnded: boolean;
   readonly isPaused: boolean;
   readonly lastScheduledAtMs: number;
-  /** How many jobs run after it, and whether it counts as one of those for its own upstream jobs. */
+  /** How many jobs depend on this job, and whether it is itself a dependent. */
   readonly followers: number;
   readonly isFollower: boolean;
-  /** What people have arranged for it, and what it has done. Only answers have this. */
+  /** Manual changes and run counts. Only set in query responses. */
   readonly arranged?: JobArrangements | undefined;
 };
 
 export type JobArrangements = {
   readonly skipCount: number;
-  /** The copies whose skips differ from the parent's. */
   readonly ownSkipsCopyCount: number;
   readonly isMuted: boolean;
   /** How many runs count toward `max_executions`. */
   readonly runCount: number;
   readonly hasDeadLetter: boolean;
   readonly pausedCopyCount: number;
-  /** The rows that it takes: its own and its copies'. */
+  /** The number of table rows that the job and its copies use. */
   readonly rowCount: number;
 };
 
-/** How many more of each the cluster takes. */
 export type ClusterRoom = { readonly jobs: number; readonly everyNodeJobs: number; readonly alerts: number; readonly dependencies: number };
 /** For a class of jobs: its namespace's count and limit, and how many nodes would get a copy. */
 export type ClassRoom = { readonly jobs: number; readonly jobsMax: number | null; readonly copies: number };
 
-/** "same": it is managed by the set and is exactly what was asked about. "hidden": the reader may not see its definition. */
+/** "same" means that the set manages the item and it matches the query. "hidden" means that the caller may not see it. */
 export type ItemLook = ItemStanding | "same" | "hidden";
 
 export type ManagedQuestion =
@@ -140,10 +133,10 @@ export type ManagedAnswer =
       readonly kind: "managed_set";
       readonly row: SetRow | undefined;
       readonly stateVersion: number;
-      /** `source`: of a job that is as it was applied. */
+      /** `source` is set for jobs that haven't changed since they were applied. */
       readonly items: readonly (ManagedItem & { readonly source: string | undefined })[];
       readonly cursor: string | undefined;
     }
   | { readonly kind: "managed_room"; readonly cluster: ClusterRoom; readonly classes: readonly ClassRoom[] }
-  /** For the first items of the question, at least one. */
+  /** May cover only the first items of the query, but always at least one. */
   | { readonly kind: "managed_items"; readonly looks: readonly ItemLook[] };

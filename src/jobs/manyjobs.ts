@@ -1,4 +1,4 @@
-// Owns: the shapes in which long work on many jobs is asked for and answered. Part of views.ts.
+// Request and view types for bulk operations and backfills.
 
 import type { OperationAction, OperationRow, Selection } from "./tables/operations.ts";
 
@@ -11,17 +11,15 @@ export type OperationAsked = {
   readonly dependants?: "cancel" | undefined;
 };
 
-/** These due times of a job are run. */
 export type BackfillAsked = {
   readonly jobId: string;
   readonly times: readonly number[];
   readonly fromMs: number;
   readonly toMs: number;
-  /** How many of its executions may live at once. */
+  /** The maximum number of live executions at a time. */
   readonly most: number;
-  /** Nothing is run: it is only counted. */
   readonly isDry?: boolean | undefined;
-  /** The job for which they were worked out. */
+  /** The uid of the job that `times` was computed for. */
   readonly uid: number;
 };
 
@@ -30,11 +28,11 @@ export type ManyJobsChange =
   | ({ readonly kind: "backfill" } & BackfillAsked)
   | { readonly kind: "end_operation"; readonly number: number };
 
-/** Due times in the past that a backfill would run; `isAll`: those that have run, too. */
+/** Asks which past due times a backfill would run. `isAll` includes those that already ran. */
 export type DueTimesAsked = { readonly jobId: string; readonly fromMs: number; readonly toMs: number; readonly isAll: boolean };
 
-/** Oldest first, as many as one backfill may have; `count`: how many there are, or `isMore`. */
+/** `times` is oldest first, capped at the backfill limit. `count` is the total, or a lower bound if `isMore` is set. */
 export type DueTimesView = { readonly uid: number; readonly times: readonly number[]; readonly count: number; readonly isMore: boolean };
 
-/** `left`: jobs that it has yet to look at, whether they are selected or not; of a backfill due times, of a redrive failures. */
+/** `left` counts the jobs still to scan, selected or not. For a backfill it counts due times, and for a redrive, dead letters. */
 export type OperationView = OperationRow & { readonly left: number };

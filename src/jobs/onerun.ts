@@ -1,11 +1,11 @@
-// The changes and log entries for one run that differs: a trigger with inputs, and a skip. From state version 3 on.
+// Types for the changes that affect a single run: a trigger with inputs, and a skip. Since state version 3.
 
 import type { InputValues } from "../definition/inputs.ts";
 
-/** Due times from `fromMs` to before `toMs`. */
+/** The half-open range [fromMs, toMs). */
 export type SkipWindow = { readonly fromMs: number; readonly toMs: number };
 
-/** Skips the first run in the window, or the next one. With `isUndo`, takes back the first skip. */
+/** Skips the first run in the window, or the next run if there is no window. With `isUndo`, removes the first skip instead. */
 export type SkipChange = {
   readonly kind: "skip";
   readonly jobId: string;
@@ -16,7 +16,7 @@ export type SkipChange = {
 
 export type TriggerChange = { readonly kind: "trigger"; readonly jobId: string; readonly inputs?: InputValues | undefined };
 
-/** What the leader made of a SkipChange. A refusal goes through the log too, because an Idempotency-Key is looked up first (H11). */
+/** A SkipChange as resolved by the leader. Refusals also go through the log, as the Idempotency-Key is checked first (H11). */
 export type SkipOrder =
   | { readonly add: number; readonly by: string; readonly reason: string }
   | { readonly remove: number }
@@ -35,12 +35,12 @@ export type Skipping = { readonly skips: readonly SkipView[]; readonly nextRunAt
 
 const NOTE_PREFIX = "by ";
 
-/** The reason in the history record of a skipped run. No reason of Pawl's own begins like it. */
+/** The reason recorded for a manually skipped run. No built-in reason has the same prefix. */
 export function skipNote({ by, reason }: Pick<SkipView, "by" | "reason">): string {
   return `${NOTE_PREFIX}${by}${reason === "" ? "" : `: ${reason}`}`;
 }
 
-/** Only meaningful for a record that says "skipped". */
+/** Only meaningful for records with the status "skipped". */
 export function isSkipNote(note: string): boolean {
   return note.startsWith(NOTE_PREFIX);
 }

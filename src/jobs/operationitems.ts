@@ -1,12 +1,9 @@
-// Owns: the packed jobs of one step of an operation. Jobs that stand together in the table, and are alike, are one item: ten million jobs
-// that were made together take some kilobytes of the log. Jobs that have ended have no number: a redrive names them by their ids.
+// Encodes the jobs in one step of a bulk operation. Similar adjacent jobs are run-length encoded, so ten million jobs created together take
+// a few kilobytes of log. Redrives use job ids, because finished jobs have no job number.
 
 import { ByteReader, ByteWriter } from "../base/bytes.ts";
 
-/**
- * The next jobs of an operation, from the place `at` on; `next` is the place behind them, and `isLast` says that no others follow.
- * `rights`: the entry at which the rights of who asked for it changed last when they were judged.
- */
+/** A batch of jobs from cursor `at` up to `next`. `rights` is the log index of the rights that authorized the step. */
 export type StepFields = {
   readonly number: number;
   readonly at: string;
@@ -25,7 +22,7 @@ export function encodeStep(out: ByteWriter, { number, at, next, isLast, rights, 
   out.raw(items);
 }
 
-/** `count` jobs from number `first` on, all with this generation and revision. `value`: when a resumed one is due next. */
+/** `count` consecutive jobs from `first`, with the same generation and revision. For a resume, `value` is the next due time. */
 export type JobRun = {
   readonly isForbidden: boolean;
   readonly first: number;
@@ -34,13 +31,11 @@ export type JobRun = {
   readonly revision: number;
   readonly value: number;
 };
-/** The failure that is run again. */
 export type Letter = { readonly isForbidden: boolean; readonly jobId: string; readonly sequence: number };
 
 const RUN_MAX = 0xffff;
 
 export class RunWriter {
-  /** Jobs in it. */
   count = 0;
   private readonly out = new ByteWriter(1024);
   private run: { -readonly [Field in keyof JobRun]: JobRun[Field] } | undefined;
@@ -49,7 +44,7 @@ export class RunWriter {
     return this.out.length;
   }
 
-  /** Jobs come in the order of their numbers. */
+  /** Jobs must be added in ascending order. */
   add(job: number, generation: number, revision: number, value: number, isForbidden: boolean): void {
     this.count++;
     const { run } = this;

@@ -1,8 +1,6 @@
-// Owns: how a job was before its changes, and who made them: pauses and former schedules, which explain why it didn't run (H23), and
-// from state version 3 on its revisions, each with what it takes to undo it (undo.ts).
-// - It stands in the definition, which each of these changes writes anew: it costs no row and no read, is in no list of executions, and
-//   goes with the job.
-// - Only the newest changes are kept. Of the time before the oldest of them nothing is known.
+// A job's recent changes and their authors: pauses and former schedules, which explain why it didn't run (H23), and since state version 3,
+// revisions with their undo data (undo.ts). They are stored inside the definition, which each change rewrites anyway, so they cost no extra
+// row or read and are deleted with the job. Only the newest changes are kept.
 
 import { utf8Bytes } from "../base/bytes.ts";
 import type { Definition } from "./definition.ts";
@@ -11,58 +9,56 @@ import type { WhenSpec } from "../definition/spec.ts";
 import { specFrom } from "../definition/stored.ts";
 import type { Undo } from "./undo.ts";
 
-/** The name of a `pawl apply`, and the commit that its files came from. */
 export type AppliedBy = { readonly name: string; readonly commit?: string | undefined };
 
-/** What somebody did to a job. */
+/** One change to a job. */
 export type Turn = {
   readonly atMs: number;
   /** "edit" is any change of the definition that leaves the schedule alone. */
   readonly did: "pause" | "resume" | "reschedule" | "delete" | "edit";
-  /** Absent where nobody asked for it. */
+  /** Absent if no user requested the change. */
   readonly by?: string | undefined;
   readonly apply?: AppliedBy | undefined;
-  /** The revision that it made, for as long as that is kept. */
+  /** The revision that this change created, until that revision is pruned. */
   readonly revision?: number | undefined;
-  /** Leads from that revision to the one before. Absent if they have the same fields. */
+  /** Turns this revision back into the previous one. Absent if their fields are identical. */
   readonly undo?: Undo | undefined;
-  /** What its schedule was until then. */
+  /** The job's schedule before this change. */
   readonly schedule?: WhenSpec | undefined;
-  /** Only where an operation on many jobs did it, which writes no definition: whether it changed others, too. */
+  /** Set only for bulk operations, which write no definition. True if the operation changed other jobs too. */
   readonly withOthers?: boolean | undefined;
 };
-/** `sinceMs`: from when on all changes are in it, which are in their order. */
+/** `turns` holds every change since `sinceMs`, oldest first. */
 export type Past = { readonly sinceMs: number; readonly turns: readonly Turn[]; readonly oldest?: OldestRevision | undefined };
-/** The revision that remains when all turns are undone. Its time is unknown if it was made before revisions were kept. */
+/** The revision left after undoing all recorded changes. Its time is unknown if it predates revision tracking. */
 export type OldestRevision = Partial<Pick<Turn, "atMs" | "did" | "by" | "apply">> & { readonly revision: number };
 
-/** What a view of a job has of it. */
+/** The change history fields of a job's view. */
 export type Remembered = {
   readonly createdAtMs: number;
-  /** In its stored form. */
+  /** The JSON-encoded `Past`. */
   readonly past?: string | undefined;
-  /** With `past`: the spec exactly as it is stored, which is what the newest undo applies to. */
+  /** The exact stored spec, which the newest undo applies to. Set together with `past`. */
   readonly storedSpec?: string | undefined;
-  /** Where one job was asked for: since when history is kept, if some of it has gone. */
+  /** The start of the retained history, if older records were dropped. Single-job queries only. */
   readonly keptFromMs?: number | undefined;
-  /** The same: what operations on many jobs did to it (views/manychanges.ts). */
+  /** The changes made by bulk operations. Single-job queries only. */
   readonly byMany?: readonly Turn[] | undefined;
 };
 
 type Changed = Pick<Definition, "createdAtMs" | "past">;
 
-/** `revision`: of the definition. Undefined where the job was changed before changes were kept, and not since. */
+/** Returns undefined if the job's last change predates change tracking. `revision` is the definition's revision. */
 export function pastOf({ createdAtMs, past }: Changed, revision: number): Past | undefined {
   if (past !== undefined) return JSON.parse(past) as Past;
   return revision === 1 ? { sinceMs: createdAtMs, turns: [] } : undefined;
 }
 
-/** For a job that has no revisions on record: the one that it has now. */
+/** For a job with no recorded revisions, treats the current one as the oldest. */
 export function onlyRevision({ createdAtMs }: Changed, revision: number): OldestRevision {
   return revision === 1 ? { revision, atMs: createdAtMs } : { revision };
 }
 
-/** The stored form with one more change, or with none, where nothing is to be remembered. */
 export function pastWith(
   definition: Changed,
   revision: number,
@@ -76,7 +72,7 @@ export function pastWith(
   return JSON.stringify(withFewTurns(withFewRevisions(whole)));
 }
 
-/** The newest revision can always be undone, however large that is. A turn that explains due times outlives its revision. */
+/** Prunes old revisions, but keeps the newest undo whatever its size. Changes that explain due times outlive their revisions. */
 function withFewRevisions(past: Past): Past {
   const first = past.turns.findIndex(({ revision }) => revision !== undefined);
   if (first < 0) return past;
@@ -89,14 +85,14 @@ function withFewRevisions(past: Past): Past {
   return withFewRevisions({ ...past, turns, oldest: { revision, atMs, did, by, apply } });
 }
 
-/** Edits don't count, so they never push out a pause. What goes here has no revision any more: both have the same limit. */
+/** Edits don't count, so they never evict a pause. An evicted change has already lost its revision, as the limits are equal. */
 function withFewTurns(past: Past): Past {
   const [first, ...others] = past.turns.filter(({ did }) => did !== "edit");
   if (first === undefined || others.length < limits.turnsKeptMax) return past;
   return { ...past, sinceMs: first.atMs, turns: past.turns.filter((turn) => turn !== first) };
 }
 
-/** What a job was due by until it was given another definition; undefined when that says the same. */
+/** Returns the old schedule, or undefined if the new definition doesn't change it. */
 export function scheduleBefore(specJson: Uint8Array, next: Uint8Array): WhenSpec | undefined {
   const { schedule } = specFrom(specJson);
   return JSON.stringify(schedule) === JSON.stringify(specFrom(next).schedule) ? undefined : schedule;

@@ -1,7 +1,7 @@
-// Owns: whether the due time of a job can be trusted after its calendar has changed, and whether that has left it none.
-// (R1) Until it was looked at, it is nobody's: neither run nor recorded as missed. One that had come before the change is as it was.
-// (R2) A job that only its calendar keeps from being due ever again stays, for somebody to change the one or the other. What has an end of
-//      its own ends without due times, as always.
+// Checks a job's due time after its calendar has changed.
+// (R1) Until it is recomputed, a due time later than the change is neither run nor recorded as missed. Earlier ones are unaffected.
+// (R2) If only the calendar keeps a job from ever running again, the job stays so that someone can fix it. A schedule with its own end
+//      finishes as usual.
 
 import type { SharedSchedule } from "../definition/stored.ts";
 import type { CalendarUse } from "../definition/spec.ts";
@@ -11,7 +11,6 @@ import type { Interned } from "./tables/interned.ts";
 import type { JobTable } from "./tables/jobtable.ts";
 import { isUsedUp } from "./tables/runcounts.ts";
 
-/** What is looked at of the state. */
 type Rows = {
   readonly jobs: JobTable;
   readonly schedules: Interned<SharedSchedule>;
@@ -23,7 +22,7 @@ export function calendarIn(schedule: SharedSchedule): CalendarUse | undefined {
   return schedule.kind === "any" ? schedule.calendar : undefined;
 }
 
-/** (R2) */
+/** Whether the job's calendar has left it with no due times (R2). */
 export function isStopped(rows: Rows, job: number): boolean {
   const { jobs, schedules } = rows;
   const ref = jobs.schedule[job] as number;
@@ -32,7 +31,7 @@ export function isStopped(rows: Rows, job: number): boolean {
   return schedule.kind === "any" && schedule.calendar !== undefined && schedule.endMs === undefined && !isUsedUp(rows, job);
 }
 
-/** Whether a due time was computed before its calendar changed, and lies after that (R1). */
+/** Whether a due time falls after a calendar change and hasn't been recomputed yet (R1). */
 export function awaitsRefresh({ calendars: { refreshes }, jobs, schedules }: Rows, job: number, dueMs: number): boolean {
   if (refreshes.size === 0 || jobs.schedule[job] === 0) return false;
   const calendar = calendarIn(schedules.value(jobs.schedule[job] as number));

@@ -1,16 +1,16 @@
-// Owns: the arithmetic of "a run follows its run" (docs/chains.md). Each run in a chain counts for a span of runs of the chain's first
-// job, which are known by their execution numbers. A join runs for a number that an unused end of each of its upstream jobs covers.
+// Span arithmetic for matching up the runs in a chain (docs/chains.md). Each run covers a span of the root job's runs, identified by
+// sequence number. A join runs for a number once every upstream job has an unused outcome that covers it.
 
-/** The runs of the first job that a run counts for. It is *for* `to`, and catches up on those since `from`. */
+/** The root job's runs that a run covers. The run belongs to `to`, and catches up on those since `from`. */
 export type DueSpan = { readonly from: number; readonly to: number };
 
-/** The end of a run: the ordinal of its history record, and how it ended (about.ts). Ordinal 0 only says that no other will follow. */
+/** A run's outcome: its history ordinal and ending (about.ts). Ordinal 0 only signals that no more outcomes will follow. */
 export type End = DueSpan & { readonly ordinal: number; readonly ending: number };
 
 /** For runs whose origin is unknown, such as those from before version 3. They match each other, and no numbered run. */
 export const unnumbered: DueSpan = { from: 0, to: 0 };
 
-/** A class, because a constant must not share its shape with data (docs/decisions/0030). */
+/** A class, so that the constant doesn't share its object shape with real data (docs/decisions/0030). */
 class NoEnd {
   readonly ordinal = 0;
   readonly ending = 0;
@@ -20,13 +20,13 @@ class NoEnd {
 
 export const noEnd: End = new NoEnd();
 
-/** Two ends of one job as one. The end for the newer run stays, or `second` on a tie, and counts for both. */
+/** Merges two outcomes of one job. The newer one (`second` on a tie) is kept and extended to cover both. */
 export function merged(first: End, second: End): End {
   const [stays, goes] = first.to > second.to ? [first, second] : [second, first];
   return goes.to === 0 || goes.from >= stays.from ? stays : { ...stays, from: goes.from };
 }
 
-/** Adds a numbered end to a list that is sorted by `to`. If there is no room for it, the two oldest become one. */
+/** Inserts a numbered outcome into a list sorted by `to`. If the list is full, the two oldest are merged. */
 export function withEnd(ends: readonly End[], end: End, hasRoom: boolean): readonly End[] {
   const same = ends.find(({ to }) => to === end.to);
   if (same !== undefined) return ends.map((each) => (each === same ? merged(same, end) : each));
@@ -35,7 +35,7 @@ export function withEnd(ends: readonly End[], end: End, hasRoom: boolean): reado
   return hasRoom || oldest === undefined || next === undefined ? all : [merged(oldest, next), ...rest];
 }
 
-/** The runs from `least` on that every list has an end for, from the oldest to the newest; undefined if there is none. */
+/** The span from the oldest to the newest run, at or above `least`, that every list covers. Undefined if there is none. */
 export function commonSpan(lists: readonly (readonly DueSpan[])[], least: number): DueSpan | undefined {
   const to = agree(lists, Number.POSITIVE_INFINITY, (spans, run) => Math.min(run, spans.findLast(({ from }) => from <= run)?.to ?? -1));
   if (to < least) return undefined;
@@ -46,7 +46,7 @@ export function commonSpan(lists: readonly (readonly DueSpan[])[], least: number
   return { from, to };
 }
 
-/** Moves a number until all lists cover it. `nearest` returns the next number in one direction that a list covers. */
+/** Searches from `start` for a run that all lists cover. `nearest` returns a list's next covered run in the search direction. */
 function agree(lists: readonly (readonly DueSpan[])[], start: number, nearest: (spans: readonly DueSpan[], run: number) => number): number {
   let run = start;
   for (let agreed = 0, at = 0; agreed < lists.length && run >= 0; at = (at + 1) % lists.length) {
@@ -57,7 +57,6 @@ function agree(lists: readonly (readonly DueSpan[])[], start: number, nearest: (
   return run;
 }
 
-/** The end that is closest to being for this run. */
 export function endFor(ends: readonly End[], run: number): End | undefined {
   return ends.find(({ from, to }) => from <= run && run <= to);
 }

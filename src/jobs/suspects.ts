@@ -1,4 +1,4 @@
-// A run that was lost with its node several times may be what crashes it. Such suspects are retried apart (decision 0093).
+// A run whose node was lost several times may be causing the crashes. Such suspects are retried in isolation (decision 0093).
 
 import { limits } from "../limits.ts";
 import type { State } from "./state.ts";
@@ -7,7 +7,7 @@ export function isSuspect({ live }: State, slot: number): boolean {
   return live.lostNodes(slot) >= limits.suspectAfterLosses;
 }
 
-/** How many suspects a node may run while one of them has been lost this often: a quarter of its slots, and of that after each loss. */
+/** How many suspects a node may run at once: a quarter of its slots, divided by four again for each further loss. */
 export function suspectsMax(slots: number, losses: number): number {
   return Math.max(1, slots >> (2 * (losses - limits.suspectAfterLosses + 1)));
 }

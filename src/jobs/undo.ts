@@ -1,10 +1,9 @@
-// The difference between two stored specs, in the form that leads from the newer one back to the older one. Pure.
-// For each field that differs it holds only the changed part of its JSON, so one new line in a long script costs about one line.
-// Whether a job is paused is left out: an operation on many jobs changes that without a revision.
+// Reverse diffs between stored specs. A diff holds only the changed part of each field's JSON, so adding a line to a long script costs
+// about one line. `paused` is ignored, because bulk operations change it without a revision.
 
 import { utf8Bytes, utf8Text } from "../base/bytes.ts";
 
-/** The older JSON is the first `head` characters of the newer one, then `text`, then its last `tail` characters. No JSON means no field. */
+/** Old JSON = the first `head` characters of the new + `text` + its last `tail` characters. Empty JSON means an absent field. */
 type FieldUndo = readonly [key: string, head: number, tail: number, text: string];
 export type Undo = readonly FieldUndo[];
 
@@ -12,7 +11,6 @@ function fieldTexts(specJson: Uint8Array): Map<string, string> {
   return new Map(Object.entries(JSON.parse(utf8Text(specJson)) as object).map(([key, value]) => [key, JSON.stringify(value)]));
 }
 
-/** Undefined if both have the same fields. */
 export function undoOf(older: Uint8Array, newer: Uint8Array): Undo | undefined {
   const [before, after] = [fieldTexts(older), fieldTexts(newer)];
   const undo: FieldUndo[] = [];
@@ -28,7 +26,7 @@ export function undoOf(older: Uint8Array, newer: Uint8Array): Undo | undefined {
   return undo.length === 0 ? undefined : undo;
 }
 
-/** The older spec. Its fields may be in another order than they were stored in. */
+/** Rebuilds the older spec, though not necessarily in its original field order. */
 export function undone(newer: Uint8Array, undo: Undo): Uint8Array {
   const texts = fieldTexts(newer);
   for (const [key, head, tail, text] of undo) {

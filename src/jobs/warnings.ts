@@ -1,5 +1,4 @@
-// A warning is a mark on a completed run: the note of its history record, which completed runs otherwise leave empty.
-// So the history's format is the same with and without warnings, and whatever only asks how a run ended sees a success.
+// A warning is stored in a completed run's otherwise empty note, so the history format is unchanged and the run is still a success.
 
 import { endings } from "./history.ts";
 
@@ -12,7 +11,7 @@ export function isWarned(ending: number, hasNote: boolean): boolean {
   return hasNote && ending === COMPLETED;
 }
 
-/** The bits of a mask of endings that select this record. */
+/** The bits that select this record in a mask of endings. */
 export function recordBits(ending: number, hasNote: boolean): number {
   return (1 << ending) | (isWarned(ending, hasNote) ? WARNED_BIT : 0);
 }
@@ -22,13 +21,13 @@ export function warnedText(warning: string, result = ""): string {
   return `${warning}\n${result}`;
 }
 
-/** The text may come from any worker, and still gives a warning that isn't empty. */
+/** Never returns an empty warning, whatever text a worker sends. */
 export function splitWarned(text: string): { readonly warning: string; readonly result: string } {
   const [line = ""] = text.split("\n", 1);
   return { warning: line || "warning", result: text.slice(line.length + 1) };
 }
 
-/** The warning of a run whose result couldn't be kept. It is how the jobs after it learn that there was one. */
+/** The warning for a result that couldn't be kept. It is how dependent jobs learn that a result existed. */
 export function omissionWarning(why: string): string {
   return `result omitted: ${why}`;
 }
@@ -38,7 +37,7 @@ export function omissionIn(warning: string): string | undefined {
   return /(?:^|; )(?:result omitted|the result was left out): (.+)/.exec(warning)?.[1];
 }
 
-/** The omission comes first, because a long warning is cut. */
+/** The omission comes first, because long warnings are truncated. */
 export function joinedWarnings(omission: string | undefined, own: string | undefined): string | undefined {
   return omission === undefined || own === undefined ? (omission ?? own) : `${omission}; ${own}`;
 }

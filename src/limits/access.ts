@@ -1,74 +1,73 @@
-// Owns: the bounds of who may come in: credentials, passwords, sessions, rates. Part of `limits`.
+// Limits for credentials, passwords, sessions and request rates.
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;
 
 export const accessLimits = {
-  /** Codes of `pawl dashboard` that a node remembers. */
+  /** How many `pawl dashboard` sign-in codes a node remembers. */
   signInCodesMax: 4_096,
-  /** Of one user or token at one node. Each is an audit record, and a viewer must not be able to push out the others. */
+  /** Per principal and node. Each code writes an audit record, and a viewer must not be able to flood the audit log. */
   signInCodesPerHourMax: 60,
   signInCodeMinutes: 10,
-  /** Of the command line, of a browser, and of a code that is good for one new password. */
+  /** The lifetimes of a CLI login, a browser login and a one-time password code. */
   loginMs: 30 * DAY_MS,
   browserLoginMs: 12 * 60 * MINUTE_MS,
   userCodeMs: 60 * MINUTE_MS,
   tokenDefaultMs: 365 * DAY_MS,
   tokenMaxMs: 3_650 * DAY_MS,
-  /** Of one user: logins that were ended before their time, each remembered until then. One more ends all of them. */
+  /** Logouts remembered per user until those sessions expire. One more ends all of the user's sessions. */
   endedLoginsMax: 16,
 
-  /** Company login: the default of `session_max`, and the time to finish a login at the provider. */
+  /** OIDC: the default `session_max`, and the time allowed to finish a login at the provider. */
   companySessionDefaultMs: 60 * MINUTE_MS,
   companyPendingMs: 10 * MINUTE_MS,
-  /** Unfinished logins of one browser, and the path that each returns to. Together they must fit into a request's headers. */
+  /** Pending logins per browser, and the length of each return path. Together they must fit in a request's headers. */
   companyPendingCookiesMax: 8,
   companyBackMaxChars: 512,
-  /** For all requests to the provider in one step of a login; steps at the same time; the size of one answer. */
+  /** The timeout for one login step's provider requests, the number of concurrent steps, and the size of a response. */
   companyProviderMs: 8_000,
   companyStepsMax: 64,
   companyAnswerMaxBytes: 1_048_576,
-  /** Steps from one address at one node. Anybody can start one, and each is two to four requests to the provider. */
+  /** Login steps per address and node. Anyone can start one, and each makes two to four requests to the provider. */
   companyStepsPerSecond: 50,
-  /** Logins create users without an admin, so they leave part of `principalsMax` for tokens and mappings. */
+  /** OIDC logins create users automatically, so leave part of `principalsMax` for tokens and group mappings. */
   companyUsersMax: 9_000,
   companyClockSkewMs: MINUTE_MS,
-  /** Mapped groups of one person. Groups that aren't mapped don't count. */
+  /** Mapped groups per user. Unmapped groups don't count. */
   companyGroupsMax: 200,
   groupNameMaxChars: 256,
 
-  /** Users and tokens, grants of one, and secrets. */
+  /** The total number of users and tokens, grants per principal, and the total number of secrets. */
   principalsMax: 10_000,
   grantsMax: 64,
   secretsMax: 10_000,
-  /** Records of the same change by the same one; others of that minute are counted in one. */
+  /** Individual audit records per principal, action and minute. The rest are summarized in one record. */
   auditWholePerMinute: 20,
-  /** Of each book. */
   auditRecordsMax: 100_000,
 
   passwordMinChars: 10,
   passwordMaxChars: 256,
-  /** Passwords that wait to be looked at, each for a few tenths of a second. */
+  /** The queue length for password checks, each of which takes a few tenths of a second. */
   passwordsWaitingMax: 8,
-  /** How long one of several may wait for processor time that nothing else wants: longer than all of them take where there is some. */
+  /** How long a queued password check may wait for idle CPU time. Longer than a full queue takes when the CPU is free. */
   passwordPatienceMs: 3_000,
-  /** Wrong ones for one name from one address, and from one address for any, before it is told to wait; and how long they count. */
+  /** Failed logins allowed before backoff, per name and address and per address overall, and how long they are remembered. */
   wrongPerNameMax: 5,
   wrongPerAddressMax: 50,
   wrongForgottenMs: 15 * MINUTE_MS,
   backOffMinMs: 1_000,
   backOffMaxMs: 15 * MINUTE_MS,
-  /** Names and addresses whose wrong ones are counted. */
+  /** How many names and addresses are tracked for failed logins. */
   wrongSourcesMax: 16_384,
-  /** Addresses of refused credentials that get a line of the log in one minute. */
+  /** How many addresses with rejected credentials are logged per minute. */
   refusedSourcesToldMax: 100,
 
-  /** How soon a new admin's token counts, and how often what is held open for a caller is looked at. */
+  /** How often the admin token is reloaded, and how often open streams are reauthorized. */
   adminTokenLookMs: 2_000,
   heldLookMs: 500,
-  /** A backup that the admin makes waits no longer than that for its record. */
+  /** How long an admin's backup waits for its audit record. */
   recordPatienceMs: 2_000,
-  /** In how many seconds' worth of its requests a token may come at once. */
+  /** A token's burst allowance, in seconds' worth of its rate limit. */
   rateBurstSeconds: 2,
   rateMax: 100_000,
 } as const;

@@ -1,54 +1,52 @@
-// Owns: the bounds of answers: how much of the loop reads take, what is kept of forecasts and searches, and what is counted by namespace.
-// Part of `limits`.
+// Limits for queries and their caches.
 
 export const answerLimits = {
-  /** What happened in a namespace in a minute, 32 bytes each: eight days of 23 busy namespaces, a few hours of a thousand. */
+  /** Activity rows of 32 bytes, one per namespace and minute. Enough for 23 busy namespaces for 8 days, or 1,000 for a few hours. */
   spaceMinutesMax: 262_144,
-  /** Reading the activity from before a restart back from the history: processor time in all, and minutes of a namespace, 36 bytes each. */
+  /** Budgets for rebuilding activity from history after a restart: total CPU time, and per-minute rows of 36 bytes each. */
   pastActivitySpendMs: 3_000,
   pastActivityRowsMax: 131_072,
-  /** The jobs that no node can run are kept so many times as long as it took to find them. */
+  /** The list of jobs that no node can run is cached for this multiple of the time it took to compute. */
   strandedRest: 200,
-  /** Sets of namespaces whose forecast is kept, 80 KiB each. */
+  /** Cached forecasts, one per set of namespaces, at 80 KiB each. */
   forecastsKeptMax: 256,
-  /** So many times as much as others need for a page has who would get an empty one. */
+  /** Extra reads allowed when a namespace filter would otherwise leave a page empty. */
   emptyReadsMax: 10,
-  /** What runs, fails and waits by namespace is kept so many times as long as it took to count. */
+  /** Per-namespace counts are cached for this multiple of the time they took to compute. */
   countsRest: 50,
-  /** How many slots are wanted: so long one answer serves all who ask the same, of so many questions; and so soon all is to be done. */
+  /** Worker demand: the cache lifetime, the cache size, and the target time for finishing all the work. */
   demandKeptMs: 5_000,
   demandsKeptMax: 256,
   demandWithinMs: 60_000,
-  /** How far it looks ahead: unless told otherwise, and at most. */
   demandAheadMs: 300_000,
   demandAheadMaxMs: 3_600_000,
-  /** Sorts of needs that a leader tells, those that most wait with. */
+  /** How many distinct worker requirements the leader reports, largest backlog first. */
   needsToldMax: 256,
 
-  /** A week by minutes. */
+  /** One week. */
   forecastMinutes: 10_080,
   forecastTimesMax: 2_000_000,
-  /** So long, or so many times as long as it took, one forecast serves all who ask. */
+  /** A forecast is cached for this long, or for this multiple of the time it took to compute, whichever is longer. */
   forecastKeptMs: 30_000,
   forecastRest: 2_000,
-  /** After the start, where there are so many jobs. */
+  /** A forecast is precomputed this long after startup if there are at least this many jobs. */
   forecastAheadMs: 5_000,
   forecastAheadJobs: 250_000,
-  /** Of one turn of the loop, and of all turns for one page. */
+  /** A read's time budget per event loop turn, and in total for one page. */
   readSliceMs: 1.5,
   readSpendMs: 20,
   readsAtOnceMax: 1_024,
-  /** Searches by prefix, label or text of which it is kept where they found something, and parts of the table in which they did. */
+  /** How many prefix, label or text searches are cached, and how many matching table parts they remember. */
   searchesKeptMax: 64,
   searchPartsKeptMax: 4_096,
   searchMaxChars: 256,
-  /** Ranges of 256 archived jobs that have text filters. Every search reads the jobs beyond them. */
+  /** How many ranges of 256 archived jobs get text filters. Every search has to read the jobs beyond that. */
   searchRangesMax: 20_000,
-  /** Bytes of definitions after which a step of a search ends, and bytes of archived jobs that a list reads at once. */
+  /** Bytes of definitions read per search step, and bytes of archived jobs that a list reads at once. */
   searchStepBytes: 16_384,
   listPageMaxBytes: 262_144,
-  /** Of each of the two filters that a search for a text learns about a part of the table. A power of two, up to 8 KiB. */
+  /** The size of each of the two filters that text search builds per table part. Must be a power of two, up to 8 KiB. */
   searchFilterMaxBytes: 2_048,
-  /** A connection that was opened while the node loaded, and says nothing, is let go after it. */
+  /** The idle timeout for a connection that was opened while the node was still loading. */
   doorSilentMs: 2_000,
 } as const;

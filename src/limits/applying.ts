@@ -1,24 +1,22 @@
-// The bounds of `pawl apply`. Part of `limits`.
+// Limits for `pawl apply`.
 
 const KIB = 1024;
 
 export const applyLimits = {
-  /** Names that were ever applied. They stay, so that an old commit is still refused after everything was pruned. */
+  /** Set names are never deleted, so that an old commit is still refused after everything was pruned. */
   applyNamesMax: 100_000,
-  /** What one name can manage, and in how many namespaces. */
+  /** Items and namespaces per set. */
   applyItemsMax: 1_000_000,
   applyNamespacesMax: 256,
-  /** Of one request, which also stays below `bodyMaxBytes` and `jsonMaxKeys`. */
+  /** Per request. A request must also stay below `bodyMaxBytes` and `jsonMaxKeys`. */
   applyRequestItemsMax: 500,
   applyRequestMaxChars: 256 * KIB,
   applyRequestsAtOnce: 4,
-  /** Managed items on one page. */
   applyPageMax: 2_000,
-  /** The definitions in one answer of the core. The rest is asked for again. */
+  /** The total size of the definitions in one response from the core. The rest need another request. */
   applyAnswerMaxChars: 1024 * KIB,
   /** A longer value appears in a plan as an excerpt. */
   applyValueMaxChars: 600,
-  /** How often one command plans before it gives up, and how long it waits in between. */
   applyPlansMax: 8,
   applyReplanMs: 500,
   applyFilesMax: 200_000,

@@ -1,18 +1,18 @@
-// Owns: the bounds of wall clocks that nobody can compare with others. Part of `limits`.
+// Limits for a wall clock that can't be checked against other nodes.
 
 const DAY_MS = 86_400_000;
 
 export const clockLimits = {
-  /** Where a time begins that nobody knows: 2026-01-01. */
+  /** The starting time when the real time is unknown: 2026-01-01. */
   clockFirstMs: Date.UTC(2026, 0, 1),
-  /** No right clock has ever shown less to a cluster: 2026-12-01. */
+  /** A clock that reads earlier than 2026-12-01 must be wrong. */
   clockRealMs: Date.UTC(2026, 11, 1),
-  /** Clocks that differ by less agree. */
+  /** Clocks that are this close are considered in sync. */
   clockAgreesMs: 100,
-  /** A clock that is behind by more was lost, and is not waited for. */
+  /** A wall clock that is further behind than this was probably reset, so the node doesn't wait for it to catch up. */
   clockMeetsMaxMs: DAY_MS,
-  /** So fast goes the time of a node whose wall clock is behind by less. */
+  /** The node slows its own time to this rate to let a lagging wall clock catch up. */
   clockMeetsRate: 0.9,
-  /** Behind by so much is worth a word. */
+  /** Warn when the wall clock is this far behind. */
   clockBehindToldMs: 60_000,
 } as const;

@@ -1,26 +1,26 @@
-// Owns: the bounds of container jobs. Part of `limits`.
+// Limits for container jobs.
 
 export const containerLimits = {
   /** Processes and threads in one container. */
   containerProcessesMax: 1_024,
   containerMountsMax: 32,
   imageMaxChars: 512,
-  /** The smallest that Docker takes, and what people surely mean. */
+  /** Docker's minimum. Nobody would ask for less on purpose. */
   containerMemoryMinMib: 6,
 
-  /** For Docker or Podman to say that it is there, when a node starts. */
+  /** The timeout for detecting Docker or Podman at startup. */
   engineHelloMs: 5_000,
-  /** To make, start or remove a container; a busy disk may need a while. */
+  /** The timeout for creating, starting or removing a container, which can be slow on a busy disk. */
   engineAnswerMs: 60_000,
   engineAnswerMaxBytes: 8 * 2 ** 20,
-  /** Of its own words in an error. */
+  /** How much of the engine's own message is quoted in an error. */
   engineWordsMaxChars: 300,
-  /** A removal that fails is tried again, each time after twice as long: Docker itself may be starting anew. */
+  /** A failed removal is retried with exponential backoff, because Docker itself may be restarting. */
   containerRemovalsMax: 6,
   containerRemovalWaitMs: 1_000,
 
-  /** What a container says of how far it has got is looked at no more often: each look costs the engine more than a file here does. */
+  /** The poll interval for a container's progress. Polling the engine costs more than reading a local file. */
   containerLookMs: 5_000,
-  /** Most containers have ended by then; what the others use of their machine is followed. */
+  /** Resource usage is tracked only after this delay, by which time most containers have exited. */
   containerUsageAfterMs: 2_000,
 } as const;

@@ -1,4 +1,4 @@
-// Owns: the bounds of `pawl dev` and of its inbox. Part of `limits`.
+// Limits for `pawl dev` and its inbox.
 
 export const devLimits = {
   devNodesMax: 7,
@@ -9,6 +9,6 @@ export const devLimits = {
   devAttemptsMax: 256,
   inboxMailsMax: 200,
   inboxTextMaxChars: 65_536,
-  /** Of the sender, and of each recipient, with their names. */
+  /** Per sender or recipient, including the display name. */
   inboxAddressMaxChars: 400,
 } as const;

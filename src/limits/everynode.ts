@@ -1,14 +1,13 @@
-// The bounds of jobs that run on every node. Part of `limits`.
+// Limits for every-node jobs.
 
 export const everyNodeLimits = {
-  /** A change of such a job rewrites all its copies in one entry, and a node that joins gets all of its own in one. These bound that. */
+  /** These bound the work in one log entry: an update rewrites all of a job's copies, and a new node gets all of its own at once. */
   everyNodeJobsMax: 1_000,
   copiesPerJobMax: 1_000,
   copiesMax: 10_000,
   everyNodeJobMaxBytes: 32_768,
-  /** How many copies one command of the leader is about. */
   copiesPerCommandMax: 1_000,
-  /** For the records of passed due times that go in front of one change. If there are more, the change waits for another entry. */
+  /** The size of the overdue-run records that can precede one change. If there are more, the change waits for a later entry. */
   copiesSettledMaxBytes: 262_144,
   /** How many nodes a summary names for each outcome. */
   summaryNodesMax: 3,

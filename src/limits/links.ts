@@ -1,4 +1,4 @@
-// Owns: the bounds of the links between nodes: frames, queues, silence, and what is asked about a node that knocks. Part of `limits`.
+// Limits for links between nodes.
 
 const MIB = 1024 * 1024;
 
@@ -9,7 +9,7 @@ export const linkLimits = {
   linkIdleMaxMs: 10_000,
   linkReconnectMinMs: 50,
   linkReconnectMaxMs: 2_000,
-  /** A peer whose last connection has ended is dialled this many times, this far apart, and then not without backoff for a while. */
+  /** When a peer's last connection closes: the number of quick redials, their spacing, and the cooldown before the next round. */
   linkProbes: 3,
   linkProbeMs: 30,
   linkProbeRestMs: 1_000,
@@ -19,21 +19,21 @@ export const linkLimits = {
   linkCloseMaxMs: 1_000,
   frameDepthMax: 16,
   frameItemsMax: 1_048_576,
-  /** How long members are waited for that were asked about a stranger; how long their word counts: longer than it waits to knock again. */
+  /** How long to wait for members to vouch for an unknown node, and how long the verdict is cached (longer than its redial delay). */
   vouchPatienceMs: 1_000,
   vouchCountsMs: 10_000,
 
-  /** How long a new cluster waits to begin, for members that have not been heard of: some are started a little later. */
+  /** How long a new cluster waits for missing members, since some may start a little later. */
   foundersAwaitedMs: 3_000,
 
-  /** A node with a wrong certificate connects twice a second. */
+  /** Throttles the warning, because a node with a bad certificate reconnects twice a second. */
   handshakeWarningEveryMs: 60_000,
 
-  /** How often certificates that were replaced are looked for, and how long files may be amid being copied. */
+  /** The poll interval for replaced certificates, and how long the files may be inconsistent while they are being copied. */
   certificateLookMs: 10_000,
   certificateUnfitMs: 60_000,
-  /** With a new authority links are made anew, one peer after the other with this in between. */
+  /** After a CA change, peers are reconnected one at a time, this far apart. */
   linkRenewMs: 3_000,
-  /** Then connections that were opened before are closed. */
+  /** Connections that predate a CA change are closed after this long. */
   linkRenewMaxMs: 120_000,
 };

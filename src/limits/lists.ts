@@ -1,48 +1,48 @@
-// Owns: the bounds of lists of jobs, on their way in. Part of `limits`.
+// Limits for bulk job submission and imports.
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
 export const listLimits = {
   bulkChunkLinesMax: 512,
-  /** Of a list that comes without a key, by which nobody has to know its chunks again. Each is an entry of the log, whatever it holds. */
+  /** Without an Idempotency-Key, chunks needn't be reproducible and can be larger. Each costs one log entry, whatever its size. */
   bulkKeylessLinesMax: 1_024,
-  /** Whoever sends no more for so long is answered for those of them that are a chunk with a key. */
+  /** If the sender pauses this long, it gets responses for the buffered lines that would fill a regular, keyed chunk. */
   bulkPauseMs: 50,
   bulkChunkMaxBytes: 256 * KIB,
-  /** What is stored of one, at most: a number like 1e20 takes that much more as digits. */
+  /** The factor by which a chunk can grow when stored, since a number like 1e20 is written out in full. */
   bulkChunkGrowthMax: 5,
-  /** Of a request; of all requests of a node as many as src/api/bulkwindow.ts finds useful. */
+  /** Chunks in flight per request. The node-wide window is tuned by api/bulkwindow.ts. */
   bulkChunksInFlightMax: 8,
   bulkWindowFirst: 2,
   bulkWindowMax: 32,
   bulkWindowSpanMs: 10_000,
-  /** How long a chunk waits for those before it, of whatever node: short of that more are sent at once, beyond it fewer. */
+  /** The target queueing delay for a chunk, across all nodes. The window grows below it and shrinks above it. */
   bulkWaitTargetMs: 20,
   bulkLinesMax: 102_400,
   bulkBodyMaxBytes: 64 * MIB,
   bulkRequestsMax: 32,
-  /** Of a request: a sender that is silent for so long, and a reader that takes nothing, are given up. */
+  /** Timeouts for a client that stops sending and for one that stops reading. */
   bulkSilenceMs: 30_000,
   bulkReaderMs: 60_000,
-  /** How long what comes behind an answer is still read, and thrown away. */
+  /** How long the rest of a request body is read and discarded after the response is sent. */
   bulkLingerMs: 5_000,
   bulkRetryMinMs: 20,
   bulkRetryMaxMs: 1_000,
   bulkPatienceMs: 10_000,
-  /** An import: its requests at once, and how often one is tried at all servers. */
+  /** Imports: lines per request, concurrent requests, and rounds of retries across all servers. */
   importGroupLines: 4_096,
   importRequestsDefault: 4,
   importRequestsMax: 16,
   importRoundsMax: 12,
   importErrorsShown: 100,
-  /** Requests for jobs that may exist, or changes of those that do. */
+  /** Concurrent requests to look up or update existing jobs. */
   importLooksAtOnce: 32,
-  /** A list in a file is read twice, a longer one also from the disk. */
+  /** An import file is read twice. Up to this size, the second pass comes from memory instead of disk. */
   importHeldMaxBytes: 64 * MIB,
-  /** What is held whole to be read: crontabs, YAML, jobs of other schedulers. */
+  /** For formats that must be loaded whole: crontabs, YAML, and other schedulers' jobs. */
   importDocumentMaxBytes: 16 * MIB,
-  /** The ids of a file that are kept to compare it with the cluster, and the jobs that are listed for that. */
+  /** When comparing a file with the cluster: how many of the file's ids are kept, and how many jobs are listed. */
   importIdsKeptMax: 1_000_000,
   importJobsListedMax: 20_000,
   /** The drop-in files of one systemd unit. */

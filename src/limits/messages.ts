@@ -1,22 +1,22 @@
-// The bounds of fetching output from other members, and of the details in an alert's message. Part of `limits`.
+// Limits for fetching output from other members, and for the details in alert messages.
 
 export const messageLimits = {
-  /** Questions for output that one member has open with another, and that can wait behind those. See outputReadersMax. */
+  /** Output requests in flight from one member to another, and how many more can queue. See outputReadersMax. */
   outputQuestionsOpenMax: 3,
   outputQuestionsWaitingMax: 1_024,
 
-  /** How long a message waits for the details of failed runs, and how much longer a worker waits for its member's answer. */
+  /** How long a message waits for the details of failed runs, and the extra time that a worker allows for its member to respond. */
   alertFetchMs: 2_000,
   alertFetchRelayMs: 500,
   /** Failed runs that get details in one message, and how much of their output. */
   alertRunsMax: 3,
   alertOutputLines: 20,
   alertOutputLineMaxChars: 200,
-  /** Teams takes 28 KB in all, and a character has up to three bytes. */
+  /** Microsoft Teams allows 28 KB in total, and a character takes up to three bytes. */
   alertDetailsMaxChars: 8_000,
   slackTextMaxChars: 3_000,
   discordTextMaxChars: 2_000,
-  /** A line about the message itself: that it is late, or what an earlier one failed to deliver. */
+  /** The length of the note that says a message is late or that an earlier one failed. */
   alertNoteMaxChars: 240,
   alertLateMs: 60_000,
   dashboardUrlMaxChars: 200,

@@ -1,16 +1,16 @@
-// Owns: the bounds of long work on many jobs: operations and backfills. Part of `limits`.
+// Limits for bulk operations and backfills.
 
 export const operationLimits = {
-  /** At once; and in all, with those that are over, which are shown for a day. Replicas must agree on these for good. */
+  /** Concurrent operations. Replicas must agree, so never change this, `operationsKeptMax` or `operationShownMs`. */
   operationsMax: 16,
-  /** Of one `pawl job backfill`, which leaves half of the operations to others. */
+  /** One `pawl job backfill` uses at most half of `operationsMax`. */
   backfillJobsAtOnce: 8,
-  /** For a place among the operations. */
+  /** How long a backfill waits for a free operation slot. */
   backfillWaitMaxMs: 3_600_000,
   backfillJobsMax: 100_000,
-  /** For a resumed job to get past its pause. */
+  /** How long to wait for a resumed job to get past its pause. */
   takeoverWaitMaxMs: 10_000,
-  /** For the last backfilled runs, to see which regular runs they displaced. */
+  /** How long to wait for the last backfilled runs, to see which regular runs they displaced. */
   takeoverBackfillWaitMaxMs: 600_000,
   operationsKeptMax: 256,
   operationShownMs: 86_400_000,
@@ -18,34 +18,33 @@ export const operationLimits = {
   operationLabelsMax: 8,
   operationRateMax: 10_000_000,
 
-  /** Jobs in one step, by what changing one costs every node when it is applied; of a dry run, which changes nothing. */
+  /** Jobs per step, scaled to what each action costs every node. `countedPerStepMax` is for dry runs. */
   pausedPerStepMax: 4_096,
   resumedPerStepMax: 1_024,
   triggeredPerStepMax: 128,
   cancelledPerStepMax: 64,
   countedPerStepMax: 262_144,
-  /** Of the list of its jobs: those that stand together need one place of it. */
+  /** The size of a step's encoded job list, in which adjacent jobs share one item. */
   stepMaxBytes: 65_536,
-  /** How long the leader looks for jobs in one turn, and how long it rests then, and after each step: as many times as that took. */
+  /** The leader's scan time per event loop turn, and its pause after each scan or step, as a multiple of the time spent. */
   operationSliceMs: 3,
   operationRestTimes: 8,
   operationRestMaxMs: 100,
-  /** Of a step with a rate: a tenth of a second's jobs. */
   operationStepsPerSecond: 10,
-  /** What it is behind its rate is made up for, up to so much. */
+  /** How much lost time a rate-limited operation may catch up on. */
   operationBehindMs: 1_000,
-  /** An operation that can not go on now is looked at again so often; and a step waits no longer for more jobs. */
+  /** The retry interval for a blocked operation, and the longest that a step waits for more jobs. */
   operationWaitMs: 100,
-  /** How far one is that finds nothing is written down so often. */
+  /** How often an operation saves its progress while it finds no matching jobs. */
   operationQuietMs: 1_000,
-  /** Triggers and redrives wait while more than this share of the live executions is in use. */
+  /** Triggers and redrives wait while more than this fraction of the live table is in use. */
   operationLiveShare: 0.5,
 
-  /** How often a terminal asks how far one is: soon at first. */
+  /** The CLI's initial and regular poll intervals for progress. */
   operationPollMinMs: 50,
   operationPollMs: 500,
 
-  /** Due times of one backfill; and up to where they are counted when there are more. */
+  /** Due times per backfill, and where counting stops if there are too many. */
   backfillTimesMax: 10_000,
   backfillCountMax: 1_000_000,
 } as const;

@@ -1,21 +1,21 @@
-// Owns: what is spared where nothing happens: wakes, and memory that a thread gives back. Part of `limits`.
+// Limits that save wakeups and release memory while a node is idle.
 
 const MIB = 1024 * 1024;
 
 export const restLimits = {
-  /** How often a node makes sure of what it was told of, or has told, when that changed. */
+  /** How often a node rechecks values that are already in sync, such as the cluster key and its own resources. */
   settledLookMs: 10_000,
-  /** A node hears no more often that its lease was renewed, which lasts for limits.leaseNodeMs. */
+  /** The minimum interval between lease renewal notices. A lease lasts for limits.leaseNodeMs. */
   leaseToldMs: 2_000,
-  /** How often a thread checks whether it has rested. It gives memory back between one and two such periods after its work ends. */
+  /** How often a thread checks whether it is idle. It releases memory one to two intervals after its work ends. */
   restingLookMs: 5_000,
-  /** Of the time since the last look. */
+  /** A thread counts as idle if it spent this fraction of the last interval waiting. */
   restingShare: 0.97,
-  /** And the whole process has used less than this share of one processor. */
+  /** The whole process must also have used less than this fraction of one CPU. */
   restingProcessBusyShare: 0.1,
-  /** A larger heap is left alone, and one with less to spare. */
+  /** An idle thread collects garbage only if its heap is below the first size and has at least the second to spare. */
   restingHeapMaxBytes: 64 * MIB,
   restingHeapSpareBytes: 16 * MIB,
-  /** By so much the whole process has grown since it last gave back. */
+  /** How much the process must grow before releasing memory again is worthwhile. */
   restingProcessSpareBytes: 24 * MIB,
 } as const;

@@ -1,4 +1,4 @@
-// Owns: the bounds of what is kept, for how long, and how fast it goes. Part of `limits`.
+// Limits for retention, archiving and cleanup.
 
 const MIB = 2 ** 20;
 
@@ -8,24 +8,22 @@ export const retentionLimits = {
   historyDropEveryMs: 86_400_000,
   historyDaysPerDropMax: 2,
   forgetKeysMax: 1_000,
-  /** Rows of jobs that are gone: above the two that each of 2,000 one-shots a second leaves behind. */
+  /** The purge rate for finished jobs' rows. It must outpace 2,000 one-shot jobs per second, at two rows each. */
   forgetKeysPerSecond: 8_000,
   agingBytesPerSecond: 16 * MIB,
 
-  /** Finished one-shots wait for their cold rows while entries have so many items or bytes of changes, and so long afterwards. */
+  /** Archiving of finished one-shots pauses while log entries have this many items or bytes, and for `archiveCalmMs` after. */
   archiveBusyItems: 192,
   archiveBusyBytes: 32 * 1024,
   archiveCalmMs: 250,
-  /** They wait no longer than this, however busy the cluster is. */
   archiveDelayMaxMs: 60_000,
-  /** One entry archives this many that have waited, and never more than the maximum. More would be cheaper, but would delay starts. */
+  /** The usual and maximum number of jobs archived per log entry. Larger batches would be cheaper, but would delay starts. */
   archiveJobs: 2_048,
   archiveJobsMax: 4_096,
 
-  /** Of rows that were deleted in one part of the state: their room is worth taking back. */
+  /** A region of the state is worth compacting once this many bytes were deleted from it. */
   deadBytesMin: 32 * MIB,
-  /** For a byte that was deleted, so many are looked through and written anew at most. */
+  /** The most bytes that a compaction may rewrite per deleted byte. */
   deadRewriteMax: 4,
-  /** Parts of the state in which deleted bytes are counted. */
   deadRegionsMax: 1_024,
 } as const;

@@ -1,28 +1,25 @@
-// Owns: the bounds of when a job is due. Part of `limits`.
+// Limits for schedules and calendars.
 
 export const scheduleLimits = {
-  /** That one job has together. */
   schedulesPerJobMax: 8,
-  /** A schedule in words. The longest that Pawl shows for eight expressions fits. */
+  /** The length of a schedule in English. Fits the longest description that Pawl generates for eight expressions. */
   phraseMaxChars: 8_192,
-  /** How much later than its schedule says a job may always be due. */
   jitterMinMs: 1_000,
   jitterMaxMs: 86_400_000,
-  /** Executions that a schedule may be told to end after. */
+  /** The largest allowed `max_executions`. */
   runsMax: 1_000_000_000,
 
-  /** All of them are in the memory of each node: with so many days half a megabyte each. */
+  /** Every node keeps all calendars in memory. A full one takes half a megabyte. */
   calendarsMax: 64,
   calendarDaysMax: 4_096,
   holidayNameMaxChars: 100,
-  /** After a change of a calendar: due times so close ahead may come before what was found is applied. */
+  /** After a calendar change, a due time this close may arrive before its refresh is applied. */
   refreshSoonMs: 10_000,
-  /** Jobs that a calendar has left without due times, and that are known as such. */
+  /** How many stopped jobs are tracked. A job is stopped if its calendar leaves it with no due times. */
   stoppedJobsNoted: 1_000,
-  /** How many of them an answer names. */
   stoppedJobsShown: 20,
-  /** Who changes a calendar is told of them when all jobs were looked at, if that does not take longer. */
+  /** How long a calendar update waits for the refresh, so that it can report the stopped jobs. */
   refreshToldMs: 3_000,
-  /** Days off that are shown of each calendar in a list. */
+  /** Upcoming days off shown per calendar in a list. */
   holidaysShown: 10,
 } as const;

@@ -1,12 +1,12 @@
-// Owns: the bounds of secrets and of the cluster's key. Part of `limits`.
+// Limits for secrets and the cluster key.
 
 export const secretLimits = {
   /** How often a node that lacks the cluster's key asks for it again. */
   clusterKeyLookMs: 500,
-  /** With those before the present one. */
+  /** Counts the current key and its predecessors. */
   clusterKeysKept: 16,
   secretMinBytes: 8,
   secretMaxBytes: 8_192,
-  /** That sign one request. */
+  /** Signing secrets per request. */
   signersMax: 4,
 } as const;

@@ -1,16 +1,15 @@
-// Owns: the bounds of a node that a service manager runs.
+// Limits for running under a service manager.
 
 export const serviceLimits = {
-  /** Asks that the core thread leaves unanswered, one each limits.coreAskMs, before systemd is not told any more that the node lives. */
+  /** How many pings (one per limits.coreAskMs) the core thread may miss before the node stops notifying systemd's watchdog. */
   coreLateMax: 2,
-  /** How long one message to systemd may take. */
   systemdNotifyMs: 10_000,
   /** How long `pawl install` waits for a command, such as `systemctl start`. */
   installCommandMs: 300_000,
-  /** How long `pawl install --from` waits for a cluster whose machines answer. */
+  /** How long `pawl install --from` waits for a cluster whose machines are reachable. */
   installWaitMs: 30_000,
-  /** How long it waits if too few of them answer: a firewall may block only their API. */
+  /** How long the install waits if too few machines respond, since a firewall may be blocking only their API. */
   installAloneMs: 5_000,
-  /** How long a worker service gets to stop beyond its grace, to kill what still runs and report it. */
+  /** Extra time after a worker service's grace period, to kill and report its remaining runs. */
   workerStopMs: 25_000,
 } as const;

@@ -1,13 +1,13 @@
-// Owns: the bounds of what is kept to tell later why a job did not run. Part of `limits`.
+// Limits for the change history that explains why a job didn't run.
 
 const CHANGES_KEPT = 20;
 
 export const whyLimits = {
-  /** Changes of a job that its definition remembers. Replicas must agree on it for good. */
+  /** Changes kept in a job's definition. Replicas must agree, so never change this. */
   turnsKeptMax: CHANGES_KEPT,
-  /** Revisions before a job's present one, and the size of their differences. Replicas must agree on both for good. */
+  /** Old revisions kept per job, and the total size of their diffs. Replicas must agree, so never change these. */
   revisionsKeptMax: CHANGES_KEPT,
   revisionsKeptMaxBytes: 16 * 1_024,
-  /** Fields that an answer lists for one difference. */
+  /** Changed fields listed per revision in a response. */
   revisionChangesMax: 100,
 } as const;

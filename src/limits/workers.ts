@@ -1,56 +1,56 @@
-// Owns: the bounds of workers that are no members. Part of `limits`.
+// Limits for standalone workers.
 
 export const workerLimits = {
-  /** How often a worker says that it lives, and how long its silence keeps new work, and its name, from others. */
+  /** The heartbeat interval, and how long a worker can be silent before it gets no new work and its name can be taken. */
   workerBeatMs: 1_000,
   workerSilenceMs: 3_000,
-  /** Beats of many workers go on together. */
+  /** Worker heartbeats are forwarded in batches at this interval. */
   workerBeatsMs: 250,
-  /** How long silence leaves alone what a worker runs: as it wishes, within these. */
+  /** The allowed range of a worker's grace period: how long it may be silent before its runs count as lost. */
   workerLostMinMs: 15_000,
   workerLostMaxMs: 3_600_000,
-  /** A member that does not answer an attachment, or is silent later, is left for another one. */
+  /** A worker switches to another member if its attach request times out, or if the member later goes silent. */
   workerWelcomeMs: 8_000,
   workerMemberSilenceMs: 5_000,
   workerReconnectMinMs: 50,
   workerReconnectMaxMs: 2_000,
-  /** What one message may hold, either way; and what waits for a worker that reads too slowly, before it is cut off. */
+  /** The message size in each direction, and how much is buffered for a slow worker before it is disconnected. */
   workerFrameMaxBytes: 4_194_304,
   memberFrameMaxBytes: 16_777_216,
   memberWaitingMaxBytes: 16_777_216,
-  /** One that has gone is listed for so long. */
+  /** How long a worker stays listed after it has left. */
   workerListedMs: 600_000,
   workerTypesMax: 256,
   workerTagsMax: 64,
   workerGraceMs: 20_000,
   workerGraceMaxMs: 3_600_000,
   workerSlots: 100,
-  /** For the results of what has ended, when a worker leaves. */
+  /** How long a departing worker has to deliver its last results. */
   workerLeaveMs: 10_000,
-  /** HTTP workers: the longest wait of a call, and the results or attempts in one. An answer ends after about so many bytes of payloads. */
+  /** HTTP workers: the longest poll, the results or attempts per call, and the approximate payload bytes per response. */
   takeWaitMaxMs: 30_000,
   takeBatchMax: 1_000,
   takeAnswerBytes: 4_194_304,
-  /** Open calls at one member, in all and of one worker, and how often they are looked at. */
+  /** Open calls per member and per worker, and how often they are checked. */
   takeCallsMax: 4_096,
   takeCallsPerWorkerMax: 16,
   takeTickMs: 100,
   /** How many workers a member remembers between their calls, and for how long. */
   takeCallersMax: 4_096,
   takeRememberedMs: 120_000,
-  /** How long a call waits for its name to become free, and for its member to catch up with its tokens. */
+  /** How long a call waits for the worker's name to become free, and for the member to catch up with the worker's tokens. */
   takeNameWaitMs: 6_000,
   takeBehindMs: 500,
-  /** An attempt that was declined or interrupted waits so long, since the same worker may get it again. */
+  /** The delay before retrying a declined or interrupted attempt, since the same worker may get it again. */
   takeGivenBackMs: 1_000,
-  /** A run that was lost with its node this often may be what crashes it. */
+  /** A run whose node was lost this many times is suspected of crashing it. */
   suspectAfterLosses: 3,
-  /** Longer than a lease, so that a member that stops over its full disk gets no further attempt. */
+  /** Longer than a lease, so that a member that stops because its disk is full gets no further attempt. */
   fullDiskGivenBackMs: 30_000,
   fullDiskGivenBackMax: 3,
-  /** A worker hands back a run that its own settings forbid up to this attempt, which takes about four minutes. Then attempts count. */
+  /** How many times workers can hand back a run that their settings forbid (about four minutes) before attempts start to count. */
   unfitGivenBackMax: 100,
   unfitGivenBackMs: 100,
-  /** Handlers that ignored their abort and never ended. With this many, a process starts nothing more. */
+  /** Handlers that ignored their abort signal and never returned. At this many, the process stops starting runs. */
   hungHandlersMax: 100_000,
 } as const;

@@ -1,7 +1,5 @@
-// Owns: whether the certificate, key and authority of a node fit together and hold: asked before the node starts, since links and callers
-// could only say that something is wrong with them. Reading the files is certificates.ts's.
-// - What cannot work is refused with the file that is at fault. A certificate that is valid only from later on is none of that: it is
-//   the clock of a machine that has just been switched on.
+// Validates a node's certificate, key and CA before startup and names the file at fault, which a failed handshake couldn't do. A
+// certificate that isn't valid yet is only a warning, because a freshly booted machine's clock may be wrong.
 
 import { X509Certificate, createPrivateKey } from "node:crypto";
 import { dirname, join } from "node:path";
@@ -13,25 +11,24 @@ import { loadTls, type TlsMaterial } from "./certificates.ts";
 import { certificateUri, serverUri } from "./identity.ts";
 import { unusedCertificateWarning } from "./unusedcertificates.ts";
 
-/** The right command depends on the file, and on how the cluster was set up. */
+/** Points to the guide, because the right command depends on the file and on how the cluster was set up. */
 const GUIDE = "(see docs/certificates.md)";
 
 export type CertificateHolder = { readonly cluster: string; readonly node: string };
 
-/** When the first of the certificates expires, and what an operator should know of them now. */
+/** The earliest expiry in the certificate chain, and any warning for the operator. */
 export type CertificateTerm = { readonly file: "ca.pem" | "node.pem"; readonly expiresAtMs: number; readonly warning: string | undefined };
 
 const DAY_MS = 86_400_000;
 const CHAIN_MAX = 8;
 
-/** What counts here of a node's settings. */
 type Settings = {
   readonly tls?: { readonly ca: string } | undefined;
   readonly cluster: { readonly name: string };
   readonly node: { readonly id: string };
 };
 
-/** Undefined without TLS. Throws PawlError("config") that names the file at fault. */
+/** Returns undefined without TLS. Throws a PawlError("config") that names the file at fault. */
 export function certificateTerm({ tls, cluster, node }: Settings, nowMs: number): CertificateTerm | undefined {
   const directory = tls && dirname(tls.ca);
   const files = directory === undefined ? undefined : loadTls(directory);
@@ -54,7 +51,7 @@ export function checkCertificates(directory: string, tls: TlsMaterial, holder: C
     throw refused(certFile, `was not signed by the CA in ${caFile}`, "copy both from the same folder");
   }
   const terms = [{ file: certFile, certificate: own }, ...signers.map((certificate) => ({ file: caFile, certificate }))];
-  // What an authority has signed ends with it: then another authority is needed first.
+  // The CA wins a tie: the certificates that it signed expire with it, so it must be renewed first.
   const first = terms.reduce((a, b) => (expiryOf(b.certificate) <= expiryOf(a.certificate) ? b : a));
   const expiresAtMs = expiryOf(first.certificate);
   if (expiresAtMs <= nowMs) {
@@ -67,7 +64,7 @@ export function checkCertificates(directory: string, tls: TlsMaterial, holder: C
   return { file, expiresAtMs, warning: warningOf(first.file, expiresAtMs, own, certFile, nowMs) };
 }
 
-/** TLS has demands of its own, such as the size of the key. */
+/** The TLS library has its own requirements, such as a minimum key size. */
 function checkUsable(tls: TlsMaterial, certFile: string): void {
   try {
     createSecureContext(tls);
@@ -111,7 +108,6 @@ function checkKey(own: X509Certificate, key: string, certFile: string, keyFile: 
   if (!fits) throw refused(keyFile, `does not match ${certFile}`, "copy both from the same folder");
 }
 
-/** Who signed whom from the node's certificate up to an authority that is trusted; undefined when nobody did. */
 function chainOf(
   own: X509Certificate,
   between: readonly X509Certificate[],
@@ -131,7 +127,7 @@ function chainOf(
   return undefined;
 }
 
-/** Whether a certificate that a peer has shown, with those between, hangs on one of these authorities. */
+/** Whether a peer's certificate chains to one of these CAs. */
 export function hangsOn(ca: string, shown: X509Certificate | undefined): boolean {
   if (shown === undefined) return false;
   const between: X509Certificate[] = [];

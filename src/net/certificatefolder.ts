@@ -1,4 +1,4 @@
-// Owns: reading back what `pawl cluster certs` has put into a folder: the authority with its key, and for whom it has signed.
+// Reads a folder written by `pawl cluster certs`.
 
 import { X509Certificate, createPrivateKey } from "node:crypto";
 import { existsSync, readFileSync, readdirSync } from "node:fs";
@@ -14,12 +14,12 @@ export type MadeBefore = {
   readonly members: readonly CertificateMember[];
 };
 
-/** Throws PawlError("config") that names what is missing. */
+/** Throws a PawlError("config") that names what is missing. */
 export function madeBefore(folder: string): MadeBefore {
   const keyFile = join(folder, "ca-key.pem");
   const key = textOf(keyFile);
   const nodes = readdirSync(folder).filter((name) => existsSync(join(folder, name, "node.pem")));
-  // Most folders have the authority beside the nodes' certificates only.
+  // Most folders have ca.pem only in the per-node subfolders.
   const files = [join(folder, "ca.pem"), ...nodes.map((name) => join(folder, name, "ca.pem"))].filter((file) => existsSync(file));
   const authority = files.flatMap((file) => certificatesIn(textOf(file))).find((each) => belongsTo(each, key, keyFile));
   const refused = (why: string): PawlError => new PawlError("config", `${folder}: ${why}`);

@@ -1,17 +1,14 @@
-// Owns: how many connections the API port or the peer port holds, and which of them goes when there is no room for another one.
-// How long a request may take is for each server to watch.
-// (N1) Who has shown nothing makes room for who may: the oldest connection goes first on which no request with a good credential has come.
-//      Connections that showed one stay, and when all have the new one is closed.
-// (N2) One address holds at most limits.silentPerAddressMax connections that have shown nothing. A moment of silence is everybody's: many
-//      callers that start at once are no flood.
-// (N3) A connection that a worker keeps is counted apart, up to limits.workerConnectionsMax: however many workers there are, they take no
-//      caller's place.
+// Limits the connections on the API and peer ports. Request timeouts are up to each server.
+// (N1) At the limit, the oldest unauthenticated connection is closed. If all are authenticated, the new one is closed.
+// (N2) One address can hold up to limits.silentPerAddressMax unauthenticated connections. New ones get a grace period, so that many clients
+//      starting at once don't look like a flood.
+// (N3) Worker connections are counted separately, up to limits.workerConnectionsMax, so they never crowd out clients.
 
 import type { Socket } from "node:net";
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
 
-/** A connection as both its sockets tell it, that of TLS and the one below. */
+/** Identifies a connection. The TLS socket and the underlying TCP socket report the same values. */
 type Peer = { readonly remoteAddress?: string | undefined; readonly remotePort?: number | undefined };
 type Server = { maxConnections: number; on(event: "connection", listener: (socket: Socket) => void): unknown };
 type Open = {
@@ -24,17 +21,17 @@ type Open = {
 };
 
 export type Connections = {
-  /** To be told of each request whose credential was good. */
+  /** Call this for every authenticated request. */
   readonly known: (peer: Peer) => void;
-  /** This connection is a worker's from now on; false when there are as many as may be, and it still counts as a caller's (N3). */
+  /** Marks a worker's connection. Returns false at the worker limit, in which case it still counts as a client's (N3). */
   readonly attached: (peer: Peer) => boolean;
 };
 
 export function boundConnections(server: Server, system: System, max: number = limits.connectionsMax): Connections {
-  /** The oldest first. */
+  /** Oldest first. */
   const open = new Map<string, Open>();
   const perAddress = new Map<string, number>();
-  // One more than are held: Node would close it before anybody could decide whom else to close.
+  // Allow one extra, or Node would drop the new connection before we could choose one to evict.
   server.maxConnections = max + 1;
   let workers = 0;
   const countWorkers = (more: number): void => {
@@ -58,7 +55,7 @@ export function boundConnections(server: Server, system: System, max: number = l
     else perAddress.delete(address);
   };
 
-  /** Gone from the count at once: it closes a turn later. */
+  /** Stops counting the connection immediately, because its close event comes later. */
   const end = ({ key, socket }: Open): void => {
     open.delete(key);
     socket.destroy();
@@ -77,9 +74,9 @@ export function boundConnections(server: Server, system: System, max: number = l
       leave(address);
     });
     if (fromThere > limits.silentPerAddressMax) {
-      for (const other of unknown(address).slice(0, -limits.silentPerAddressMax)) end(other); // (N2)
+      for (const other of unknown(address).slice(0, -limits.silentPerAddressMax)) end(other); // Per-address limit (N2).
     }
-    if (open.size > max) end(oldestUnknown(open.values()) ?? own); // (N1)
+    if (open.size > max) end(oldestUnknown(open.values()) ?? own); // Overall limit (N1).
   });
   return {
     known: (peer) => {
@@ -99,9 +96,9 @@ export function boundConnections(server: Server, system: System, max: number = l
 }
 
 /**
- * Node asks a server whether it takes up an `Upgrade`. Some versions (22.21.0 is one) forgot to give those of HTTP/2 that take HTTP/1.1 too
- * anything to ask: any such request, also one without a credential, ended the process.
- * Only WebSockets are taken up: some clients offer h2c with every request, and expect an ordinary answer.
+ * Some Node versions (such as 22.21.0) set no upgrade callback on HTTP/2 servers that also accept HTTP/1.1, so any `Upgrade` request, even
+ * an unauthenticated one, crashed the process. We upgrade only WebSockets, because some clients offer h2c on every request and expect an
+ * ordinary response.
  */
 export function decideUpgrades(server: { listenerCount(event: "upgrade"): number }): void {
   const shouldUpgradeCallback = ({ headers }: { readonly headers: { readonly upgrade?: string } }): boolean =>

@@ -1,13 +1,13 @@
-// Owns: the evidence that a peer's process has exited, which lets an election begin early (H24). What follows from it is src/raft's.
-// (X1) It is evidence when no connection with the peer is left, in either direction, and a dial is then refused where the peer was reached.
-//      A timeout, a reset, a TLS error or a missing route prove nothing. A stopped process and a proxy still accept connections.
-// (X2) The evidence can be wrong, as when a forwarder ends while the peer lives. Only liveness may depend on it.
+// Detects that a peer's process has exited, so that an election can start early (H24).
+// (X1) The evidence is that no connection is left in either direction and the peer's last address refuses a new one. Timeouts, resets, TLS
+//      errors and missing routes prove nothing. A suspended process or a proxy still accepts connections.
+// (X2) The evidence can be wrong, for example if a port forwarder exits while the peer is alive. Only liveness may depend on it.
 
 import type { Address } from "../base/address.ts";
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
 
-/** Its machine refuses connections (X1), or a newer process of the same node was met. */
+/** Either the peer's machine refuses connections (X1), or a newer process of the same node has connected. */
 export type ExitEvidence = "refused" | "restarted";
 
 export type ExitParts = {
@@ -15,16 +15,16 @@ export type ExitParts = {
   /** Whether any connection with the peer is open, in either direction. */
   readonly isLinked: (peer: string) => boolean;
   readonly dial: (peer: string) => void;
-  /** May be called again and again for one exit. */
+  /** May be called repeatedly for one exit. */
   readonly exited: (peer: string) => void;
 };
 
-/** What Node says about a failed `connect`. A host name with several addresses gives one error for each. */
+/** Node's error for a failed `connect`. A host name with several addresses gives one error for each. */
 type DialError = Error & { readonly code?: string; readonly address?: string; readonly port?: number };
 
 export class ExitWatch {
   private readonly parts: ExitParts;
-  /** Peers that were probed a moment ago. A link that breaks again and again is left to the usual backoff. */
+  /** Recently probed peers. A flapping link falls back to the usual backoff. */
   private readonly probed = new Set<string>();
 
   constructor(parts: ExitParts) {

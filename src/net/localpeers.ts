@@ -1,7 +1,6 @@
-// Owns: whom to believe within one machine where links have no TLS: any process there can reach them.
-// - The other end is believed when its process belongs to the user of this one or to root. Where several users run one cluster, each
-//   end proves that it has the same admin token, without sending it: by a signature of what the other one drew.
-// - Both ends ask. What stands is looked at again, so that nothing stays which was let in while a member of the first version could.
+// Authenticates peers on the same machine when links have no TLS, since any local process can connect.
+// - A peer is trusted if it runs as the same user or as root. Otherwise, it proves that it has the admin token by signing a nonce.
+// - Both ends check. Open links are rechecked, so that none accepted during state version 1 stays unauthenticated.
 
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http2";
@@ -9,14 +8,14 @@ import { limits } from "../limits.ts";
 import { usersAt, type Ends } from "./localusers.ts";
 
 export type NeighbourOptions = {
-  /** Whether all members can prove it: from the second version of the state on. */
+  /** Whether all members support the challenge, which is true from state version 2 on. */
   readonly isStrict: () => boolean;
-  /** Tokens of the admin as this node has them, the first for its own proofs; none where there are none. */
+  /** This node's admin tokens, if any. The first one signs its proofs. */
   readonly secrets: () => readonly string[];
   readonly usersAt?: ((ends: Ends) => readonly number[] | undefined) | undefined;
 };
 
-/** Who proves it to whom, and whether it knocks or is knocked at: what one end signs is of no use to the other. */
+/** The signature covers sender, receiver and handshake role, so the other end can't replay it. */
 type Way = { readonly from: string; readonly to: string; readonly lane: string; readonly part: "hello" | "answer" };
 
 const DRAWN = "pawl-drawn";
@@ -25,7 +24,7 @@ const DRAWN_TEXT = /^[0-9a-f]{32}$/;
 
 export class Neighbours {
   private readonly options: NeighbourOptions;
-  /** What was drawn for whom, until it comes back signed. */
+  /** Outstanding nonces, kept until the peer returns them signed. */
   private readonly drawn = new Map<string, string>();
 
   constructor(options: NeighbourOptions) {
@@ -36,13 +35,13 @@ export class Neighbours {
     return this.options.isStrict();
   }
 
-  /** Also where the system does not tell whose it is. */
+  /** Whether the peer runs as this user or root. Also true if the OS can't tell. */
   isOwn(ends: Ends): boolean {
     const users = (this.options.usersAt ?? usersAt)(ends);
     return users === undefined || (users.length > 0 && users.every((user) => user === 0 || user === process.geteuid?.()));
   }
 
-  /** Headers that ask the other end for its proof. */
+  /** Returns the headers that challenge the peer. */
   ask(way: Way): Record<string, string> {
     const drawn = randomBytes(16).toString("hex");
     const key = keyOf(way);
@@ -55,19 +54,19 @@ export class Neighbours {
     return { [DRAWN]: drawn };
   }
 
-  /** What the other end drew, for the next proof. */
+  /** Extracts the peer's nonce, for our next proof. */
   askedIn(headers: IncomingHttpHeaders): string | undefined {
     const drawn = headers[DRAWN];
     return typeof drawn === "string" && DRAWN_TEXT.test(drawn) ? drawn : undefined;
   }
 
-  /** Headers that prove it; none without a token. */
+  /** Returns the headers that answer a challenge, or none if there is no token. */
   prove(drawn: string | undefined, way: Way): Record<string, string> {
     const [secret] = drawn === undefined ? [] : this.options.secrets();
     return secret === undefined || drawn === undefined ? {} : { [PROOF]: signature(secret, drawn, way).toString("hex") };
   }
 
-  /** Each question can be answered once. */
+  /** Each nonce can be used only once. */
   hasProven(headers: IncomingHttpHeaders, way: Way): boolean {
     const drawn = this.drawn.get(keyOf(way));
     const proof = Buffer.from(String(headers[PROOF] ?? ""), "hex");

@@ -1,16 +1,16 @@
-// Owns: whose process is at the other end of a connection within this machine, as Linux tells it.
+// Finds the user who owns the other end of a local TCP connection, using Linux's /proc/net tables.
 
 import { readFileSync } from "node:fs";
 
-/** The two ends of a connection as this process has them. */
+/** A connection's ports, as seen from this process. */
 export type Ends = { readonly localPort?: number | undefined; readonly remotePort?: number | undefined };
 
 const TABLES = ["/proc/net/tcp", "/proc/net/tcp6"];
-/** In any other state a socket may be nobody's any more, which the table tells as the user 0. */
+/** In any other state, a socket may be orphaned, and the table then reports user 0. */
 const ESTABLISHED = "01";
 const column = { local: 1, remote: 2, state: 3, user: 7 } as const;
 
-/** Who may have the other end: several users where its port is taken at other addresses too. Undefined where nobody tells. */
+/** The possible owners of the other end: several if its port is also used on other addresses. Undefined without /proc. */
 export function usersAt(ends: Ends): readonly number[] | undefined {
   const tables = TABLES.flatMap((file) => {
     try {

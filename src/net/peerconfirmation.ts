@@ -1,8 +1,7 @@
-// Owns: what the other members say of a node that this one does not know and that claims to go by a newer membership (identity.ts I3).
-// (V1) The word of a member counts while it leads, or follows a leader that it knows as a member: its membership is then the newest, or
-//      soon will be. One that knows the node is enough.
-// - Where nobody says anything the node is believed: the members that this one knows may all be gone, and only others can bring it up to
-//   date.
+// Asks other members to vouch for an unknown node that claims to have a newer membership (identity.ts, I3).
+// (V1) A member's verdict counts only while it leads or follows a known member, because its membership is then current or soon will be. One
+//      confirmation is enough.
+// - If nobody responds, the node is trusted: all known members may be gone, and only new ones can bring this node up to date.
 
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
@@ -15,9 +14,8 @@ export type VouchingIo = {
   readonly self: string;
   readonly system: System;
   isMember(node: string): boolean;
-  /** Whom this node follows, itself if it leads; undefined while it hears nobody. */
   leader(): string | undefined;
-  /** Members that are linked and can answer. */
+  /** Connected members that can respond. */
   askable(): readonly string[];
   send(to: string, message: readonly unknown[]): boolean;
 };
@@ -41,7 +39,7 @@ export class Vouching {
     return asked.word ?? (nowMs - asked.atMs < limits.vouchPatienceMs ? "asked" : "silence");
   }
 
-  /** False when there is nobody to ask. */
+  /** Returns false if there is no member to ask. */
   private ask(node: string, nowMs: number): boolean {
     this.asked.delete(node);
     const sent = this.io.askable().filter((member) => this.io.send(member, [ASK, node]));
@@ -54,7 +52,7 @@ export class Vouching {
     return true;
   }
 
-  /** Whether a message of another node was about this. */
+  /** Handles a peer's message. Returns false if it isn't a vouching message. */
   take(from: string, [kind, node, isMember]: readonly unknown[]): boolean {
     if (kind !== ASK && kind !== TOLD) return false;
     if (typeof node !== "string" || !isLinkName(node)) return true;
@@ -70,7 +68,7 @@ export class Vouching {
     else asked.word ??= "stranger";
   }
 
-  /** Null where this node cannot know (V1). */
+  /** Returns null if this node's membership may be out of date (V1). */
   private ownWord(node: string): boolean | null {
     const leader = this.io.leader();
     if (leader === undefined || (leader !== this.io.self && !this.io.isMember(leader))) return null;

@@ -1,5 +1,4 @@
-// An HTTP server on loopback that hands each whole request to a function, which may also leave it unanswered.
-// `pawl worker check` puts it between a worker and the cluster.
+// A loopback HTTP server that `pawl worker check` puts between a worker and the cluster. Its handler may choose not to respond.
 
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -14,7 +13,7 @@ export type RelayedRequest = {
   readonly signal: AbortSignal;
 };
 export type RelayedAnswer = { readonly status: number; readonly body: string };
-/** Undefined, or a rejection, breaks the connection. */
+/** Returning undefined or rejecting drops the connection. */
 export type Relaying = (request: RelayedRequest) => Promise<RelayedAnswer | undefined>;
 export type Relay = { readonly url: string; breakConnections(): void; close(): void };
 

@@ -1,4 +1,4 @@
-// Owns: noticing a renewed certificate that was copied next to its place, as `cp -r certs/node-b tls` does the second time.
+// Detects a renewed certificate that was copied to the wrong folder, as happens when `cp -r certs/node-b tls` is run a second time.
 
 import { X509Certificate } from "node:crypto";
 import { readFileSync, readdirSync } from "node:fs";
@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 
 const FOLDERS_MAX = 32;
 
-/** `directory`: the node's tls/. Older certificates that somebody keeps there, and those of other nodes, are no mistake. */
+/** `directory` is the node's tls/ folder. Older certificates and those of other nodes are ignored. */
 export function unusedCertificateWarning(directory: string, node: string): string | undefined {
   const used = certificateIn(directory);
   if (!(used instanceof X509Certificate)) return undefined;
@@ -22,7 +22,7 @@ export function unusedCertificateWarning(directory: string, node: string): strin
   return undefined;
 }
 
-/** By when it was made: a renewal may be valid for a shorter time. */
+/** Compares issue dates, because a renewed certificate may expire sooner than the old one. */
 function isRenewal(found: X509Certificate | undefined, used: X509Certificate): boolean {
   if (found?.subject !== used.subject) return false;
   const newerByMs = Date.parse(found.validFrom) - Date.parse(used.validFrom);
@@ -37,7 +37,7 @@ function certificateIn(folder: string): X509Certificate | "denied" | undefined {
   }
 }
 
-/** Without hidden ones: Kubernetes prepares an update in those. */
+/** Skips hidden entries, where Kubernetes stages its updates. */
 function entriesOf(directory: string): string[] {
   try {
     return readdirSync(directory)

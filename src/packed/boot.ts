@@ -1,7 +1,7 @@
-// Owns: the first code of the single executable, in its process and in each of its threads: it finds the part that is to run and runs it,
-// with what V8 compiled at the build (bin/binary.mjs). What the parts know of it is src/base/packed.ts.
-// - An addon is a library that the system loads from a file: it is written where this is allowed, loaded, and gone again.
-// - Nothing but the plugins of the user is ever loaded from outside.
+// The single executable's entry point, for the process and each thread. It runs the right bundle with the V8 code cache from the build
+// (bin/binary.mjs), and implements the interface in base/packed.ts.
+// - Native addons must be loaded from a file, so each is written to a temporary folder, loaded and deleted.
+// - User plugins are the only code that is loaded from outside the executable.
 
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { registerHooks, type ResolveFnOutput, type ResolveHookContext } from "node:module";
@@ -13,7 +13,7 @@ import { Script, constants } from "node:vm";
 import { isMainThread } from "node:worker_threads";
 import type { Packed, partFlag } from "../base/packed.ts";
 
-/** Given by the build, which wants to know in its first executable what V8 has compiled. */
+/** Injected by the build, whose first pass uses it to collect V8's code cache. */
 declare const noted: (name: string, script: Script) => void;
 
 const SMALL_BYTES = 2 ** 30;
@@ -31,7 +31,7 @@ function read(name: string): Buffer {
   return Buffer.from(getRawAsset(name) as ArrayBuffer);
 }
 
-/** The build leaves nothing in it but ASCII. */
+/** The build emits only ASCII, so latin1 is safe. */
 function textOf(name: string): string {
   return read(name).toString("latin1");
 }
@@ -56,7 +56,7 @@ function addon(name: string): unknown {
   throw new Error(`can't load a library from any folder; set TMPDIR to one that allows executables: ${refusals.join("; ")}`);
 }
 
-/** To `import()`, the build gives a package in CommonJS as `default` alone; Node gives its names too. */
+/** The bundler exposes a CommonJS package to `import()` only as `default`. This adds its named exports, as Node does. */
 function withNames(exports: Exports): Exports {
   const { default: whole } = exports;
   if (Object.keys(exports).join() !== "default" || !(whole instanceof Object)) return exports;
@@ -89,7 +89,7 @@ function runText(text: string): void {
   new Script(text, { filename: "pawl", importModuleDynamically: constants.USE_MAIN_CONTEXT_DEFAULT_LOADER }).runInThisContext();
 }
 
-/** Plugins are written with the package at hand, which a machine with this file alone does not have. */
+/** A stand-in for the "pawl" package, which plugins import but which may not be installed next to the executable. */
 const PAWL = "data:text/javascript,export const definePlugin = (plugin) => plugin;";
 
 function resolved(specifier: string, context: ResolveHookContext, next: NextResolve): ResolveFnOutput {
@@ -115,10 +115,7 @@ const own: Packed = {
 };
 Object.assign(globalThis, { pawlPacked: own });
 
-/**
- * As bin/pawl does: a node on a machine, or in a container, of less than a gibibyte has small heaps, and one arena, which glibc reads when
- * a process begins.
- */
+/** Like bin/pawl, uses small heaps and one malloc arena below 1 GiB of RAM. Re-execs, as glibc reads that only at startup. */
 function fitSmall(): void {
   if (process.argv[2] !== "start" || Math.min(totalmem(), process.constrainedMemory() || Infinity) >= SMALL_BYTES) return;
   setFlagsFromString("--max-semi-space-size=2");
@@ -129,7 +126,7 @@ function fitSmall(): void {
 }
 
 if (isMainThread) fitSmall();
-// As bin/pawl says: LevelDB, files and names share these threads.
+// Same as in bin/pawl: LevelDB, file I/O and DNS lookups share this thread pool.
 process.env["UV_THREADPOOL_SIZE"] ??= "10";
 const entry = (part: string): unknown => load(`${part.replaceAll("/", "-")}.js`);
 const [first = "", second = "", third = ""] = process.argv.slice(2);

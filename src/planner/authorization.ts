@@ -1,7 +1,5 @@
-// Owns: whether somebody may make a change, judged by the leader from the state that it has applied, at the moment the change is put into
-// an entry; and how it is told in the audit log. Which rights there are is jobs/access.ts's, what a route asks for first src/api's.
-// (J1) What is in a namespace that the caller may not see is not there for him: he is told what is told of a job that nobody made.
-// - A change without anybody who asked for it is the cluster's own.
+// Authorizes a change against the leader's applied state and builds its audit event. Internal changes (no requester) aren't checked.
+// (J1) A job in a namespace that the caller can't see gets the same response as a job that doesn't exist.
 
 import { PawlError } from "../base/errors.ts";
 import { executionId, parseExecutionId } from "../base/token.ts";
@@ -25,15 +23,15 @@ import { auditedDetails, isOtherInputs } from "./inputauthorization.ts";
 
 export type Judged = { readonly actor: Actor; readonly event: AuditTold };
 
-/** The index of no row. Apply repeats the answer to such a change, but never makes it: the key may have expired by then. */
+/** Matches no row, so the state machine can replay the stored reply but never makes the change, even if the key has expired. */
 const UNJUDGED = -1;
 
-/** Throws forbidden or not_found. `isKnown`: its Idempotency-Key was seen before, so that it is only answered again. */
+/** Throws forbidden or not_found. `isKnown` checks for a repeated Idempotency-Key, whose reply is simply replayed. */
 export function judge(state: State, change: Plannable, isKnown: () => boolean): Judged | undefined {
   const { by } = change;
   if (by === undefined) return undefined;
   const { number, principal } = by;
-  // A checkpoint goes into the log without its actor, so apply could not hold it to a repetition.
+  // A checkpoint is logged without its actor, so the state machine couldn't restrict it to a replay.
   const isRepeated = number !== 0 && change.kind !== "save" && isKnown();
   const rights = number === 0 || isRepeated ? everything : state.principals.rightsOf(number);
   if (rights === undefined) throw new PawlError("unauthorized", "this token is unknown, expired or revoked");
@@ -56,7 +54,7 @@ const words: Readonly<Partial<Record<Change["kind"], readonly [action: string, p
   backfill: ["job.backfill", "jobs:trigger"],
 };
 
-/** What was done to a user or token, in one word. */
+/** The audit verb for a change to a user or token. */
 function doneTo(before: Principal | undefined, value: PrincipalFields | undefined): string {
   if (value === undefined) return "delete";
   if (before === undefined) return "create";
@@ -69,7 +67,7 @@ class Judgement {
   private readonly state: State;
   private readonly rights: Rights;
   private readonly name: string;
-  /** Of jobs that others run after: those of a list have mostly the same. */
+  /** Caches upstream specs, because the jobs in a batch mostly depend on the same ones. */
   private readonly specs = new Map<string, JobSpec | undefined>();
 
   constructor(state: State, rights: Rights, name: string) {
@@ -78,7 +76,7 @@ class Judgement {
     this.name = name;
   }
 
-  /** Work says so how far it is, once a second: nothing of that is written down. */
+  /** Progress reports can arrive every second, so they aren't audited. */
   mayReport(id: string): undefined {
     this.needOn(id, "executions:report");
   }
@@ -145,10 +143,7 @@ class Judgement {
     }
   }
 
-  /**
-   * The face has refused single lines: here only what was lost meanwhile is found, and refuses all of them. What counts stands in the texts
-   * that many share.
-   */
+  /** The API has checked each line, so the shared texts are enough here. Rights lost since then fail the whole batch. */
   private ofMany(bulk: Bulk): AuditTold {
     const classes = bulk.classes.map((text) => JSON.parse(text) as ClassSpec);
     const spaceOf = ({ namespace = "default" }: ClassSpec): string => namespace;
@@ -175,7 +170,7 @@ class Judgement {
   private ofJob(change: Exclude<Plannable, { kind: "save" }> & { readonly jobId: string }): AuditTold {
     const [action, permission] = words[change.kind] as readonly [string, Permission];
     const spec = this.specOf(change.jobId);
-    // What is not there is for apply to say (J1).
+    // Leave it to the state machine to report a missing job (J1).
     if (spec === undefined) return { book: "work", action, target: change.jobId };
     const { namespace } = spec;
     if (!this.rights.may("jobs:read", namespace)) throw new PawlError("not_found", "no such job");
@@ -192,12 +187,12 @@ class Judgement {
     this.mayHear(schedule ?? (isNewCommand ? spec.schedule : undefined));
   }
 
-  /** An alert sends the ids and errors of the jobs that it matches to wherever its payload says. */
+  /** Requires read access to the matched jobs, because an alert sends their ids and errors to any target in its payload. */
   private mayHear(schedule: WhenSpec | undefined): void {
     if (schedule?.kind === "alert") this.need("jobs:read", schedule.match.namespace ?? "*");
   }
 
-  /** Each job is judged when its turn comes; here who may do so nowhere is refused at once. */
+  /** Each job is authorized later, in its step. This only fails fast for a caller who couldn't change any of them. */
   private ofOperation({ action, select, isDry }: Extract<Plannable, { kind: "operate" }>): AuditTold {
     const [, permission] = words[action] as readonly [string, Permission];
     const { namespace } = select;
@@ -207,7 +202,7 @@ class Judgement {
     return { book: "work", action: `jobs.${action}${isDry === true ? ".dry_run" : ""}`, target: selectionText(select), ...where };
   }
 
-  /** Who began one may end it, and who could have. */
+  /** An operation can be cancelled by whoever started it, or by anyone who could have. */
   private ofEnd(number: number): AuditTold {
     const told = { book: "work", action: "operation.cancel", target: String(number) } as const;
     const operation = this.state.operations.rows.get(number);
@@ -225,20 +220,20 @@ class Judgement {
     return { ...told, target: executionId(idSpace, parseExecutionId(idSpace, id) as number), namespace };
   }
 
-  /** Returns the namespace of an execution; undefined when it is not live, which is for apply to say. */
+  /** Returns the execution's namespace, or undefined if it isn't live, which the state machine will report. */
   private needOn(id: string, permission: Permission): string | undefined {
     const { live, idSpace } = this.state;
     const slot = live.find(parseExecutionId(idSpace, id) ?? 0);
     if (slot === 0) return undefined;
     const { namespace } = specOf(definitionOf(this.state, live.job[slot] as number));
-    // Work that only reports needs to see nothing.
+    // Reporting progress doesn't require read access.
     const isThere = this.rights.may(permission === "executions:report" ? permission : "executions:read", namespace);
     if (!isThere && !this.rights.may("executions:read", namespace)) throw new PawlError("not_found", "no such execution");
     this.need(permission, namespace);
     return namespace;
   }
 
-  /** Names as in tables/settings.ts: "drain/node-b", "queue/etl", "pause". */
+  /** `name` is a setting name from tables/settings.ts, such as "drain/node-b", "queue/etl" or "pause". */
   private ofSetting(name: string, what: string, value: object | undefined): AuditTold {
     const isOfNodes = name.startsWith("drain/") || name === "pause";
     const ofAdmins = { namespace: "access:admin", revoked: "cluster:admin" } as const;
@@ -259,7 +254,7 @@ class Judgement {
     return { book: "access", action: sealed === undefined ? "secret.delete" : "secret.put", target: name, namespace };
   }
 
-  /** A user's own token that names no grants stores `admin@*`, which its user's grants narrow down. Older state versions log that text. */
+  /** A personal token without grants stores `admin@*`, narrowed by its owner. From state version 3 on, we audit the owner's grants. */
   private grantsOf(row: PrincipalFields | undefined): readonly string[] {
     const { version, principals } = this.state;
     const isUnlimited = version >= 3 && row?.owner !== undefined && row.grants.join() === "admin@*";

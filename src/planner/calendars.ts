@@ -1,4 +1,4 @@
-// Owns: schedules that name a calendar, with its days as they are now. Who asks a schedule when it is due hands it through here first.
+// Attaches a calendar's current days off to a schedule. Do this before computing the schedule's due times.
 
 import type { CalendarUse, WhenSpec } from "../definition/spec.ts";
 import type { SharedSchedule } from "../definition/stored.ts";
@@ -8,7 +8,6 @@ import { calendarDays, type CalendarDays } from "../schedule/holidays.ts";
 
 const daysOf = new WeakMap<CalendarRow, CalendarDays>();
 
-/** Undefined where the schedule names no calendar, or one that is not there. */
 export function calendarFor({ calendars }: State, schedule: WhenSpec | SharedSchedule): CalendarRow | undefined {
   const use: CalendarUse | undefined = schedule.kind === "any" ? schedule.calendar : undefined;
   return use && calendars.rows.get(use.name);

@@ -1,7 +1,7 @@
-// Owns: the claims that keep a run from waiting for ever (docs/sharing.md, decision 0051). They are the leader's memory only.
-// (C1) A key, a queue and a node each have at most one claim, that of the oldest run, and it only holds back later runs: no deadlock.
-// (C2) A run that couldn't start even if everything else ended has no claim, and a claim costs nothing until somebody overtakes it.
-// (C3) A run claims one lacking thing at a time. If the next one is slow to come it lets the others go, and waits twice as long next time.
+// Claims are reservations that keep a run from starving (docs/sharing.md, decision 0051). They exist only in the leader's memory.
+// (C1) Each key, queue and node has at most one claim, the oldest run's. It only blocks later runs, so there is no deadlock.
+// (C2) A run that couldn't start even on an idle cluster has no claim, and a claim costs nothing until it is overtaken.
+// (C3) A run claims one resource at a time. If the next takes too long, it releases the others and waits twice as long next time.
 
 import { sharedObstacle } from "../jobs/apply/admission.ts";
 import type { State } from "../jobs/state.ts";
@@ -11,14 +11,13 @@ import { RunClaim, type Line, type Want } from "./line.ts";
 import type { Pools } from "./pools.ts";
 import type { Reserved } from "./reserved.ts";
 
-/** What claims need to know about the first item of a line. */
 export interface Heads {
-  /** Undefined if it isn't due, or waits for its own job. */
+  /** Undefined if the line's first item isn't due, or is blocked by its own job's limit. */
   waitingSinceMs(line: Line): number | undefined;
   head(line: Line): number;
 }
 
-/** Holding a key idle affects fewest others, and holding a node the most. */
+/** In order of impact: reserving a key blocks the fewest other runs, and reserving a node blocks the most. */
 const WANTS: readonly Want[] = ["key", "queue", "node"];
 
 export class Claims {
@@ -26,11 +25,11 @@ export class Claims {
   private readonly heads: Heads;
   private readonly pools: Pools;
   private readonly reserved: Reserved;
-  /** By key, share of a queue, or node (C1). */
+  /** The claim on each key, queue or node (C1). */
   private readonly seats = new WeakMap<object, RunClaim>();
   private isUsed = false;
   private nowMs = 0;
-  /** The claims that the run in question overtakes if it starts. */
+  /** The claims that the current candidate would overtake by starting. */
   private readonly overtaken = new Set<RunClaim>();
 
   constructor(state: State, heads: Heads, pools: Pools, reserved: Reserved) {
@@ -40,12 +39,12 @@ export class Claims {
     this.reserved = reserved;
   }
 
-  /** A plan begins. */
+  /** Called at the start of each plan. */
   begin(nowMs: number): void {
     this.nowMs = nowMs;
   }
 
-  /** The first run of a line had its turn, and lacked this. */
+  /** Called when a line's first run couldn't start for lack of a key or a node. */
   lacks(line: Line, want: "key" | "node"): void {
     const claim = line.claim !== undefined && this.stands(line.claim) ? line.claim : this.newClaim(line, want);
     if (claim === undefined) return;
@@ -56,7 +55,7 @@ export class Claims {
     for (const node of this.pools.suited(line.needs)) this.seat(claim, want, node);
   }
 
-  /** The wait counts from the last start of its kind, so that others get their turns beside a backlog. */
+  /** The wait counts from the last start of a similar run, so that a backlog doesn't lock out other work. */
   private newClaim(line: Line, want: Want): RunClaim | undefined {
     if (this.nowMs - (want === "key" ? line : line.flow).startedAtMs < limits.claimAfterMs) return undefined;
     const sinceMs = this.heads.waitingSinceMs(line);
@@ -65,12 +64,12 @@ export class Claims {
     return (line.claim = new RunClaim(line, this.heads.head(line), sinceMs));
   }
 
-  /** Whether the first run of this line has been overtaken, and would lose that count as a queued execution. */
+  /** Whether the line's first run has been overtaken. Turning it into a queued execution would reset that count. */
   isOvertaken({ claim }: Line): boolean {
     return claim !== undefined && (claim.isActive || claim.overtakes > 0) && this.stands(claim);
   }
 
-  /** What an older run has claimed that a run of this line would take, nodes aside. Asked first for each run. */
+  /** Checks whether an older run has claimed this line's key or queue. Must be called first for each candidate. */
   obstacle(line: Line, sinceMs: number): "key" | "queue" | undefined {
     if (!this.isUsed) return undefined;
     this.overtaken.clear();
@@ -82,7 +81,7 @@ export class Claims {
     return this.isUsed && this.holdsBack(line, sinceMs, "node", node);
   }
 
-  /** The run that was asked about last starts. */
+  /** Called when the last candidate passed to `obstacle` starts. */
   started(line: Line): void {
     line.startedAtMs = line.flow.startedAtMs = this.nowMs;
     if (!this.isUsed) return;
@@ -110,7 +109,7 @@ export class Claims {
     return holds(claim, want, seat);
   }
 
-  /** (C2) */
+  /** A claim is valid while its run is still first in line and could start on an idle cluster (C2). */
   private stands(claim: RunClaim): boolean {
     const { line, item, sinceMs } = claim;
     const isFirst = line.claim === claim && this.heads.head(line) === item;
@@ -121,7 +120,7 @@ export class Claims {
     return this.state.settings.halt === undefined && shared.queue.halt === undefined && this.pools.suited(needs).length > 0;
   }
 
-  /** Whether there is enough of it for a run of this line, after `more` other starts. */
+  /** Whether the resource has capacity for a run of this line, after `more` other starts. */
   private has({ shared, flow, needs }: Line, want: Want, more = 0): boolean {
     if (want === "node") return this.pools.suited(needs).some((node) => this.reserved.shortage(node, needs) === 0);
     const key = want === "key" ? this.reserved.withKey(shared.key) + more : Number.NEGATIVE_INFINITY;
@@ -129,7 +128,7 @@ export class Claims {
     return want === "key" ? obstacle !== "key" : obstacle === undefined;
   }
 
-  /** Whether there is enough of it for this claim's run that no older run keeps from it. */
+  /** Whether the resource has capacity for this claim's run and isn't reserved by an older run. */
   private canTake(claim: RunClaim, want: Want): boolean {
     const { line } = claim;
     const isOpen = (seat: object | undefined): boolean => {
@@ -151,7 +150,7 @@ export class Claims {
     return this.reserved.shortage(node, older.needs, later.needs) > this.reserved.shortage(node, older.needs);
   }
 
-  /** (C3) `wanted`: what somebody else is about to take. */
+  /** Moves the claim on to the next resource that it lacks (C3). `wanted` is what another run is about to take. */
   private advance(claim: RunClaim, wanted: Want): void {
     const { line, awaited } = claim;
     if (awaited !== undefined && !this.canTake(claim, awaited)) this.waitOn(claim, awaited);
@@ -178,7 +177,7 @@ export class Claims {
     claim.node = undefined;
   }
 
-  /** Keeps its node, or takes the one that is closest to having room, of those that it hasn't tried yet. */
+  /** Keeps the claim's node, or else reserves the untried node that is closest to having room. */
   private holdNode(claim: RunClaim): void {
     const { line, tried } = claim;
     const suited = this.pools.suited(line.needs);
@@ -194,14 +193,14 @@ export class Claims {
     this.seats.set(claim.node, claim);
   }
 
-  /** A claim that is active elsewhere takes only a seat that nobody needs. */
+  /** Registers the claim on a resource. If the claim is active elsewhere, the resource must be unclaimed. */
   private seat(claim: RunClaim, want: Want, seat: object | undefined): void {
     if (seat === undefined) return;
     const beforeMs = isElsewhere(claim, want, seat) ? Number.POSITIVE_INFINITY : claim.sinceMs + 1;
     if (!this.isTaken(seat, want, beforeMs, claim)) this.seats.set(seat, claim);
   }
 
-  /** Whether another run needs this seat that has waited since before then. */
+  /** Whether the resource is claimed by another run that started waiting before `beforeMs`. */
   private isTaken(seat: object, want: Want, beforeMs: number, asker: RunClaim): boolean {
     const other = this.seats.get(seat);
     return other !== undefined && other !== asker && other.sinceMs < beforeMs && !isElsewhere(other, want, seat) && this.stands(other);
@@ -216,7 +215,6 @@ function isElsewhere(claim: RunClaim, want: Want, seat: object): boolean {
   return claim.isActive && !holds(claim, want, seat);
 }
 
-/** Whether runs of one line get more turns than those of the other. */
 function outranks({ flow: one }: Line, { flow: other }: Line): boolean {
   if (one.share === other.share) return one.priority < other.priority;
   return (one.share.queue.settings?.weight ?? 1) > (other.share.queue.settings?.weight ?? 1);

@@ -1,5 +1,4 @@
-// What only a leader can work out for the copies of jobs that run on every node (H26): their due times, and which nodes are gone or still
-// lack a copy. It reads the state and proposes; src/jobs/apply/applycopies.ts checks everything again.
+// Plans changes to the copies of every-node jobs (H26). The leader only proposes them, and the state machine validates them again.
 
 import type { JobRef } from "../jobs/command.ts";
 import { specOf } from "../jobs/definition.ts";
@@ -16,7 +15,7 @@ import { limits } from "../limits.ts";
 import { dueAfter } from "./changes.ts";
 import type { ScheduleBook } from "./schedulebook.ts";
 
-/** `isGone`: of a node without a session, whether it isn't expected back. Undefined if there is nothing to do. */
+/** `isGone` says whether a disconnected node has left for good. Returns undefined if there is nothing to do. */
 export function planCopies(state: State, book: ScheduleBook, nowMs: number, isGone: (node: NodeRow) => boolean): CopiesOrder | undefined {
   const dated: CopiesOrder["dated"][number][] = [];
   const dropped: CopiesOrder["dropped"][number][] = [];
@@ -36,14 +35,14 @@ export function planCopies(state: State, book: ScheduleBook, nowMs: number, isGo
   return dated.length + dropped.length + added.length === 0 ? undefined : { dated, dropped, added };
 }
 
-/** A due time that is skipped, or not known to be missed, gets its record from the planner before the copy goes. */
+/** If a due time is skipped or not known to be missed, the planner must record it before the copy is dropped. */
 function isForPlanner(state: State, job: number, nowMs: number): boolean {
   const dueMs = state.jobs.dueAtMs[job] as number;
   const isSkipped = dueMs !== 0 && dueMs <= nowMs && state.skips.ofNext(job, dueMs) !== undefined;
   return isSkipped || isUnsure(state, job) || awaitsRefresh(state, job, dueMs);
 }
 
-/** Up to the next skip. */
+/** The copy's missed runs, up to its next skip. */
 function missedBy({ jobs, skips }: State, book: ScheduleBook, job: number, nowMs: number): MissedRuns | undefined {
   const fromMs = jobs.dueAtMs[job] as number;
   if (fromMs === 0 || fromMs > nowMs) return undefined;
@@ -55,8 +54,8 @@ function missedBy({ jobs, skips }: State, book: ScheduleBook, job: number, nowMs
 type Lacking = Required<Pick<CopiesOrder, "added" | "waiting" | "ended">>;
 
 /**
- * Members that are down, of which apply can't tell whether they still belong to the cluster, and nodes for which there was no room.
- * For the same reason, only a leader can tell that a parent is over.
+ * Finds nodes without a copy: those whose copy didn't fit, and members that are down. The state machine can't tell whether such members are
+ * still in the cluster, so only the leader can add their copies or decide that a parent is finished.
  */
 function lacking(state: State, isGone: (node: NodeRow) => boolean, most: number): Lacking {
   const nodes = state.nodes.rows.filter((node) => node.session !== 0 || (node.worker === undefined && !isGone(node)));

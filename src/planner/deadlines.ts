@@ -1,4 +1,4 @@
-// Owns: the timeouts that a leader proposes for attempts past their deadline and grace, which their nodes should have ended (H7).
+// Proposes timeouts for attempts that are past their deadline and grace period, which their nodes should have ended (H7).
 
 import { ResultWriter, resultOutcome } from "../jobs/items.ts";
 import { lane, type State } from "../jobs/state.ts";
@@ -6,7 +6,6 @@ import { liveState } from "../jobs/tables/livetable.ts";
 import { limits } from "../limits.ts";
 import { retryAt } from "./retry.ts";
 
-/** The planner's side: the wheel, and its memory of what is in flight. */
 export type DeadlineItems = {
   readonly due: { readDue(lane: number): number; rewind(lane: number): void };
   isProposed(item: number): boolean;
@@ -17,12 +16,12 @@ const SCANS_PER_PLAN = 16_384;
 
 export class Deadlines {
   readonly timeouts = new ResultWriter();
-  /** Whether some were passed over, and must be read again. */
+  /** Whether any deadlines were skipped and must be scanned again. */
   werePassed = false;
   private areRead = false;
   private readonly state: State;
   private readonly items: DeadlineItems;
-  /** Monotonic time at which this leader took over: attempts get their deadline in full after a failover. */
+  /** When this leader took over, in monotonic time. Attempts get their full timeout again after a failover. */
   private readonly electedAtMs: number;
   private readonly random: () => number;
 

@@ -1,9 +1,8 @@
-// Owns: next due times of cron schedules that were computed with other zone data. A new Node brings new rules of the zones, and a leader
-// with it finds times in the rows that its schedules do not have. Each leader looks through all jobs once, a slice at a time, and has wrong
-// times corrected by the command that changes a job (H14).
-// (E1) Nothing fires twice or is lost: a due time is moved only to one that stands in its place (schedulebook.ts), and as long as it lies
-//      ahead. One that has come fires, and the next one after it is what the schedule says now.
-// (E2) Corrections go in bounded lots. The next lot comes when the rows of the last one have changed, or after a while, as one may be lost.
+// Corrects cron due times that were computed with other time zone data, as happens after a Node upgrade. Each leader scans all jobs once,
+// in slices, and fixes wrong times with ordinary update commands (H14).
+// (E1) No run is duplicated or lost: only a future due time is moved, and only to its equivalent (schedulebook.ts). One that has already
+//      arrived fires as is, and the next follows the new rules.
+// (E2) Corrections go in bounded batches. The next batch waits until the last is applied or, since it may be lost, times out.
 
 import type { Command, JobRef } from "../jobs/command.ts";
 import { awaitsRefresh } from "../jobs/refresh.ts";
@@ -14,12 +13,11 @@ import { redatedCommand } from "./changes.ts";
 import type { ScheduleBook } from "./schedulebook.ts";
 
 export class DueCheck {
-  /** Jobs that had a wrong due time. */
   corrected = 0;
   isDone = false;
   private readonly state: State;
   private readonly book: ScheduleBook;
-  /** Looked at up to this job. */
+  /** The last job scanned. */
   private job = 0;
   private lot: readonly JobRef[] = [];
   private lotFrom = 0;
@@ -30,7 +28,7 @@ export class DueCheck {
     this.book = book;
   }
 
-  /** Goes on until `isOver`, the bound of a lot or the end. `nowMs` is the time of the entries, `monotonicMs` that of this leader. */
+  /** Scans until `isOver`, a full batch, or the last job. `nowMs` is log time, and `monotonicMs` is this leader's clock. */
   look(nowMs: number, monotonicMs: number, isOver: () => boolean): Command[] {
     if (this.isDone || this.waits(monotonicMs)) return [];
     const { jobs } = this.state;
@@ -57,12 +55,12 @@ export class DueCheck {
     this.lot = lot;
     this.lotFrom = from;
     this.lotDueMs = monotonicMs + limits.proposalTimeoutMs;
-    // The end is reached when the last lot has arrived.
+    // The scan isn't done until the last batch is applied.
     this.isDone = false;
     if (this.job === 0) this.job = (lot.at(-1) as JobRef).job;
   }
 
-  /** Whether the last lot is still on its way (E2). */
+  /** Whether the last batch is still in flight (E2). */
   private waits(monotonicMs: number): boolean {
     if (this.lot.length === 0) return false;
     const left = this.lot.filter(({ job, generation, revision }) => this.state.jobs.is(job, generation, revision));
@@ -73,7 +71,7 @@ export class DueCheck {
     return false;
   }
 
-  /** What the schedule says instead of a due time that lies ahead; 0 when that is right (E1). */
+  /** Returns the corrected time for a future due time, or 0 if it needs no correction (E1). */
   private rightDue(job: number, nowMs: number): number {
     const { jobs } = this.state;
     const seenMs = jobs.dueAtMs[job] as number;

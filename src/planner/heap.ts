@@ -1,6 +1,6 @@
-// Owns: a binary heap whose items know their places, so that one that has changed is moved, or taken out, without a search.
+// A binary heap whose items store their own index, so they can be updated or removed without a search.
 
-/** `at`: its place; -1 while it is in no heap. An item is in one heap at a time. */
+/** `at` is the item's index, or -1 if it isn't in a heap. An item can be in only one heap at a time. */
 type Placed = { at: number };
 
 export class Heap<Item extends Placed> {
@@ -19,14 +19,13 @@ export class Heap<Item extends Placed> {
     return this.items[0];
   }
 
-  /** Puts an item in, or where it belongs after it has changed. */
+  /** Inserts an item, or repositions it after its key has changed. */
   place(item: Item): void {
     if (item.at === -1) item.at = this.items.push(item) - 1;
     this.rise(item);
     this.sink(item);
   }
 
-  /** Of one that is not in it nothing comes. */
   remove(item: Item): void {
     const { at } = item;
     if (at === -1) return;

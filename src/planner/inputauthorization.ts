@@ -1,4 +1,4 @@
-// What the judge needs to know about inputs and skips: which change of inputs is a change of a command, and what the audit log says.
+// Authorization and audit details for run inputs and skips.
 
 import { formatInstant } from "../base/time.ts";
 import type { InputValues } from "../definition/inputs.ts";

@@ -1,4 +1,4 @@
-// Owns: what lines, flows and the shares of queues are; who stands in them is lines.ts's, whose turn it is shares.ts's.
+// The planner's wait structures: lines, flows and queue shares.
 
 import type { QueueRow } from "../jobs/tables/groups.ts";
 import { Heap } from "./heap.ts";
@@ -7,7 +7,7 @@ import type { ShardClass } from "../jobs/tables/classes.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
 import { limits } from "../limits.ts";
 
-/** Items of the wheel, one behind the other, by their places (waitplaces.ts). */
+/** A linked list of timing wheel items. Its nodes are in waitplaces.ts. */
 export class Standing {
   readonly id: number;
   first = 0;
@@ -19,23 +19,22 @@ export class Standing {
   }
 }
 
-/** Those with the same policies. */
+/** Waiting runs that have the same policies. */
 export class Line extends Standing {
   readonly shared: ShardClass;
-  /** Where those in it may run, and what they take there. */
   readonly needs: ClassSpec;
   readonly flow: Flow;
-  /** Its place in the heap of its flow; -1 while it is in none. */
+  /** The index in the flow's heap, or -1 if the line isn't in it. */
   at = -1;
-  /** When its first one was due as it came to stand there: that one's job may change meanwhile, and the heap must not. */
+  /** A snapshot of the first item's due time. Its job may change, but the heap key must not. */
   headDueAtMs = 0;
-  /** Its key is full. */
+  /** True while the line's concurrency key is at its limit. */
   isParked = false;
-  /** Another one has taken its place: it is there for who stands in it. */
+  /** The line is retired, and exists only until it is empty. */
   isOver = false;
-  /** Its name among the pinned ones (lines.ts, L4); "" for others. */
+  /** The line's key in the map of pinned lines (lines.ts, L4), or "" if it isn't pinned. */
   pinnedAs = "";
-  /** When the last one of it started, and the claim of its first one (claims.ts). */
+  /** When a run from this line last started, and the first run's claim (claims.ts). */
   startedAtMs = 0;
   claim: RunClaim | undefined;
 
@@ -47,26 +46,26 @@ export class Line extends Standing {
   }
 }
 
-/** What a run may lack that others take from it: a place with its key or in its queue, or room on a node. */
+/** The resources that runs compete for: capacity in a concurrency key, in a queue, or on a node. */
 export type Want = "key" | "queue" | "node";
 
-/** The first run of a line that has waited long. */
+/** A reservation by a line's first run after a long wait. */
 export class RunClaim {
   readonly line: Line;
   readonly item: number;
   readonly sinceMs: number;
-  /** Later runs that took what it needs. */
+  /** How many later runs took a resource that this run needs. */
   overtakes = 0;
-  /** When it last took its seats at the nodes. */
+  /** When the claim was last registered on the eligible nodes. */
   seatedAtMs = 0;
-  /** It holds later runs back from what is `held`. */
+  /** An active claim blocks later runs from the resources in `held`. */
   isActive = false;
   held = new Set<Want>();
-  /** What it lacks of that, since when nothing has improved, and how long it keeps the rest meanwhile. */
+  /** The resource still missing, the time of the last progress, and how long to hold the others without progress. */
   awaited: Want | undefined;
   awaitedAtMs = 0;
   patienceMs: number = limits.claimAfterMs;
-  /** The node that it holds, what that lacked at the last look, and those that it has held. */
+  /** The reserved node, its shortfall at the last check, and the nodes tried so far. */
   node: NodeRow | undefined;
   shortage = 0;
   readonly tried = new Set<NodeRow>();
@@ -78,7 +77,7 @@ export class RunClaim {
   }
 }
 
-/** Lines with the same queue, priority and needs, the one with the earliest head first. */
+/** Lines with the same queue, priority and requirements, ordered by their first item's due time. */
 export class Flow {
   readonly share: QueueShare;
   readonly priority: number;
@@ -86,7 +85,7 @@ export class Flow {
   readonly isReady: boolean;
   at = -1;
   startedAtMs = 0;
-  /** Nothing more of it can start in this plan. */
+  /** Nothing more from this flow can start in the current plan. */
   isClosed = false;
 
   constructor(share: QueueShare, priority: number, isReady: boolean) {
@@ -95,18 +94,18 @@ export class Flow {
     this.isReady = isReady;
   }
 
-  /** Where it stands while something of it may start. */
+  /** The heap that holds this flow while it has runs that can start. */
   get group(): Heap<Flow> {
     const { ready, due } = this.share.groups[this.priority] as FlowGroup;
     return this.isReady ? ready : due;
   }
 }
 
-/** Flows of one priority: those of executions, and those of due times, the one with the earliest head first. */
+/** The flows of one priority, earliest first: `ready` for existing executions, and `due` for due jobs. */
 export type FlowGroup = {
   readonly ready: Heap<Flow>;
   readonly due: Heap<Flow>;
-  /** If the last start was that of an execution, since when that had waited: an older due time is next. Else 0. */
+  /** If the last start came from `ready`, when it began waiting, so that an older due job goes next. Otherwise 0. */
   readySinceMs: number;
 };
 
@@ -117,19 +116,19 @@ function isEarlier(one: Flow, other: Flow): boolean {
 export class QueueShare {
   readonly queue: QueueRow;
   readonly flows = new Map<string, Flow>();
-  /** By priority. */
+  /** Indexed by priority. */
   readonly groups: readonly FlowGroup[] = [0, 1, 2].map(() => ({ ready: new Heap(isEarlier), due: new Heap(isEarlier), readySinceMs: 0 }));
-  /** By priority: in how many flows somebody stands, closed or not. */
+  /** The number of non-empty flows per priority, including closed ones. */
   readonly open = [0, 0, 0];
-  /** How far it is, and each of its priorities; and how far the last one of these was that had its turn (S1). */
+  /** Stride scheduling pass values: the queue's, each priority's, and that of the priority served last (S1). */
   pass = 0;
   readonly passes = [0, 0, 0];
   front = 0;
-  /** Starts that are proposed and not applied. */
+  /** Starts that have been proposed but not yet applied. */
   inFlight = 0;
-  /** By priority: due times on their way to be queued; nothing behind them starts. */
+  /** Per priority, the in-flight proposals to queue a due run. Nothing behind them may start. */
   readonly queueing = [0, 0, 0];
-  /** Its place among the busy ones; -1 while it has nothing to start, or not any more in this plan. */
+  /** The index in the heap of busy queues, or -1 if the queue can start nothing more in this plan. */
   at = -1;
   isClosed = false;
 

@@ -1,11 +1,11 @@
-// Owns: who waits to start, in which order, in the leader's memory. Items of the wheel are read once and stand in a line with those that
-// have the same policies; lines with the same queue, priority and needs form a flow; flows share the starts (shares.ts).
-// - A line is in due order. What was proposed in vain goes back to its front.
-// - Executions that are ready go before due times, and else the earliest head is next, so that among lines of a flow due order holds.
-// (L3) A line whose key is full is parked, and so is a due time whose job is full: each is looked at again when an execution of that
-//      key or job has ended. Since that may be missed, and limits may change, the first of those parked are looked at again all the time.
-// (L4) An execution takes of its node what the definition says that it runs (H12). Where its job needs something else by now, it stands
-//      in a line with those that need as much as it does: it would be asked for in vain, or wait behind who needs more.
+// The leader's in-memory wait lists. Each due item is read from the wheel once and joins a line of items with the same policies. Lines with
+// the same queue, priority and requirements form a flow, and flows share the starts (shares.ts).
+// - A line is in due order. An item whose proposal had no effect returns to the front.
+// - Ready executions go before due jobs. Otherwise the earliest head goes first, so due order holds across a flow.
+// (L3) A line is parked while its key is at its limit, and so is a due run while its job is. Each is rechecked when an execution of that
+//      key or job ends. The first few are also polled, because a wakeup can be missed and limits can change.
+// (L4) An execution needs the resources of its pinned definition (H12). If its job's needs have changed, it joins a separate line.
+//      Otherwise it would be proposed in vain, or be stuck behind larger runs.
 
 import type { ShardClass } from "../jobs/tables/classes.ts";
 import type { ConcurrencyKey } from "../jobs/tables/groups.ts";
@@ -22,11 +22,11 @@ export class Lines {
   private readonly places: Places;
   private readonly lines: Standing[];
   private readonly freeIds: number[] = [];
-  /** By reference of the class, twice: due times, ready executions. */
+  /** Two lines per class: one for due jobs, and one for ready executions. */
   private readonly byClass: Line[] = [];
-  /** Of executions that need something else than their class does (L4), by both. */
+  /** Lines for executions whose resources differ from their class's (L4), keyed by class and resources. */
   private readonly pinned = new Map<string, Line>();
-  /** Due times, and queued executions, whose job is full. */
+  /** Due runs and queued executions whose job is at its concurrency limit. */
   private readonly full = new Standing(1);
   private readonly keyed = new Map<ConcurrencyKey, Line[]>();
 
@@ -41,22 +41,20 @@ export class Lines {
     this.lines = [this.full, this.full];
   }
 
-  /** Whether anybody is parked. */
   get hasParked(): boolean {
     return this.full.count > 0 || this.keyed.size > 0;
   }
 
-  /** Whether somebody is parked for this key. */
   waitsFor(key: ConcurrencyKey | undefined): boolean {
     return key !== undefined && this.keyed.has(key);
   }
 
-  /** Each with those who stand in it, for who counts them (waits.ts); one that is a Standing alone has due times whose job is full. */
+  /** All wait lists, for statistics. The one that isn't a Line holds the runs whose job is at its limit. */
   get all(): readonly Standing[] {
     return this.lines;
   }
 
-  /** The first ones of a line, but for those that are due no more: their jobs may be gone. */
+  /** Yields a line's first items, skipping those that are no longer due, since their jobs may be gone. */
   *firstOf(line: Standing, most: number): Generator<number> {
     const { item, after } = this.places;
     for (let place = line.first, left = most; place !== 0 && left > 0; left--) {
@@ -65,12 +63,12 @@ export class Lines {
     }
   }
 
-  /** The first item of a line; 0 for none. */
+  /** The first item of a line, or 0 if it is empty. */
   head(line: Line): number {
     return this.places.item[line.first] as number;
   }
 
-  /** An item that is due joins the line of its class; `inFront` of those that came later. One that stands in it already stays. */
+  /** Adds a due item to the back of its class's line, or to the front with `inFront`. Does nothing if it is already there. */
   enter(item: number, inFront = false): void {
     const line = this.lineFor(item);
     const present = this.places.of(item);
@@ -82,7 +80,7 @@ export class Lines {
     this.placed(line);
   }
 
-  /** Since when an item has waited. A due time that became a queued execution is as old as it was. */
+  /** When an item began waiting. A due run keeps its age when it becomes a queued execution. */
   waitingSinceMs(item: number): number {
     const { live, memory } = this.state;
     const slot = this.state.liveOfItem(item);
@@ -113,7 +111,7 @@ export class Lines {
     return made;
   }
 
-  /** (L4) Of few: it is over as soon as nobody stands in it. */
+  /** Pinned lines (L4) are rare, so each is freed as soon as it is empty. */
   private pinnedLine(of: number, shared: ShardClass, resources: ResourcesSpec | undefined): Line {
     const name = `${of} ${resources?.cpuMilli} ${resources?.memoryMib}`;
     const known = this.pinned.get(name);
@@ -125,7 +123,7 @@ export class Lines {
     return made;
   }
 
-  /** The class of this line is none any more; its reference may be that of another one. */
+  /** Retires a line whose class was deleted. Another class may have reused its reference. */
   private end(line: Line): void {
     line.isOver = true;
     if (line.count === 0) this.freeIds.push(line.id);
@@ -153,7 +151,6 @@ export class Lines {
     line.count++;
   }
 
-  /** Takes the first item out of its line. */
   shift(line: Line): void {
     this.leaveFrom(line.first);
   }
@@ -176,19 +173,19 @@ export class Lines {
     if (this.pinned.get(line.pinnedAs) === line) this.pinned.delete(line.pinnedAs);
   }
 
-  /** The head of a line may have changed. */
+  /** Called when a line's first item may have changed. */
   private placed(line: Line): void {
     if (!line.isParked) this.shares.placed(line);
   }
 
-  /** The job of the first one in this line is full (L3). */
+  /** Parks the line's first item because its job is at its concurrency limit (L3). */
   park(line: Line): void {
     const item = this.head(line);
     this.shift(line);
     this.append(this.full, this.places.take(item));
   }
 
-  /** The key of this line is full (L3). */
+  /** Parks the whole line because its concurrency key is at its limit (L3). */
   parkLine(line: Line): void {
     const key = line.shared.key as ConcurrencyKey;
     const others = this.keyed.get(key);
@@ -198,7 +195,7 @@ export class Lines {
     else this.keyed.set(key, [line]);
   }
 
-  /** An execution of this job has ended, or left its place. */
+  /** Unparks a job's runs after one of its executions ends or frees its slot. */
   ended(job: number): void {
     if (this.full.count === 0) return;
     this.back(this.places.of(job));
@@ -211,7 +208,7 @@ export class Lines {
     this.back(oldest);
   }
 
-  /** A parked one goes back into its line, if it is still due. */
+  /** Returns a parked item to its line, if it is still due. */
   private back(place: number): void {
     if (place === 0 || this.places.line[place] !== this.full.id) return;
     const item = this.places.item[place] as number;
@@ -219,7 +216,7 @@ export class Lines {
     if (this.isDue(item)) this.enter(item);
   }
 
-  /** One with this key has ended, or left its place. */
+  /** Unparks a key's lines after one of its executions ends or frees its slot. */
   reopen(key: ConcurrencyKey): void {
     const lines = this.keyed.get(key);
     if (lines === undefined) return;
@@ -230,7 +227,7 @@ export class Lines {
     }
   }
 
-  /** The first of those parked get another look (L3). */
+  /** Rechecks the first few parked items and keys (L3). */
   lookAgain(): void {
     for (let left = Math.min(this.full.count, limits.parkedLooksMax); left > 0; left--) this.back(this.full.first);
     let left = limits.parkedLooksMax;

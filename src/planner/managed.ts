@@ -1,5 +1,4 @@
-// What the leader does with the changes of `pawl apply`: who may make them, and the commands that they become.
-// The change inside a step is judged and planned like any other.
+// Authorizes `pawl apply` changes and turns them into commands. The change inside a step is authorized and planned like any other.
 
 import type { Permission, Rights } from "../jobs/access.ts";
 import type { AuditTold, Command, KeyUse } from "../jobs/command.ts";
@@ -21,14 +20,14 @@ export function planManaging(change: Managing, key: KeyUse | undefined, plan: (i
 }
 
 type Judging = {
-  /** Throws forbidden. */
+  /** Throws a "forbidden" error if the caller lacks the permission. */
   readonly need: (permission: Permission, namespace: string) => void;
   readonly of: (inner: StepChange) => AuditTold;
 };
 
 const permissions = { job: "jobs:write", queue: "settings:write", calendar: "settings:write", namespace: "access:admin" } as const;
 
-/** A name belongs to those who may change all of its jobs. Anybody else could stop its applies, or add to it. */
+/** Using a set requires write access to all of its jobs. Otherwise anyone could interrupt its applies or add to it. */
 export function judgeManaging(state: State, change: Managing, rights: Rights, { need, of }: Judging): AuditTold {
   const { set } = change.kind === "manage_begin" ? change.begin : change.step;
   const held = (findSet(state, set)?.counts ?? []).map(([namespace]) => namespace);

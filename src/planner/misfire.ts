@@ -1,9 +1,7 @@
-// Owns: what becomes of due times that have passed: which of them run, and which are recorded as missed, skipped or unknown.
-// - R is the moment from which on somebody has looked after due times without a break. What passed before it is caught up: if nothing of
-//   it was older than `within` all of it runs, one after the other, else the policy decides about all of it (H9). What passed since then
-//   waited for its turn, which is no misfire.
-// - While the state is of the first version the policy decides only about what is older than `within`: the items for the rest are of the
-//   second.
+// Decides which overdue runs start, and which are recorded as missed, skipped or unknown.
+// - Only runs due before scheduling last resumed can misfire; later ones were merely queued. If none was more than `within` late at that
+//   point, they all catch up in order. Otherwise the misfire policy decides about all of them (H9).
+// - In state version 1, the policy covers only runs older than `within`, because the plan items for the rest need version 2.
 
 import type { ClassSpec } from "../definition/spec.ts";
 import type { PlanWriter } from "../jobs/items.ts";
@@ -13,29 +11,26 @@ import type { State } from "../jobs/state.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";
 import type { ScheduleBook } from "./schedulebook.ts";
 
-/** How the due time that runs is written: with a place for it, and as what (items.ts). Returns where its job is due next. */
+/** Writes the plan item for a due time that will run. The caller chooses its slot and kind (items.ts). */
 export type Fire = (dueMs: number, nextDueMs: number) => void;
 
-/** Since when due times were looked after without a break: one time for all jobs, or by a job's `misfire.within`. */
+/** The time since which scheduling has been uninterrupted: either a constant, or a function of a job's `misfire.within`. */
 export type Served = number | ((withinMs: number) => number);
 
-/** R for the jobs of a queue: nobody looks after them while it is paused, or the cluster; Infinity until that is over. */
+/** When scheduling last resumed for a queue. Returns Infinity while the queue or the cluster is paused. */
 export function servedSince({ settings }: State, { name, halt }: QueueRow, sinceMs: number): number {
   if (settings.halt !== undefined || halt !== undefined) return Number.POSITIVE_INFINITY;
   return Math.max(sinceMs, settings.resumedAtMs, settings.resumedAtMsOf(name));
 }
 
-/**
- * Whether what passed since `dueMs` is for the misfire policy; if not, each due time of it is run. So is what others made due, however late
- * it is: nothing would make it due again.
- */
+/** Dependent jobs and alerts never misfire, because nothing would make them due again. */
 export function isMisfire({ jobs }: State, job: number, dueMs: number, judgedAtMs: number, { misfire }: ClassSpec): boolean {
   return judgedAtMs - dueMs > misfire.withinMs && !jobs.has(job, jobFlags.follows);
 }
 
 /**
- * Items for a due time that was older than `within` when somebody came (H9): what the policy fires, and one range record for what it does
- * not. Returns how many. The job stays due until it has caught up, so long gaps take several entries.
+ * Writes the plan items for a misfire (H9) and returns their count: the run that the policy fires, and one range record for the rest. The
+ * job stays due until it has caught up, so a long gap takes several log entries.
  */
 export function misfireItems(
   state: State,
@@ -75,7 +70,7 @@ export function missedItem(state: State, book: ScheduleBook, writer: PlanWriter,
   writer.range(job, generation[job] as number, revision[job] as number, dueMs, lastMs, count, book.next(job, lastMs));
 }
 
-/** The item for the due times of a job that an earlier cluster may have run (H15); the misfire policy has no say in them. */
+/** Records as unknown the due times that may have run before a restore (H15). The misfire policy doesn't apply. */
 export function unsureItem(state: State, book: ScheduleBook, writer: PlanWriter, job: number, dueMs: number): void {
   const { generation, revision } = state.jobs;
   const { count, lastMs } = book.missed(job, dueMs, state.unsureUntilMs);
@@ -83,15 +78,14 @@ export function unsureItem(state: State, book: ScheduleBook, writer: PlanWriter,
 }
 
 /**
- * Whether apply would leave a job due, whatever is proposed: its calendar has changed, or it follows others and no live row is free.
- * Each plan would reserve a key or a slot for it that others need.
+ * Whether the state machine would ignore any proposal for this job, because its calendar has changed, or it is a dependent and the live
+ * table is full. Planning it anyway would tie up a key or slot that other jobs need.
  */
 export function staysDue(state: State, job: number): boolean {
   const { jobs, live, capacity } = state;
   return awaitsRefresh(state, job, jobs.dueAtMs[job] as number) || (live.pool.count >= capacity.liveMax && jobs.has(job, jobFlags.follows));
 }
 
-/** The first `count` due times from `dueMs` on. */
 function firstOf(book: ScheduleBook, job: number, dueMs: number, count: number): { count: number; lastMs: number } {
   let lastMs = dueMs;
   for (let i = 1; i < count; i++) lastMs = book.next(job, lastMs);

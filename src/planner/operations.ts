@@ -1,4 +1,4 @@
-// Owns: what somebody asks for many jobs, as the command that begins it, and what the leader works out for each of its jobs.
+// Turns a bulk operation request into a command, and computes the due times of the jobs that it resumes.
 
 import { formatInstant } from "../base/time.ts";
 import { findJob } from "../jobs/apply/applychanges.ts";
@@ -38,7 +38,7 @@ function backfillCommand(
   const { jobId, times, fromMs, toMs, most, isDry, uid } = change;
   const found = findJob(state, jobId);
   const job = found !== 0 && definitionOf(state, found).uid === uid ? found : 0;
-  // Row 0 counts as used and has generation 0. With this one, apply refuses the backfill on members of every version.
+  // Row 0 counts as used and has generation 0, so -1 is needed to make members of every version refuse the backfill.
   const generation = job === 0 ? -1 : (state.jobs.generation[job] as number);
   const backfill = { jobId, job, generation, fromMs, toMs, count: times.length, most };
   return begin({ action: "backfill", select: {}, isDry, backfill, ...of, at: "0" }, times, key);
@@ -48,10 +48,7 @@ function begin(fields: OperationFields, times: readonly number[], key: KeyUse | 
   return { kind: "begin", key, text: JSON.stringify(fields), times: new Uint8Array(Float64Array.from(times).buffer) };
 }
 
-/**
- * "namespace=prod team=a status=paused", for the audit log; "all jobs". A search may be part of a payload, so it's left out here: a record
- * can't be masked for some readers later, because its hash covers it.
- */
+/** For the audit log. Search text is masked, because it may quote a payload and a hashed record can't be redacted later. */
 export function selectionText(select: Selection): string {
   const { namespace, labels = {}, prefix, search, status, queue, jobType, lastStatus, owner, due } = select;
   const start = due && [due.fromMs, due.toMs].map((ms) => (ms === undefined ? "" : formatInstant(ms))).join("/");
@@ -61,7 +58,7 @@ export function selectionText(select: Selection): string {
   return parts.length === 0 ? "all jobs" : parts.join(" ");
 }
 
-/** The jobs of a step that resumes them at `nowMs`: what has come due since they were looked at still falls into their pause. */
+/** Recomputes due times in a resume step that have passed since the scan, because those still fall within the pause. */
 export function resumedAt(state: State, items: Uint8Array, nowMs: number): Uint8Array {
   const runs = [...runsIn(items)];
   if (!runs.some(({ value }) => value !== 0 && value <= nowMs)) return items;
@@ -76,7 +73,7 @@ export function resumedAt(state: State, items: Uint8Array, nowMs: number): Uint8
   return out.take();
 }
 
-/** When jobs that go on are due next. Those with one schedule are due together: it is asked once for all of them. */
+/** Computes the next due times of resumed jobs, evaluating each shared cron schedule only once. */
 export class ResumedDue {
   private readonly state: State;
   private readonly nowMs: number;

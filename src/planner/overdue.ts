@@ -1,7 +1,6 @@
-// Owns: which executions should have completed by now, for the alerts that ask for that: due times that nobody has started, and executions
-// that go on. Looked for once in a while, a part at a time; what is found is told by a command, which apply takes or not.
-// - A due time is overdue at one moment: `after` itself. Each look is about the moments since the last one, and says which that was: so
-//   each is told once, whoever leads (H1).
+// Finds overdue runs, whether unstarted or still running, for the alerts that subscribe to them. The scan is periodic and incremental. A
+// run becomes overdue at one instant, and each notice covers the time since the previous one, so every run is reported exactly once, even
+// across leader changes (H1).
 
 import type { StoredNewsEvent } from "../jobs/about.ts";
 import type { Command } from "../jobs/command.ts";
@@ -15,14 +14,14 @@ import { executionWaitsFor, jobWaitsFor } from "../jobs/views/waiting.ts";
 import { executionId } from "../base/token.ts";
 import { limits } from "../limits.ts";
 
-/** Rows of columns, and definitions, that are looked at between two yields: well under a millisecond. */
+/** Table rows and definitions to read between yields. Each batch takes well under a millisecond. */
 const ROWS_PER_PART = 262_144;
 const JOBS_PER_PART = 32;
 
-/** Jobs with a due time that has become overdue; `slot`: its execution, 0 while there is none. */
+/** An overdue run. `slot` is its live execution, or 0 if it has none yet. */
 type Late = { readonly job: number; readonly slot: number; readonly dueAtMs: number };
 
-/** The commands that tell of what has become overdue up to `nowMs`, one for each alert that asks. */
+/** Yields one notice per subscribed alert, covering the runs that became overdue up to `nowMs`. */
 export function* overdueNotices(state: State, nowMs: number): Generator<Command | undefined, void> {
   for (const [job, alert] of [...state.alerts.rows]) {
     const { on, overdueMs } = alert.spec;
@@ -42,7 +41,7 @@ export function* overdueNotices(state: State, nowMs: number): Generator<Command 
   }
 }
 
-/** Due in (fromMs, toMs]. */
+/** Collects the live executions that were due in (fromMs, toMs]. */
 function* lateExecutions({ live }: State, fromMs: number, toMs: number, late: Late[]): Generator<undefined, void> {
   for (let slot = 1; slot < live.rows.rowCount(); yield) {
     const end = Math.min(slot + ROWS_PER_PART, live.rows.rowCount());
@@ -64,7 +63,7 @@ function* lateJobs({ jobs }: State, fromMs: number, toMs: number, late: Late[]):
   }
 }
 
-/** Undefined when it has changed since it was found, or does not fit. */
+/** Undefined if the run has changed since the scan, or doesn't match the alert's filter. */
 function eventOf(state: State, { job, slot, dueAtMs }: Late, { spec }: AlertRow, nowMs: number): StoredNewsEvent | undefined {
   const { jobs, live } = state;
   const isThere = slot === 0 ? jobs.dueAtMs[job] === dueAtMs : live.job[slot] === job && live.scheduledAtMs[slot] === dueAtMs;

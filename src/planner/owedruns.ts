@@ -1,5 +1,4 @@
-// Owns: what becomes of due times of a job that wait while the job is changed: each that would still have run is an execution from then
-// on, queued with the definition that was in force; the others have their records (H1f).
+// Settles a job's pending due times before it changes (H1f). Each is queued with the old definition or recorded in the history.
 
 import { runsOfParent } from "../jobs/apply/admission.ts";
 import type { PlanWriter } from "../jobs/items.ts";
@@ -13,7 +12,7 @@ export class Owing {
   private readonly writer: PlanWriter;
   private readonly job: number;
   private readonly nowMs: number;
-  /** Executions that the items before have made. */
+  /** The number of executions that the items so far will create. */
   private made = 0;
 
   constructor(state: State, book: ScheduleBook, writer: PlanWriter, job: number, nowMs: number) {
@@ -24,7 +23,7 @@ export class Owing {
     this.nowMs = nowMs;
   }
 
-  /** A due time that is to run, whatever else does. */
+  /** Queues a run unconditionally. */
   fire(dueMs: number, nextMs: number): void {
     const { state, job, writer } = this;
     const generation = state.jobs.generation[job] as number;
@@ -34,7 +33,7 @@ export class Owing {
     else writer.due(job, generation, revision, dueMs, nextMs, 0);
   }
 
-  /** What passed while somebody looked after due times. */
+  /** Applies the overlap policy to a due time that passed during normal operation. */
   settle(dueMs: number): void {
     const { state, book, job } = this;
     const { spec } = state.classOf(job);

@@ -1,4 +1,4 @@
-// Owns: what the planner remembers of an entry that it has proposed, until that is applied or lost (planner.ts, P1).
+// The planner's record of a proposed log entry, kept until the entry is applied or lost (planner.ts, P1).
 
 import type { ConcurrencyKey } from "../jobs/tables/groups.ts";
 import type { Flow, Line } from "./line.ts";
@@ -10,14 +10,14 @@ export type Planned = {
   readonly count: number;
   readonly items: Uint32Array;
   readonly seen: Float64Array;
-  /** Of the slots that were given out, and of those that results in the entry free. */
+  /** The sessions of the slots that this entry assigns, and of the slots that its results free. */
   readonly sessions: Uint32Array;
   readonly freed: Uint32Array;
-  /** Of which lines these slots were given to somebody. */
+  /** The line that each assigned slot went to. */
   readonly lines: readonly Line[];
-  /** Flows of due times that become queued executions since no slot was free, one for each (P4). */
+  /** The flow of each due run that is being queued because no slot was free (P4). */
   readonly queueing: readonly Flow[];
-  /** Jobs and keys of which results in the entry tell, while somebody waits for the end of an execution. */
+  /** The jobs and keys that have results in this entry. Tracked only while runs are parked. */
   readonly ended: readonly number[];
   readonly endedKeys: ReadonlySet<ConcurrencyKey>;
 };

@@ -1,11 +1,9 @@
-// Owns: the sessions that may be given work in a plan, grouped by what they carry, and which of them is next.
-// (O1) Sessions that take the same jobs are a pool. A class is compared with each pool once, for as long as the sessions stay what they
-//      are: neither how many wait nor how many sessions there are makes it more.
-// (O2) Slots only become fewer while a plan is made: a session that is full is left out until the next one.
-// (O3) Those that fit are taken in turn, and who fits other sessions has another turn: of a few nodes among many the first would get nearly
-//      all else.
-// (O4) Workers that leave when they have nothing to do are given what all others have no room for, the fullest first, so that the others
-//      of them become empty. They are put in order once in a plan, and only if it comes to that.
+// Groups the available sessions by capability, and picks the session for each start.
+// (O1) Sessions that accept the same jobs form a pool. A class is matched against each pool once until the sessions change, so the cost
+//      doesn't grow with the number of waiting runs or sessions.
+// (O2) Free slots only decrease during a plan, so a full session is skipped until the next plan.
+// (O3) Each set of eligible sessions has its own round-robin cursor. With a shared one, a small set's first node would get most runs.
+// (O4) Workers that exit when idle only get overflow, fullest first, so that the rest can drain. They are sorted lazily, once per plan.
 
 import { mayRun, spares } from "../jobs/apply/admission.ts";
 import type { ClassSpec } from "../definition/spec.ts";
@@ -16,29 +14,28 @@ import { isNodeTag, nodeInTag } from "../definition/copies.ts";
 
 type Pool = { readonly id: number; readonly first: NodeRow };
 
-/** The sessions of some pools. */
+/** The sessions that are eligible for a class. */
 type Fitting = {
   readonly sessions: readonly NodeRow[];
-  /** Places in `sessions` of those that are not full, from the one on whose turn it was when the plan began; `next` is a place in there. */
+  /** Indexes of the `sessions` that aren't full, in this plan's round-robin order. `next` is an index into this array. */
   open: number[];
   next: number;
   turn: number;
   plan: number;
-  /** Those that leave when they are idle (O4), and since `lastPlan` who of them is not full, the fullest first. */
+  /** Workers that exit when idle (O4). `last` holds those with free slots in plan `lastPlan`, fullest first. */
   readonly leaving: readonly NodeRow[];
   last: NodeRow[];
   lastPlan: number;
-  /** Those that are large enough, by what a run needs: each concurrency key makes a class, and many classes need the same. */
+  /** Caches the large-enough sessions by resource request. Each concurrency key makes a class, so many classes share a size. */
   readonly bySize: Map<string, readonly NodeRow[]>;
 };
 
 export class Pools {
-  /** Slots that nobody was given yet, of all sessions. */
   free = 0;
   private readonly reserved: Reserved;
   private plan = 0;
   private sessions: readonly NodeRow[] = [];
-  /** A row is used again for the next session of its node, and a node tells which types it runs after it has one. */
+  /** Snapshots to detect changes, since a node's row is reused across sessions and its offer arrives after the session starts. */
   private numbers: readonly number[] = [];
   private offers: readonly (NodeOffer | undefined)[] = [];
   private tellTypes = false;
@@ -54,7 +51,7 @@ export class Pools {
     this.reserved = reserved;
   }
 
-  /** A plan begins, with these sessions. */
+  /** Called at the start of each plan. */
   begin(sessions: readonly NodeRow[]): void {
     this.plan++;
     const { numbers, offers } = this;
@@ -64,7 +61,7 @@ export class Pools {
     this.count();
   }
 
-  /** Once more, after slots were freed for the plan. */
+  /** Recounts the free slots. Call this again if slots are freed during a plan. */
   count(): void {
     this.free = 0;
     for (const node of this.sessions) this.free += Math.max(0, this.reserved.freeOf(node));
@@ -90,7 +87,7 @@ export class Pools {
     this.suitedFor = new WeakMap();
   }
 
-  /** The sessions that could run it if they ran nothing else. */
+  /** The sessions that could run this class if they were idle. */
   suited(needs: ClassSpec): readonly NodeRow[] {
     const known = this.suitedFor.get(needs);
     if (known !== undefined) return known;
@@ -103,7 +100,7 @@ export class Pools {
     return suited;
   }
 
-  /** Gives a slot of a session, and what those of the line need, to one of them; 0 for none. */
+  /** Reserves a slot and resources for a run from this line. Returns the session, or 0 if none has room. */
   take(line: Line, isClaimed: (node: NodeRow) => boolean = () => false): number {
     const { reserved } = this;
     const fitting = this.fitting(line.needs);
@@ -114,7 +111,7 @@ export class Pools {
       if (at >= open.length) at = 0;
       const place = open[at] as number;
       const node = sessions[place] as NodeRow;
-      if (reserved.freeOf(node) <= 0) open.splice(at, 1); // (O2)
+      if (reserved.freeOf(node) <= 0) open.splice(at, 1); // Full for the rest of this plan (O2).
       else if (!reserved.spares(node, line.needs) || isClaimed(node)) at++;
       else {
         fitting.turn = place;
@@ -125,7 +122,7 @@ export class Pools {
     return fitting.leaving.length === 0 ? 0 : this.takeLast(fitting, line, isClaimed);
   }
 
-  /** (O4) */
+  /** Falls back to the workers that exit when idle, fullest first (O4). */
   private takeLast(fitting: Fitting, line: Line, isClaimed: (node: NodeRow) => boolean): number {
     const { reserved } = this;
     if (fitting.lastPlan !== this.plan) {
@@ -136,7 +133,7 @@ export class Pools {
     const { last } = fitting;
     for (let at = 0; at < last.length;) {
       const node = last[at] as NodeRow;
-      if (reserved.freeOf(node) <= 0) last.splice(at, 1); // (O2)
+      if (reserved.freeOf(node) <= 0) last.splice(at, 1); // Full for the rest of this plan (O2).
       else if (!reserved.spares(node, line.needs) || isClaimed(node)) at++;
       else return this.given(node, line);
     }
@@ -160,11 +157,11 @@ export class Pools {
     }
   }
 
-  /** The sessions for a class that names nodes, which are in no pool by their names; undefined for other classes. */
+  /** The sessions for a class that targets nodes by name, which pools don't track. Undefined for other classes. */
   private named(needs: ClassSpec): readonly NodeRow[] | undefined {
     const { tags } = needs.placement;
     if (!tags.some(isNodeTag)) return undefined;
-    // Thousands of copies can be due together, each with a class of its own.
+    // Look up a copy's node directly, because thousands of copies can be due at once, each with its own class.
     const isCopy = needs.everyNode === true && tags.length === 1;
     return (isCopy ? tags.flatMap((tag) => this.byName.get(nodeInTag(tag)) ?? []) : this.sessions).filter((node) => mayRun(node, needs));
   }
@@ -173,14 +170,14 @@ export class Pools {
     const known = this.byNeeds.get(needs);
     if (known !== undefined) return known;
     const named = this.named(needs);
-    const ids = new Set(named ? [] : this.pools.filter(({ first }) => mayRun(first, needs)).map(({ id }) => id)); // (O1)
+    const ids = new Set(named ? [] : this.pools.filter(({ first }) => mayRun(first, needs)).map(({ id }) => id)); // Once per pool (O1).
     const name = named ? `sessions ${named.map(({ session }) => session).join(" ")}` : [...ids].join(" ");
     let fitting = this.byPools.get(name);
     if (fitting === undefined) {
       const all = named ?? this.sessions.filter((_, at) => ids.has(this.poolOf[at] as number));
       const leaving = all.filter(leavesIdle);
       const sessions = leaving.length === 0 ? all : all.filter((node) => !leavesIdle(node));
-      // Sessions come and go: who begins with the first one each time gives it the most.
+      // Vary the starting point, or the first session would get extra work every time sessions come and go.
       const turn = this.plan % Math.max(1, sessions.length);
       fitting = { sessions, open: [], next: 0, turn, plan: 0, leaving, last: [], lastPlan: 0, bySize: new Map() };
       this.byPools.set(name, fitting);

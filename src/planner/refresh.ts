@@ -1,8 +1,6 @@
-// Owns: due times after a calendar has changed: what the schedules of the jobs that name it say since then. How far this is, is replicated,
-// so that the next leader goes on (C1 of jobs/tables/calendars.ts).
-// (F1) It begins when all is applied that was proposed before the change was: what is on its way was computed from the calendar before.
-// - What comes due since the change is late and not lost: who was passed over meanwhile is told to the wheel anew, also where his due
-//   time is right.
+// Recomputes due times after a calendar change. Progress is replicated, so the next leader can resume (jobs/tables/calendars.ts, C1).
+// (F1) The scan waits until all earlier proposals are applied, because those were computed from the old calendar.
+// - Runs that fall due meanwhile are delayed, not lost: their jobs are re-armed even if the due time is unchanged.
 
 import type { Command, RedueRow } from "../jobs/command.ts";
 import type { State } from "../jobs/state.ts";
@@ -11,7 +9,7 @@ import { definitionOf } from "../jobs/tables/definitionrows.ts";
 import { limits } from "../limits.ts";
 import type { ScheduleBook } from "./schedulebook.ts";
 
-/** Between two looks at the clock. */
+/** Jobs to scan between checks of the time budget. */
 const JOBS_PER_LOOK = 256;
 
 export class CalendarRefresh {
@@ -21,7 +19,7 @@ export class CalendarRefresh {
   /** The newest entry that was proposed when the change was seen (F1). */
   private afterIndex = 0;
   private isProposed = false;
-  /** By reference of the schedule: 1 where it names the calendar. */
+  /** Indexed by schedule reference: 1 if the schedule uses the calendar. */
   private named: Uint8Array | undefined;
   private job = 0;
   private rows: RedueRow[] = [];
@@ -31,7 +29,7 @@ export class CalendarRefresh {
     this.book = book;
   }
 
-  /** Goes on until `isOver`; the command for the next rows when there are enough of them, or no more. */
+  /** Scans until `isOver`. Returns a command once the batch is full or the scan is complete. */
   look(nowMs: number, lastProposed: number, isOver: () => boolean): Command | undefined {
     const { appliedIndex, calendars, jobs } = this.state;
     const [refresh] = calendars.refreshes.values();
@@ -71,7 +69,7 @@ export class CalendarRefresh {
     const seenMs = jobs.dueAtMs[job] as number;
     if (!jobs.enabled(job) || (seenMs !== 0 && seenMs <= atMs)) return;
     const rightMs = this.book.first(job, Math.max(atMs, jobs.lastAtMs[job] as number));
-    // Who came after the change has nothing to make up for from before he came.
+    // A job created after the change must not catch up on runs from before it existed.
     const dueMs = rightMs !== seenMs && definitionOf(this.state, job).uid > index ? seenMs : rightMs;
     if (dueMs === seenMs && seenMs > nowMs + limits.refreshSoonMs) return;
     this.rows.push({ job, generation: jobs.generation[job] as number, revision: jobs.revision[job] as number, seenMs, dueMs });

@@ -1,5 +1,4 @@
-// Owns: what entries that are proposed and not applied give out, and free: slots and resources of nodes, places in queues and with keys.
-// The planner counts it as taken (planner.ts, P2).
+// Tracks the node slots, resources, and queue and key capacity that proposed but unapplied entries take or free (planner.ts, P2).
 
 import { spares } from "../jobs/apply/admission.ts";
 import type { ClassSpec } from "../definition/spec.ts";
@@ -10,28 +9,24 @@ import type { Line } from "./line.ts";
 const amounts = ["cpuMilli", "memoryMib"] as const;
 
 export class Reserved {
-  /** Given out less freed, by session. */
+  /** Assigned minus freed, per session. */
   private readonly slots = new Map<number, number>();
   private readonly cpuMilli = new Map<number, number>();
   private readonly memoryMib = new Map<number, number>();
   private readonly keys = new Map<ConcurrencyKey, number>();
 
-  /** How many slots of this node are free. */
   freeOf(node: NodeRow): number {
     return node.slots - node.running - (this.slots.get(node.session) ?? 0);
   }
 
-  /** Whether what is left of the node is enough. */
+  /** Whether the node has enough unreserved CPU and memory. */
   spares({ session, offer, cpuMilli, memoryMib }: NodeRow, needs: ClassSpec): boolean {
     if (needs.resources === undefined) return true;
     const taken = { cpuMilli: this.cpuMilli.get(session) ?? 0, memoryMib: this.memoryMib.get(session) ?? 0 };
     return spares({ offer, cpuMilli: cpuMilli + taken.cpuMilli, memoryMib: memoryMib + taken.memoryMib }, needs);
   }
 
-  /**
-   * How far a node is from having room for `needs`, after one more start of `before`: the part of its processors, memory and slots that
-   * must become free, added up. 0 if there is room.
-   */
+  /** The sum of the fractions of a node's CPU, memory and slots that must free up to fit a run after `before`. 0 if it fits. */
   shortage(node: NodeRow, { resources }: ClassSpec, before?: ClassSpec): number {
     let sum = Math.max(0, (before === undefined ? 1 : 2) - this.freeOf(node)) / Math.max(1, node.slots);
     for (const name of amounts) {
@@ -50,7 +45,7 @@ export class Reserved {
     add(this.slots, session, by);
   }
 
-  /** All that one start takes for somebody of this line. */
+  /** Reserves (1) or releases (-1) everything that one start from this line takes. */
   start(session: number, { flow, needs, shared: { key } }: Line, by: 1 | -1): void {
     this.slot(session, by);
     flow.share.inFlight += by;

@@ -1,9 +1,9 @@
-// Owns: whose turn it is to start something: among queues in proportion to their weights, within a queue by priority (stride scheduling,
-// Waldspurger and Weihl, 1995): each start moves its queue on by 1 / weight, and who is least far is next.
-// (S1) Who had nothing to start begins where the others are: idling saves nothing up.
-// (S2) Of 21 starts of a queue 16 are of high priority, 4 of medium and 1 of low, as far as there are such: none starves.
-//      Who waits for a key has not idled, and keeps its turn. Executions go before due times, but take turns with older ones.
-// - What cannot start for a reason that many share is asked for once in a plan: a flow whose needs no node meets, a queue that is full.
+// Shares starts among queues by weight, and within a queue by priority, using stride scheduling (Waldspurger and Weihl, 1995): each start
+// advances its queue's pass by 1 / weight, and the lowest pass goes next.
+// (S1) An idle queue or priority rejoins at the current pass, so idling earns no credit.
+// (S2) High, medium and low priority share starts 16:4:1, so none starves. Waiting for a key doesn't count as idling. Executions go before
+//      due jobs, but alternate with older ones.
+// - A shared obstacle, such as a full queue or a flow that no node fits, is checked only once per plan.
 
 import type { QueueRow } from "../jobs/tables/groups.ts";
 import type { ShardClass } from "../jobs/tables/classes.ts";
@@ -16,12 +16,12 @@ const PRIORITY_WEIGHTS = [16, 4, 1] as const;
 export class Shares {
   private readonly dueOf: (place: number) => number;
   private readonly queues = new WeakMap<QueueRow, QueueShare>();
-  /** Those with something to start, least far first. */
+  /** Queues with runs to start, lowest pass first. */
   private readonly busy = new Heap<QueueShare>((one, other) => one.pass < other.pass);
-  /** Busy, but not any more in this plan; and flows of which nothing more can start in it. */
+  /** Queues and flows that have waiting runs, but can start no more in this plan. */
   private closed: QueueShare[] = [];
   private closedFlows: Flow[] = [];
-  /** How far the last one was that had its turn (S1). */
+  /** The pass of the queue that was served last (S1). */
   private front = 0;
 
   constructor(dueOf: (place: number) => number) {
@@ -39,7 +39,7 @@ export class Shares {
     return made;
   }
 
-  /** What was closed is open again. */
+  /** Reopens the queues and flows that the previous plan closed. */
   begin(): void {
     const { closed, closedFlows } = this;
     if (closedFlows.length > 0) this.closedFlows = [];
@@ -54,7 +54,7 @@ export class Shares {
     }
   }
 
-  /** A line has another head, or none. `hasWaited`: it was parked for its key (S2). */
+  /** Called when a line's first item changes. `hasWaited` means that the line was parked on its key (S2). */
   placed(line: Line, hasWaited = false): void {
     if (line.count === 0) return this.removed(line);
     const { flow } = line;
@@ -66,7 +66,7 @@ export class Shares {
     if (share.at === -1 && !share.isClosed) this.join(share);
   }
 
-  /** A priority that had nothing to start begins behind the one that has its turn (S1). */
+  /** An idle priority rejoins one stride after the priority that was served last (S1). */
   private open({ share, priority }: Flow, hasWaited: boolean): void {
     const open = share.open[priority] as number;
     share.open[priority] = open + 1;
@@ -83,7 +83,6 @@ export class Shares {
     share.open[priority] = (share.open[priority] as number) - 1;
   }
 
-  /** The line whose head is next; undefined when nothing more can start in this plan. */
   next(): Line | undefined {
     for (let share = this.busy.first; share !== undefined; share = this.busy.first) {
       const flow = flowOf(share, this.dueOf);
@@ -93,7 +92,7 @@ export class Shares {
     return undefined;
   }
 
-  /** Nothing more of this flow can start in this plan. */
+  /** Excludes the flow for the rest of this plan. */
   closeFlow(flow: Flow): void {
     if (flow.isClosed) return;
     flow.isClosed = true;
@@ -101,7 +100,7 @@ export class Shares {
     this.closedFlows.push(flow);
   }
 
-  /** Nothing more of this queue can start in this plan. */
+  /** Excludes the queue for the rest of this plan. */
   close(share: QueueShare): void {
     this.busy.remove(share);
     if (share.isClosed || !share.isOpen) return;
@@ -109,12 +108,12 @@ export class Shares {
     this.closed.push(share);
   }
 
-  /** Something of this flow was started that had waited since then. */
+  /** Charges the flow for starting a run that had waited since `sinceMs`. */
   started({ share, priority, isReady }: Flow, sinceMs: number): void {
     (share.groups[priority] as FlowGroup).readySinceMs = isReady ? sinceMs : 0;
     this.front = share.pass;
     share.pass += 1 / (share.queue.settings?.weight ?? 1);
-    // One of which nothing could start is behind by as many starts as there were since.
+    // A blocked priority's pass has fallen behind, so bring it up to date first.
     share.front = Math.max(share.front, share.passes[priority] as number);
     share.passes[priority] = share.front + strideOf(priority);
     if (share.at !== -1) this.busy.place(share);
@@ -127,7 +126,7 @@ export class Shares {
   }
 }
 
-/** Of the priority that is least far the flow with ready executions, or with the earliest due time. */
+/** Picks the priority with the lowest pass, and then its flow with ready executions or the earliest due time. */
 function flowOf({ groups, passes }: QueueShare, dueOf: (place: number) => number): Flow | undefined {
   let best: Flow | undefined;
   for (const { ready, due, readySinceMs } of groups) {

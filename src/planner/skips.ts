@@ -1,5 +1,4 @@
-// Skipped runs in the leader's plans. A skipped due time gets a record of its own, needs no slot, and is never the one that catches up
-// for others (H27).
+// Plans skipped runs. A skipped due time gets its own record, needs no slot, and is never used as a catch-up run (H27).
 
 import { PlanWriter } from "../jobs/items.ts";
 import { awaitsRefresh } from "../jobs/refresh.ts";
@@ -11,7 +10,7 @@ import type { ScheduleBook } from "./schedulebook.ts";
 
 type Span = Parameters<PlanWriter["range"]>;
 
-/** Cuts every range of due times at the job's skips. */
+/** Splits every range of due times at the job's skips. */
 export class SkipAwareWriter extends PlanWriter {
   private readonly state: State;
   private readonly book: ScheduleBook;
@@ -38,15 +37,15 @@ export class SkipAwareWriter extends PlanWriter {
     return this.state.skips.has(job) && this.instants(job).includes(dueMs);
   }
 
-  /** An ordinary due time without a slot: if the skip is undone before this is applied, the run is queued. */
+  /** Writes an ordinary due item without a slot. If the skip is undone before this is applied, the run is queued. */
   skip(job: number, dueMs: number): void {
     const { generation, revision } = this.state.jobs;
     this.due(job, generation[job] as number, revision[job] as number, dueMs, this.book.next(job, dueMs), 0);
   }
 
   /**
-   * Skips what is due but stands behind others that wait, or in a paused queue. These items aren't tracked as in flight: a second copy
-   * is stale, and a lost one is written again.
+   * Records skips for due runs that are stuck behind others or in a paused queue. These items aren't tracked as in flight, because a
+   * duplicate is ignored as stale and a lost one is written again.
    */
   skipWaiting(nowMs: number): void {
     const { state } = this;
@@ -64,7 +63,7 @@ export class SkipAwareWriter extends PlanWriter {
     return skips.of(job).map(({ atMs }) => (atMs === NEXT_RUN ? (jobs.dueAtMs[job] as number) : atMs));
   }
 
-  /** Also cuts at a skip that is no due time any more, because apply can't tell the difference. */
+  /** Also splits at skips that no longer match a due time, because the state machine can't tell the difference. */
   private pieces(span: Span): readonly Span[] {
     const [job, generation, revision, fromMs, toMs, , nextDueMs] = span;
     if (fromMs === toMs || !this.state.skips.has(job)) return [span];

@@ -1,5 +1,5 @@
-// Counts the suspects (jobs/suspects.ts) that each session runs or is about to, so that the planner can keep them apart (H6k).
-// This is the leader's memory only. A new leader finds the running ones in the state when it first has one to place.
+// Counts each session's running and proposed suspects, so that the planner can isolate them (H6k). The counts aren't replicated: a new
+// leader rebuilds them from the state when it first places a suspect.
 
 import type { State } from "../jobs/state.ts";
 import { isSuspect, suspectsMax } from "../jobs/suspects.ts";
@@ -13,9 +13,9 @@ const NONE: Group = { count: 0, mostLosses: 0 };
 export class Suspects {
   private readonly state: State;
   private readonly isProposed: (slot: number) => boolean;
-  /** The session that each was last given to, by slot. Those that have stopped stay until the next count. */
+  /** Maps each suspect's slot to its last assigned session. Stopped runs are pruned at the next count. */
   private started: Map<number, number> | undefined;
-  /** By session, for this plan. */
+  /** Per-session counts, cached for the current plan. */
   private groups: Map<number, Group> | undefined;
 
   constructor(state: State, isProposed: (slot: number) => boolean) {
@@ -23,12 +23,11 @@ export class Suspects {
     this.isProposed = isProposed;
   }
 
-  /** A plan begins. */
   begin(): void {
     this.groups = undefined;
   }
 
-  /** Whether this suspect may run beside those that the node has. */
+  /** Whether the node can take this suspect in addition to those it already has. */
   fits(slot: number, node: NodeRow): boolean {
     const { count, mostLosses } = this.joined(this.counted().get(node.session), slot);
     return count <= suspectsMax(node.slots, mostLosses);

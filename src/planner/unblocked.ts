@@ -1,18 +1,16 @@
-// Owns: who will be due once the results that an entry begins with are applied: those that run after what has completed. They are started
-// by the same entry, so that a chain does not wait for one entry more at each of its links.
-// - It is a guess at what apply does (jobs/apply/dependencies.ts): a wrong one has no effect, and who is released is found due like any
-//   other.
+// Predicts which dependents an entry's results will release, so that the same entry can start them and a chain saves one entry per link. A
+// wrong guess has no effect, and any other released job is found due in the usual way (jobs/apply/dependencies.ts).
 
 import { resultOutcome, type ResultCursor } from "../jobs/items.ts";
 import { countingEnds } from "../definition/spec.ts";
 import type { State } from "../jobs/state.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";
 
-/** A wide fan is told by and by. */
+/** Wider fan-outs are notified gradually, so they aren't predicted. */
 const FEW = 16;
 const FAILURE = countingEnds.indexOf("failure");
 
-/** By the result that the cursor stands on. */
+/** The jobs that the cursor's current result is expected to release. */
 export function releasedBy({ jobs, links, live }: State, { outcome, sequence, token }: ResultCursor): number[] {
   const slot = live.find(sequence);
   const job = slot === 0 || live.token[slot] !== token ? 0 : (live.job[slot] as number);

@@ -1,5 +1,4 @@
-// Which upcoming run a request to skip means, and which of a job's skips still apply. Both need the job's schedule, so the leader works
-// out the first before the log, and the node that answers works out the second.
+// Resolves skip requests to upcoming runs and finds which skips still apply. Both need the schedule, so they run outside the state machine.
 
 import { formatInstant } from "../base/time.ts";
 import { afterEndOf, dueAfterEnd } from "../definition/afterend.ts";
@@ -15,10 +14,9 @@ import { NEXT_RUN, type SkipRow } from "../jobs/tables/skips.ts";
 import { scheduleOfJob } from "../schedule/schedule.ts";
 import { withDays } from "./calendars.ts";
 
-/** The due times that one job has yet to record. */
 class Upcoming {
   readonly isAfterEnd: boolean;
-  /** 0 while it has none. */
+  /** 0 if the job has no due time. */
   readonly dueMs: number;
   protected readonly state: State;
   protected readonly job: number;
@@ -44,7 +42,6 @@ class Upcoming {
     return this.after(Math.max(nowMs, (window?.fromMs ?? 0) - 1));
   }
 
-  /** Whether the window names the run at `atMs`. */
   isIn(window: SkipWindow, atMs: number, nowMs: number): boolean {
     return holds(window, this.timeOf(atMs, nowMs));
   }
@@ -58,7 +55,7 @@ class Upcoming {
     return atMs;
   }
 
-  /** Those whose time is still one of the job's. A time that passed during a pause is not. */
+  /** The skips that still match an upcoming due time. Excludes times that passed during a pause. */
   skips(nowMs: number): SkipRow[] {
     const fromMs = this.dueMs === 0 ? nowMs + 1 : Math.min(this.dueMs, nowMs + 1);
     return this.state.skips.of(this.job).filter(({ atMs }) => atMs === NEXT_RUN || (atMs >= fromMs && this.after(atMs - 1) === atMs));
@@ -70,13 +67,13 @@ class Upcoming {
   }
 }
 
-/** A parent's run is that run of all its copies. It is ahead until the last copy is due, and is shown at the time of the next one. */
+/** A parent's run stands for that run on all copies. It is upcoming until the last copy is due, and shows the next copy's time. */
 class UpcomingOfParent extends Upcoming {
   private readonly times = new CopyTimes(this.state, this.job);
   private readonly copies = this.state.everyNode.copiesOf(this.job);
   private readonly shifts = this.copies.length === 0 ? [-this.times.ownDelayMs] : this.copies.map((copy) => this.times.shiftOf(copy));
 
-  /** The window may hold the schedule's own time, or any time that jitter makes of it. */
+  /** The window may contain either the schedule's nominal time or any jittered version of it. */
   override first(window: SkipWindow | undefined, nowMs: number): number | undefined {
     if (this.isAfterEnd) return this.timeOf(NEXT_RUN, nowMs);
     const passedMs = nowMs - Math.max(...this.shifts);
@@ -174,7 +171,6 @@ function holds({ fromMs, toMs }: SkipWindow, atMs: number | undefined): boolean 
   return atMs !== undefined && atMs >= fromMs && atMs < toMs;
 }
 
-/** Undefined for a job without skips. */
 export function skippingOf(state: State, job: number): Skipping | undefined {
   if (!state.skips.has(job)) return undefined;
   const { clockMs } = state;

@@ -1,23 +1,23 @@
-// Owns: which items of the wheel stand in a line, as links between places. As many places are in use as items wait: each job that ever
-// was due would cost the leader twelve bytes for good if its own number were its place.
+// A pool of linked-list nodes ("places") for waiting items. Indexing by job number instead would permanently cost the leader twelve bytes
+// for every job that was ever due.
 
 import { mix32 } from "../base/checksum.ts";
 import { NumberIndex } from "../jobs/tables/numberindex.ts";
 
 export class Places {
-  /** By place: the item, its line, and the neighbours in it. */
+  /** Indexed by place: the item, its line, and the next and previous places. */
   readonly item: Uint32Array;
   readonly line: Uint32Array;
   readonly after: Uint32Array;
   readonly before: Uint32Array;
   private readonly hash: Uint32Array;
   private readonly index: NumberIndex;
-  /** The first place that is free again; each names the next one in `after`. And the first that was never used. */
+  /** The head of the free list, which is linked through `after`, and the first place that has never been used. */
   private free = 0;
   private unused = 1;
   private asked = 0;
 
-  /** Memory that is not used is not taken from the system. */
+  /** The OS only commits the pages that are actually touched. */
   constructor(items: number) {
     this.item = new Uint32Array(items + 1);
     this.line = new Uint32Array(items + 1);
@@ -27,7 +27,7 @@ export class Places {
     this.index = new NumberIndex(this.hash);
   }
 
-  /** 0 for one that stands nowhere. */
+  /** Returns the item's place, or 0 if it isn't in any line. */
   of(item: number): number {
     this.asked = item;
     return this.index.find(mix32(item), this.isAsked);

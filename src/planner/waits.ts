@@ -1,5 +1,4 @@
-// Owns: how many are due and wait, by queue and by what they wait for: a summary of the lines (lines.ts), for people.
-// - Lines are walked, not who stands in them: a look costs the same whether a hundred or a million wait for the same.
+// Counts waiting runs by queue and reason, for display. It iterates over lines, not items, so a long backlog costs no more to count.
 
 import { needOf, type WorkerNeed } from "../jobs/views/demand.ts";
 import { obstacleReason, rightNodes } from "../jobs/views/waiting.ts";
@@ -17,7 +16,6 @@ import { readyNodeOf } from "../jobs/everynode.ts";
 type Counted = QueueWaits & { count: number; oldestDueAtMs: number; readonly reasons: Partial<Record<WaitReason, number>> };
 type Waiting = { readonly count: number; readonly reason: WaitReason; readonly dueAtMs: number };
 type Queues = Map<QueueRow, Counted>;
-/** In all, and by namespace. */
 type Sums = { readonly queues: Queues; readonly spaces: Map<Space, Queues> };
 
 export function waitsIn(state: State, lines: Lines, nowMs: number): Waits {
@@ -65,7 +63,7 @@ function byName(queues: Queues): Record<string, QueueWaits> {
 
 type Add = (space: Space, queue: QueueRow, one: Waiting) => void;
 
-/** Of those whose job is full, and of jobs of the first version, the line does not tell where they are. The first ones stand for all. */
+/** Extrapolates from the first items, for lines that don't determine a namespace: parked runs, and jobs from state version 1. */
 function countEach(state: State, lines: Lines, line: Standing, reason: WaitReason, add: Add): void {
   const times = Math.max(1, line.count / limits.parkedCountedMax);
   for (const item of lines.firstOf(line, limits.parkedCountedMax)) {

@@ -1,12 +1,11 @@
-// Owns: how a node knows that nothing is appended, by the heartbeats that it sends or hears, and what follows. A leader beats less often,
-// and silence is taken for longer than usual to mean nothing, by as much as the beats are further apart.
-// - Followers are patient before their leader is slower than they would be used to: they need fewer beats for it.
-// (K2) With the next entry all is as before, at once.
-// - Members of the first version have no such patience: while there may be one, a leader keeps to what they are used to.
+// Slows down heartbeats while the log is idle, and extends the followers' election timeout to match.
+// - Followers extend their timeout after fewer idle heartbeats than the leader needs to reach its slowest rate.
+// - Version 1 members don't extend it, so the leader avoids the slowest rate while there may be one.
+// (K2) The next entry immediately restores normal timing.
 
 import type { RaftOptions } from "./types.ts";
 
-/** Heartbeats without a new entry between them. */
+/** Thresholds, in consecutive heartbeats without a new entry. */
 const CALM_BEATS = 10;
 const RESTING_BEATS = 20;
 
@@ -16,13 +15,13 @@ export class Quiet {
   private lastIndex = 0;
   private beats = 0;
 
-  /** One more heartbeat is sent or was heard, and the own log ends there. */
+  /** Records a heartbeat that was sent or received. `lastIndex` is the end of this node's log. */
   beat(lastIndex: number): void {
     this.beats = lastIndex === this.lastIndex ? this.beats + 1 : 0;
     this.lastIndex = lastIndex;
   }
 
-  /** From one heartbeat to the next: a part of the shortest time after which somebody stands for election. */
+  /** The heartbeat interval. When idle, it is a fraction of the minimum election timeout. */
   periodMs({ heartbeatMs, electionTimeoutMs, arePatient = () => true }: Rhythm): number {
     if (this.beats > RESTING_BEATS && arePatient()) return electionTimeoutMs / 2;
     return this.beats > CALM_BEATS ? electionTimeoutMs / 4 : heartbeatMs;

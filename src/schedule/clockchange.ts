@@ -1,17 +1,17 @@
-// Owns: the next change of the clocks that a schedule meets, for people who check when it is due. What becomes of its times is cron.ts's.
+// Describes a schedule's next DST transition, for previews.
 
 import { timezoneOf } from "./schedule.ts";
 import type { DueTimes } from "./next.ts";
 import type { ScheduleSpec } from "../definition/spec.ts";
 import { localText, zoneOf } from "./zone.ts";
 
-/** Zones that change their clocks do so once in two years at least. */
+/** A zone that observes DST has at least one transition every two years. */
 const FARTHEST_SECONDS = 2 * 366 * 86_400;
 
-/** `minutes`: by how many the clocks go forward, less than 0 for back. `nextMs`: when the schedule is due first from then on. */
+/** `minutes` is how far the clocks go forward (negative for back). `nextMs` is the first due time from the transition on. */
 export type DstTransition = { readonly atMs: number; readonly minutes: number; readonly nextMs: number; readonly text: string };
 
-/** Undefined where its clocks do not change, or it is not due any more by then. */
+/** Undefined if the zone has no upcoming transition, or the schedule ends before it. */
 export function nextClockChange(spec: ScheduleSpec, schedule: DueTimes, afterMs: number): DstTransition | undefined {
   const timezone = timezoneOf(spec);
   const zone = zoneOf(timezone);

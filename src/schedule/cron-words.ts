@@ -6,7 +6,7 @@ import type { CronFields } from "./fields.ts";
 
 const MONTHS = "January February March April May June July August September October November December".split(" ");
 const NTHS = ["first", "second", "third", "fourth", "fifth"];
-/** More times of the day than these are told by their rule. */
+/** Beyond this many times of day, the pattern is described instead of listing each time. */
 const TIMES_MAX = 6;
 
 export function cronInWords({ seconds, minutes, hours, months, rules }: CronFields): string {
@@ -51,7 +51,7 @@ function unitsText(values: readonly number[], size: number, unit: string): strin
   return `${unit}${values.length === 1 ? "" : "s"} ${listed(values, String)}`;
 }
 
-/** From a minute of the first hour to one of the last; "" for the whole day. */
+/** For example, " from 09:00 to 17:59". Returns "" for the whole day. */
 function hoursText(hours: readonly number[], lastMinute: number, firstMinute = 0): string {
   if (hours.length === 24) return "";
   const first = hours[0] as number;
@@ -66,13 +66,12 @@ export function clock(hour: number, minute: number, second: number): string {
   return parts.map((part) => String(part).padStart(2, "0")).join(":");
 }
 
-/** The distance of values that go round evenly, beginning with 0. */
+/** The step between the values, if they start at 0 and divide the cycle evenly. */
 function stepOf(values: readonly number[], size: number): number | undefined {
   const step = size / values.length;
   return values.every((value, at) => value === at * step) ? step : undefined;
 }
 
-/** Both day fields: what restricts, and how the two go together. */
 function daysText(rules: DayRules): string {
   const [dates, weekdays] = [datesText(rules), weekdaysText(rules)];
   if (dates === "" || weekdays === "") return rules.both ? dates + weekdays : "";
@@ -123,7 +122,7 @@ function bitsOf(mask: number): number[] {
   return Array.from({ length: 31 }, (_, bit) => bit).filter((bit) => (mask & (1 << bit)) !== 0);
 }
 
-/** "1st, 5th to 8th and 20th": three in a row or more are a range. */
+/** Three or more consecutive values become a range, as in "1st, 5th to 8th and 20th". */
 function listed(values: readonly number[], textOf: (value: number) => string): string {
   const texts: string[] = [];
   for (let from = 0, to = 0; from < values.length; from = to) {

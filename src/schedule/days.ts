@@ -1,19 +1,19 @@
-// Owns: which days of a month match the two day fields of a cron expression, laid out for every month that there can be. A month has one of
-// four lengths and begins on one of seven weekdays, so that 28 masks say all; bit d - 1 of a mask stands for its day d.
+// Precomputes which days of a month match a cron expression's two day fields. A month has one of four lengths and starts on one of seven
+// weekdays, so 28 masks cover every case. Bit d - 1 stands for day d.
 
-/** What both fields ask for. Dates: bit d - 1 for the d-th. Weekdays: bit 0 for Sunday. Counted from the end: bit 0 for the last day. */
+/** Both day fields as bit masks. Bit 0 is the 1st for dates, Sunday for weekdays, and the last day when counting from the end. */
 export type DayRules = {
   readonly dates: number;
   readonly fromEnd: number;
-  /** The weekday that is nearest to such a day, within the month. */
+  /** Matches the weekday (Monday to Friday) nearest to each of these dates, within the same month. */
   readonly nearDates: number;
   readonly nearFromEnd: number;
   readonly weekdays: number;
-  /** The last of their kind in the month. */
+  /** Weekdays that match only on their last occurrence in the month. */
   readonly lastWeekdays: number;
-  /** Weekdays that match within a part of the month only, as the second Monday does within its second seven days. */
+  /** Weekdays that match only in part of the month. For example, the second Monday is a Monday within days 8 to 14. */
   readonly partly: readonly { readonly weekdays: number; readonly within: number }[];
-  /** Date and weekday must both match; else one is enough. */
+  /** If true, both the date and the weekday must match. Otherwise, either is enough. */
   readonly both: boolean;
 };
 
@@ -23,17 +23,16 @@ const SHORTEST = 28;
 const SHAPES = 28;
 
 // oxfmt-ignore
-/** Nothing at all. */
 export const noDays: DayRules = {
   dates: 0, fromEnd: 0, nearDates: 0, nearFromEnd: 0, weekdays: 0, lastWeekdays: 0, partly: [], both: false,
 };
 
-/** The place of a month's mask: by its length, and the weekday of its first day (0 = Sunday). */
+/** The index of a month's mask, given its length and the weekday that it starts on (0 = Sunday). */
 export function shapeOf(length: number, first: number): number {
   return (length - SHORTEST) * 7 + first;
 }
 
-/** The n-th seven days of a month, as a mask of days. */
+/** A mask of the month's n-th block of seven days. */
 export function sevenDays(n: number): number {
   return everyWeekday << (7 * (n - 1));
 }
@@ -63,7 +62,7 @@ function nearestWorkday(date: number, length: number, first: number): number {
   return date;
 }
 
-/** Weekdays laid out over a month whose first day has the weekday given. */
+/** Expands a weekday mask to a mask of days, for a month that starts on weekday `first`. */
 function everyWeek(weekdays: number, first: number): number {
   const week = ((weekdays >>> first) | (weekdays << (7 - first))) & everyWeekday;
   return week | (week << 7) | (week << 14) | (week << 21) | (week << 28);

@@ -1,16 +1,15 @@
-// Owns: cron texts of other schedulers that would mean something else here: they are refused, with the right spelling. What means the same
-// everywhere is simply read (expression.ts).
+// Rejects other schedulers' cron syntax where it would mean something different in Pawl, and suggests the right spelling.
 
 import { weekdayNames } from "./holidays.ts";
 import { cronFieldsIn, onceIn, rateIn, respelled, weekdaysByName, type Respelled } from "./quartz.ts";
 
 type Refused = (reason: string) => Error;
 
-/** A number that names a weekday; not the week behind a #, nor a step. */
+/** Matches a weekday number, but not the week after a # or a step. */
 const DAY_NUMBER = /(^|[,-])(\d)/g;
 const LOCAL = "; if you set timezone, leave out the Z";
 
-/** `fields` as they are written, of whatever number. */
+/** `fields` hasn't been validated and can have any length. */
 export function refuseDialect(expression: string, fields: readonly string[], refused: Refused): void {
   const [rate, once, wrapped] = [rateIn(expression), onceIn(expression), cronFieldsIn(expression)];
   const isNoCron = `${JSON.stringify(expression)} isn't a cron expression`;
@@ -36,7 +35,7 @@ export function refuseDialect(expression: string, fields: readonly string[], ref
   }
 }
 
-/** Minutes first, a year last, and Sunday is 1. */
+/** EventBridge puts minutes first and the year last, and numbers Sunday as 1. */
 function asAmazonHasIt(fields: readonly string[]): string {
   if (fields.length !== 6) return `Amazon EventBridge's cron() has 6 fields, but this has ${fields.length}; write one like 0 9 * * MON-FRI`;
   return `this is Amazon EventBridge's format, with minutes first and the year last; ${inPawl(respelled(fields))}`;
@@ -49,10 +48,7 @@ function inPawl({ cron, start, end, years }: Respelled): string {
   return bounds.length === 0 ? here : `${here} with ${bounds.join(" ")}${LOCAL}`;
 }
 
-/**
- * Refuses numbers of weekdays beside a "?" where those who write one disagree: to Quartz Sunday is 1, to cron 0. `meaning` is what a field
- * says here.
- */
+/** Rejects weekday numbers that a "?" makes ambiguous: Sunday is 1 in Quartz but 0 in cron. `meaning` gives Pawl's reading. */
 export function refuseUnclearDays(weekday: string, meaning: (text: string) => string, refused: Refused): void {
   if (!/(^|[,-])[1-7]/.test(weekday) || /(^|[,-])0/.test(weekday)) return;
   const toQuartz = weekday.replace(DAY_NUMBER, (_, before: string, day: string) => `${before}${Number(day) - 1}`);

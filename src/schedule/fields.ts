@@ -1,5 +1,4 @@
-// Owns: what a cron expression says once it is read, whichever reading it was: firstreading.ts and expression.ts make it of texts,
-// matcher.ts finds times by it.
+// A parsed cron expression.
 
 import type { DayRules } from "./days.ts";
 
@@ -11,7 +10,7 @@ export type CronFields = {
   /** 1 to 12. */
   readonly months: readonly number[];
   readonly rules: DayRules;
-  /** The rules laid out, of days.ts. */
+  /** The day masks that days.ts precomputes from `rules`. */
   readonly days: Int32Array;
   readonly elapsed: boolean;
 };
@@ -19,19 +18,19 @@ export type CronFields = {
 const LONG_MONTHS = [1, 3, 5, 7, 8, 10, 12];
 
 /**
- * An expression follows elapsed time if an item of its minute or hour field is `*`, `?` or has a step (`*\/5`, `10-40/10`, `5/15`).
- * Numbers, lists and ranges without a step (`0,30`, `1-5`) are fixed times of the day. Seconds decide nothing.
+ * An expression follows elapsed time if its minute or hour field contains `*`, `?` or a step. Plain numbers, lists and ranges are fixed
+ * times of day. The seconds field has no effect on this.
  */
 export function elapses(minute: string, hour: string): boolean {
   return /[*?/]/.test(minute + hour);
 }
 
-/** One bit for each value, counted from the lowest that there can be. */
+/** Builds a bit mask in which bit 0 stands for `lowest`. */
 export function maskOf(values: readonly number[], lowest: number): number {
   return values.reduce((mask, value) => mask | (1 << (value - lowest)), 0);
 }
 
-/** Whether both are due at the same times, always and in every zone. */
+/** Whether two expressions always have the same due times, in every time zone. */
 export function sameTimes(a: CronFields, b: CronFields): boolean {
   const isSame = (one: readonly number[], other: readonly number[]): boolean =>
     one.every((value) => other.includes(value)) && other.every((value) => one.includes(value));

@@ -1,8 +1,7 @@
-// Owns: what cron texts mean that are stored without a mark: all those of the first version of the state, whatever stands in them. What is
-// new is read by expression.ts.
-// - It never changes: every leader reads a stored text alike (H14). It reads all that was ever taken, also what made no sense.
-// - Of two day fields that are restricted one is enough; only `*` and `?` alone restrict nothing.
-// - What it does not read was refused then: no list names a value twice, no range passes the end, names have three letters.
+// The legacy cron parser, for expressions stored without a version mark, as in state version 1. New ones go through expression.ts.
+// - It must never change, because every leader must read stored text the same way (H14), even nonsense that was once accepted.
+// - If both day fields are restricted, either may match. Only a bare `*` or `?` is unrestricted.
+// - It rejects what version 1 rejected: duplicate values, ranges past the end, and names that aren't three letters long.
 
 import { dayMasks, everyDate, everyWeekday, noDays, sevenDays, type DayRules } from "./days.ts";
 import { elapses, maskOf, type CronFields } from "./fields.ts";
@@ -27,7 +26,7 @@ export const firstAliases: ReadonlyMap<string, string> = new Map([
   ["@weekends", "0 0 * * 0,6"],
 ]);
 
-/** The fields of a normalised text; undefined where it was refused. */
+/** Parses a normalized expression. Returns undefined if version 1 rejected it. */
 export function firstReading(text: string): CronFields | undefined {
   const raw = (firstAliases.get(text) ?? text).split(" ");
   if (raw.length === 5) raw.unshift("0");
@@ -78,7 +77,7 @@ function rulesOf(date: string, weekday: string, months: readonly (number | strin
   };
 }
 
-/** 0 for what is no part of a month. */
+/** Returns 0 if `nth` isn't a valid week of the month. */
 function partOf(nth: number): number {
   return nth >= 1 && nth <= 5 ? sevenDays(nth) : 0;
 }
@@ -91,7 +90,7 @@ function isAny(field: string): boolean {
   return field === "*" || field === "?";
 }
 
-/** Each three letters became a number, wherever they stood. */
+/** Replaces three-letter names with numbers anywhere in the field, as version 1 did. */
 function numbered(field: string, names: readonly string[], lowest: number): string {
   return field.replace(/[a-z]{3}/gi, (name) => {
     const at = names.indexOf(name.toLowerCase());
@@ -99,7 +98,7 @@ function numbered(field: string, names: readonly string[], lowest: number): stri
   });
 }
 
-/** Undefined when a value is named twice. */
+/** Returns undefined if there are duplicates. */
 function once(values: Values): Values {
   return values === undefined || new Set(values).size < values.length ? undefined : values;
 }
@@ -108,7 +107,7 @@ function numbersIn(values: readonly (number | string)[]): number[] {
   return values.filter((value) => typeof value === "number");
 }
 
-/** The values of a field, in which texts with an L stand as they are; undefined where one makes no sense. */
+/** Expands a field to its values, leaving items with an L as strings. Returns undefined if any item is invalid. */
 function valuesOf(field: string, index: number): Values {
   const [lowest, highest] = [LOWEST[index] as number, HIGHEST[index] as number];
   if (!(index === 3 || index === 5 ? /^[?,*\dL/-]+$/ : /^[?,*\d/-]+$/).test(field)) return undefined;
@@ -129,7 +128,7 @@ function valuesOf(field: string, index: number): Values {
   return values;
 }
 
-/** A range of weekdays that ends with 7 names Sunday by both its numbers. */
+/** A weekday range that ends with 7 includes Sunday as both 0 and 7. */
 function range(from: number, to: number, step: number, ofWeekdays: boolean): number[] {
   const values = ofWeekdays && to % 7 === 0 && (to - from) % step === 0 && from !== 0 ? [0] : [];
   for (let value = from; value <= to; value += step) values.push(value);

@@ -1,16 +1,9 @@
-// Owns: a schedule without its due times on days off, or with these moved to a working day. Days off are the dates of a calendar and the
-// days of its weekend; which calendar a job names, and where that is kept, is not known here.
-//
-// Called so: `aroundHolidays(compileSchedule(spec), timezone, calendarDays(dates, weekend), onHoliday)` is a Schedule like any other.
-//
-// Invariants
-//  D1 A due time on a working day stays as it is. One on a day off is left out ("skip"), or comes at the same local time of the nearest
-//     working day after it ("next") or before it ("previous"). Two that meet are one. A cron schedule's local times are moved first, and
-//     its DST rules (cron.ts) then apply to the day on which they land. For an interval, a local time that is skipped there is the end
-//     of the gap, and one that comes twice is the first.
-//  D2 Days are those of the zone, from midnight to midnight.
-//  D3 Each question is answered in bounded time, whatever the calendar takes away: nothing is searched later than scheduleHorizonYears, and
-//     a day off is never looked at second by second.
+// Wraps a schedule to skip or move the due times that fall on a calendar's holidays and weekends.
+// (D1) Due times on working days are unchanged. Others are dropped ("skip"), or move to the same local time on the "next" or "previous"
+//      working day, where duplicates merge. Cron times move first, and then follow the DST rules (cron.ts) of their new day. For intervals,
+//      a time in a DST gap moves to the end of the gap, and a repeated time uses its first occurrence.
+// (D2) Days run from midnight to midnight in the schedule's time zone.
+// (D3) Every query takes bounded time: searches stop at scheduleHorizonYears, and never step through a day off second by second.
 
 import { limits } from "../limits.ts";
 import { DAY_SECONDS } from "./civil.ts";
@@ -27,12 +20,12 @@ export type WeekdayName = (typeof weekdayNames)[number];
 
 const DAY_MS = DAY_SECONDS * 1000;
 const HORIZON_DAYS = limits.scheduleHorizonYears * 366;
-/** 1900-01-01 and 9900-01-01, between which zones are known. */
+/** The range that time zone lookups support: 1900-01-01 to 9900-01-01. */
 const EARLIEST_MS = -2_208_988_800_000;
 const LATEST_MS = 250_249_132_800_000;
 const THURSDAY = 4;
 
-/** `dates` like 2026-12-25, `weekend` of weekdayNames. */
+/** `dates` look like 2026-12-25, and `weekend` holds values from `weekdayNames`. */
 export function calendarDays(dates: Iterable<string>, weekend: Iterable<string>): CalendarDays {
   return {
     dates: new Set(Array.from(dates, (date) => Date.parse(`${date}T00:00:00Z`) / DAY_MS)),
@@ -40,7 +33,7 @@ export function calendarDays(dates: Iterable<string>, weekend: Iterable<string>)
   };
 }
 
-/** The same for who tells people of them. */
+/** Like `calendarDays`, but keeps the holidays' names for display. */
 export function namedCalendarDays(
   dates: readonly { readonly date: string; readonly name?: string | undefined }[],
   weekend: Iterable<string>,
@@ -55,7 +48,7 @@ export function namedCalendarDays(
   };
 }
 
-/** A day off on which something would be due, and the working day to which that is moved; both counted from 1970-01-01. */
+/** A day off that has due times, and the working day that they move to. Both are in days since 1970-01-01. */
 export type DayOff = { readonly day: number; readonly to: number | undefined };
 
 export type AroundHolidays = DueTimes & Pick<WorkingDays, "daysOff">;
@@ -77,7 +70,7 @@ export class WorkingDays implements DueTimes {
   private readonly zone: Zone;
   private readonly days: CalendarDays;
   private readonly onHoliday: HolidayPolicy;
-  /** The answer to the latest question answers every later one before it (C5 of cron.ts). */
+  /** Caches the last result, which is valid for any query in [askedMs, untilMs) (cron.ts, C5). */
   private askedMs = 0;
   private untilMs = 0;
   private answerMs: number | undefined;
@@ -92,7 +85,7 @@ export class WorkingDays implements DueTimes {
   nextAfter(afterMs: number): number | undefined {
     if (afterMs >= this.askedMs && afterMs < this.untilMs) return this.answerMs;
     const fromMs = Math.max(afterMs, EARLIEST_MS);
-    // The horizon is the same for all questions of a day, so that "none" answers them all.
+    // All queries on one day share a horizon, so an empty result can be cached for the whole day.
     const dayMs = Math.floor(fromMs / DAY_MS) * DAY_MS;
     const limitMs = Math.min(dayMs + HORIZON_DAYS * DAY_MS, LATEST_MS);
     const foundMs = this.onHoliday === "skip" ? this.firstKept(fromMs, limitMs) : this.firstMoved(fromMs, limitMs);
@@ -102,7 +95,7 @@ export class WorkingDays implements DueTimes {
     return this.answerMs;
   }
 
-  /** The days off that change what is due after `afterMs` and up to `lastMs`, in their order, `most` at most. */
+  /** Returns up to `most` days off that affect due times in (afterMs, lastMs], in order. */
   daysOff(afterMs: number, lastMs: number, most: number): DayOff[] {
     const working = this.workingDay(this.dayOf(afterMs), 1);
     const isMovedHere = this.onHoliday === "next" && working !== undefined && this.movedTo(working, afterMs) !== Number.POSITIVE_INFINITY;
@@ -131,7 +124,7 @@ export class WorkingDays implements DueTimes {
     return undefined;
   }
 
-  /** Goes from one working day that has due times, own or moved ones, to the next. Only the first may have none after `afterMs`. */
+  /** Steps through working days that have their own or moved due times. Only the first can lack one after `afterMs`. */
   private firstMoved(afterMs: number, limitMs: number): number | undefined {
     let working = this.workingDay(this.dayOf(afterMs), 1);
     while (working !== undefined) {
@@ -152,7 +145,7 @@ export class WorkingDays implements DueTimes {
     return dueMs !== undefined && this.dayOf(dueMs) === day ? dueMs : Number.POSITIVE_INFINITY;
   }
 
-  /** The first of the due times that come to a working day from the days off beside it. */
+  /** The first due time that moves to this working day from the adjacent days off. */
   private movedTo(working: number, afterMs: number): number {
     const sources = this.sourcesOf(working);
     const fromTime = this.dayOf(afterMs) < working ? 0 : this.unseenAfter(afterMs) - working * DAY_MS;
@@ -166,7 +159,7 @@ export class WorkingDays implements DueTimes {
     return earliest === Number.POSITIVE_INFINITY ? earliest : instantOfLocal(working * DAY_MS + earliest, this.zone.name);
   }
 
-  /** The first local time since midnight, from `fromTime` on, at which something is due on a day. Local time may go back meanwhile. */
+  /** The day's earliest due time at or after `fromTime`, as a local time of day. Allows for clocks going back that day. */
   private timeOn(day: number, fromTime: number): number {
     let earliest = Number.POSITIVE_INFINITY;
     const endMs = this.startOf(day + 1);
@@ -182,19 +175,19 @@ export class WorkingDays implements DueTimes {
     return earliest;
   }
 
-  /** The first local time whose instant is after this one: of local times that come twice, the first pass counts. */
+  /** The first local time that hasn't occurred by `atMs`. A time repeated by DST counts at its first occurrence. */
   private unseenAfter(atMs: number): number {
     const { start, offset, shiftAtStart } = this.zone.periodAt(Math.floor(atMs / 1000));
     return Math.max(atMs + offset * 1000 + 1, shiftAtStart < 0 ? (start + offset - shiftAtStart) * 1000 : 0);
   }
 
-  /** The days whose due times come to a working day: itself and the days off before or after it. */
+  /** The days whose due times land on this working day: the day itself, and the days off before or after it. */
   private sourcesOf(working: number): { readonly first: number; readonly last: number } {
     if (this.onHoliday === "next") return { first: (this.workingDay(working - 1, -1) ?? working - 1) + 1, last: working };
     return { first: working, last: (this.workingDay(working + 1, 1) ?? working + 1) - 1 };
   }
 
-  /** The nearest working day from `day` on, this one too; undefined if there is none for longer than any schedule is looked at. */
+  /** The nearest working day in the direction of `step`, including `day` itself. Undefined if there is none within the horizon. */
   private workingDay(day: number, step: 1 | -1): number | undefined {
     for (let days = 0; days <= HORIZON_DAYS; days++) {
       const each = day + days * step;
@@ -207,7 +200,6 @@ export class WorkingDays implements DueTimes {
     return Math.floor((atMs + this.zone.periodAt(Math.floor(atMs / 1000)).offset * 1000) / DAY_MS);
   }
 
-  /** The instant at which a day begins in the zone. */
   private startOf(day: number): number {
     return instantOfLocal(day * DAY_MS, this.zone.name);
   }

@@ -1,6 +1,6 @@
-// Owns: what every kind of schedule answers. What a schedule says is in definition/spec.ts.
+// The interface that every kind of schedule implements.
 
 export interface DueTimes {
-  /** The first due time strictly after `afterMs` (milliseconds since 1970 UTC), undefined if there is none. */
+  /** The first due time strictly after `afterMs`, in epoch milliseconds. */
   nextAfter(afterMs: number): number | undefined;
 }

@@ -1,5 +1,4 @@
-// Reads a schedule that is typed in English: "weekdays at 9:30", "in 2 hours". The result is an ordinary schedule in the API's words, so
-// a phrase is never stored and the grammar (phrases/) can grow. Everything that words.ts shows can be read back.
+// Parses English schedules such as "weekdays at 9:30", including all that words.ts prints. Phrases aren't stored, so the grammar can grow.
 
 import { formatDuration, formatInstant } from "../base/time.ts";
 import { limits } from "../limits.ts";
@@ -21,17 +20,17 @@ export type PhraseSchedule = PhraseRule & {
 };
 
 export type PhraseContext = {
-  /** A zone that was given beside the phrase. The phrase can't name another one. */
+  /** A time zone that was given separately. The phrase must not name a different one. */
   readonly timezone?: string | undefined;
-  /** The zone to use if neither names one, such as the one that the job has now. */
+  /** The fallback time zone, such as the job's current one. */
   readonly usualZone?: string | undefined;
-  /** Without it, relative times are refused. */
+  /** Required for relative times such as "in 2 hours". */
   readonly nowMs?: number | undefined;
 };
 
 const DAY_MS = 86_400_000;
 const BOUNDS = ["start", "end", "jitterMs", "runsMax", "calendar", "once"] as const;
-/** As `pawl job ls` shows a schedule: an expression, and its zone. */
+/** A cron expression with an optional time zone, as `pawl job ls` prints it. */
 const CRON = /^(@(?!reboot)\w+|(?:[\d*?][^ :]* ){2}(?:\S+ ){2,3}?[\w*?#,/-]+?)(?: (UTC|[A-Za-z]+(?:\/[A-Za-z][\w+-]*)+))?$/;
 
 /** Throws PawlError "invalid", naming the words that it can't read. */
@@ -42,7 +41,7 @@ export function readPhrase(phrase: string, context: PhraseContext = {}): PhraseS
     .split(";")
     .map((part) => part.trim().replace(/\s+/g, " "))
     .filter((part) => part !== "");
-  // Refused before they are read: hundreds of parts would hold up the node.
+  // Check the count before parsing, because hundreds of parts would stall the node.
   const most = limits.schedulesPerJobMax;
   if (texts.length > most + BOUNDS.length) throw unreadable(`it has ${texts.length} parts, and a job can have up to ${most} schedules`);
   const crons = texts.map((text) => CRON.exec(text));
@@ -82,7 +81,7 @@ function isRule(stated: Stated): boolean {
   return ruleFields(stated).length > 0;
 }
 
-/** A schedule without fixed times. */
+/** Handles the schedules that have no fixed times: "at boot" and "after each run ends". */
 function untimedOf(parts: readonly Stated[], hasCron: boolean): PhraseSchedule | undefined {
   if (parts.some(({ atBoot }) => atBoot)) {
     if (hasCron || parts.flatMap(Object.keys).length > 1) throw unreadable('"at boot" can\'t be combined with anything else');

@@ -1,22 +1,21 @@
-// Owns: what people must know of due times that they are shown before there is a job: which of them its calendar has left out or moved, and
-// that the id of the job decides them.
+// Notes for schedule previews: which due times the calendar skipped or moved, and whether the times depend on the job's id.
 
 import { aroundHolidays, type DayOff } from "./holidays.ts";
 import { compileSchedule, timezoneOf } from "./schedule.ts";
 import type { CalendarDays, ScheduleSpec } from "../definition/spec.ts";
 import { localText } from "./zone.ts";
 
-/** Whose times are shown where an H stands for a number, and nobody has said for which job. */
+/** The job id used to preview an H expression when the caller gives none. */
 export const EXAMPLE_ID = "example";
 export const exampleNote = `H depends on the job's ID; these times are for a job named "${EXAMPLE_ID}"; set job_id to see yours`;
 
 const DAY_MS = 86_400_000;
 const DAYS_TOLD = 5;
-/** What is due later is not looked at for days off. */
+/** How far ahead to look for days off. */
 const LOOKED_MS = 366 * DAY_MS;
 const DATE_CHARS = "Fri 2026-12-25".length;
 
-/** `lastMs`: the last due time that is shown, if there is one. Undefined where the calendar changes none up to then. */
+/** `lastMs` is the last due time in the preview, if any. Returns undefined if the calendar changes nothing up to then. */
 export function daysOffNote(spec: ScheduleSpec, afterMs: number, lastMs: number | undefined): string | undefined {
   if (spec.kind !== "any" || spec.calendar === undefined) return undefined;
   const {
@@ -39,7 +38,7 @@ export function daysOffNote(spec: ScheduleSpec, afterMs: number, lastMs: number 
   return `${way} because of days off in ${name}: ${told.join(", ")}${sorted.length > DAYS_TOLD ? " and others" : ""}`;
 }
 
-/** "Fri 2026-12-25 (Christmas) to Mon 2026-12-28". */
+/** For example, "Fri 2026-12-25 (Christmas) to Mon 2026-12-28". */
 function dayText({ day, to }: DayOff, { names }: CalendarDays): string {
   const name = names?.get(day);
   return `${dateText(day)}${name === undefined ? "" : ` (${name})`}${to === undefined ? "" : ` to ${dateText(to)}`}`;

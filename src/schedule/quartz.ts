@@ -1,5 +1,5 @@
-// Respells the cron expressions of Quartz and Amazon EventBridge, which number weekdays from Sunday = 1 and end with a year.
-// Pawl has no year field: consecutive years become a start and an end.
+// Translates Quartz and Amazon EventBridge cron expressions, which number weekdays from Sunday = 1 and end with a year. Pawl has no year
+// field, so consecutive years become a start and an end.
 
 import { weekdayNames } from "./holidays.ts";
 
@@ -9,34 +9,34 @@ export type Respelled = { readonly cron: string; readonly start?: string; readon
 const [FIRST_YEAR, LAST_YEAR] = [1970, 2199];
 const RATE = /^rate\(\s*(\d+) (minute|hour|day)s?\s*\)$/i;
 
-/** `fields` end with day of month, month, day of week and year. Those before them stay as they are, apart from a step without a start. */
+/** The last two `fields` are the weekday and the year. The others are kept, except that "?" and a bare step get a star. */
 export function respelled(fields: readonly string[]): Respelled {
   const [year = "*", weekday = "*"] = fields.toReversed();
   const others = fields.slice(0, -2).map((field) => field.replace(/^\?$/, "*").replace(/^\//, "*/"));
   return { cron: [...others, weekdaysByName(weekday)].join(" "), ...windowOf(year) };
 }
 
-/** "MON-FRI" from "2-6". */
+/** Converts "2-6" to "MON-FRI". */
 export function weekdaysByName(field: string): string {
   if (field === "?") return "*";
   if (field.toUpperCase() === "L") return "SAT";
-  // A step without an end stops at Saturday there, but would reach Sunday here.
+  // An open-ended step stops at Saturday in Quartz, but would reach Sunday in Pawl.
   const closed = field.replace(/(^|,)([1-7]|[a-z]{3})\/(?=\d)/gi, "$1$2-7/");
   return closed.replace(/(^|[,-])([1-7])(?!\d)/g, (_, before: string, day: string) => `${before}${weekdayNames[Number(day) - 1]}`);
 }
 
-/** "5m" from "rate(5 minutes)". */
+/** Converts "rate(5 minutes)" to "5m". */
 export function rateIn(expression: string): string | undefined {
   const [, count, unit] = RATE.exec(expression) ?? [];
   return unit === undefined ? undefined : `${count}${unit.charAt(0).toLowerCase()}`;
 }
 
-/** The local time in "at(2027-01-05T09:00:00)". */
+/** Extracts the local time from "at(2027-01-05T09:00:00)". */
 export function onceIn(expression: string): string | undefined {
   return /^at\((\d{4}-\d\d-\d\dT\d\d:\d\d(?::\d\d)?)\)$/i.exec(expression)?.[1];
 }
 
-/** The fields in "cron(0 12 * * ? *)". */
+/** Extracts the fields from "cron(0 12 * * ? *)". */
 export function cronFieldsIn(expression: string): string[] | undefined {
   return /^cron\((.*)\)$/i.exec(expression)?.[1]?.trim().split(/\s+/);
 }

@@ -1,4 +1,4 @@
-// Owns: what is said of a schedule that was stored under the first reading and would be another one if it were saved again.
+// Warns about a cron expression that was stored under the legacy parser and would change meaning if it were saved again.
 
 import { PawlError } from "../base/errors.ts";
 import { parseFields } from "./expression.ts";
@@ -6,10 +6,9 @@ import { sameTimes } from "./fields.ts";
 import { fieldsOf } from "./schedule.ts";
 import type { ScheduleSpec } from "../definition/spec.ts";
 
-/** Most texts are the same to both readings, which is not worked out for each job of a list. */
+/** A cheap prefilter. Both parsers agree on most expressions, so lists needn't parse every job's twice. */
 const MAY_DIFFER = /\?|#|[a-z]{4}| \*[/,]\S+( \S+ \S+)?$/i;
 
-/** Undefined where saving it again changes nothing. */
 export function changedWhenSaved(spec: ScheduleSpec): string | undefined {
   if (spec.kind !== "cron" || spec.days !== undefined) return undefined;
   const { expression } = spec;
@@ -24,7 +23,7 @@ export function changedWhenSaved(spec: ScheduleSpec): string | undefined {
   return `if saved again, it would run only when both day fields match; to keep its times, save it as ${same}`;
 }
 
-/** Day fields that only begin with `*`, as ranges. */
+/** Rewrites a leading `*` in a day field's step or list as an explicit range. */
 export function withoutStars(expression: string): string {
   const fields = expression.split(" ");
   const [date, weekday] = [fields.length - 3, fields.length - 1];

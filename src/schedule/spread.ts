@@ -1,8 +1,6 @@
-// Owns: what the id of a job decides of its times, so that jobs with the same schedule are not all due together: the numbers that stand for
-// an H in a cron expression, and how much later than its schedule says a job with `jitter` is due.
-// - The same id always gives the same numbers: stored jobs are due by them (H14).
-// - An H is filled in before a schedule is stored. So there are as many schedules as different times, not as many as jobs; a delay is
-//   worked out from the row, and all jobs share one schedule.
+// Spreads out jobs with the same schedule by hashing their ids, for H in cron expressions and for `jitter`.
+// - The same id must always give the same values, because stored due times depend on them (H14).
+// - H is resolved before storing, so jobs with equal times share a schedule. Jitter is computed per row, so it adds no schedules.
 
 import { mix32 } from "../base/checksum.ts";
 
@@ -11,7 +9,7 @@ export { delayOf } from "../definition/jitter.ts";
 type Refused = (reason: string) => Error;
 type Range = { readonly name: string; readonly lowest: number; readonly highest: number };
 
-/** Each month has the days of the month that an H may stand for. */
+/** H picks a day of the month only up to 28, so that it exists in every month. */
 const RANGES: readonly Range[] = [
   { name: "second", lowest: 0, highest: 59 },
   { name: "minute", lowest: 0, highest: 59 },
@@ -22,15 +20,15 @@ const RANGES: readonly Range[] = [
 ];
 const ITEM = /^H(?:\((\d{1,2})-(\d{1,2})\))?(?:\/(\d{1,2}))?$/;
 const HAS_H = /(?:^|[\s,])H(?:$|[\s,(/])/;
-/** Of the golden ratio: fields that follow each other get numbers that have nothing to do with each other. */
+/** The golden ratio constant, which decorrelates the hashes of adjacent fields. */
 const NEXT = 0x9e3779b9;
 
-/** Whether the id of its job decides when a cron expression is due. */
+/** Whether a cron expression contains an H, and so depends on the job's id. */
 export function hasHash(expression: string): boolean {
   return expression.includes("H") && HAS_H.test(expression);
 }
 
-/** A normalised expression with a number for each H. What is no H is left for expression.ts to judge. */
+/** Replaces each H in a normalized expression with its value. Everything else is left for expression.ts to validate. */
 export function filledIn(expression: string, idHash: number, refused: Refused): string {
   const fields = expression.split(" ");
   const first = RANGES.length - fields.length;

@@ -1,5 +1,4 @@
-// Owns: several schedules as one, within a window of time. What each of them says is cron.ts's and interval.ts's.
-// - An instant that several of them name is one due time.
+// The union of several schedules within a time window. Due times that coincide count once.
 
 import { LATEST_MS } from "./interval.ts";
 import type { DueTimes } from "./next.ts";
@@ -8,7 +7,7 @@ export class Together implements DueTimes {
   private readonly parts: readonly DueTimes[];
   private readonly startMs: number;
   private readonly endMs: number;
-  /** As C5 of cron.ts. */
+  /** Caches the last query and its result (cron.ts, C5). */
   private askedMs = 0;
   private answerMs = 0;
 
@@ -30,7 +29,7 @@ export class Together implements DueTimes {
   }
 }
 
-/** The same schedule, each time so much later. */
+/** Shifts a schedule by a fixed delay. */
 export class Later implements DueTimes {
   private readonly schedule: DueTimes;
   private readonly byMs: number;

@@ -1,5 +1,4 @@
-// Owns: a schedule in one line of English, for people who check what they wrote: "At 09:00, Monday to Friday, Europe/Berlin". It says what
-// the schedule does, not how it is written: two texts with the same times mostly have the same words.
+// Describes a schedule in one line of English. It describes behavior, not syntax, so equivalent expressions usually read the same.
 
 import { clock, cronInWords, every, nameOf } from "./cron-words.ts";
 import { Kept } from "../base/kept.ts";
@@ -17,7 +16,7 @@ const UNITS = [
   ["second", 1000],
 ] as const;
 
-/** Of expressions: many jobs share one, and whoever lists them asks for each. */
+/** Caches descriptions, because many jobs share an expression and lists describe every job. */
 const told = new Kept<string, string>(limits.expressionsKeptMax);
 
 export function scheduleInWords(spec: ScheduleSpec): string {
@@ -31,7 +30,7 @@ const ON_HOLIDAY = {
   previous: "on the working day before days off",
 } as const;
 
-/** "At 09:00, Monday, Europe/Berlin; at 12:00, Saturday, Europe/Berlin; from Mon 2026-01-05 00:00 Europe/Berlin on". */
+/** For example, "At 09:00, Monday, Europe/Berlin; at 12:00, Saturday, Europe/Berlin; 5 times". */
 function togetherInWords(spec: AnySpec): string {
   const { of, startMs, endMs, jitterMs, runsMax, calendar } = spec;
   const zone = timezoneOf(spec);
@@ -60,7 +59,7 @@ function ruleInWords(spec: RuleSpec): string {
   return text;
 }
 
-/** "Every 2 weeks on Monday at 09:00, beginning with 2026-01-05, Europe/Berlin". */
+/** For example, "Every 2 weeks on Monday at 09:00, beginning with 2026-01-05, Europe/Berlin". */
 function daysInWords({ everyDays, anchorMs, timezone }: DaysSpec): string {
   const first = new Date(anchorMs);
   const weekday = everyDays % 7 === 0 ? ` on ${nameOf(first.getUTCDay())}` : "";
@@ -69,13 +68,12 @@ function daysInWords({ everyDays, anchorMs, timezone }: DaysSpec): string {
   return `${everyText(everyDays * DAY_MS)}${weekday} at ${time}, ${begins}, ${zoneText(timezone)}`;
 }
 
-/** The largest unit of which it is a whole number; "Every second". */
+/** Uses the largest unit that divides the interval evenly, as in "Every 90 minutes". */
 function everyText(everyMs: number): string {
   const [name, unitMs] = unitOf(everyMs);
   return every(everyMs / unitMs, name);
 }
 
-/** "1 hour", "5 minutes". */
 function durationText(ms: number): string {
   const [name, unitMs] = unitOf(ms);
   return `${ms / unitMs} ${name}${ms === unitMs ? "" : "s"}`;

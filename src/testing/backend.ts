@@ -1,4 +1,4 @@
-// Owns: what the routes of the API need of a simulated cluster: the same contract as that of a node (src/api/backend.ts).
+// Implements the API's Backend interface on a simulated cluster.
 
 import type { Backend, OutputPart } from "../api/backend.ts";
 import { PawlError } from "../base/errors.ts";
@@ -69,7 +69,7 @@ export function simulatedBackend({ cluster, executors, vault, isOver }: Simulate
       checkReferences(jobType, payload);
       executors.get(jobType)?.validate(payload, isAlert);
     },
-    // Nobody else ever sees what it protects.
+    // A fixed nonce is safe, because the ciphertext never leaves the simulation.
     encrypt: (namespace, name, value) => vault.encrypt(namespace, name, value, NONCE),
     reencrypted: () => undefined,
     canDecrypt: (namespace, name, ciphertext) => vault.decrypt(namespace, name, ciphertext) !== undefined,

@@ -1,7 +1,7 @@
-// Owns: the time of a simulation. It stands still while anything happens, and goes on at once to the next event when nothing does.
-// (C1) The monotonic clock runs a little ahead of the wall clock: a leader's entries are some milliseconds apart, and what is due at one
-//      instant shall start at it all the same.
-// (C2) What belongs to a node is dropped with it.
+// The simulated clock. It stands still while there is work to do, and then jumps to the next event.
+// (C1) The monotonic clock runs slightly ahead of the wall clock, so that runs start exactly on time even though the leader spaces its log
+//      entries a few milliseconds apart.
+// (C2) A node's timers are dropped when it dies.
 
 import type { System, Timer } from "../system.ts";
 import { EventQueue, seeded } from "./eventqueue.ts";
@@ -19,7 +19,7 @@ export class SimulatedClock implements System {
   private aheadMs = 0;
   private order = 0;
 
-  /** `moved`: is told of each time that the clock shows. */
+  /** `moved` is called with the start time, and whenever the clock advances. */
   constructor(startMs: number, seed: number, moved?: (nowMs: number) => void) {
     this.startMs = startMs;
     this.nowMs = startMs;
@@ -46,7 +46,7 @@ export class SimulatedClock implements System {
     this.after(0, run);
   }
 
-  /** (C2) */
+  /** A System for one node, whose timers fire only while it is alive (C2). */
   systemOf(isAlive: () => boolean): System {
     return {
       wallMs: () => this.wallMs(),
@@ -57,17 +57,17 @@ export class SimulatedClock implements System {
     };
   }
 
-  /** For whoever only reads: he need not wait for the next event. */
+  /** A System for queries. Its `soon` callbacks don't wait for the next simulated event. */
   reading(): System {
     return { ...this.systemOf(always), soon: (run) => queueMicrotask(run) };
   }
 
-  /** (C1) */
+  /** Advances only the monotonic clock (C1). */
   hurry(monotonicMs: number): void {
     this.aheadMs += Math.max(0, monotonicMs - this.monotonicMs());
   }
 
-  /** When the next event comes; Infinity when there is none. */
+  /** The time of the next event, or Infinity if there is none. */
   get nextMs(): number {
     for (let event = this.events.next; event !== undefined; event = this.events.next) {
       if (event.run !== undefined && event.isAlive()) return event.atMs;
@@ -82,7 +82,7 @@ export class SimulatedClock implements System {
     this.moved?.(atMs);
   }
 
-  /** Runs what has come by now; false when there was nothing. */
+  /** Runs all events that are due. Returns false if there were none. */
   runDue(): boolean {
     let hasRun = false;
     while (this.nextMs <= this.nowMs) {

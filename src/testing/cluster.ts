@@ -1,7 +1,7 @@
-// Owns: a cluster in simulated time: the real state machine, leader and planner over nodes without processes. There is no consensus: what
-// the leader proposes is committed at once, and a leader is there whenever a node is.
-// (S1) Due times are looked after for as long as any node is up, also while nothing happens: so a jump over idle time is no gap (H9).
-// (S2) A dead node is given up as a real one is, when its lease ends on the leader's clock; until then time goes on by beats.
+// A cluster in simulated time, with the real state machine, leader and planner but no processes or consensus. Proposals commit immediately,
+// and there is a leader whenever any node is up.
+// (S1) Scheduling counts as uninterrupted while any node is up, so skipping idle time isn't an outage (H9).
+// (S2) As in a real cluster, a dead node is declared lost when its lease expires. Until then, time advances by heartbeats.
 
 import type { PawlError } from "../base/errors.ts";
 import { Queries } from "../cluster/answers/queries.ts";
@@ -30,9 +30,9 @@ import { SimulatedMember, type MemberIo, type SimulatedMachine } from "./member.
 import { MemoryHistory, MemoryRows } from "./memory.ts";
 
 const never = Number.POSITIVE_INFINITY;
-/** Whole, as the usual ones are: V8 gives both one shape. */
+/** A small integer like the defaults, so that V8 gives both objects the same shape. */
 const SELDOM_MS = 2 ** 30 - 1;
-/** States are compared with nobody's, and all history is kept. */
+/** There are no replicas to compare state hashes with, and all history is kept. */
 const pace = {
   ...usualPace,
   firstMarkMs: SELDOM_MS,
@@ -43,7 +43,7 @@ const pace = {
 };
 const DAY_MS = 86_400_000;
 
-/** (S1) */
+/** A clock that is always trusted and never reports an outage (S1). */
 class AttendedClock extends TrustedClock {
   private readonly wallMs: () => number;
   private readonly sinceMs: number;
@@ -62,14 +62,14 @@ class AttendedClock extends TrustedClock {
     return this.sinceMs;
   }
 
-  /** They are all the same. */
+  /** All simulated nodes share one clock, so there is nothing to compare. */
   override heard(): void {}
 }
 
 export type ClusterOptions = {
   readonly clock: SimulatedClock;
   readonly machines: readonly SimulatedMachine[];
-  /** Jobs, and executions that have not ended: memory for all of them is taken at the beginning. */
+  /** The limit on both jobs and live executions. Memory for them is allocated up front. */
   readonly jobsMax: number;
   readonly vault: Vault;
   /** Which types of jobs each node runs. */
@@ -130,9 +130,9 @@ export class SimulatedCluster {
     };
   }
 
-  // Nodes come and go.
+  // Node lifecycle.
 
-  /** From here on changes are taken; what is due waits for a node. */
+  /** Starts accepting changes. Due jobs wait until a node is up. */
   async open(): Promise<void> {
     const { machines, types, vault } = this.options;
     this.leadership = this.elected();
@@ -147,7 +147,7 @@ export class SimulatedCluster {
     return this.change({ kind: "set", name, value, what: "setting" }, undefined);
   }
 
-  /** All that are down start. */
+  /** Starts all nodes that are down. */
   up(): void {
     this.isDown = false;
     for (const { id } of this.options.machines) this.restart(id);
@@ -176,7 +176,7 @@ export class SimulatedCluster {
     this.leadership ??= this.elected();
   }
 
-  /** As by kill -9. The last one leaves nobody who looks after due times. */
+  /** Like kill -9. Scheduling stops when the last node crashes. */
   crash(id: string): void {
     const member = this.members.get(id);
     if (member === undefined) return;
@@ -185,7 +185,7 @@ export class SimulatedCluster {
     if (this.members.size === 0) this.leadership = undefined;
   }
 
-  /** Until up(). */
+  /** Crashes all nodes and keeps them down until up() is called. */
   crashAll(): void {
     this.isDown = true;
     for (const { id } of this.options.machines) this.crash(id);
@@ -233,9 +233,9 @@ export class SimulatedCluster {
     });
   }
 
-  // What happens.
+  // Changes and scheduling.
 
-  /** Settles when it is applied, or refused. */
+  /** Resolves when the change is applied, and rejects if it is refused. */
   change(change: Change, key: KeyUse | undefined): Promise<ChangeReply> {
     return new Promise((resolve, reject) => {
       this.proposals.submit(change, key, 0, this.options.clock.monotonicMs(), (outcome: ChangeReply | PawlError) => {
@@ -252,7 +252,7 @@ export class SimulatedCluster {
     });
   }
 
-  /** Whether there is such a job, or was one. */
+  /** Whether the job exists, including as a finished job. */
   has(jobId: string): boolean {
     return findJob(this.state, jobId) !== 0 || findEnded(this.state, jobId) !== undefined;
   }
@@ -265,7 +265,7 @@ export class SimulatedCluster {
     return this.leadership?.waits();
   }
 
-  /** Does all that follows at this instant. */
+  /** Does all the work that is possible at the current instant. */
   turn(): void {
     const { clock } = this.options;
     while (this.leadership !== undefined) {
@@ -307,7 +307,7 @@ export class SimulatedCluster {
     proposals.applied(index, term, replies, state.idSpace, 0);
   }
 
-  /** When there is something to do though no event comes. */
+  /** When the cluster next needs a turn, even if no event fires. */
   nextLookMs(): number {
     const {
       state,
@@ -318,7 +318,7 @@ export class SimulatedCluster {
     } = this;
     if (this.leadership === undefined) return never;
     const { alerts, nodes, operations, groups } = state;
-    const isLosing = nodes.rows.some(({ id, session }) => session !== 0 && !this.members.has(id)); // (S2)
+    const isLosing = nodes.rows.some(({ id, session }) => session !== 0 && !this.members.has(id)); // A dead node's lease still has to expire (S2).
     const times = [
       wheel.nextWakeMs(),
       isLosing ? nowMs + limits.beatMs : never,
@@ -330,7 +330,7 @@ export class SimulatedCluster {
     return Math.min(...times, nowMs + this.rest());
   }
 
-  /** What is due and waits is released by an event: without one it is looked at less and less often. */
+  /** Polls blocked runs with exponential backoff, since it normally takes an event to unblock them. */
   private rest(): number {
     const { tokenCounter } = this.state;
     this.restMs = tokenCounter === this.startsSeen ? Math.min(DAY_MS, 2 * this.restMs) : limits.rereadMs;

@@ -1,4 +1,4 @@
-// Owns: the way of a client to the routes of the API without a server: the same checks of what is sent, the same refusals.
+// An in-process transport that calls the API's routes directly, with the same validation and errors as the server.
 
 import { Readable } from "node:stream";
 import type { TSchema } from "typebox";
@@ -11,7 +11,7 @@ import { PawlError } from "../base/errors.ts";
 import type { Transport, TransportRequest, TransportResponse } from "../client/index.ts";
 import { realSystem } from "../system.ts";
 
-/** To put one together takes longer than most simulations. */
+/** Cached, because compiling a validator takes longer than most simulations. */
 const validators = new WeakMap<TSchema, Validator>();
 
 function checked(schema: TSchema, value: unknown, make: () => Validator): unknown {

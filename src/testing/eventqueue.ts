@@ -1,5 +1,4 @@
-// Owns: what simulated time is made of: events in the order in which they come, and chance from a seed. Whose events they are, and what
-// time does to them, is for who simulates: a kit for users' programs here, whole clusters in test/sim.
+// An event queue and a seeded random generator, shared by the testing package and the cluster simulations in test/sim.
 
 /** Seeded generator (mulberry32), uniform in [0, 1). */
 export function seeded(seed: number): () => number {
@@ -12,7 +11,7 @@ export function seeded(seed: number): () => number {
   };
 }
 
-/** Of those at the same time the one with the lower order comes first. */
+/** `order` breaks ties between events with the same time, lowest first. */
 export type Timed = { readonly atMs: number; readonly order: number };
 
 /** A binary heap. */
@@ -35,7 +34,6 @@ export class EventQueue<Event extends Timed> {
     heap[at] = event;
   }
 
-  /** Takes the next one out. */
   pop(): void {
     const { heap } = this;
     const last = heap.pop();

@@ -1,4 +1,4 @@
-// Owns: what the package "pawl/testing" offers. Names only.
+// The public exports of "pawl/testing".
 
 export { PawlError } from "../base/errors.ts";
 export { simulate } from "./simulate.ts";

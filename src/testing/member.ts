@@ -1,5 +1,5 @@
-// Owns: one simulated node: the real runner and session of a node, without a process and a network around them.
-// (M1) It has been heard all the while that nothing happened, however long: beats for each half a second would be most of a simulation.
+// A simulated node: the real runner and session, without a process or network.
+// (M1) Its lease is assumed to be renewed during idle time, because a heartbeat every half second would dominate the simulation.
 
 import type { State } from "../jobs/state.ts";
 import type { HistoryRow } from "../jobs/history.ts";
@@ -61,7 +61,7 @@ export class SimulatedMember {
     });
   }
 
-  /** (M1) */
+  /** Renews the lease without a heartbeat round trip (M1). */
   tick(): void {
     const { session, system } = this;
     const nowMs = system.monotonicMs();

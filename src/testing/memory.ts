@@ -1,5 +1,4 @@
-// Owns: storage without a disk, for a state machine that is gone when its process is: cold rows, and the history. Nothing is
-// ever lost or late here; test/support/simdisk.ts is the disk that does both.
+// In-memory cold rows and history. Writes are never lost or delayed; for that, see test/support/simdisk.ts.
 
 import { assert } from "../base/errors.ts";
 import type { HistoryReader } from "../cluster/answers/stores.ts";
@@ -31,7 +30,7 @@ export class MemoryRows implements ColdRows {
     this.rows.delete(key);
   }
 
-  /** Keys with this beginning, in order. */
+  /** The keys with this prefix, sorted. */
   under(prefix: string): string[] {
     return [...this.rows.keys()].filter((key) => key.startsWith(prefix)).sort();
   }
@@ -42,7 +41,7 @@ export class MemoryRows implements ColdRows {
   }
 }
 
-/** Records by their ordinal, which begins with 1. */
+/** Stores records by ordinal, starting at 1. */
 export class MemoryHistory implements HistorySink, HistoryReader {
   /** Nothing ages out. */
   readonly oldestDay = undefined;
@@ -56,7 +55,7 @@ export class MemoryHistory implements HistorySink, HistoryReader {
   }
 
   dropBefore(): void {
-    // All of it is kept.
+    // All history is kept.
   }
 
   record(ordinal: number): HistoryRow | undefined {

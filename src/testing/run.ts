@@ -1,13 +1,13 @@
-// Owns: what is told of a simulation that is over: which executions ran, which due times came to nothing, and why.
+// The result of a simulation: which runs started, which didn't, and why.
 
 import { formatInstant } from "../base/time.ts";
 import type { Client, Execution, Why } from "../client/index.ts";
 import { limits } from "../limits.ts";
 import type { TimeSpan } from "./script.ts";
 
-/** A due time that came to nothing, or that still waits at the end. With `range_count` it stands for so many, up to `range_to`. */
+/** A run that never started, or was still waiting at the end. With `range_count`, it stands for that many, up to `range_to`. */
 export type MissedRun = Pick<Execution, "job_id" | "scheduled_at" | "status" | "range_to" | "range_count"> & {
-  /** `why` as `pawl job why` says it, and the code of that cause. */
+  /** The code for the cause. `why` is the explanation that `pawl job why` prints. */
   readonly code: Why["code"];
   readonly why: string;
 };
@@ -16,16 +16,16 @@ type Gathered = {
   readonly jobs: readonly string[];
   readonly ran: readonly Execution[];
   readonly missed: readonly MissedRun[];
-  /** Of each job that was never due, why. */
+  /** An explanation for each job that was never due. */
   readonly idle: readonly string[];
 };
 
 export class SimulatedRun {
-  /** The same one gives the same run. */
+  /** The same seed reproduces the same run. */
   readonly seed: number;
-  /** Reads all that a cluster tells, as it is at the end. */
+  /** A read-only client for the cluster's final state. */
   readonly client: Client;
-  /** The ids of all jobs that there are at the end. */
+  /** The ids of all jobs at the end of the simulation. */
   readonly jobs: readonly string[];
   private readonly span: TimeSpan;
   private readonly executions: readonly Execution[];
@@ -42,22 +42,22 @@ export class SimulatedRun {
     this.idle = idle;
   }
 
-  /** What has started, by due time: of one job, or of all. */
+  /** The executions that started, ordered by due time. Pass `jobId` to get only one job's. */
   ran(jobId?: string): readonly Execution[] {
     return of(this.executions, jobId);
   }
 
-  /** What was due and did not run, oldest first: of one job, or of all. */
+  /** The runs that were due but didn't start, oldest first. Pass `jobId` to get only one job's. */
   missed(jobId?: string): readonly MissedRun[] {
     return of(this.missedRuns, jobId);
   }
 
-  /** Why a job did or did not run at a time; without one, why it does not run at the end. */
+  /** Explains why a job did or didn't run at the given time. Without `at`, explains why it isn't running at the end. */
   why(jobId: string, at?: string): Promise<Why> {
     return this.client.jobs.why(jobId, { at });
   }
 
-  /** All of it as text: by due time, then the jobs that were never due. */
+  /** A text report of all runs by due time, followed by the jobs that were never due. */
   toString(): string {
     const lines = [
       ...this.executions.map((each) => [each.scheduled_at, `${each.job_id}: ${endText(each)}`] as const),
@@ -79,7 +79,6 @@ function endText({ status, scheduled_at: due, end_time: end, attempt, error }: E
   return `${status}${when}${attempt > 1 ? ` on attempt ${attempt}` : ""}${error === null ? "" : `: ${error}`}`;
 }
 
-/** An instant without its milliseconds, where it has none. */
 function short(instant: string): string {
   return instant.replace(".000Z", "Z");
 }
@@ -88,13 +87,12 @@ function compare(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** By due time, and at the same one in the order in which they were made: their ids count up. */
+/** Sorts by due time, and then by id, which follows creation order. */
 function inOrder(a: Execution, b: Execution): number {
   const [one, other] = [a.execution_id ?? "", b.execution_id ?? ""];
   return compare(a.scheduled_at, b.scheduled_at) || one.length - other.length || compare(one, other);
 }
 
-/** Reads what became of everything. */
 export async function gathered(client: Client, span: TimeSpan, seed: number): Promise<SimulatedRun> {
   const ran: Execution[] = [];
   const missed: MissedRun[] = [];

@@ -1,20 +1,20 @@
-// Owns: what a test says of its world, checked: how long jobs last, which attempts fail, which nodes die. What comes of it is for others.
-// (P1) A name that fits no job by the end is a mistake of the test, which would else pass for the wrong reason.
+// Validates and holds a test's scenario: how long jobs take, which attempts fail, and which nodes die.
+// (P1) A job id that matches no job by the end is an error, because the test could otherwise pass for the wrong reason.
 
 import { PawlError } from "../base/errors.ts";
 import { nearest } from "../base/didyoumean.ts";
 import { parseDuration, parseInstant } from "../base/time.ts";
 
-/** ISO 8601, like "PT5M". Of two, each attempt lasts something between them, by the seed. */
+/** An ISO 8601 duration such as "PT5M", or a range from which the seed picks each attempt's duration. */
 export type Lasting = string | readonly [least: string, most: string];
 
-/** When something goes wrong: from the beginning and to the end, unless it says otherwise. */
+/** The period in which a failure applies. Defaults to the whole simulation. */
 type When = { readonly from?: string | undefined; readonly for?: string | undefined };
 
 export type Failure =
-  /** Attempts of a job fail, and its handler is not called: the first `times`, or all. */
+  /** Fails the job's first `times` attempts (all by default) without calling its handler. */
   | (When & { readonly job: string; readonly times?: number | undefined; readonly error?: string | undefined })
-  /** The node that runs the job dies so long after an attempt began; one time, unless `times` says more. It is back after a minute. */
+  /** Kills the job's node once an attempt has run for `after`. Happens `times` times (default 1). The node restarts after a minute. */
   | (When & { readonly job: string; readonly node: "dies"; readonly after: string; readonly times?: number | undefined })
   /** All nodes are down. */
   | { readonly nodes: "down"; readonly from: string; readonly for: string };
@@ -26,7 +26,7 @@ type Dying = OfJob & { readonly afterMs: number };
 
 const ERROR = "simulated failure";
 
-/** Of a test in JavaScript it may be anything. */
+/** Takes `unknown`, because a test written in JavaScript can pass anything. */
 function lengthIn(value: unknown, field: string): number {
   return parseDuration(String(value), field);
 }
@@ -70,23 +70,23 @@ export class Script {
     else this.failing.push({ ...of, left: times ?? Number.POSITIVE_INFINITY, error: failure.error ?? ERROR });
   }
 
-  /** How long an attempt lasts that begins now. */
+  /** Picks the duration of a new attempt. */
   lastsMs(jobId: string): number {
     const [leastMs, mostMs] = this.takes.get(jobId) ?? [0, 0];
     return leastMs === mostMs ? leastMs : Math.round(leastMs + this.random() * (mostMs - leastMs));
   }
 
-  /** With what an attempt fails that begins now. */
+  /** The scripted error for an attempt that starts now, if any. */
   errorOf(jobId: string, nowMs: number): string | undefined {
     return next(this.failing, jobId, nowMs)?.error;
   }
 
-  /** After how long the node dies that begins an attempt now. */
+  /** For an attempt that starts now, the scripted delay until its node dies, if any. */
   diesAfterMs(jobId: string, nowMs: number): number | undefined {
     return next(this.dying, jobId, nowMs)?.afterMs;
   }
 
-  /** (P1) */
+  /** Throws if the scenario names a job that doesn't exist (P1). */
   check(isJob: (jobId: string) => boolean, known: readonly string[]): void {
     const named = [
       ...[...this.takes.keys()].map((jobId) => ["takes", jobId] as const),
@@ -107,7 +107,7 @@ function next<Row extends OfJob>(rows: readonly Row[], jobId: string, nowMs: num
   return found;
 }
 
-/** Spans that overlap are one. */
+/** Merges overlapping spans. */
 function joined(spans: readonly TimeSpan[]): TimeSpan[] {
   const all: TimeSpan[] = [];
   for (const span of spans.toSorted((a, b) => a.fromMs - b.fromMs)) {

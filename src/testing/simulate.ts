@@ -1,4 +1,4 @@
-// Owns: a simulation from its beginning to its end: sets the cluster up, lets time pass, and gathers what ran and what did not.
+// Runs a simulation: sets up the cluster, advances time, and collects the results.
 
 import { PawlError } from "../base/errors.ts";
 import { formatInstant, parseDuration } from "../base/time.ts";
@@ -41,35 +41,35 @@ import { UserCodeRunner } from "./usercode.ts";
 export type SimulatedNode = { readonly slots?: number | undefined; readonly tags?: readonly string[] | undefined };
 
 export type SimulateOptions = {
-  /** The definitions, or the function by which the program submits them; it may set calendars, queues and secrets, too. */
+  /** Job definitions, or a function that submits them. The function can also set up calendars, queues and secrets. */
   readonly jobs: readonly NewJob[] | ((client: Client) => unknown);
-  /** Code to run by job_type, as for createNode() and createWorker(). One for "http" or "shell" stands for the request or the command. */
+  /** Handlers by job_type, as in createNode() and createWorker(). An "http" or "shell" handler replaces the request or command. */
   readonly handlers?: Readonly<Record<string, SimulatedHandler>> | undefined;
-  /** An instant, like "2026-10-24T00:00:00Z": what is due then runs. */
+  /** The start time, such as "2026-10-24T00:00:00Z". Runs due at exactly this time are included. */
   readonly from: string;
-  /** How much time passes, like "P3D". */
+  /** How much time to simulate, such as "P3D". */
   readonly for: string;
-  /** How long attempts last, by job id; no time when absent. */
+  /** How long attempts take, by job id. Defaults to zero. */
   readonly takes?: Readonly<Record<string, Lasting>> | undefined;
   readonly failures?: readonly Failure[] | undefined;
-  /** What chance there is comes from it: jitter, places, times of which two are given. 1 when absent. */
+  /** Seeds all randomness: jitter, placement and duration ranges. Defaults to 1. */
   readonly seed?: number | undefined;
-  /** How many there are, or their slots and tags; three with 100 slots each when absent. */
+  /** The number of nodes, or each node's slots and tags. Defaults to three nodes with 100 slots each. */
   readonly nodes?: number | readonly SimulatedNode[] | undefined;
-  /** Is told of each time that the simulation comes to, in milliseconds since 1970: `vi.setSystemTime` lets `new Date()` follow. */
+  /** Called with epoch milliseconds whenever simulated time advances. Pass `vi.setSystemTime` to keep `new Date()` in sync. */
   readonly setTime?: ((nowMs: number) => unknown) | undefined;
-  /** How long in real time a handler may take, and `jobs` between two changes; PT4S when absent. */
+  /** The real-time limit for a handler, and for the `jobs` function between two changes. Defaults to PT4S. */
   readonly patience?: string | undefined;
 };
 
 const TOKEN = "simulation";
-/** Any will do: nobody else ever sees what it protects. */
+/** Any key will do, because the ciphertext never leaves the simulation. */
 const CLUSTER_KEY = "simulation".padEnd(43, "k");
 const CLIENT_CHANCE = 0x5bd1e995;
 const SLOTS = 100;
 const CRASH_MS = 60_000;
 
-/** Runs jobs in simulated time, by the real scheduler. Rejects with a PawlError for what a cluster would refuse, too. */
+/** Runs jobs on the real scheduler in simulated time. Rejects with a PawlError for anything a real cluster would refuse. */
 export async function simulate(options: SimulateOptions): Promise<SimulatedRun> {
   const { seed = 1 } = options;
   if (!Number.isSafeInteger(seed)) throw wrong("seed", "expected a whole number");
@@ -87,7 +87,7 @@ const names: Readonly<Record<keyof SimulateOptions, true>> = {
   jobs: true, handlers: true, from: true, for: true, takes: true, failures: true, seed: true, nodes: true, setTime: true, patience: true,
 };
 
-/** What is misspelt would be left out, and the test pass for the wrong reason. */
+/** A misspelled option would be ignored, and the test could pass for the wrong reason. */
 function checkNames(options: SimulateOptions): void {
   const other = Object.keys(options).find((name) => !Object.hasOwn(names, name));
   if (other !== undefined) throw wrong(other, `unknown option; the options are ${Object.keys(names).join(", ")}`);
@@ -115,7 +115,7 @@ class Simulation {
     this.seed = seed;
     this.span = spanOf(options.from, options.for, { from: "from", for: "for" });
     if (this.span.toMs - this.span.fromMs > testingLimits.simulatedSpanMaxMs) throw wrong("for", "expected at most ten years");
-    // So that what is due at `from` is due after its job was made. The user's clock never shows that earlier millisecond.
+    // Start 1 ms early, so that jobs exist before a run due at `from`. The user's clock never shows that millisecond.
     this.clock = new SimulatedClock(this.span.fromMs - 1, seed, (nowMs) => options.setTime?.(Math.max(nowMs, this.span.fromMs)));
     this.script = new Script(this.span, takes, failures, this.clock.random);
     this.userCode = new UserCodeRunner(patience === undefined ? testingLimits.simulatedPatienceMs : parseDuration(patience, "patience"));
@@ -164,11 +164,11 @@ class Simulation {
       options: { jobs },
     } = this;
     if (typeof jobs === "function") return this.userCode.setUp(() => jobs(client));
-    // Definitions are sent as they are, so that one without a time is refused, as it is in a job file.
+    // Send definitions unchanged, so that one without a schedule is refused, as it would be in a job file.
     for (const body of inOrder(jobs)) await client.request({ method: "POST", path: "/api/v1/jobs", body, change: true });
   }
 
-  /** Time stands still while anything happens, then goes on to whatever comes next. */
+  /** Finishes all work at the current instant, then jumps to the next event, until the time is up. */
   private async pass(): Promise<void> {
     const { clock, cluster, userCode, span } = this;
     for (;;) {
@@ -196,7 +196,7 @@ class Simulation {
   }
 }
 
-/** Each behind those that it runs after. Of two with one id the second is kept too: it is the cluster that refuses it. */
+/** Sorts jobs after their dependencies. Duplicate ids are kept, so that the cluster rejects them. */
 function inOrder(jobs: readonly NewJob[]): NewJob[] {
   const seen = new Set<string | undefined>([undefined]);
   const named = jobs.map((job, i) => {
@@ -212,7 +212,7 @@ function inOrder(jobs: readonly NewJob[]): NewJob[] {
 }
 
 function upstreamsOf({ depends_on: upstreams = [] }: NewJob): readonly string[] {
-  // Whatever else is there the cluster refuses.
+  // Malformed values are left for the cluster to reject.
   return Array.isArray(upstreams) ? upstreams.map((upstream: Partial<Upstream> | null) => `=${upstream?.job_id}`) : [];
 }
 

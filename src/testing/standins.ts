@@ -1,5 +1,5 @@
-// Owns: what runs the jobs of a simulation. The user's functions run as they do on a node; requests, commands, containers and mail are only
-// checked, and succeed, unless there is a function for them too: a test reaches nobody.
+// Stub executors for simulations. User handlers run as they would on a node. HTTP, shell, container and email jobs without a handler are
+// only validated and then succeed, so a test has no outside effects.
 
 import { messageOf } from "../base/errors.ts";
 import { parseDuration } from "../base/time.ts";
@@ -14,21 +14,21 @@ import { parseCommand, refusePlaces } from "../worker/shell/command.ts";
 import { wrong, type Script } from "./script.ts";
 import type { UserCodeRunner } from "./usercode.ts";
 
-/** What a handler is given on a node, and simulated time. */
+/** The usual handler context, plus access to simulated time. */
 export type SimulatedContext = HandlerContext & {
-  /** Lets simulated time pass, like "PT5M". Rejects when the attempt is to stop. */
+  /** Sleeps for a simulated duration such as "PT5M". Rejects if the attempt is aborted. */
   sleep(duration: string): Promise<void>;
 };
 
 export type SimulatedHandler = (context: SimulatedContext) => unknown;
 
 export type StandInParts = {
-  /** Of the node: with it all ends that waits here. */
+  /** The node's System, so that pending sleeps die with the node. */
   readonly system: System;
   readonly script: Script;
   readonly userCode: UserCodeRunner;
   readonly handlers: Readonly<Record<string, SimulatedHandler>>;
-  /** An attempt begins. Throws when there are too many. */
+  /** Called when an attempt starts. Too many attempts fail the simulation. */
   begun(context: RunContext): void;
 };
 
@@ -84,7 +84,7 @@ function called({ system, userCode }: StandInParts, type: string, handler: Simul
   });
 }
 
-/** So much simulated time, or less when the attempt is to stop. */
+/** Waits in simulated time, and resolves early if the attempt is aborted. */
 function passing(system: System, forMs: number, signal: AbortSignal): Promise<void> {
   if (forMs <= 0 || signal.aborted) return Promise.resolve();
   return new Promise((resolve) => {

@@ -1,14 +1,14 @@
-// Owns: the user's functions while they run: simulated time waits for each of them, until it has ended or itself waits for simulated time.
-// (U1) Whoever waits for real time to pass, or for his signal, would wait for ever: he is named when nothing has come of it for a while.
+// Tracks running user code. Simulated time stays frozen until every function has returned or is waiting for simulated time.
+// (U1) Code that waits for real time or for its abort signal could hang forever, so it times out with an error that names it.
 
 import { PawlError } from "../base/errors.ts";
 import { formatDuration } from "../base/time.ts";
 import { realSystem } from "../system.ts";
 
-/** No chain of promises that is not the user's own is longer. */
+/** An upper bound on the length of Pawl's own promise chains. */
 const PROMISE_TURNS = 24;
 
-/** All that follows from settled promises has run. */
+/** Lets pending promise callbacks run. */
 async function followers(): Promise<void> {
   for (let turns = 0; turns < PROMISE_TURNS; turns++) await Promise.resolve();
 }
@@ -26,7 +26,7 @@ export class UserCodeRunner {
     this.patienceMs = patienceMs;
   }
 
-  /** `wait` gives it simulated time: what it is handed comes to its end by that alone. */
+  /** `work` must wrap promises that depend on simulated time in `wait`, which lets the clock advance. */
   async run<T>(what: string, work: (wait: (time: Promise<void>) => Promise<void>) => T | Promise<T>): Promise<T> {
     const call: Call = { what, sleeps: 0 };
     this.calls.add(call);
@@ -44,14 +44,14 @@ export class UserCodeRunner {
     }
   }
 
-  /** Runs the function that submits the jobs. It is stuck once it has changed nothing for too long, even if it keeps reading. */
+  /** Runs the function that submits the jobs. It counts as stuck if it makes no change for too long, even if it keeps reading. */
   async setUp(work: () => unknown): Promise<void> {
     this.setUpUntilMs = realSystem.monotonicMs() + this.patienceMs;
     await Promise.all([this.run("the function `jobs`", work), this.settle()]);
     this.setUpUntilMs = undefined;
   }
 
-  /** Throws if the request comes from a set-up that is stuck: a loop of requests may never let a timer fire. */
+  /** Throws if the setup function is stuck. This is checked per request, because a polling loop can starve the timeout timer. */
   noteRequest(isChange: boolean): void {
     if (this.setUpUntilMs === undefined) return;
     if (!isChange && realSystem.monotonicMs() > this.setUpUntilMs) throw this.stuck();
@@ -60,7 +60,7 @@ export class UserCodeRunner {
     this.changed();
   }
 
-  /** Until everybody has ended, or waits for simulated time. Throws a PawlError that names who does neither (U1). */
+  /** Waits until every call has returned or is sleeping. On a timeout, throws a PawlError that names the stuck call (U1). */
   async settle(): Promise<void> {
     await followers();
     while (this.busy !== undefined) {

@@ -1,6 +1,5 @@
-// Owns: the admin's tokens while a node runs: the lines of the file, which is looked at again and again, so that a token is replaced
-// without a restart; and one of this process alone, by which the program around an embedded node goes on asking it.
-// - A file that cannot be read, or holds no token, changes nothing: the last good ones count on, and the log says so.
+// Polls the admin token file, so that tokens can be rotated without a restart. If the file is unreadable or empty, the last good tokens
+// stay valid and a warning is logged.
 
 import { randomBytes } from "node:crypto";
 import { stat } from "node:fs/promises";
@@ -14,7 +13,7 @@ type Log = { info(message: string): void; warn(message: string): void };
 const OWN_BYTES = 32;
 
 export class AdminTokenWatch {
-  /** Of this process. */
+  /** A token private to this process, so that a program that embeds the node keeps access across rotations. */
   readonly own = randomBytes(OWN_BYTES).toString("base64url");
   private readonly file: string;
   private readonly system: System;
@@ -30,12 +29,11 @@ export class AdminTokenWatch {
     this.tokens = [...readAdminTokens(file), this.own];
   }
 
-  /** Those that count now; clients send the first. */
+  /** The currently valid tokens. Clients send the first. */
   now(): readonly string[] {
     return this.tokens;
   }
 
-  /** From now on `changed` is called after each change. */
   begin(changed: () => void): void {
     this.timer = this.system.after(
       limits.adminTokenLookMs,

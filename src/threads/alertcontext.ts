@@ -1,7 +1,6 @@
-// Finds out, on a member, what an alert's message says about failed runs: their node and the end of their output.
-// A message never waits longer than it allows for this, and goes out with whatever has arrived by then.
-// An alert gets the output of its own namespace only. Its target's answer or its command's output can repeat the message, and
-// everybody who reads logs in the alert's namespace can read those.
+// Fetches the node and last output of failed runs for an alert message. At the deadline, the message is sent with whatever has arrived. An
+// alert gets output only from its own namespace, because its target's response or its command's output may echo the message to anyone who
+// can read logs there.
 
 import { PawlError } from "../base/errors.ts";
 import type { ExecutionView, JobView } from "../jobs/views.ts";
@@ -56,13 +55,13 @@ class Investigation {
     const [execution, job] = await Promise.all([this.execution(executionId), this.job(jobId)]);
     const run = { executionId, nodeId: execution?.nodeId };
     if (!this.includesOutput) return run;
-    // A job that was created after the failure only has the same id, and can be in another namespace.
+    // A job created after the failure merely reuses the id, and may be in another namespace.
     if (namespace === undefined || job === undefined || job.createdAtMs > atMs) return { ...run, outputError: NOT_FETCHED };
     if (job.spec.namespace !== namespace) return { ...run, outputError: FOREIGN };
     return { ...run, ...(await this.outputOf(executionId, attempts ?? execution?.attempt ?? 1, run.nodeId)) };
   }
 
-  /** A worker's output is on the members that it was attached to, which can be any. */
+  /** A worker's output is stored on whichever members it was attached to, so all members must be asked. */
   private async outputOf(executionId: string, attempt: number, nodeId = ""): Promise<Pick<FailedRun, "output" | "outputError">> {
     const members = await this.inTime(memberIds(this.sources));
     if (members === undefined) return { outputError: NOT_FETCHED };
@@ -89,7 +88,7 @@ class Investigation {
     return answer?.kind === "job" ? answer.job : undefined;
   }
 
-  /** Undefined if the answer is refused or comes too late. */
+  /** Resolves to undefined if the request is refused or misses the deadline. */
   private inTime<T>(answer: Promise<T>): Promise<T | undefined> {
     const unlessRefused = answer.catch((error: unknown) => {
       if (error instanceof PawlError) return undefined;

@@ -1,6 +1,6 @@
-// Owns: this node's certificates while it runs: files that were replaced are taken over, and what expires soon is told each day.
-// (C1) The three files are taken over together, once they fit each other and this node. Until then those from before stay in use; what does
-//      not fit for a while is told once.
+// Reloads this node's certificates when the files change, and warns daily if they expire soon.
+// (C1) The three files are loaded together, once they match each other and this node. Until then, the old ones stay in use. A mismatch that
+//      persists is logged once.
 
 import { dirname } from "node:path";
 import { PawlError } from "../base/errors.ts";
@@ -13,7 +13,6 @@ import type { System, Timer } from "../system.ts";
 
 type Log = { info(message: string): void; warn(message: string): void };
 
-/** What counts here of a node's settings. */
 type Settings = {
   readonly tls?: { readonly ca: string } | undefined;
   readonly cluster: { readonly name: string };
@@ -34,7 +33,7 @@ export class CertificateWatch {
   private unfit: Unfit | undefined;
   private readonly timers = new Map<"day" | "look", Timer>();
 
-  /** Throws PawlError("config") when the files that are there cannot work. */
+  /** Throws PawlError("config") if the existing files are unusable. */
   constructor(settings: Settings, system: System, log: Log) {
     this.settings = settings;
     this.directory = settings.tls && dirname(settings.tls.ca);
@@ -46,7 +45,7 @@ export class CertificateWatch {
     this.tellDaily();
   }
 
-  /** Which certificate ends first; undefined without TLS. */
+  /** The certificate that expires first. Undefined without TLS. */
   get end(): CertificateEnd | undefined {
     return this.term && { file: this.term.file, expiresAtMs: this.term.expiresAtMs };
   }
@@ -62,7 +61,7 @@ export class CertificateWatch {
       const { warning } = this.termOf(this.directory, this.used);
       if (warning !== undefined) this.log.warn(warning);
     } catch (error) {
-      this.log.warn(messageOf(error)); // expired while it runs
+      this.log.warn(messageOf(error)); // It has expired since startup.
     }
     if (this.unused !== undefined) this.log.warn(this.unused);
     this.timers.set(
@@ -71,7 +70,6 @@ export class CertificateWatch {
     );
   }
 
-  /** From now on `replaced` is told of each set of files that takes the place of another one. */
   begin(replaced: (tls: TlsMaterial, end: CertificateEnd) => void): void {
     const { directory } = this;
     if (directory === undefined) return;
@@ -102,7 +100,7 @@ export class CertificateWatch {
     }
   }
 
-  /** (C1) */
+  /** Logs a problem once, if it persists (C1). */
   private note(why: string): void {
     const nowMs = this.system.monotonicMs();
     if (this.unfit?.why !== why) this.unfit = { why, sinceMs: nowMs, isTold: false };
@@ -116,7 +114,7 @@ export class CertificateWatch {
   }
 }
 
-/** Anything else is a bug. */
+/** Rethrows anything but a PawlError, since that would be a bug. */
 function messageOf(error: unknown): string {
   if (error instanceof PawlError) return error.message;
   throw error;

@@ -1,5 +1,4 @@
-// Owns: the file cluster.key of a data directory: one key a line, the newest first. Which key is in force, and who has it, is
-// src/cluster/members/clusterkey.ts's.
+// Reads and writes the data directory's cluster.key file, which has one key per line, newest first.
 
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
@@ -20,7 +19,7 @@ export function clusterKeyFile(dataDir: string): KeyFile {
   };
 }
 
-/** Throws PawlError("config") for a file that holds anything else. */
+/** Throws PawlError("config") if the file is unreadable or contains anything but keys. */
 export function clusterKeysIn(file: string, mayBeAbsent = false): readonly string[] {
   let text: string;
   try {

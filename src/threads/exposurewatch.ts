@@ -1,4 +1,4 @@
-// Owns: telling each day what is too open about this node's secrets.
+// Logs a daily warning for each way in which this node's secrets are exposed.
 
 import type { Exposure } from "../config/exposure.ts";
 import { limits } from "../limits.ts";

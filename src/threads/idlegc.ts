@@ -1,7 +1,6 @@
-// Owns: giving back the memory that a thread took while it had much to do. V8 collects when somebody asks for memory; a thread that rests
-// asks for none, and would keep for good what a large list of jobs has left behind.
-// - The collection shrinks the heap, which discards some compiled code. V8 does the same by itself after a longer rest, but not reliably.
-// - Only where that takes some hundredths of a second: not on a large heap, and not before the thread has rested for a while.
+// Collects garbage when a thread goes idle. V8 collects on allocation, so an idle thread would keep a large import's garbage forever.
+// - Shrinking the heap discards some compiled code. V8 does the same after a longer idle period, but not reliably.
+// - It runs only after the thread has been idle for a while, and only on heaps small enough to take tens of milliseconds.
 
 import { giveBackFreed } from "../base/children.ts";
 import { limits } from "../limits.ts";
@@ -15,7 +14,7 @@ export type V8Heap = {
   /** Memory of the whole process, and what was freed of it beside V8's heap. */
   processBytes(): number;
   giveBack(): Promise<void>;
-  /** Processor time that all threads have used so far. */
+  /** The total CPU time of all threads. */
   processBusyMs(): number;
 };
 
@@ -25,7 +24,7 @@ export class RestingHeap {
   private lookedAtMs: number;
   private restedMs: number;
   private processBusyMs: number;
-  /** After the last collection that was asked for here, and after the last time that the process gave back. */
+  /** Baselines: the heap size after our last collection, and the process size after the last trim. */
   private heldBytes = 0;
   private processBytes = 0;
 
@@ -37,7 +36,6 @@ export class RestingHeap {
     this.processBusyMs = heap.processBusyMs();
   }
 
-  /** Now and then. */
   look(): void {
     const nowMs = this.system.monotonicMs();
     const restedMs = this.system.restedMs?.() ?? 0;
@@ -55,7 +53,7 @@ export class RestingHeap {
     this.processBytes = Number.POSITIVE_INFINITY;
     void this.heap.giveBack().then(() => {
       const afterBytes = this.heap.processBytes();
-      // After a large gain the next look tries again: V8 frees buffers in the background, and the other thread may collect later.
+      // After a large gain, try again next time: V8 frees buffers in the background, and the other thread may collect later.
       this.processBytes = beforeBytes - afterBytes < limits.restingProcessSpareBytes ? afterBytes : 0;
     });
   }
@@ -68,7 +66,7 @@ export class RestingHeap {
   }
 }
 
-/** Only one thread of a process gives back what all have freed, and none does while it works: for that it may be held up. */
+/** Only one thread trims memory for the whole process, and only while it is idle, because trimming can stall it. */
 export function ownHeap(givesBack: boolean, isOfNodeAlone: boolean): V8Heap {
   return {
     size: () => {

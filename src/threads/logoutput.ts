@@ -1,27 +1,26 @@
-// Owns: where a node's log lines go: standard output, without ever holding up the thread that writes them or ending the node.
-// - A reader that is slow, or a disk that is full, costs lines and nothing else: what does not fit into a bounded buffer is dropped and
-//   counted. What waits is written when there is room, and at the end of the process.
-// (L2) A reader that takes nothing does not hold up the end either.
+// Writes the node's log to stdout without ever blocking or crashing. With a slow reader or a full disk, lines that overflow a bounded
+// buffer are dropped and counted. The buffer is flushed when possible, and at exit.
+// (L2) A stalled reader doesn't block shutdown either.
 
 import { pino } from "pino";
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
 
 export class LogOutput {
-  /** For pino(). */
+  /** The destination to pass to pino(). */
   readonly stream: ReturnType<typeof pino.destination>;
   dropped = 0;
-  /** Nobody took the last lines: a write hangs, for which an ordinary end of the process would wait. */
+  /** True if the final flush timed out. A normal process exit would then hang on the pending write. */
   isStuck = false;
 
   constructor(fd = 1) {
     this.stream = pino.destination({ fd, sync: false, maxLength: limits.logWaitingMaxBytes });
     this.stream.on("drop", () => this.dropped++);
-    // The line stays in the buffer and is tried again with the next one.
+    // A failed line stays in the buffer and is retried with the next write.
     this.stream.on("error", () => undefined);
   }
 
-  /** Waits until all is written, but not for long (L2). What comes later is dropped then. */
+  /** Flushes the buffer, with a timeout (L2). After a timeout, further lines are dropped. */
   close(system: System): Promise<void> {
     return new Promise((resolve) => {
       const timer = system.after(limits.logLastMs, () => {
@@ -34,7 +33,7 @@ export class LogOutput {
         timer.cancel();
         resolve();
       });
-      // When nothing waits, nothing would be told either.
+      // Forces a drain event even if the buffer is empty.
       this.stream.write("");
     });
   }

@@ -1,5 +1,5 @@
-// Finds the output of an execution. It stays on the members that ran the attempts, or that a worker was attached to at the time.
-// Only the last attempt's node is stored. The others are known from events in memory, so after a restart every member is asked.
+// Finds an execution's output, which stays on the members that ran its attempts or that its worker was attached to.
+// Only the last attempt's node is stored. The others come from in-memory events, so after a restart every member is asked.
 
 import type { OutputPart } from "../api/backend.ts";
 import { PawlError } from "../base/errors.ts";
@@ -10,7 +10,7 @@ export type FoundOutput = { readonly parts: readonly OutputPart[] | undefined; r
 /** With `attempt`, a node can leave out the other attempts. An older member returns them all. */
 export type OutputSources = {
   readonly self: string;
-  /** Answers from this node's own state. */
+  /** Queries this node's own state. */
   query(query: Query): Promise<Answer>;
   own(executionId: string, attempt?: number): Promise<readonly OutputPart[] | undefined>;
   ask(node: string, executionId: string, attempt?: number): Promise<FoundOutput>;
@@ -22,7 +22,7 @@ type Placed = Pick<AttemptView, "attempt" | "nodeId">;
 export async function findOutput(sources: OutputSources, executionId: string, alsoOf?: string): Promise<readonly OutputPart[] | undefined> {
   const { self } = sources;
   const asked = sources.query({ kind: "execution", executionId, withAttempts: true });
-  // Output that is kept here is returned even if the state no longer knows its execution.
+  // Return local output even if the execution is no longer in the state.
   const answered = asked.catch(() => undefined);
   const answer = await ((await sources.own(executionId)) ? answered : asked);
   const execution = answer?.kind === "execution" ? answer.execution : undefined;

@@ -1,4 +1,4 @@
-// Owns: who asks for a change, and under which key, in the form in which the log has both.
+// Converts a request's caller and Idempotency-Key to the form that is stored in the log.
 
 import { hash } from "node:crypto";
 import type { Actor, KeyUse } from "../jobs/command.ts";
@@ -8,7 +8,7 @@ export function actorOf({ number = 0, principal, via, from }: ChangeOrigin, node
   return { number, principal, via, from, node };
 }
 
-/** The scope of a key is the principal, the route and the key itself (H11); stored as a hash of fixed length. */
+/** A key is scoped to its principal and route (H11), and stored as a fixed-length hash. */
 export function keyOf(origin: ChangeOrigin): KeyUse | undefined {
   if (origin.key === undefined) return undefined;
   const scope = hash("sha256", JSON.stringify([origin.number || origin.principal, origin.route, origin.key]));

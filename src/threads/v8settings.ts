@@ -1,18 +1,18 @@
-// Owns: how V8 is set in a process that is a node and nothing else, once it runs; docs/decisions/0027 says why.
-// - Not before: with such a setting V8 refuses what Node's own build has compiled of Node, and the first answer came 20 to 30 ms later.
+// V8 tuning for a standalone node (docs/decisions/0027). The flags are set only after startup, because they make V8 reject Node's built-in
+// code cache, which delayed the first response by 20 to 30 ms.
 
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { isSmallMachine } from "../base/machine.ts";
 
-/** Buffers that live as long as their entry count towards the heap, which is small: it would be marked for their sake, again and again. */
+/** Log entry buffers count toward the small heap's limit, and would otherwise trigger one major GC after another. */
 export function letHeapGrow(): void {
   if (!isSmallMachine()) setFlagsFromString("--heap-growing-percent=200");
 }
 
 /**
- * Call it before a thread starts to work. V8 compiles code on the assumption that no buffer is ever detached, and discards all of that code
- * when the first one is. That would happen with the first checkpoint, in the middle of the first heavy load.
+ * Call this before a thread starts working. V8 optimizes on the assumption that no buffer is ever detached, and discards that code when one
+ * is. That would otherwise happen at the first checkpoint, under heavy load.
  */
 export function expectDetachedBuffers(): void {
   new ArrayBuffer(1).transfer(0);
@@ -20,10 +20,10 @@ export function expectDetachedBuffers(): void {
 
 type Collect = (options: { readonly type: "major"; readonly execution: "sync"; readonly flavor: "last-resort" }) => void;
 
-/** The flag belongs to the process, and both threads collect at the same moments: the other one may clear it too early for this one. */
+/** --expose-gc is process-wide and both threads collect at the same time, so one may clear the flag before the other uses it. */
 const EXPOSE_TRIES = 3;
 
-/** Collects in this thread. After any other flavor of collection, V8 keeps the pages that it has freed. */
+/** Runs a "last-resort" collection in this thread. After any other kind, V8 keeps the pages that it has freed. */
 export function collectGarbage(): void {
   let collect: Collect | undefined;
   for (let tries = 0; collect === undefined && tries < EXPOSE_TRIES; tries++) {

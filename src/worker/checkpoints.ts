@@ -1,17 +1,16 @@
-// Owns: what an attempt saves of how far it got, on its way into the log. What becomes of it there is jobs/apply/checkpoints.ts's.
-// - At most one a second leaves: of what is saved in between the newest counts.
-// (C2) What was saved last is in the log before a failure is reported, if it can be: the next attempt begins with it.
-// (C3) Work is not ended because it cannot be saved; its output says so, once.
+// Sends an attempt's checkpoints to the log, at most one per second. If several are saved in between, the newest wins.
+// (C2) If possible, the last checkpoint is committed before a failure is reported, so the next attempt resumes from it.
+// (C3) Failing to save a checkpoint doesn't stop the attempt. Its output gets a single warning.
 
 import { PawlError, messageOf } from "../base/errors.ts";
 import type { SavedProgress } from "../jobs/about.ts";
 import { limits } from "../limits.ts";
 import type { System, Timer } from "../system.ts";
 
-/** Resolves when a majority has it. */
+/** Resolves once the checkpoint is committed. */
 export type SendCheckpoint = (executionId: string, tokenCounter: number, progress: SavedProgress) => Promise<void>;
 
-/** A value as it is kept: JSON in ASCII, which headers carry too. */
+/** Serializes a checkpoint as ASCII-only JSON, which is also safe in a header. */
 export function checkpointText(value: unknown): string {
   const text = jsonOf(value)?.replaceAll(/[\u0080-\uffff]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);
   if (text === undefined) throw new PawlError("invalid", "checkpoint: expected a JSON-serializable value", { field: "checkpoint" });
@@ -29,10 +28,9 @@ function jsonOf(value: unknown): string | undefined {
   }
 }
 
-/** Nothing that is sent later will be taken either. */
+/** Error codes that mean later checkpoints will be rejected too. */
 const final: ReadonlySet<string> = new Set(["stale_token", "conflict", "not_found", "upgrade_pending"]);
 
-/** Of one attempt. */
 export class Checkpoints {
   private readonly system: System;
   private readonly send: (progress: SavedProgress) => Promise<void>;
@@ -57,7 +55,7 @@ export class Checkpoints {
     this.sendSoon();
   }
 
-  /** The attempt has failed (C2). */
+  /** Flushes the last checkpoint after the attempt has failed (C2). */
   async settle(): Promise<void> {
     await this.sending;
     this.timer?.cancel();
@@ -65,7 +63,7 @@ export class Checkpoints {
     this.end();
   }
 
-  /** Nobody will go on from here. */
+  /** Stops sending and discards any pending checkpoint. */
   end(): void {
     this.isOver = true;
     this.newest = undefined;

@@ -1,8 +1,7 @@
-// Owns: running the image of a "container" job by the Docker or Podman of this machine, from making the container to its removal. How that
-// is spoken to, what a payload may say, and what an earlier process left are in container/.
-// (D1) A container has no capabilities, no network of its machine, a bound of processes, and of disks what payload.ts lets through.
-// (D2) None outlives its attempt: TERM at the abort, KILL after limits.killGraceMs, and only once it is removed does the attempt end.
-// (D3) What it writes is read from before it starts, and is on no disk of the engine.
+// Runs a "container" job on the local Docker or Podman, from creating the container to removing it.
+// (D1) A container has no capabilities, no host network, a process limit, and only the mounts that payload.ts allows.
+// (D2) No container outlives its attempt: TERM on abort, KILL after limits.killGraceMs, and the attempt ends only after removal.
+// (D3) Output is attached before the container starts, and the engine never writes it to disk.
 
 import type { System } from "../system.ts";
 import { messageOf } from "../base/errors.ts";
@@ -22,14 +21,14 @@ import { environmentOf } from "./shell/environment.ts";
 import { Usages } from "./shell/usage.ts";
 import { exitOutcome } from "./exit-codes.ts";
 
-/** The exit code of what a KILL has ended. */
+/** The exit code after SIGKILL. */
 const KILLED = 137;
 
 export type ContainerOptions = {
   readonly system: System;
   readonly engine: Engine;
   readonly owner: Owner;
-  /** Folders below which a job may name one to mount. */
+  /** Jobs may only mount paths under these directories. */
   readonly folders: readonly string[];
   readonly logger: Logger;
 };
@@ -45,7 +44,6 @@ export function containerExecutor(options: ContainerOptions): Executor {
   };
 }
 
-/** What the engine says of a container. */
 type Inspected = {
   readonly State: { readonly ExitCode: number; readonly OOMKilled: boolean };
   readonly HostConfig: { readonly NetworkMode?: string };
@@ -55,7 +53,7 @@ class Containers {
   readonly usages = new Usages();
   private readonly options: ContainerOptions;
   private readonly rounds: Rounds;
-  /** Those that the engine has confirmed as ours. */
+  /** Names of the containers that the engine has confirmed it created for us. */
   private readonly running = new Set<string>();
 
   constructor(options: ContainerOptions) {
@@ -66,7 +64,7 @@ class Containers {
   async run(context: RunContext): Promise<RunOutcome> {
     const { signal } = context;
     const asked = parseOrder(context.payload, context.secretOf ?? missingSecret);
-    // What the job says of its resources may be newer than its payload.
+    // The job's resource settings win, because they may be newer than its payload.
     const order = { ...asked, memoryMib: context.memoryMib ?? asked.memoryMib, cpu: context.cpu ?? asked.cpu };
     const body = this.bodyOf(order, context);
     let name: string | undefined;
@@ -83,12 +81,12 @@ class Containers {
     }
   }
 
-  /** At the end of the process; what it does not get done is found by the labels. */
+  /** Best-effort cleanup at exit. Any containers left over are found later by their labels. */
   close(): void {
     for (const name of this.running) removeContainer(this.options.engine, name).catch(() => undefined);
   }
 
-  /** (D1) */
+  /** Builds the request that creates a locked-down container (D1). */
   private bodyOf({ image, entrypoint, command, cwd, env, mounts, memoryMib, cpu }: ContainerOrder, context: RunContext): object {
     const bytes = memoryMib === undefined ? undefined : memoryMib * 2 ** 20;
     return {
@@ -106,15 +104,15 @@ class Containers {
         Mounts: openedMounts(mounts, this.options.folders).map(({ source, target, isReadOnly }) => {
           return { Type: source.startsWith("/") ? "bind" : "volume", Source: source, Target: target, ReadOnly: isReadOnly };
         }),
-        // As much with swap as without: none.
+        // Setting both limits to the same value disables swap.
         ...(bytes !== undefined && { Memory: bytes, MemorySwap: bytes }),
-        // The kernel's smallest quota is a hundredth of a processor; engines refuse less.
+        // The kernel's minimum quota is 0.01 CPU, and engines reject anything less.
         ...(cpu !== undefined && { NanoCpus: Math.round(Math.max(cpu, 0.01) * 1e9) }),
       },
     };
   }
 
-  /** Returns the name of a container that has not started. */
+  /** Creates the container, pulling its image if necessary, and returns its name. */
   private async make({ image, login }: ContainerOrder, body: object, context: RunContext): Promise<string> {
     const what = `cannot create a container from ${image}`;
     try {
@@ -126,7 +124,7 @@ class Containers {
     return step(what, this.create(body, context));
   }
 
-  /** Other clusters that share the engine have the same tokens, and a copied data directory has the same id. */
+  /** The name has a random suffix: clusters that share the engine use the same tokens, and a copied data directory has the same id. */
   private async create(body: object, context: RunContext): Promise<string> {
     const { engine, system } = this.options;
     const name = `pawl-${context.token}-${randomId(system)}`;
@@ -135,13 +133,13 @@ class Containers {
       this.running.add(name);
       return name;
     } catch (error) {
-      // Without an answer it may be there all the same. But Podman also answers 500 for a name that is taken.
+      // The container may exist despite the error. Podman also returns 500 if the name is taken, so `remove` checks the owner.
       if (!(error instanceof EngineError && error.status < 500)) await this.remove(name, context);
       throw error;
     }
   }
 
-  /** The outcome, once it has ended; until then it is seen how far it gets. */
+  /** Runs the container to its end, polling for checkpoints meanwhile. */
   private async followed(name: string, order: ContainerOrder, context: RunContext, files: ContainerFiles): Promise<RunOutcome> {
     const look = (): Promise<void> => files.look();
     this.rounds.add(look);
@@ -172,21 +170,21 @@ class Containers {
     if (code === 0) return exitOutcome(code, context.codes, false);
     if (context.signal.aborted) return failedWith(messageOf(context.signal.reason));
     if (memoryMib === undefined || (code !== KILLED && !wasShort)) return exitOutcome(code, context.codes, wasShort);
-    // Not every Podman notes why a container was killed.
+    // Not every Podman version records why a container was killed.
     const why = `used more than ${memoryMib} MB`;
     return failedWith(wasShort ? why : `exit code ${code}: it was killed, most likely because it ${why}`);
   }
 
-  /** Resolves when it is being read; `end` when there is no more (D3). */
+  /** Resolves once attached to the output. `end` resolves when the output closes (D3). */
   private async read(name: string, { output }: RunContext, signal: AbortSignal): Promise<{ readonly end: Promise<void> }> {
     const query = { stream: "true", stdout: "true", stderr: "true" };
     const answer = await this.options.engine.stream(`/containers/${name}/attach`, { method: "POST", query, signal });
     const frames = new OutputDemuxer(output);
-    // What it still says behind a broken connection is lost, and its end decides.
+    // If the connection breaks, later output is lost, but the exit code still decides the outcome.
     return { end: read(answer, (piece) => frames.write(piece)).catch(() => undefined) };
   }
 
-  /** Waits for `end`, and notes what the container took until then. */
+  /** Waits for `end` and records the container's resource usage. */
   private async measured(name: string, { executionId, attempt }: RunContext, end: Promise<void>): Promise<void> {
     const meter = new Meter(this.options.engine, name, this.options.system);
     try {
@@ -203,12 +201,12 @@ class Containers {
     timer.cancel();
   }
 
-  /** (D2) Who does not obey the KILL, or says so too late, is removed by force. */
+  /** Waits for the exit. If none is reported soon after SIGKILL, gives up so that the container is force-removed (D2). */
   private async untilEnded(name: string, aborted: AbortSignal): Promise<void> {
     const { engine, system } = this.options;
     const waiting = new AbortController();
     const kill = (signal: string): void => {
-      // One that has ended cannot be told anything.
+      // This fails harmlessly if the container has already exited.
       engine.ask(`/containers/${name}/kill`, { method: "POST", query: { signal } }).catch(() => undefined);
     };
     let timer: { cancel(): void } | undefined;
@@ -229,7 +227,7 @@ class Containers {
     }
   }
 
-  /** Tries again while the engine itself starts anew, since the container may run on (D2). */
+  /** Retries in case the engine is restarting, since the container may still be running (D2). */
   private async remove(name: string, { jobId, executionId }: RunContext): Promise<void> {
     const { engine, system, logger, owner } = this.options;
     for (let tries = 1; ; tries++) {

@@ -1,9 +1,8 @@
-// Owns: sending the message of an "email" job to the mail server of this node's settings. What it says is email/message.ts's business, the
-// words for failures are email/failures.ts's.
-// - The library is loaded for the first message: it takes 20 MB and a quarter of a second, and most nodes send none.
-// - The server is the operator's choice: the ranges that are closed to http jobs are open for it.
-// (L3) An attempt is done when the server has taken the message for all recipients. A retry goes only to those who don't have it yet.
-// (L4) An alert is also done when some have it and the rest are refused for good: if it failed, its news would go to all of them again.
+// Sends an "email" job's message through the node's configured mail server.
+// - Nodemailer is loaded lazily: it costs 20 MB and 250 ms, and most nodes send no mail.
+// - The operator chooses the server, so the address ranges blocked for http jobs don't apply.
+// (L3) An attempt succeeds once the server accepts the message for all recipients. A retry goes only to those who don't have it yet.
+// (L4) An alert also succeeds if some recipients have it and the rest are permanently rejected. Failing would resend it to everyone.
 
 import { addAbortListener } from "node:events";
 import { hostname } from "node:os";
@@ -35,14 +34,14 @@ export type EmailOptions = {
     readonly name?: string | undefined;
   };
   readonly from: MailAddress;
-  /** Certificates (PEM) of authorities to believe besides the usual ones. */
+  /** Extra CA certificates (PEM) to trust. */
   readonly ca?: string | undefined;
 };
 
-/** In an error text; the output has all of them. */
+/** How many rejected recipients an error message names. The output lists them all. */
 const REFUSALS_NAMED = 2;
 
-/** `to` is what the header shows, `envelopeTo` who gets this copy. */
+/** `to` appears in the header, and `envelopeTo` lists who actually receives this copy. */
 type Outgoing = EmailMessage & { readonly envelopeTo: string[] };
 
 export function emailExecutor(options: EmailOptions): Executor {
@@ -72,14 +71,14 @@ export function emailExecutor(options: EmailOptions): Executor {
   };
 }
 
-/** Some recipients have the message, and the server refuses the others (L3, L4). */
+/** The outcome when the server accepted some recipients and rejected the rest (L3, L4). */
 function partialOutcome(refusals: readonly MailFailure[], recipients: Recipients, place: string, context: RunContext): RunOutcome {
   const named = refusals.slice(0, REFUSALS_NAMED).map(({ recipient, response = "" }) => `${recipient} (${quotedReply(response)})`);
   const others = refusals.length > named.length ? ` and ${refusals.length - named.length} more` : "";
   const taken = `the message was accepted for ${recipients.deliveredCount} of ${recipients.count} recipients`;
   const text = `${place}: ${taken}; the server rejected ${named.join(", ")}${others}`;
   const { news, jobId, executionId, logger, output } = context;
-  // A test is there to find a wrong address.
+  // A test alert should fail, since its purpose is to find wrong addresses.
   const isRealAlert = news?.events.some(({ event }) => event !== "test") === true;
   if (!isRealAlert || refusals.some(({ responseCode = 0 }) => responseCode < 500)) return failedWith(text);
   output.write("log", `warn ${text}\n`);
@@ -88,7 +87,7 @@ function partialOutcome(refusals: readonly MailFailure[], recipients: Recipients
   return succeeded;
 }
 
-/** Writes all refused recipients to the output, each with what the server said, and returns them. */
+/** Writes each rejected recipient and the server's response to the output, and returns the rejections. */
 function noteRefusals(from: unknown, { output }: RunContext): readonly MailFailure[] {
   const { rejectedErrors = [] } = from as { readonly rejectedErrors?: readonly MailFailure[] };
   for (const { recipient = "", response = "" } of rejectedErrors) output.write("response", `${recipient}: ${response}\n`);
@@ -99,7 +98,7 @@ class Sender {
   private readonly options: EmailOptions;
   private readonly connect: ReturnType<typeof connector>;
   private readonly tokens: AccessTokens | undefined;
-  /** Read when a server's certificate first needs them. */
+  /** CA certificates, loaded the first time a server's certificate needs them. */
   private authorities: string[] | undefined;
 
   constructor(options: EmailOptions) {
@@ -163,13 +162,13 @@ class Sender {
       messageId,
       signal,
       envelope: { from: { ...from }, to: envelopeTo.map((address) => ({ name: "", address })) },
-      // So that no machine answers with "I am on holiday" (RFC 3834).
+      // Suppresses out-of-office replies (RFC 3834).
       headers: { "auto-submitted": "auto-generated" },
     });
   }
 }
 
-/** A server that doesn't understand a login may repeat it. */
+/** Masks the credential, which a server may echo when it can't parse a login. */
 function withoutSecret(failure: MailFailure, secret: string): MailFailure {
   if (failure.response === undefined || secret === "") return failure;
   return Object.assign(failure, { response: new Mask(new Map([["login", secret]])).text(failure.response) });

@@ -1,20 +1,17 @@
-// What an exit code or an HTTP status means for an attempt, by the job's `exit_codes` or `status_codes`.
+// Maps an exit code or HTTP status to an attempt's outcome, using the job's `exit_codes` or `status_codes`.
 
 import { exitCodeField, meaningOf, parseCodes, statusCodeField, type CodeMeaning } from "../definition/codes.ts";
 import { joinedWarnings } from "../jobs/warnings.ts";
 import { failedWith, succeeded, type RunOutcome } from "./executor.ts";
 
-/**
- * `wasStopped`: Pawl ended the program, so its code says nothing about the work, and no rule can turn that into a success or use up the
- * run's retries.
- */
+/** If Pawl stopped the program, a nonzero code is meaningless, so no rule may turn it into a success or a final failure. */
 export function exitOutcome(code: number, exitCodes: string | undefined, wasStopped: boolean): RunOutcome {
   const isSuccess = code === 0;
   if (exitCodes === undefined || (wasStopped && !isSuccess)) return isSuccess ? succeeded : failedWith(`exit code ${code}`);
   return outcomeOf(meaningOf(parseCodes(exitCodes, exitCodeField), code, isSuccess), `exit code ${code}`, isSuccess);
 }
 
-/** `remarks` explain a failure. `waitMs` is what the target asks for with Retry-After. */
+/** `remarks` explains a failure. `waitMs` is the delay requested with Retry-After. */
 export type AnswerFacts = { readonly status: number; readonly isExpected: boolean; readonly remarks: string; readonly waitMs: number };
 
 export function statusOutcome({ status, isExpected, remarks, waitMs }: AnswerFacts, statusCodes: string): RunOutcome {
@@ -31,7 +28,7 @@ function outcomeOf(meaning: CodeMeaning, code: string, isUsuallySuccess: boolean
   return failedWith(isUsuallySuccess ? `${code}, which this job counts as a failure` : code);
 }
 
-/** `withResult` is what became of reading the result of an attempt that ended with `outcome`. */
+/** Carries the warning of `outcome` over to `withResult`, the outcome of reading the attempt's result. */
 export function keepingWarning(outcome: RunOutcome, withResult: RunOutcome): RunOutcome {
   if (!outcome.ok || !withResult.ok || outcome.warning === withResult.warning) return withResult;
   const warning = joinedWarnings(withResult.warning, outcome.warning);

@@ -1,5 +1,5 @@
-// What a handler throws: the two errors that steer retries, and how any thrown value becomes a failed attempt.
-// Reading a thrown value can run its getters and proxy traps, so nothing here lets them throw.
+// Defines the two errors that let a handler control retries, and turns any thrown value into a failed attempt. Reading a thrown value can
+// run getters and proxy traps, so every read is guarded.
 
 import { inspect } from "node:util";
 import { parseDuration } from "../base/time.ts";
@@ -7,12 +7,12 @@ import { realSystem } from "../system.ts";
 import type { OutputSink, RunOutcome } from "./executor.ts";
 
 export type RetryOptions = {
-  /** The shortest wait before the next attempt: milliseconds, a duration such as "20s", or a time. Pawl waits an hour at most. */
+  /** The minimum delay before the next attempt: milliseconds, a duration such as "20s", or a time. Capped at one hour. */
   readonly after?: number | string | Date | null | undefined;
   readonly cause?: unknown;
 };
 
-// A plugin can import another copy of this package than the one that runs it, so `instanceof` wouldn't do.
+// A plugin may import a different copy of this package, so `instanceof` wouldn't work.
 const WAIT_MS = Symbol.for("pawl.retryAfterMs");
 const IS_FINAL = Symbol.for("pawl.givesUp");
 
@@ -81,7 +81,7 @@ export function thrownText(thrown: unknown): string {
   return text.toWellFormed();
 }
 
-/** Far more than is stored: secrets are masked before the text is cut, and a cut here must not expose the start of one. */
+/** Far more than is stored, because truncating before secrets are masked could expose the start of one. */
 const TEXT_MAX_CHARS = 1_048_576;
 
 function ownText(value: unknown): string {

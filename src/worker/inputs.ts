@@ -1,9 +1,9 @@
-// How a run's inputs reach an HTTP target and a handler. Commands and containers get them in shell/environment.ts.
+// Passes a run's inputs to an HTTP target or a handler.
 
 import type { InputValues } from "../definition/inputs.ts";
 import { unprocessable } from "./payload.ts";
 
-/** Percent signs, spaces at either end, which HTTP would drop, and everything beyond ASCII. */
+/** Matches percent signs, leading or trailing spaces (which HTTP would drop), and anything but printable ASCII. */
 const NEEDS_ENCODING = /%|^ | $|[^ -~]/gu;
 
 /** The prefix keeps an input from becoming a header like Authorization. Proxies drop headers with underscores. */

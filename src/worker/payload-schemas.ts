@@ -1,5 +1,4 @@
-// Owns: which fields the payloads of the built-in job types have, as JSON Schema: the one source for what their executors take and for what
-// the OpenAPI document tells. What a field may say in detail is checked by each executor.
+// JSON Schemas for the built-in job types' payloads, shared by the executors and the OpenAPI document. Executors check the values.
 
 import { limits } from "../limits.ts";
 

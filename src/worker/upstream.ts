@@ -1,9 +1,9 @@
-// Owns: how an execution is told which ones it follows: for people's code, as JSON for commands, as ids for a header.
+// Formats an execution's upstream runs as objects for handlers, JSON for commands, and ids for an HTTP header.
 
 import type { UpstreamRun } from "../jobs/about.ts";
 import { limits } from "../limits.ts";
 
-/** One of the executions that a handler's own follows. */
+/** An upstream execution that the current one depends on. */
 export type FollowedRun = {
   readonly jobId: string;
   /** Absent when its record has aged out. */
@@ -11,7 +11,7 @@ export type FollowedRun = {
   readonly status: string;
   /** What it returned, if its job has `keep_result`. Reading it throws if the result was omitted. */
   readonly result?: unknown;
-  /** Present if it returned something that Pawl doesn't have, such as a result over 4 KiB. Contains the reason. */
+  /** Why the result is unavailable even though the run returned one, for example because it exceeded 4 KiB. */
   readonly resultOmitted?: string | undefined;
 };
 
@@ -29,7 +29,6 @@ export function followedRun({ jobId, executionId, status, result, resultOmitted 
 
 type PresentedRun = { job_id: string; execution_id: string | null; status: string; result?: unknown; result_omitted?: string };
 
-/** As the API shows it. */
 export function presentUpstreamRun({ jobId, executionId, status, result, resultOmitted }: UpstreamRun): PresentedRun {
   return {
     job_id: jobId,
@@ -45,7 +44,7 @@ export function upstreamJson(runs: readonly UpstreamRun[]): string {
   return JSON.stringify(runs.map(presentUpstreamRun));
 }
 
-/** For $PAWL_UPSTREAM. A list that doesn't fit is replaced by text that no JSON parser takes, because a part would pass for the whole. */
+/** For $PAWL_UPSTREAM. An oversized list is replaced with invalid JSON, because a partial list would look complete. */
 export function upstreamText(runs: readonly UpstreamRun[]): string {
   const json = upstreamJson(runs);
   return Buffer.byteLength(json) <= limits.upstreamTextMaxBytes ? json : "too large for a variable: read the file $PAWL_UPSTREAM_FILE";
@@ -53,7 +52,7 @@ export function upstreamText(runs: readonly UpstreamRun[]): string {
 
 const CUT_OFF = "truncated";
 
-/** The ids of the executions. A list that doesn't fit ends with a word that is no id. */
+/** Lists the execution ids, ending with "truncated" if they don't all fit. */
 export function upstreamHeader(runs: readonly UpstreamRun[]): string {
   const all = runs.flatMap(({ executionId }) => executionId ?? []).join(", ");
   if (all.length <= limits.upstreamHeaderMaxBytes) return all;

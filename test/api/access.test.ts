@@ -1,5 +1,5 @@
-// Users, tokens and logins before the fake backend: who gets in, with what, and what ends it. What the core judges again is in
-// test/planner/authorization.test.ts and, with real nodes, in test/process/access.test.ts.
+// Authentication of users, tokens and logins, against the fake backend. The core's own checks are tested in
+// test/planner/authorization.test.ts and test/process/access.test.ts.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -34,7 +34,7 @@ async function tokenWith({ api }: Face, name: string, ...grants: string[]): Prom
   return made.json().token;
 }
 
-/** A login of a new user. Without a password, which takes its time. */
+/** Creates a user and returns a login for them, skipping the slow password hashing. */
 async function userWith({ api, backend, system }: Face, name: string, ...grants: string[]): Promise<string> {
   assert.equal((await ask(api, "POST", "/api/v1/users", { name, grants })).statusCode, 201);
   const row = backend.principals.find((each) => each.name === name) ?? assert.fail();
@@ -194,7 +194,7 @@ test("a logout ends one login, everywhere", async () => {
   for (const api of [all.api, second]) {
     assert.deepEqual([(await by(api, one, "GET", "/jobs")).statusCode, (await by(api, two, "GET", "/jobs")).statusCode], [401, 200]);
   }
-  // Of a machine that was lost.
+  // Log the user out of all devices, as after losing a laptop.
   assert.equal((await ask(all.api, "POST", "/api/v1/users/anna/logout")).statusCode, 200);
   for (const api of [all.api, second]) assert.equal((await by(api, two, "GET", "/jobs")).statusCode, 401);
 });
@@ -206,7 +206,7 @@ test("wrong names and passwords get the same answer, and who gives too many has 
   const wrong = await login(all.api, { name: "anna", password: "wrong" });
   assert.deepEqual((await login(all.api, { name: "nobody", password: "wrong" })).json(), wrong.json());
   assert.equal(wrong.statusCode, 401);
-  // Codes count, too, and cost no time.
+  // Wrong codes count too, and are quicker to check than passwords.
   for (let tried = 2; tried < limits.wrongPerAddressMax; tried++) await login(all.api, { code: `${tried}` });
   const late = await login(all.api, { name: "anna", password: PASSWORD });
   assert.deepEqual([late.statusCode, late.headers["retry-after"]], [429, "1"]);

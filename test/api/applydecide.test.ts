@@ -1,4 +1,4 @@
-// How one item of an apply is compared and changed: for every row of the field table, and for times.
+// How apply diffs and updates a single item, for every field and for schedule times.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// Lists without a key whose sender pauses: what came until then is answered, and all else stays as it is.
+// When the sender of a batch without an idempotency key pauses, the lines received so far are processed and acknowledged.
 
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
@@ -8,14 +8,14 @@ import { good } from "./badjobs.ts";
 import { TOKEN, face } from "./harness.ts";
 
 type Said = { readonly cursor?: string; readonly submitted?: number; readonly done?: true; readonly limit?: string };
-/** `known`: jobs that were there when the sender went on. */
+/** `known` is the number of jobs that existed when the sender resumed. */
 type Paused = { readonly known: number; readonly said: readonly Said[] };
 
 function lines(count: number, from = 0): string {
   return Array.from({ length: count }, (_, i) => `${JSON.stringify({ ...good, job_id: `job-${from + i}` })}\n`).join("");
 }
 
-/** Sends the first part, pauses once so many of its jobs are there, and sends the rest when what it has beside them is, too. */
+/** Sends `first`, waits until `whole` jobs exist, pauses long enough to flush the remainder, then sends `rest`. */
 async function pausedAfter(first: string, whole: number, rest: string): Promise<Paused> {
   const { api, backend, system } = await face();
   let goOn: () => void = () => undefined;
@@ -34,7 +34,7 @@ async function pausedAfter(first: string, whole: number, rest: string): Promise<
     () => undefined,
   );
   const turn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
-  // Two waits: for more of the body, and for an end of the pause.
+  // Wait for two timers: the body timeout and the pause timeout.
   for (let turns = 0; system.timersLeft < 2 || backend.jobs.size < whole; turns++) {
     assert.ok(turns < 50_000, "the rest is never waited for");
     await turn();

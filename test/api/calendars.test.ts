@@ -1,4 +1,4 @@
-// Calendars as callers meet them: what is taken, how it is put in order, and what is refused with the way out.
+// The calendar API: what it accepts, how it normalizes dates, and how it explains invalid input.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// What can mean one thing only is read, however it is spelt; what can mean more is refused with the right spelling.
+// Unambiguous input is accepted in any spelling. Ambiguous input is rejected with the correct form.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

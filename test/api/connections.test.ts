@@ -1,5 +1,4 @@
-// Connections to the API before there is a request: which of them go when there is no room, what those are told that are too slow or too
-// large, and HEAD.
+// API connection handling: eviction at the connection limit, upgrades, oversized headers and HEAD requests.
 
 import assert from "node:assert/strict";
 import { EventEmitter, once } from "node:events";

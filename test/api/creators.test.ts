@@ -1,4 +1,4 @@
-// Who created a job that has no audit record of its own: the right principal or nobody, from the real audit log.
+// Finding the creator of a job with no audit record of its own: the real audit log yields the right principal or none.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

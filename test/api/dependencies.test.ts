@@ -1,4 +1,4 @@
-// Jobs that run after others, dead letters and alerts, as callers of the API meet them.
+// The API for job dependencies, dead letters and alerts.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// Jobs in an order in which they can be made.
+// Sorts jobs so that each is created after its dependencies.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// The durations that the command line teaches work in every field of the API, and mean the same as their ISO 8601 form.
+// Command-line durations such as "90m" work in every API field, and mean the same as their ISO 8601 form.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// Output that is followed: nothing twice and nothing missing, whatever is written between two looks; and how a stream begins and ends.
+// Following output: nothing is duplicated or missed between polls, and the stream starts and ends correctly.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -32,7 +32,7 @@ test("what is told look by look is what was written, but for what was not kept",
         toldBytes = news.writtenBytes;
       };
       for (const text of texts) {
-        // In two parts, perhaps in the middle of a character.
+        // Split the write in two, possibly in the middle of a character.
         const bytes = Buffer.from(text);
         for (const piece of [bytes.subarray(0, 31), bytes.subarray(31)]) {
           sink.write("stdout", piece);
@@ -69,7 +69,7 @@ async function following({ api, system }: Face): Promise<{ next: () => Promise<s
   const reader = body.pipeThrough(new TextDecoderStream())[Symbol.asyncIterator]();
   const next = async (): Promise<string> => {
     const text = reader.next();
-    // The step comes when the one before is through.
+    // Keep advancing the clock, since each poll is scheduled only after the previous one finishes.
     let isThere = false;
     void text.then(
       () => (isThere = true),

@@ -1,4 +1,4 @@
-// Ids that nobody named: their form, that they sort by time, and that none comes twice.
+// Generated job ids are well formed, unique and sorted by time.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// Where a text stops being JSON: told of exactly the texts that the parser refuses, with what people mostly mean.
+// JSON syntax errors come with a position and a likely fix, for exactly the inputs that JSON.parse rejects.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// A request that is refused while its body is still coming: the sender can read the refusal, but can't go on for ever.
+// If a request is rejected while its body is still arriving, the sender can read the error but can't keep sending forever.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -9,7 +9,7 @@ import { TOKEN, face, type TestSystem } from "./harness.ts";
 
 const PIECE = Buffer.alloc(2 ** 20, " ");
 
-/** Sends the head of a request, and waits for the refusal. */
+/** Sends only the request headers, and waits for the error response. */
 async function refused(t: TestContext, headers: string, bytes: number): Promise<{ socket: Socket; answer: string; system: TestSystem }> {
   const { api, system } = await face();
   const socket = connect({ port: Number(new URL(await api.listen()).port), host: "127.0.0.1", allowHalfOpen: true });
@@ -22,7 +22,7 @@ async function refused(t: TestContext, headers: string, bytes: number): Promise<
   return { socket, system, answer: String(await once(socket, "data")) };
 }
 
-/** How much could be sent before the connection broke. */
+/** Returns the number of bytes sent before the connection broke. */
 async function sent(socket: Socket, bytes: number): Promise<number> {
   let count = 0;
   while (count < bytes && !(await new Promise((resolve) => socket.write(PIECE, resolve)))) count += PIECE.length;

@@ -1,4 +1,4 @@
-// A list that is written in several turns is the same JSON as one that is written at once.
+// Serializing a list over several event loop turns gives the same JSON as serializing it at once.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// Company login against a real provider and its faults. What a mapping does to the state is in test/planner/groups.test.ts.
+// OIDC login against a real provider, with injected faults. See test/planner/groups.test.ts for how mappings affect the state.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -32,7 +32,7 @@ class Site {
   readonly system = new TestSystem();
   readonly provider = new TestProvider();
   api!: Api;
-  /** The log, and every answer. */
+  /** All log lines and responses, to check for leaked secrets. */
   written = "";
 
   async open(changes: Partial<CompanySettings> = {}): Promise<void> {
@@ -66,7 +66,7 @@ class Site {
     return this.ask("POST /auth/company/begin", { flow: "dashboard", ...more }, headers);
   }
 
-  /** As far as the provider's answer. */
+  /** Runs the login flow up to the provider's redirect back to Pawl. */
   async visit(more: object = {}): Promise<{ readonly answer: string; readonly cookie: string }> {
     const { body, cookie } = await this.begin(more);
     return { answer: await new Visitor().authorize(body["url"] ?? ""), cookie };
@@ -212,7 +212,7 @@ test("an answer counts once, in the browser that asked for it, for ten minutes",
   refused(await at.ask("POST /auth/company/finish", { answer: mine.answer, pending: myValue }), 401, /wasn't started here/);
   refused(await at.finish(mine, { "sec-fetch-site": "cross-site" }), 403, /cross-site requests/);
   refused(await at.begin({}, { "sec-fetch-site": "cross-site" }), 403, /cross-site requests/);
-  // Another member takes the way back.
+  // A different member handles the callback.
   await at.open();
   assert.equal((await at.finish(mine)).status, 200);
   refused(await at.finish(mine), 401, /invalid_grant/);

@@ -1,4 +1,4 @@
-// The OpenAPI document as a generator of clients meets it: named schemas, headers, the address, and only what is accepted.
+// The OpenAPI document as a client generator sees it: named schemas, headers, the server URL and accepted values.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

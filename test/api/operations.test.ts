@@ -1,4 +1,4 @@
-// Operations on many jobs, as callers meet them.
+// The API for bulk operations on jobs.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

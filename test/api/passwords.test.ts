@@ -1,4 +1,4 @@
-// How passwords are looked at: by which thread, and that neither takes what is the other's.
+// Password checks are split between a normal and an idle-priority thread, so they don't starve other work.
 
 import assert from "node:assert/strict";
 import { readFileSync, readdirSync } from "node:fs";
@@ -7,7 +7,7 @@ import { Passwords } from "../../src/api/access/passwords.ts";
 
 const IDLE = "5";
 
-/** The scheduling classes of the threads that hash, as Linux tells them. */
+/** The Linux scheduling policies of the hashing threads. */
 function classes(): string[] {
   const stats = readdirSync("/proc/self/task").map((thread) => readFileSync(`/proc/self/task/${thread}/stat`, "utf8"));
   return stats
@@ -35,7 +35,7 @@ test("a password that comes alone is worked out soon, those that come while it i
   assert.equal(waits.size, 0);
   const again = [1, 2, 3].map(() => passwords.isRight("some words that fit", kept));
   assert.equal(waits.size, 2, "of all but the first");
-  // Nothing was left over for seconds.
+  // Fire the timeouts, as if there had been no idle CPU for seconds.
   for (const run of waits) run();
   assert.deepEqual(await Promise.all(again), [true, true, true]);
   assert.equal(await passwords.isRight("other words", kept), false);

@@ -1,4 +1,4 @@
-// Work that is done elsewhere says how far it has got.
+// The checkpoint and heartbeat API for work that runs outside Pawl.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

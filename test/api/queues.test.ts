@@ -1,4 +1,4 @@
-// Queues, pauses and nodes taken out of service, as callers meet them.
+// The API for queues, pausing and draining nodes.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,5 +1,4 @@
-// Answers that many callers get together: one question to the core for all who allow it, none that is older than a caller allows, and
-// nobody else gets one.
+// Callers that send max-age share one core query, and never get a response older than they allow. Others bypass the cache.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// Whatever is shown of a job can be given back: the same job is made of it, and nothing else of what an answer says is read.
+// A job returned by the API can be submitted again to create the same job. Its status fields are ignored.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// When a job is due, through the API: what is told of a schedule is taken back, and what could never run is refused with the way out.
+// Schedules round-trip through the API, and those that could never run are rejected with a hint.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
@@ -9,7 +9,7 @@ import { ask, face } from "./harness.ts";
 const berlin = { timezone: "Europe/Berlin", dst: { gap: "run_at_gap_end", overlap: "first" } };
 const utc = { timezone: "UTC", dst: berlin.dst };
 
-/** As it is sent, and as GET tells it. */
+/** Each schedule as submitted, as GET returns it, and in words. */
 const taken: readonly (readonly [sent: object, told: object, words: RegExp])[] = [
   [
     { every: "P2W", anchor: "2026-01-05T09:00", timezone: "Europe/Berlin" },

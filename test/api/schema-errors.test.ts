@@ -1,4 +1,4 @@
-// What is said of a body that does not fit: every wrong field, the right name beside a misspelt one, the same wherever it comes in.
+// Validation errors list every invalid field and suggest names for misspelt ones, identically on every route.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// Secrets as callers meet them: what they may say, what is answered, and which jobs may refer to one.
+// The secrets API: valid values, responses, and which jobs may refer to a secret.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -27,7 +27,7 @@ async function sessionOf(api: Api, maker: Credential): Promise<Credential> {
   return { cookie: String(answer.headers["set-cookie"]).split(";", 1)[0] as string };
 }
 
-/** Undefined for a credential that is refused. */
+/** Returns the principal's name for each credential, or undefined if it is rejected. */
 function names(api: Api, ...credentials: readonly Credential[]): Promise<(string | undefined)[]> {
   return Promise.all(credentials.map(async (headers) => (await api.inject({ url: "/api/v1/auth/me", headers })).json().name));
 }

@@ -1,4 +1,4 @@
-// Browsers: a code that is good once, a cookie that every node takes and no other site can use, and the page that they get.
+// Browser sign-in: one-time codes, a cookie that every node accepts and no other site can use, and the dashboard page.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -18,7 +18,7 @@ function login(api: Api, payload: object, headers: Headers = {}): Promise<LightM
   return api.inject({ method: "POST", url: LOGIN, headers: { "content-type": "application/json", ...headers }, payload });
 }
 
-/** As a browser sends it back. */
+/** Returns the cookie as a browser would send it back. */
 function cookieOf(answer: LightMyRequestResponse): string {
   return String(answer.headers["set-cookie"]).split(";", 1)[0] as string;
 }

@@ -1,4 +1,4 @@
-// Every route that takes ?consistency=stale answers without a majority and says how old its answer is; the client knows which they are.
+// Routes that accept ?consistency=stale respond without a majority and report their staleness. The client knows which they are.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -8,7 +8,7 @@ import { ask, face, type Face } from "./harness.ts";
 
 const HINT = "?consistency=stale";
 
-/** Everything that a path can name exists, and is called "x" or, for an operation, by its number. */
+/** An API without a quorum, holding one of every resource. `pathOf` fills their ids into a route's path. */
 async function withoutMajority(): Promise<Face & { readonly pathOf: (template: string) => string }> {
   const own = await face();
   const { api, backend } = own;

@@ -1,4 +1,4 @@
-// What a node answers before its API is there, and that it makes room for it.
+// The placeholder server that responds while a node is starting, then frees the port for the API.
 
 import assert from "node:assert/strict";
 import { createServer, type AddressInfo } from "node:net";

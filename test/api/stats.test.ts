@@ -1,4 +1,4 @@
-// The routes that tell how things stand: their forms, their bounds, and that nobody asks the core for more than one reader needs (I1).
+// The statistics routes: their formats, their limits, and that readers share queries to the core (I1).
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -48,11 +48,11 @@ test("a minute with far more than those around it is told with what spreads it",
   assert.deepEqual(await spreadOf(), { jitter: "PT2H", count: 13, commands: ["pawl job update report --jitter PT2H"] });
   const asked = backend.queries.at(-1)?.query;
   assert.equal(asked?.kind === "forecast" && asked.queue, "etl");
-  // Hourly jobs keep their distance.
+  // Hourly jobs get less jitter, so that their runs stay apart.
   const hourly = [{ jobId: "report", count: 390, gapMs: 3_600_000 }];
   backend.forecast = { ...backend.forecast, busiest: [{ ...busy, jobs: hourly }] };
   assert.deepEqual(await spreadOf(), { jitter: "PT30M", count: 23, commands: ["pawl job update report --jitter PT30M"] });
-  // Where all minutes are alike there is nothing to spread.
+  // If the load is even, there is nothing to spread.
   backend.forecast = { ...backend.forecast, counts: new Float64Array(120).fill(400) };
   assert.equal(await spreadOf(), undefined);
 });

@@ -1,4 +1,4 @@
-// Refusals that the replicated state stores in old words reach the caller in today's words.
+// Errors that the replicated state stores in their old wording reach the caller in the current wording.
 
 import assert from "node:assert/strict";
 import { readFileSync, readdirSync } from "node:fs";

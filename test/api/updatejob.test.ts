@@ -1,4 +1,4 @@
-// A change changes what it names and nothing else; who made it from an older job is told; a request that was done once is answered as then.
+// Job updates change only the fields they name, detect stale revisions, and replay their response when repeated.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// Why a job did or did not run: the cause, told in words with what to type next, for each of its codes.
+// The explanation and suggested command that `why` gives for each reason a job did or didn't run.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -39,7 +39,7 @@ type Seen = {
   readonly runs?: readonly ExecutionView[];
   readonly beside?: ExecutionView;
   readonly isCut?: boolean;
-  /** Its changes are not known. */
+  /** The job's change history isn't available. */
   readonly isUnknown?: boolean;
 };
 type Known = Partial<JobView> & Seen;
@@ -130,7 +130,7 @@ const table: readonly (readonly [asked: string, known: Known, code: Cause["code"
     "08:00", { runs: [late], spec: { ...spec, schedule: once }, turns: [paused, { atMs: at("08:20:00"), did: "resume", by: "alice" }] },
     "paused", /^It was paused by alice from 07:10 until 08:20\.$/, /trigger/,
   ],
-  // It was given this time when that had passed: until then it was due at others.
+  // The job was rescheduled to 08:00 only after that time had passed, so the pause isn't the cause.
   ["08:00", { runs: [late], spec: { ...spec, schedule: once }, status: "paused", turns: [paused, halfPast] }, "missed", /missed/, /t/],
   ["08:00", { runs: [late], status: "paused", turns: [{ ...paused, withOthers: true }] }, "missed", /missed/, /trigger/],
   ["08:00", { status: "paused", turns: [paused] }, "paused", /^It has been paused by alice since 07:10\.$/, /pawl job resume report/],
@@ -246,7 +246,7 @@ test("the route takes times as people write them, and refuses others with the wa
   assert.deepEqual([instant, timezone, code], ["2026-11-21T08:00:00.000Z", "Europe/Berlin", "paused"]);
   assert.deepEqual([text, due_at, execution], ["It has been paused by alice since 01:00.", instant, null]);
   assert.equal((await asked("?at=08:00&timezone=UTC"))["at"], instant);
-  // What it was due by before names a calendar, whose days are looked up.
+  // The job's earlier schedule refers to a calendar, so the route must look up its days off.
   await ask(api, "PUT", "/api/v1/calendars/de-by", { dates: [{ date: "2026-11-21", name: "Party" }], weekend: [] });
   const workdays = { kind: "any", of: [view.spec.schedule], calendar: { name: "de-by", onHoliday: "skip" } };
   const moved = { atMs: at("08:30:00"), did: "reschedule", schedule: workdays };

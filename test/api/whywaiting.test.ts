@@ -1,4 +1,4 @@
-// What `why` says about a job that something holds back, from the rows of a real state machine.
+// How `why` explains a blocked job, using a real state machine.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -37,7 +37,7 @@ class Cluster extends Machine {
     this.create(jobId, spec(at(NOON), part), NOON);
   }
 
-  /** The cause and the next step: now, or at a due time. */
+  /** Returns the explanation and the suggested next step, for `atMs` or else for now. */
   async why(jobId: string, atMs?: number): Promise<[text: string, next: string]> {
     const answer = await queriesOf(this).answer({ kind: "job", jobId });
     assert.ok(answer.kind === "job" && answer.job !== undefined);

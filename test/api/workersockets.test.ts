@@ -1,4 +1,4 @@
-// Whom a node lets open a connection for workers, and what it says to the others.
+// How a node responds to a worker's WebSocket request when it can't accept workers.
 
 import assert from "node:assert/strict";
 import type { IncomingMessage } from "node:http";

@@ -31,7 +31,7 @@ test("a process that is stopped while it looks at both clocks did not sleep, and
 test("time goes on by what the machine slept, never back, and not by how roughly a clock is read (A1)", () => {
   let ranMs = 5_000;
   let sleptMs = 700_000;
-  // In steps of ten milliseconds, as Linux tells how long it has been up.
+  // Linux reports uptime in steps of 10 ms.
   const clock = withSleep(
     () => ranMs,
     () => Math.floor((ranMs + sleptMs) / 10) * 10,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FairQueue } from "../../src/base/fairqueue.ts";
 
-/** A queue that may take 4 ms in a turn, and the turns of its loop by hand. */
+/** A queue with a budget of 4 ms per turn, and a manually driven event loop. */
 function made(): { queue: FairQueue; turn: () => boolean; takes: (ms: number) => void } {
   let nowMs = 0;
   const turns: (() => void)[] = [];

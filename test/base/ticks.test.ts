@@ -1,4 +1,4 @@
-// What recurs in a process happens together, about as often as each part of it is wanted.
+// A process's periodic timers are aligned to fire together, each at roughly its requested interval.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

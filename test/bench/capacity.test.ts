@@ -1,4 +1,4 @@
-// Owns: that the estimates of `npm run capacity` follow the records. test/tidy.test.ts holds the table in docs/capacity.md to them.
+// `npm run capacity` estimates match the benchmark records. test/tidy.test.ts checks the table in docs/capacity.md.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

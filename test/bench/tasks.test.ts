@@ -1,4 +1,4 @@
-// The project's tasks answer a word that they do not know with one line that says what there is.
+// Each project task rejects an unknown argument with one line that lists the valid choices.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";

@@ -1,4 +1,4 @@
-// The judges of the chain, the key and the alert see each kind of wrong evidence once, and what faults may rightly cause.
+// The chain, concurrency key and alert judges report each kind of violation once, and accept what faults can legitimately cause.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -9,13 +9,13 @@ import type { Message, Visit } from "./targets.ts";
 
 type Status = Execution["status"];
 
-/** Executions in the order in which they were made. Each one that isn't the first job's has called the mock once. */
+/** Builds a history of executions in creation order, each with one request to the mock. */
 class Play {
   readonly executions: Execution[] = [];
   readonly visits: Visit[] = [];
   readonly messages: Message[] = [];
   isUpgrade = false;
-  /** False plays a build whose runs have no `for_run`. */
+  /** Set to false to simulate a build whose runs have no `for_run`. */
   isNumbered = true;
 
   add(jobId: string, status: Status = "completed", rest: Partial<Execution> = {}): string {
@@ -47,7 +47,7 @@ class Play {
     return this.follow("report", run, [left, right]);
   }
 
-  /** Changes the newest visit. */
+  /** Modifies the most recent request to the mock. */
   saw(change: Partial<Visit>): void {
     this.visits.push({ ...(this.visits.pop() as Visit), ...change });
   }

@@ -1,6 +1,6 @@
-// Owns: what the final reads and the mock's records prove about the chain, the concurrency key and the alert of a chaos run. Pure.
-// Nothing here compares clocks or counts attempts: an attempt may be repeated, arrive late, or outlive its node. Order comes from
-// execution numbers, fencing tokens and the mock's own steps.
+// Checks the chain, concurrency key and alert of a chaos run against the final reads and the mock's records. It never compares clocks or
+// counts attempts, since an attempt may repeat, arrive late or outlive its node. Ordering comes from execution numbers, fencing tokens and
+// the mock's step counter.
 
 import type { Execution } from "../../src/client/index.ts";
 import { limits } from "../../src/limits.ts";
@@ -8,12 +8,12 @@ import { grouped, type Finding } from "./judge.ts";
 import type { Message, Visit } from "./targets.ts";
 
 export const diamond = { first: "extract", branches: ["left", "right"], join: "report" } as const;
-/** These jobs share one key. */
+/** The max_concurrent of each job. They all share one concurrency key. */
 export const keyLimits: Readonly<Record<string, number>> = { "wide-0": 3, "wide-1": 3, "wide-2": 3, "wide-3": 3, pair: 2, alone: 1 };
 export const ALERT = "alert";
 
 export type FeatureEvidence = {
-  /** Of all jobs, after everything has come to rest. Those of the branches and the join have `upstream`. */
+  /** Every job's executions, read once the cluster is idle. Those of the branches and the join include `upstream`. */
   readonly executions: readonly Execution[];
   readonly visits: readonly Visit[];
   readonly messages: readonly Message[];
@@ -22,7 +22,7 @@ export type FeatureEvidence = {
   readonly isUpgrade: boolean;
 };
 
-/** An execution in the diamond. It counts for the runs of the first job in (`after`, `to`], which are known by their numbers. */
+/** An execution in the diamond. It covers the first job's runs with numbers in (`after`, `to`]. */
 type Run = {
   readonly execution: Execution;
   readonly id: string;
@@ -37,7 +37,7 @@ export function judgeFeatures(evidence: FeatureEvidence): Finding[] {
   return [...judgeChain(evidence), ...judgeKey(evidence), ...judgeAlert(evidence)];
 }
 
-/** How much the run has exercised, for its report. */
+/** Summarizes what the chaos run exercised, for its report. */
 export function featureSummary({ executions, visits, messages, turnedAway }: FeatureEvidence): string[] {
   const joins = runsOf(executions, diamond.join);
   const starts = Object.keys(keyLimits).map((id) => `${id} ${visits.filter(({ jobId }) => jobId === id).length}`);
@@ -62,7 +62,7 @@ function isCompleted({ execution }: Run): boolean {
   return execution.status === "completed";
 }
 
-/** Oldest first. A branch is for the run that it followed, whether or not it has `for_run`. */
+/** Returns a job's runs, oldest first. A branch covers its upstream run, whether or not it has `for_run`. */
 function runsOf(executions: readonly Execution[], jobId: string): Run[] {
   const own = executions.flatMap((execution) => {
     const { job_id: of, execution_id: id } = execution;
@@ -109,7 +109,7 @@ function judgeJoin(join: Run, before: Run | undefined, branches: readonly (reado
   const ends = branches.flatMap((runs, at) => runs.find((run) => run.id === named[at] && isCompleted(run)) ?? []);
   if (ends.length < branches.length) return [found("wrong", execution, `names ${named.join(", ")}, not a completed run of each branch`)];
   if (!isNumbered) {
-    // Only an end with a number can count for several runs.
+    // Without `for_run`, each branch run can satisfy only one join run.
     const isReused = ends.some((end, at) => end.number <= numberOf(before?.named[at]));
     return isReused ? [found("doubled", execution, `names ${named.join(", ")} after ${before?.id} named ${before?.named.join(", ")}`)] : [];
   }
@@ -120,14 +120,14 @@ function judgeJoin(join: Run, before: Run | undefined, branches: readonly (reado
   return [found("wrong", execution, `is for ${execution.for_run}, but its branches followed ${followed}`)];
 }
 
-/** Of a branch that is far ahead, the oldest end that the join remembers also counts for the runs before it (docs/chains.md). */
+/** If a branch is far ahead, its oldest run that the join still remembers also covers earlier ones (docs/chains.md). */
 function countsFor(end: Run, join: Run, branch: readonly Run[]): boolean {
   if (end.after < join.to) return true;
   const ahead = branch.filter((run) => run.number >= end.number && run.number < join.number && isCompleted(run));
   return ahead.length >= limits.endsPerDependencyMax;
 }
 
-/** Runs without a number match no numbered run, so around an upgrade only the run that a branch followed is sure to be covered. */
+/** Runs without `for_run` never match runs with it, so around an upgrade a branch is sure to cover only its own upstream run. */
 function judgeLastJoin(joins: readonly Run[], branches: readonly (readonly Run[])[]): Finding[] {
   const spans = branches.map((runs) =>
     runs.flatMap((run, at) => {
@@ -152,7 +152,7 @@ function judgeNumbering(runs: readonly Run[], isUpgrade: boolean): Finding[] {
   return odd === undefined ? [] : [found("wrong", odd.execution, "has no for_run")];
 }
 
-/** A node whose history lags leaves an id out of the header, but never sends another one. */
+/** A node whose history lags may omit an id from the header, but never sends a wrong one. */
 function judgeVisits(run: Run, visits: readonly Visit[]): Finding[] {
   if (isCompleted(run) && visits.length === 0) return [found("lost", run.execution, "is completed, but its target saw nothing")];
   const odd = visits.find(({ upstream }) => upstream.join() !== run.named.filter((id) => upstream.includes(id)).join());
@@ -160,8 +160,8 @@ function judgeVisits(run: Run, visits: readonly Visit[]): Finding[] {
 }
 
 /**
- * An attempt that completed its execution held the key from its start until after the mock answered it. So it certainly held the key
- * when another attempt started, if that one has a newer token and arrived before the answer. Any other attempt may have been given up.
+ * An attempt that completed its execution held the key from its start until after the mock responded. So it overlapped every attempt with a
+ * newer token that arrived before that response. Other attempts prove nothing, since they may have been abandoned.
  */
 export function judgeKey({ executions, visits }: FeatureEvidence): Finding[] {
   const completed = executions.filter(({ job_id: id, status }) => Object.hasOwn(keyLimits, id) && status === "completed");
@@ -179,7 +179,7 @@ export function judgeKey({ executions, visits }: FeatureEvidence): Finding[] {
   return [...crowded, ...starved.map((id): Finding => ({ kind: "lost", atMs: 0, text: `${id} never ran` }))];
 }
 
-/** No alert reports an alert's own failures. */
+/** Excludes the alert's own failures, which are never reported. */
 function failuresIn(executions: readonly Execution[]): Execution[] {
   return executions.filter(({ job_id: id, status }) => id !== ALERT && (status === "failed" || status === "unknown"));
 }
@@ -190,7 +190,7 @@ function countedIn(messages: readonly Message[]): number {
   return [...counts.values()].reduce((sum, count) => sum + count, 0);
 }
 
-/** Reporting a failure twice is no fault: a message may have arrived even though its node never saw the answer. */
+/** A failure may be reported twice, since a message can arrive even though its node never saw the response. */
 export function judgeAlert({ executions, messages }: FeatureEvidence): Finding[] {
   const failures = failuresIn(executions);
   const failed = new Set(failures.map(({ execution_id: id }) => id));

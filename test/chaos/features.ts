@@ -1,5 +1,4 @@
-// Owns: the chain, the concurrency key and the alert in the load of a chaos run: their jobs, when they have come to rest, and the
-// evidence for featurejudge.ts. They call the mock in targets.ts.
+// Adds a chain, a concurrency key and an alert to a chaos run's load, and collects the evidence for featurejudge.ts.
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -19,7 +18,7 @@ const RAISED_WITHIN_MS = 180_000;
 const READS_AT_ONCE = 16;
 
 const recurringIds = [diamond.first, BROKEN, ...Object.keys(keyLimits)];
-/** Each comes after the jobs that can make it due. */
+/** Ordered so that each job comes after those that can trigger it. */
 export const featureIds: readonly string[] = [...recurringIds, ...diamond.branches, diamond.join, ALERT];
 
 export class Features {
@@ -34,7 +33,7 @@ export class Features {
     this.targets = new Targets(stage.network.host, seeded(seed));
   }
 
-  /** Call this before any other job exists, so that the alert hears of every failure. After `troubleMs` the mock behaves. */
+  /** Call before any other job exists, so the alert sees every failure. The mock stops injecting faults after `troubleMs`. */
   async start(troubleMs: number | undefined): Promise<void> {
     await this.targets.listen();
     this.isOn = await this.submitAlert(troubleMs !== undefined || this.stage.options.from !== undefined);
@@ -70,7 +69,7 @@ export class Features {
     this.targets.close();
   }
 
-  /** The jobs are read one after the other: once those before a job are at rest, nothing can make it due again. */
+  /** Checks the jobs in dependency order: once a job's upstreams are idle, nothing can make it due again. */
   async isAtRest(): Promise<boolean> {
     for (const id of this.isOn ? featureIds : []) {
       const { next_run: next, running } = await acknowledged(() => this.stage.client.jobs.get(id));
@@ -79,7 +78,7 @@ export class Features {
     return true;
   }
 
-  /** Lists leave out what an execution followed, so those of the diamond are read again one by one. */
+  /** List responses omit `upstream`, so the diamond's executions are fetched individually. */
   async evidence(listed: readonly Execution[]): Promise<FeatureEvidence> {
     const followers: readonly string[] = [...diamond.branches, diamond.join];
     const executions = [...listed];
@@ -110,7 +109,7 @@ export class Features {
     return { job_id: id, job_type: "http", payload: { url: this.targets.url(behavior), method: "POST" } };
   }
 
-  /** Returns whether the nodes know alerts. */
+  /** Returns whether the nodes support alerts. */
   private async submitAlert(hasOwnRetry: boolean): Promise<boolean> {
     try {
       await this.submit({
@@ -127,7 +126,7 @@ export class Features {
     }
   }
 
-  /** The first job is paused until the others are there, so that they follow all of its runs. */
+  /** The first job stays paused until the others exist, so that they follow all of its runs. */
   private async submitDiamond(): Promise<void> {
     const { first, branches } = diamond;
     const after = (...ids: readonly string[]): Pick<NewJob, "depends_on"> => ({ depends_on: ids.map((id) => ({ job_id: id })) });
@@ -139,7 +138,7 @@ export class Features {
     await acknowledged(() => this.stage.client.jobs.resume(first, { idempotencyKey: `resume-${first}` }));
   }
 
-  /** More is due than the key admits, and with `queue` no backlog grows. The broken job fills messages beyond what they can name. */
+  /** The key is oversubscribed, and `overlap: queue` prevents a backlog. The broken job fails more often than an alert can list. */
   private recurringJobs(): NewJob[] {
     const schedule = { every: "PT1S" };
     const keyed = Object.entries(keyLimits).map(([id, limit]): NewJob => ({

@@ -1,12 +1,12 @@
-// Owns: the mock that the jobs of features.ts call. Its branches fail or are slow, its keyed jobs are busy, and its webhook is away or
-// answers 5xx for seconds at a time. It records every request. The jobs of load.ts call the ledger instead.
+// The mock server for the jobs in features.ts, which records every request. Branches fail or stall, keyed jobs are slow, and the webhook is
+// unreachable or returns 5xx for seconds at a time.
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { text } from "node:stream/consumers";
 import { setTimeout as pause } from "node:timers/promises";
 import { pick, type Random } from "../schedule/random.ts";
 
-/** `arrived` and `answered` count the mock's own steps, so no clock can put them out of order. */
+/** A recorded request. `arrived` and `answered` come from a counter, so clock changes can't reorder them. */
 export type Visit = {
   readonly jobId: string;
   readonly executionId: string;
@@ -18,7 +18,7 @@ export type Visit = {
   answered: number;
 };
 
-/** A message that the webhook accepted. `id` is the same for every attempt to deliver it, and an event of no execution has null. */
+/** A message that the webhook accepted. `id` is the same across retries. `named` has null for an event with no execution. */
 export type Message = { readonly id: string; readonly named: readonly (string | null)[]; readonly more: number };
 
 export type Behavior = "fine" | "flaky" | "busy" | "broken" | "webhook";
@@ -36,7 +36,7 @@ const UP_SPREAD_MS = 20_000;
 export class Targets {
   readonly visits: Visit[] = [];
   readonly messages: Message[] = [];
-  /** Attempts to deliver a message that the webhook turned away. */
+  /** The number of delivery attempts that the webhook rejected. */
   turnedAway = 0;
   private readonly host: string;
   private readonly random: Random;
@@ -62,7 +62,7 @@ export class Targets {
     return `http://${this.host}:${typeof address === "object" ? address?.port : 0}/${behavior}`;
   }
 
-  /** From now on every request succeeds at once, also those that are being held. */
+  /** From now on every request succeeds immediately, including those already being delayed. */
   calmDown(): void {
     this.calm.abort();
   }
@@ -97,7 +97,7 @@ export class Targets {
     response.writeHead(fails && !signal.aborted ? 500 : 200).end();
   }
 
-  /** Being away is a reset connection: a port that was closed could be taken by another process. */
+  /** Simulates downtime by resetting the connection, because another process could take a closed port. */
   private async deliver(request: IncomingMessage, response: ServerResponse): Promise<void> {
     // A node may be killed while it sends.
     const body = await text(request).catch(() => undefined);
@@ -111,7 +111,7 @@ export class Targets {
     else response.writeHead(status).end();
   }
 
-  /** An outage begins with a message, so that each one is felt. */
+  /** An outage starts when a message arrives, so every outage hits at least one delivery. */
   private webhookStatus(): number | "away" {
     if (this.calm.signal.aborted) return 200;
     const { random } = this;

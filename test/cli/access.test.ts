@@ -1,4 +1,4 @@
-// The commands about who may do what, against canned answers; and the file of logins.
+// The access control commands and the login file, tested against canned responses.
 
 import assert from "node:assert/strict";
 import { readFileSync, statSync, writeFileSync } from "node:fs";
@@ -83,7 +83,7 @@ test("a token whose answer got lost is taken away, and another one made", async 
   );
 });
 
-/** As the state writes them, the newest first. */
+/** Real audit records, newest first. */
 function records(count: number): AuditRecord[] {
   const rows: AuditRecord[] = [];
   const add = (_key: string, value: Uint8Array): void => void rows.unshift(JSON.parse(Buffer.from(value).toString()));

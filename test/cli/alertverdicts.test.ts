@@ -1,4 +1,4 @@
-// What `pawl alert add` warns about, and when `pawl alert test` must not just say "works". The server only records what it is asked.
+// Warnings from `pawl alert add`, and cases where `pawl alert test` must not simply report "works". Uses a fake server.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

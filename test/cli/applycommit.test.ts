@@ -1,4 +1,4 @@
-// Which of two commits `pawl apply` takes for the older one.
+// How `pawl apply` decides which of two commits is older.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

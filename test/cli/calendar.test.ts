@@ -1,4 +1,4 @@
-// Files of holidays as calendars export them, and `pawl calendar import`.
+// Reading holidays from iCalendar files, and `pawl calendar import`.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

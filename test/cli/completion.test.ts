@@ -1,4 +1,4 @@
-// What a key completes, in a shell that knows nothing of Pawl but the script, and the help that says the same.
+// Shell tab completion, and the matching help text.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { realSystem, type System } from "../../src/system.ts";
 import { fakeServer, ranWith } from "./helpers.ts";
 
-/** Who presses a key waits for a second; a machine that is busy with other tests may take longer. */
+/** Stretches the one-second completion timeout, since the machine may be busy with other tests. */
 const patient: System = { ...realSystem, after: (delayMs, run) => realSystem.after(60 * delayMs, run) };
 
 test("what can come next on a line that is not finished", async (t) => {

@@ -1,4 +1,4 @@
-// `pawl job add --after`, `pawl job graph`, `pawl dead-letter` and `pawl alert`: what they ask for, and what they tell.
+// The requests and output of `pawl job add --after`, `pawl job graph`, `pawl dead-letter` and `pawl alert`.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// `pawl dev` among its neighbors: ports, another `pawl dev`, the PATH, and which commands count as connected to it.
+// How `pawl dev` handles busy ports, a second instance and the PATH, and how commands detect that they are connected to it.
 
 import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
@@ -14,7 +14,7 @@ import { recordOf } from "../../src/cli/flags/payload.ts";
 import { fakeServer, folder, ranWith } from "./helpers.ts";
 
 const TOKEN = "the-token-of-pawl-dev-0123456789";
-/** Below the ports that the system hands out, and different for test runs that overlap. */
+/** Below the ephemeral port range, and different for concurrent test runs. */
 const FIRST = 10_000 + 30 * (process.pid % 300);
 const ranges = [FIRST, FIRST + 10];
 

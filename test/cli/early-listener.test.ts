@@ -1,4 +1,4 @@
-// A node answers as soon as it is known where, by the same settings as `pawl start` takes; what is wrong with them is said there.
+// A starting node listens as soon as its address is known. Invalid settings are left for `pawl start` to report.
 
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-// A machine for tests of `pawl install`: a folder stands for "/", and commands are written down instead of run.
+// A fake machine for `pawl install` tests: a temporary folder acts as "/", and commands are recorded instead of run.
 
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -27,7 +27,7 @@ export class Played extends Machine {
     return ["10.0.0.1"];
   }
 
-  /** Its service runs once anything was done. */
+  /** Reports the service as running once any command has been recorded. */
   override ask(): string | undefined {
     return this.ran.length > 0 ? "" : undefined;
   }
@@ -45,7 +45,7 @@ export class Played extends Machine {
     writeFileSync(this.path(path), text);
   }
 
-  /** What it says; `typed` comes from a terminal. */
+  /** Runs the install and returns its output. `typed` simulates terminal input. */
   async install(options: InstallOptions, typed?: string): Promise<string> {
     let said = "";
     const sink = { write: (text: string | Uint8Array) => (said += String(text)) };

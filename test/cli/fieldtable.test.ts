@@ -1,4 +1,4 @@
-// The fields that `pawl job get` leaves out or words specially, because they would mislead as they are.
+// Fields that `pawl job get` hides or rewords because their raw values would be misleading.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// When `pawl start` starts its node again after a full disk, and when it gives up. A real disk is in test/process/lasting.test.ts.
+// When `pawl start` restarts its node after a full disk, and when it gives up. test/process/lasting.test.ts uses a real disk.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -36,7 +36,7 @@ function machine(failure: Error, inodes: number, discarded = Promise.resolve()) 
   });
   const ended = (error: unknown): void => void events.push(`ended: ${(error as Error).message}`);
   node.failed.then(ended, ended);
-  /** What happens in the next minutes. */
+  /** Advances the clock by a few minutes and returns the events that occurred. */
   const next = async (): Promise<string[]> => {
     for (let round = 0; round < 10; round++) {
       await new Promise<void>((resolve) => system.soon(resolve));

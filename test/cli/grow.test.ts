@@ -1,4 +1,4 @@
-// Owns: how `pawl cluster grow` reads its number, and what `pawl cluster status` shows of the limit.
+// How `pawl cluster grow` parses its job count, and how `pawl cluster status` shows the limit.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// `pawl health`, against servers with canned answers.
+// `pawl health`, against servers with canned responses.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

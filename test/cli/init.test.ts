@@ -1,4 +1,4 @@
-// `pawl cluster init`, and what `pawl install --from` makes of its folders. test/process/threemachines.test.ts starts them for real.
+// `pawl cluster init`, and installing its folders with `pawl install --from`. test/process/threemachines.test.ts runs them for real.
 
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";

@@ -1,4 +1,4 @@
-// `pawl install` on machines of its own: folders that stand for "/", whose commands are written down and not run.
+// `pawl install` on fake machines, where a folder acts as "/" and commands are recorded instead of run.
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";

@@ -1,4 +1,4 @@
-// `pawl worker install` on folders that stand for "/", against a stand-in for a member. docs/workers.md is typed under real systemd.
+// `pawl worker install` on fake machines, against a mock member. The steps in docs/workers.md are tested under real systemd.
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";

@@ -1,4 +1,4 @@
-// What the program loads before it knows what to do: a part of what each command takes, also of a key that completes one.
+// The CLI loads few modules at startup, since they slow down every command and tab completion.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -7,7 +7,7 @@ import { test } from "node:test";
 
 const main = join(import.meta.dirname, "..", "..", "src", "cli", "main.ts");
 
-/** Prints the packages that are loaded besides what Node has. */
+/** Prints the third-party packages that were loaded. */
 const hook = `
   import { registerHooks } from "node:module";
   const packages = new Set();

@@ -1,4 +1,4 @@
-// Which cluster a command finds on this machine, and what it says about a server that it asks in the wrong way.
+// How a command discovers clusters on this machine, and the advice it gives for connection errors.
 
 import assert from "node:assert/strict";
 import { readFileSync, readdirSync, rmSync, utimesSync, writeFileSync } from "node:fs";

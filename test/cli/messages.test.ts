@@ -1,4 +1,4 @@
-// The command line never speaks of HTTP methods, bodies or API fields where it has a command or a flag.
+// CLI errors mention commands and flags, never HTTP methods, bodies or API fields.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

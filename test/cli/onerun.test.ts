@@ -1,4 +1,4 @@
-// Inputs, skips and intervals from the end as users meet them: the command line against a real node, with real commands and requests.
+// Inputs, skips and --after-end intervals, end to end: the CLI against a real node, with real commands and requests.
 
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";

@@ -1,4 +1,4 @@
-// What is done to many jobs at once: what the command line asks for, and what it tells.
+// The requests and output of the CLI's bulk operations.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -84,7 +84,7 @@ test("a backfill of many takes the recurring jobs that aren't paused, gives all 
 });
 
 test("a backfill of many waits while the cluster has no room for another operation", async (t) => {
-  // More often than the client retries by itself.
+  // More 429 responses than the client would retry on its own.
   const answers = Array.from({ length: 10 }, () => ({ status: 429, body: { code: "overloaded", detail: "no room" } }));
   const fake = await fakeServer(t, {
     "GET /api/v1/jobs": { body: [{ job_id: "a", status: "scheduled", schedule: { cron: "* * * * *" } }] },

@@ -1,4 +1,4 @@
-// What commands print and how they end when members are missing: stale answers, the most useful failure, and the classes of --check.
+// CLI output and exit codes when members are down: stale reads, picking the most useful error, and --check severities.
 
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -19,7 +19,7 @@ function cluster(members: readonly object[], more: object = {}): object {
   return { cluster_id: "c1", name: "prod", term: 4, leader_id: "a", paused: null, members, ...more };
 }
 
-/** The one node of three that is left. */
+/** The only surviving node of three. */
 function survivor(t: TestContext, age = "12000"): Promise<FakeServer> {
   const headers = { "pawl-staleness-ms": age, "pawl-node": "a" };
   const stale =

@@ -1,4 +1,4 @@
-// Checks: the shell that takes the place of process 1, with real processes; in a namespace of their own where this machine has them.
+// The shell that acts as PID 1, tested with real processes, in their own PID namespace where supported.
 
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
@@ -34,7 +34,7 @@ test("input, output, exit code and signals pass through (I1)", async () => {
 test("a signal isn't lost when the program is ready sooner than the shell that started it", async (t) => {
   const program = "trap 'exit 3' TERM; echo $$; while :; do sleep 0.01; done";
   const [shell = "", ...args] = underShell(["sh", "-c", program]);
-  // The shell stops right after it has started the program, until its input ends.
+  // Make the shell block right after starting the program, until its stdin closes.
   const child = spawn(
     shell,
     args.map((arg) => arg.replace("program=$!", "program=$!; read -r line")),

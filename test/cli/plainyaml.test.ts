@@ -1,4 +1,4 @@
-// The fast YAML reader of `pawl apply` reads what import's reader does, or leaves the file to it.
+// The fast YAML reader in `pawl apply` either agrees with the full reader used by import, or falls back to it.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -8,7 +8,7 @@ import { readDocuments } from "../../src/cli/import/documents/documents.ts";
 import { sized } from "../support/depth.ts";
 import fc from "../support/fc.ts";
 
-/** Whether the fast reader took it. */
+/** Asserts that both readers agree. Returns false if the fast reader declined the text. */
 function compare(text: string): boolean {
   const fast = plainEntries(text);
   if (fast === undefined) return false;

@@ -1,4 +1,4 @@
-// `pawl queue`, and the commands that stop new starts: what they ask for, and what they tell.
+// The requests and output of `pawl queue` and `pawl node drain`.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

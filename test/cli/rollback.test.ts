@@ -1,4 +1,4 @@
-// What `pawl cluster pause --save` and `resume --from` ask of a cluster. test/process/rollback.test.ts runs them on a real one.
+// The requests sent by `pawl cluster pause --save` and `resume --from`. test/process/rollback.test.ts uses a real cluster.
 
 import assert from "node:assert/strict";
 import { existsSync, writeFileSync } from "node:fs";
@@ -137,7 +137,7 @@ test("regular runs that a backfill displaced are added, unless the job can't cat
     ...more,
   });
   const slow = [made(10, 30, 33), skip(31, { range_to: at(31), range_count: 30 })];
-  /** The job's new records after each backfill, the times that are backfilled after the gap, the last words, and the job. */
+  /** Columns: new history records after each backfill, minutes backfilled after the gap, expected stderr, job fields. */
   const table: readonly (readonly [readonly object[][], readonly number[], RegExp, object?])[] = [
     [
       [
@@ -259,7 +259,7 @@ test("a time before the backup doesn't repeat what the backup had done", async (
 test("jobs that would run wrongly after the restore are found", () => {
   const after = (id: string, on: string): object => ({ schedule: null, next_run: null, depends_on: [{ job_id: id, on }] });
   const once = (minute: number): object => ({ schedule: null, next_run: at(minute) });
-  /** The job in the backup, the job at the pause, and what is said of it. */
+  /** Columns: the job in the backup, the job at the pause, the expected warning. */
   const table: readonly (readonly [object, object | undefined, RegExp])[] = [
     [{}, {}, /^$/],
     [{}, undefined, /^true .*finished, or was paused or deleted/],

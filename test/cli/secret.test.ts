@@ -1,4 +1,4 @@
-// `pawl secret`: where values come from, and that they are shown nowhere but where one was made.
+// `pawl secret`: where it reads values from, and that it prints a value only when it generates one.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// What people type out of habit: synonyms, unquoted cron expressions, several names, and refusals in the command line's own terms.
+// The CLI copes with habits from other tools: synonyms, unquoted cron expressions and several job names.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -10,7 +10,7 @@ import { optionSections } from "../../src/cli/parser/help-sections.ts";
 import { hints, nouns, phrases } from "../../src/cli/parser/synonyms.ts";
 import { fakeServer, folder, ranWith, type Canned } from "./helpers.ts";
 
-/** What a line sends, and what it prints when the server finds nothing but an empty list of jobs. */
+/** Returns a function that runs a command line against a server with no jobs, and captures its requests and output. */
 async function sender(t: TestContext): Promise<(line: string) => Promise<{ code: number; stderr: string; asked: readonly unknown[] }>> {
   const { env, asked } = await fakeServer(t, { "GET /api/v1/jobs": { body: [] } });
   return async (line) => ({ ...(await ranWith(line.split(" "), { env })), asked: asked.splice(0) });

@@ -1,4 +1,4 @@
-// What systemd is told of a node: each message is a call of `systemd-notify`, here a script that writes it down.
+// A node's notifications to systemd, recorded by a fake `systemd-notify` script.
 
 import assert from "node:assert/strict";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
@@ -34,7 +34,7 @@ class Service {
     this.node = toldToSystemd(node, { io, complain: (error) => void this.complaints.push(error) });
   }
 
-  /** The timer runs out; after how long. */
+  /** Fires the pending timer and returns its delay. */
   tick(): number | undefined {
     const due = this.next;
     this.next = undefined;

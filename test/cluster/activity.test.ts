@@ -1,4 +1,4 @@
-// What happened, minute by minute, out of counts that only grow (A1, A2).
+// Per-minute activity, derived from monotonic counters (A1, A2).
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -28,7 +28,7 @@ class Watched {
     for (const counts of [this.counts, this.groups.space(namespace).counts]) counts[code] = (counts[code] as number) + times;
   }
 
-  /** By minute since the first one, in these namespaces. */
+  /** Returns the starts in these namespaces for each minute since the test began. */
   startedIn(...names: string[]): (readonly [minute: number, started: number])[] {
     const { view, step } = this.activity.look(100 * DAY, 101 * DAY, MINUTE, names);
     while (!step());

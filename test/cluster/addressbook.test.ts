@@ -1,4 +1,4 @@
-// Where members are reached: what the links found, what a member's settings add to it (W1), and what a node knows of itself (W2).
+// Member addresses: those found by peer links, those a member advertises (W1), and a node's own (W2).
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

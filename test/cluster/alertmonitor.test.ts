@@ -1,4 +1,4 @@
-// What a leader says is wrong with members, for the alerts that ask for it.
+// The member problems that a leader reports to cluster alerts.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

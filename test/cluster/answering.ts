@@ -1,4 +1,4 @@
-// Owns: answers over a state machine under test, whose history and cold rows are in memory.
+// Test helpers for querying a state machine whose history and cold rows are in memory.
 
 import { Queries } from "../../src/cluster/answers/queries.ts";
 import type { ColdPages, HistoryReader } from "../../src/cluster/answers/stores.ts";
@@ -33,7 +33,7 @@ export function queriesOf(machine: Machine, system: System = realSystem): Querie
   return new Queries(machine.state, historyOf(machine), coldOf(machine), system);
 }
 
-/** A clock that moves whenever it is read: each step of a read takes a millisecond. */
+/** A clock that advances 1 ms on every read, so each query step appears to take that long. */
 export function busySystem(): System {
   let nowMs = 0;
   return { ...realSystem, monotonicMs: () => nowMs++ };

@@ -1,4 +1,4 @@
-// When a leader has finished one-shots archived.
+// When the leader archives finished one-shot jobs.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

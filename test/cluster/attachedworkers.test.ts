@@ -1,5 +1,4 @@
-// Attached workers beside the state: what a worker brings along, what never began, and that nothing of it is forgotten or kept for
-// longer than the log needs it.
+// How a member tracks attached workers: attempts they bring, starts that never reach them, and results kept until committed.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -17,7 +16,7 @@ const about = { node: "w", birth: 7, newest: 0, slots: 4, tags: [], offer, lostA
 class Member {
   readonly machine = new Machine();
   nowMs = 1_000;
-  /** Taken since the last look. */
+  /** Messages sent since the test last cleared them. */
   toLeader: FromWorkers[number][1][] = [];
   toWorker: ToWorker[] = [];
   private soon: (() => void)[] = [];
@@ -54,7 +53,7 @@ class Member {
     this.settle();
   }
 
-  /** What the member asks for is applied, as a leader would have it. */
+  /** Applies the member's latest attach request, as the leader would. */
   attach(): void {
     const asked = this.toLeader.findLast((message) => message.kind === "attach");
     assert.ok(asked?.kind === "attach");
@@ -72,7 +71,7 @@ class Member {
     this.settle();
   }
 
-  /** Started at the worker, whose lease is good or not. */
+  /** Starts a job on the worker, with or without a valid lease. */
   run(jobId: string, hasLease = true): HeldAttempt {
     const reply = { kind: "beat_reply", term: 1, session: this.session, sentAtMs: this.nowMs, alive: true } as const;
     if (hasLease) this.attached.fromLeader([["w", reply]]);

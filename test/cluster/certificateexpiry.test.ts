@@ -1,4 +1,4 @@
-// What nodes tell each other of their certificates, and what each then knows of the others.
+// Nodes exchange the expiry dates of their certificates.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// Checks: that members come to one key (K1-K4), with nodes that speak to each other and a log that takes one change after the other.
+// Members agree on a single cluster key (K1-K4), tested with simulated peers and a log that applies changes in order.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -8,7 +8,7 @@ import { settingNames } from "../../src/jobs/tables/settings.ts";
 import { limits } from "../../src/limits.ts";
 import { TestSystem } from "../worker/fixtures.ts";
 
-/** One state for all: what replication does is not looked at here. */
+/** All nodes share one state, since replication isn't under test. */
 class Nodes {
   readonly system = new TestSystem();
   readonly files = new Map<string, readonly string[]>();
@@ -38,7 +38,7 @@ class Nodes {
         leads: this.leader === id,
         submit: (change, _key, _bytes, answer) => {
           assert.ok(change.kind === "set" && change.name === settingNames.key);
-          // Everybody looks at least once before it is applied.
+          // Delay the change so that every node polls at least once before it is applied.
           this.system.after(1.5 * limits.clusterKeyLookMs, () => {
             const isFrom = change.from === this.text;
             if (isFrom) this.apply(JSON.stringify(change.value));
@@ -69,7 +69,7 @@ class Nodes {
     }
   }
 
-  /** The one that is in force at these; fails when they differ. */
+  /** Returns the current key of these nodes, asserting that they agree. */
   common(...ids: string[]): string {
     const found = new Set(ids.map((id) => this.told.get(id)?.[0] ?? "none"));
     assert.equal(found.size, 1, [...found].join());

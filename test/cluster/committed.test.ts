@@ -1,4 +1,4 @@
-// How long a turn of the loop applies entries, and when it leaves planning to the next one.
+// How long one event loop turn applies entries, and when it defers planning to the next turn.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// How many slots of workers are wanted, and which nodes are told: by a real planner over a state machine, as the leader's word has it.
+// Worker slot demand and the node list, tested with a real planner and state machine.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

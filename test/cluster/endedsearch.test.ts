@@ -1,4 +1,4 @@
-// A search among archived jobs finds what a naive scan finds while jobs end and return, and a later search reads few of them.
+// Searching archived jobs matches a naive scan as jobs end and are recreated, and later searches read few rows.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -19,7 +19,7 @@ class Archive {
   readonly machine = new Machine({ jobsMax: 2 * JOBS, liveMax: 100 });
   readonly descriptions = new Map<string, string>();
   rowsRead = 0;
-  /** Happens once, after the next page of rows is read and before the search sees it. */
+  /** Called once, after the next page of rows is read and before the search sees it. */
   meanwhile: (() => void) | undefined;
   private readonly queries: Queries;
 

@@ -1,4 +1,4 @@
-// What is coming: the forecast is what the schedules of all jobs add up to, minute by minute, however they share them (F1).
+// The per-minute forecast equals the sum of all jobs' schedules, however many jobs share a schedule (F1).
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// How forecasts share what they may take of the core, however many teams look on (F1, F2).
+// Forecasts share a fixed budget of core time, however many teams request them (F1, F2).
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -7,10 +7,10 @@ import { Slices } from "../../src/cluster/answers/slices.ts";
 import { limits } from "../../src/limits.ts";
 import { everySecond, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
 
-/** Of a forecast of a few jobs. */
+/** The number of steps it takes to forecast a few jobs. */
 const STEPS = 4;
 
-/** Each look at the clock takes a millisecond, and so does each step; else the time is what the test says. */
+/** Each clock read, and so each step, takes 1 ms. Otherwise time moves only when the test advances it. */
 class Looks {
   readonly machine = new Machine();
   nowMs = 0;
@@ -30,7 +30,7 @@ class Looks {
     this.forecasts.ahead(1);
   }
 
-  /** How old the forecast is that somebody is shown. */
+  /** Returns the age of the forecast that a caller gets for this namespace. */
   async ageOf(name?: string): Promise<number> {
     const { asOfMs } = await this.forecasts.between(NOON, NOON + 60_000, name === undefined ? undefined : [name]);
     return NOON + this.nowMs - asOfMs;

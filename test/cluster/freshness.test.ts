@@ -1,4 +1,4 @@
-// When a replica that was away knows what the others know: once what its leader said to be committed is applied.
+// A returning replica is up to date once it has applied the commit index that its leader reported.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// Owns: restoring the backup of a cluster that has grown.
+// Restoring the backup of a cluster whose job capacity was raised.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -10,7 +10,7 @@ import { fieldsOf, HOUR, hourly, NOON, spec } from "../jobs/machine.ts";
 import { atOnce } from "../storage/bench.ts";
 import { capacity, heirOf, Kept } from "./kept.ts";
 
-/** More than one page of a checkpoint holds, so that a small table has no place for the second. */
+/** More jobs than fit in one checkpoint page, so a small table has no room for the second page. */
 const GROWN = 2_000;
 
 test("H2c: the backup of a grown cluster is restored with its limit, and only where there is room for it", async (t) => {

@@ -1,5 +1,5 @@
-// The members' side of HTTP workers, with the real desk of a leader and the real state. Two members serve the same worker here, and the
-// test decides when the log moves on.
+// The member side of HTTP workers, with the leader's real worker registry and state. Two members serve the same worker, and the test
+// controls when the log advances.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -79,7 +79,7 @@ class Cluster {
     }
   }
 
-  /** Returns how to look for its answer. */
+  /** Starts a call, and returns a function that gets its response once there is one. */
   open(fields: Partial<TakeCall> = {}, member: 0 | 1 = 0): () => CallVerdict | undefined {
     const id = ++this.lastId;
     const call = { worker, newest: 0, running: [], alive: [], results: [], waitMs: 0, limit: 100, isLeaving: false, ...fields };
@@ -101,7 +101,7 @@ class Cluster {
     return this.machine.state.nodes.find("w")?.session ?? 0;
   }
 
-  /** Returns the token. */
+  /** Assigns a new job to the worker and returns the attempt's token. */
   assign(jobId: string, policy: Partial<ClassSpec> = {}): number {
     this.machine.create(jobId, spec(at(NOON), policy), NOON);
     this.machine.fire(jobId, 0, this.session);
@@ -148,7 +148,7 @@ test("a result is confirmed only once the log has it, and its copy changes nothi
   const answer = cluster.open({ newest: token, results: [{ token, outcome: "completed" }] }, 1);
   cluster.pass(3_000);
   assert.equal(answer(), undefined);
-  // The result waits at a leader that is replaced.
+  // Replace the leader while it still holds the uncommitted result.
   cluster.elect();
   cluster.isLogMoving = true;
   cluster.pass(3_000);
@@ -211,7 +211,7 @@ test("a second instance is refused while the first calls, and takes the name onc
   assert.equal(codeOf(cluster.call(second, 1)), "conflict");
   while (first() === undefined) cluster.pass(STEP_MS);
   assert.deepEqual([tokensIn(cluster.call(second, 1)), cluster.endings], [[], ["unknown"]]);
-  // The first must not take the name back, even if the second works in silence.
+  // The first instance must not get the name back, even if the second is silent while it works.
   cluster.pass(2 * limits.workerSilenceMs);
   assert.equal(codeOf(cluster.call({ newest: token })), "conflict");
 });

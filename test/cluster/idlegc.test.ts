@@ -1,4 +1,4 @@
-// When a thread gives memory back: at rest, where there is much to give, and not from a large heap.
+// A thread releases memory only when it is idle, has plenty to release, and its heap is small enough to collect quickly.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

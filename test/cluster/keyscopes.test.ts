@@ -1,4 +1,4 @@
-// Whose Idempotency-Key it is: a key belongs to a name, also while the members are upgraded one by one.
+// An Idempotency-Key is scoped to a principal's name, even during a rolling upgrade.
 
 import assert from "node:assert/strict";
 import { hash } from "node:crypto";
@@ -19,7 +19,7 @@ function machineAt(to: number): Machine {
   return machine;
 }
 
-/** Submits a job, and returns the id that the answer names. */
+/** Submits a job and returns the id in the response. */
 function submit(machine: Machine, jobId: string, key: KeyUse | undefined): string | undefined {
   const reply = machine.create(jobId, spec(at(NOON + HOUR)), NOON + HOUR, keyForLog(machine.state, key));
   return reply.kind === "done" ? reply.jobId : reply.kind;

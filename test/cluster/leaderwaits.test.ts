@@ -1,4 +1,4 @@
-// How many wait is the leader's to say: who is asked elsewhere asks it, once for all who want to know, and says so when it is silent.
+// Only the leader knows how many runs are waiting. Followers send one request for all callers, and report unknown on a timeout.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// Alerts whose receiver is in trouble, in simulated time: the real leader, planner, state machine and runners.
+// Alert delivery while the receiver is failing, in simulated time with the real leader, planner, state machine and runners.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -75,7 +75,7 @@ class Play {
     return status;
   }
 
-  /** One more job fails, and then this much time passes. */
+  /** Adds a job that fails, then advances time by `thenMs`. */
   async fail(thenMs: number): Promise<void> {
     const jobId = `job-${this.failed.length}`;
     this.failed.push(jobId);
@@ -94,7 +94,7 @@ class Play {
     }
   }
 
-  /** Another leader, which remembers nothing. */
+  /** Replaces the leader with one that has none of its in-memory state. */
   killLeader(): void {
     this.cluster.crashAll();
     this.cluster.up();
@@ -105,7 +105,7 @@ class Play {
     return new FollowUps(this.cluster.state, unused, unused, this.clock).alerts()[0] as AlertView;
   }
 
-  /** Each failure has arrived once, in full or as a number, and nothing is left to send. */
+  /** Asserts that each failure was delivered once, by name or in a count, and that nothing is left to send. */
   assertAllArrived(): void {
     const named = this.arrived.flatMap(({ events }) => events.flatMap(({ jobId }) => jobId ?? []));
     const counted = this.arrived.reduce((sum, { more }) => sum + more, 0);

@@ -1,4 +1,4 @@
-// Activity after a restart, and the live figures about what waits: both are right for each team, and nothing of another team shows.
+// Activity after a restart and live statistics on waiting runs are correct for each team, and reveal nothing about other teams.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// Checks: the cluster is told what a node has for jobs that say what they need, once, and not by what an older member does not know.
+// A node publishes its CPU and memory once, and only after every member supports that.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -12,7 +12,7 @@ import { TestSystem } from "../worker/fixtures.ts";
 
 const offer = { cpuMilli: 8_000, memoryMib: 900 };
 
-/** A replica whose leader is heard or not. */
+/** A fake replica. Its changes reach the leader only while `isHeard` is set. */
 class Told {
   readonly machine = new Machine();
   readonly system = new TestSystem();
@@ -31,7 +31,7 @@ class Told {
     keepOffer(this.system, { node: "n", offer } as CoreOptions, () => (this.isOpen ? { state: this.machine.state, submit } : "ended"));
   }
 
-  /** How often it was told by then. */
+  /** Advances by `looks` check intervals, and returns the number of changes submitted so far. */
   after(looks: number): number {
     this.system.advance(looks * limits.offerMs);
     return this.changes.length;

@@ -1,5 +1,5 @@
-// Searches by name, label and last ending find what looking at every job finds, while jobs come, change, end and go, and the table is
-// longer than one part of it; and what was looked through once is not looked through again.
+// Searches by name, label and last status match a full scan as jobs change, in a table that spans several parts. Parts that were already
+// searched aren't read again.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -16,14 +16,14 @@ const TEAMS = ["a", "b", "ü"] as const;
 const once = { retry: { maxAttempts: 1, backoff: "fixed", initialMs: SECOND, maxMs: SECOND, multiplier: 1, jitter: 0 } } as const;
 const labelled = (team: string | undefined) => spec(everySecond, once, { labels: team === undefined ? {} : { team } });
 
-/** The last part has labels and names that no other one has. */
+/** Only the table's last part has labels and "web-" names. */
 function filled(): Machine {
   const machine = new Machine({ jobsMax: 2 * JOBS, liveMax: 100 });
   for (let i = 0; i < JOBS; i++) machine.create(`${i < 600 ? "etl" : "web"}-${i}`, labelled(i < 650 ? undefined : "a"), NOON + HOUR);
   return machine;
 }
 
-/** Its clock moves whenever it is read, so that pages end in the midst of parts. */
+/** A clock that advances on every read, so that pages end in the middle of a table part. */
 function busySystem(): System {
   let nowMs = 0;
   return { ...realSystem, monotonicMs: () => (nowMs += 0.3) };
@@ -80,7 +80,7 @@ const filter: fc.Arbitrary<JobFilter> = fc.record({
   lastStatus: fc.constantFrom(undefined, undefined, "completed", "failed", "missed"),
 });
 
-/** What a change may have made true is asked after each. */
+/** Filters to check after every change, since any change may affect them. */
 const always: readonly JobFilter[] = [
   { lastStatus: "failed" },
   { lastStatus: "completed" },
@@ -105,7 +105,7 @@ test("a search finds what looking at every job finds, whatever changed since the
     const session = machine.up("node", { slots: 100 });
     const queries = queriesOf(machine);
     for (const [at, [changed, wanted]] of steps.entries()) {
-      // One who looks at the first page alone: what is kept of it ends in the midst of a part.
+      // Fetch only the first page, so that the cached result ends in the middle of a table part.
       await queries.answer({ kind: "jobs", filter: wanted, limit: 7, cursor: undefined });
       apply(machine, session, changed, at);
       const all = await found(queriesOf(machine), {}, 1000);

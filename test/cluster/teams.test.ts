@@ -1,5 +1,4 @@
-// Teams that may see one namespace each: what is coming, what runs, waits and failed, and what happened is told to each of its own jobs
-// alone, and to who may see all of them together.
+// Forecasts, statistics, failures and activity include only the jobs in the namespaces that the caller may see.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -21,10 +20,10 @@ const teams = { reports: 1, sales: 2 } as const;
 const BOTH = 3;
 const NOBODY = 4;
 
-/** It is noon, nothing takes any time, and there are no timers. */
+/** A clock frozen at noon, with no timers. */
 const still: System = { ...realSystem, wallMs: () => NOON, monotonicMs: () => 0, after: () => ({ cancel: () => undefined }) };
 
-/** Of reports 3 are due at once and 2 each hour, of sales 1 and 1. The only node has 2 slots. */
+/** "reports" has 3 jobs due now and 2 hourly jobs, and "sales" has 1 of each. The only node has 2 slots. */
 class Cluster {
   readonly leader = new Leader();
   readonly queries = queriesOf(this.leader.machine, still);
@@ -33,7 +32,7 @@ class Cluster {
     return this.leader.machine;
   }
 
-  /** `version`: of the state, while the jobs were made. */
+  /** `version` is the state version under which the jobs are created. */
   constructor(version = 2) {
     const { machine } = this;
     machine.state.clockMs = NOON;
@@ -86,7 +85,7 @@ class Cluster {
     return items.map(({ name, running, waiting }) => `${name} ${running}+${waiting}`).join(", ");
   }
 
-  /** What runs ends so. */
+  /** Ends every running execution with this outcome. */
   end(how: "failed" | "completed"): void {
     const { machine } = this.leader;
     const { live } = machine.state;

@@ -1,5 +1,5 @@
-// A search for a text finds what a naive scan finds while jobs change, for callers with different rights, in lists and in operations.
-// Searches that are repeated or typed letter by letter read few definitions.
+// Text search matches a naive scan as jobs change, for callers with different rights, in both lists and operations. Repeated or incremental
+// searches read few definitions.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -29,7 +29,7 @@ const GRANTS = [["admin@*"], ["viewer@*", "jobs:write@*"], ["submitter@a"], ["su
 const [ADMIN, NO_PAYLOADS, ONLY_A, PAYLOADS_IN_A] = [0, 1, 2, 3];
 const rightsOf = (reader: number): Rights => new Rights(GRANTS[reader] ?? []);
 
-/** The fields of a job, what anybody finds it by, and what only those find it by who may see payloads. */
+/** Columns: a job's fields, text that anyone can search, text that is searchable only with payload access. */
 const kinds: readonly (readonly [fields: Partial<JobSpec>, open: readonly string[], hidden: readonly string[]])[] = [
   [{ description: "Nightly REPORT" }, ["nightly report"], []],
   [{ description: "Repository Überblick" }, ["repository überblick"], []],
@@ -71,7 +71,7 @@ class Jobs {
   readonly machine = new Machine({ jobsMax: 4 * JOBS, liveMax: 100 });
   readonly model = new Map<string, Modelled>();
   private nowMs = 0;
-  /** The clock moves whenever it is read, so that pages and steps end in the midst of parts. */
+  /** The clock advances on every read, so that pages and steps end in the middle of a table part. */
   private readonly system = { ...realSystem, monotonicMs: () => (this.nowMs += 0.9) };
   readonly queries = queriesOf(this.machine, this.system);
 
@@ -140,7 +140,7 @@ class Jobs {
     return fitting.map(([jobId]) => jobId).sort();
   }
 
-  /** Every step is made by a new leader. */
+  /** Runs an operation to its end, with a new leader for every step. */
   operate(action: "pause" | "resume" | "cancel", filter: JobFilter, reader: number, isDry = false, onceBegun?: () => void): OperationRow {
     const { search, owner, lastStatus, startFromMs: fromMs, startToMs: toMs } = filter;
     const select = { search, owner, lastStatus, due: fromMs === undefined ? undefined : { fromMs, toMs } };
@@ -205,7 +205,7 @@ test("lists and operations find what a naive scan finds, whoever searched for wh
     for (const [at, each] of steps.entries()) {
       const { search, status, prefix, selector, reader } = each;
       if (at === gap % 4) jobs.upgrade();
-      // What is kept of a first page ends in the midst of a part.
+      // Fetch only the first page, so that the cached result ends in the middle of a table part.
       await jobs.queries.answer({ kind: "jobs", filter: { search: search.slice(0, 2), prefix }, limit: 2, cursor: undefined, reader });
       take(jobs, each, at);
       const selecting = SELECTORS.includes(selector) ? [selector, { search, ...selector }, { search: "rep", ...selector }] : [];
@@ -265,7 +265,7 @@ test("a search builds on earlier ones, until a definition is written", async () 
     reads++;
     return get(key);
   };
-  /** Jobs that are shown are read too, but their blocks are kept after the first time. */
+  /** Counts the reads for a search. Matching jobs are read too, but their blocks are cached after the first time. */
   const readsOf = async (search: string, count: number, reader = ADMIN): Promise<number> => {
     reads = 0;
     assert.equal((await jobs.listed({ search, status: "scheduled" }, reader)).length, count);

@@ -1,4 +1,4 @@
-// What is said of secrets that others can read or guess.
+// Warnings about secrets that other users can read or guess.
 
 import assert from "node:assert/strict";
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-// The settings of the mail server's greeting and OAuth login.
+// Settings for the SMTP greeting and OAuth login.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// What the pages of access send, show and say.
+// The requests and wording of the dashboard's access pages.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// How the pages take the answers of a node, also those that break off.
+// How the dashboard handles API responses, including truncated ones.
 
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";

@@ -1,4 +1,4 @@
-// A page as somebody uses it: in a browser, or in a DOM without one. What is pressed and read is the same.
+// A page driver with the same interface for a real browser and a simulated DOM.
 
 import type { TestContext } from "node:test";
 import type { Page as Tab } from "playwright-core";
@@ -7,7 +7,7 @@ import { until } from "../support/processes.ts";
 
 export const WITHIN_MS = 60_000;
 
-/** What is above all else: an open dialog, or the page. */
+/** Selects the topmost layer: the open dialog, or else the page. */
 const FRONT = ":is(dialog[open], body:not(:has(dialog[open])))";
 
 const quoted = (words: string): string => words.replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
@@ -15,9 +15,9 @@ const quoted = (words: string): string => words.replace(/[.*+?^${}()|[\]\\]/g, "
 export abstract class Page {
   abstract open(address: string): Promise<unknown>;
   abstract text(): Promise<string>;
-  /** Presses the first button, link or summary that begins with this. */
+  /** Clicks the first button, link or summary whose text starts with `words`. */
   abstract press(words: string): Promise<void>;
-  /** Types into the field, or chooses in the list, with this label. */
+  /** Fills in the input, or picks from the select, that has this label. */
   abstract write(label: string, text: string): Promise<void>;
   abstract count(selector: string): Promise<number>;
 
@@ -71,7 +71,7 @@ export class BrowserPage extends Page {
   }
 }
 
-/** Where there is no browser. It draws nothing. */
+/** A simulated DOM for machines without a browser. It renders nothing. */
 export async function pageWithoutBrowser(t: TestContext, api: string): Promise<Page> {
   const { Browser } = await import("happy-dom");
   const settings = { enableJavaScriptEvaluation: true, suppressInsecureJavaScriptEnvironmentWarning: true };

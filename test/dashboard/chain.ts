@@ -1,4 +1,4 @@
-// A job after several others says for which run of the first job it waits, and its execution says which run it was for.
+// A job with several upstreams shows which run of the root job it is waiting for, and its execution shows which run it was for.
 
 import type { Client } from "../../src/client/index.ts";
 import { until } from "../support/processes.ts";

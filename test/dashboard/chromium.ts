@@ -6,7 +6,7 @@ import type { TestContext } from "node:test";
 import type { Browser } from "playwright-core";
 import { requires } from "../support/requires.ts";
 
-/** The first has no windows to draw, and needs a third of the others' work. */
+/** The headless shell comes first because it draws no windows and does a third of the work. */
 const NAMES = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome-stable", "google-chrome"];
 const APPS = ["/Applications/Google Chrome.app/Contents/MacOS/Google Chrome", "/Applications/Chromium.app/Contents/MacOS/Chromium"];
 
@@ -41,7 +41,7 @@ export function withChromium(body: (t: TestContext, path: string) => Promise<voi
   };
 }
 
-/** Speaks to nobody but the pages that it opens. */
+/** Launches Chromium with its background networking disabled. */
 export async function launch(path: string): Promise<Browser> {
   const { chromium } = await import("playwright-core");
   const quiet = ["--disable-background-networking", "--disable-component-update", "--disable-sync", "--disable-quic"];

@@ -1,4 +1,4 @@
-// The commands that the form shows make the same job: what has no option of its own goes as JSON.
+// The CLI command shown by the job form creates the same job, falling back to JSON for fields that have no flag.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// What the pages say of jobs that run after others, of failures and of alerts, and what they make of what is typed.
+// How the dashboard describes dependencies, failures and alerts, and how it parses their forms.
 
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
@@ -139,7 +139,7 @@ test("a job that runs after others is told in options", () => {
   assert.equal(definitionCommand(["pawl", "job", "add"], fields), told);
 });
 
-/** Answers as the node does that refuses one of them. */
+/** Mocks a bulk redrive that rejects one job. Returns the jobs that were requested. */
 function refusing(t: TestContext, refused: string): unknown[] {
   const asked: unknown[] = [];
   t.mock.method(globalThis, "fetch", async (_: string, { body }: { body: string }) => {
@@ -163,6 +163,6 @@ test("of many that are run again those that are refused are named", async (t) =>
   assert.deepEqual(await redriveMany(ids, seen, (done) => told.push(done)), ["j-1100: it runs already"]);
   assert.deepEqual(told, [1_000, 1_200]);
   assert.equal(asked.length, 1_200);
-  // What somebody found out of one execution says nothing of a later one.
+  // An unknown outcome is redriven by execution id, since what the user checked doesn't apply to a later run.
   assert.deepEqual(asked.slice(0, 2), [{ job_id: "j-0", execution_id: "x-0" }, { job_id: "j-1" }]);
 });

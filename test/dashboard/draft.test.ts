@@ -1,4 +1,4 @@
-// What the dashboard's form makes of a definition, and the change that it sends.
+// How the dashboard's form edits a job definition, and the update that it sends.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// What the dashboard says of a job that runs on every node.
+// How the dashboard describes a job that runs on every node.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

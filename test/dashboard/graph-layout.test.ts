@@ -1,4 +1,4 @@
-// The picture of jobs that run after each other: small ones whole, large ones as much as a person can follow.
+// Dependency graph layout: small graphs are drawn in full, and large ones are collapsed to stay readable.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -10,7 +10,7 @@ import fc from "../support/fc.ts";
 const DESK = 1_190;
 const PHONE = 358;
 
-/** "a b" for a job b that runs after a. */
+/** Each pair "a b" means that job b runs after job a. */
 function graphOf(pairs: readonly string[], failed: readonly string[] = []): Graph {
   const edges = pairs.map((pair) => {
     const [from = "", to = ""] = pair.split(" ");

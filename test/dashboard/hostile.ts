@@ -1,12 +1,11 @@
-// Jobs whose every text is what a page must not take for more than text: markup, addresses of scripts, control characters, marks that turn
-// the direction of reading, and words without an end.
+// Jobs full of strings that must render as plain text: markup, script URLs, control characters, bidi overrides and very long words.
 
 import type { Client } from "../../src/client/index.ts";
 import { until } from "../support/processes.ts";
 
 export const MARKUP = "<img src=x onerror=alert(1)>";
 const ODD = `${MARKUP}<script>alert(2)</script>{{1}} \u202Egnp.exe \u0007\u001B[31m${"W".repeat(120)}`;
-/** All that an id may have. */
+/** A maximum-length id that looks like a script URL. */
 export const LONG_ID = `javascript:alert.${"W".repeat(111)}`;
 
 async function failureOf(client: Client, jobId: string): Promise<string> {
@@ -15,7 +14,7 @@ async function failureOf(client: Client, jobId: string): Promise<string> {
   return id;
 }
 
-/** `failed`: the execution that wrote markup; `refused`: the one whose error is markup. */
+/** Returns two execution ids: `failed` has markup in its output, and `refused` has markup in its error. */
 export async function submitHostile(client: Client): Promise<{ readonly failed: string; readonly refused: string }> {
   const shared = {
     job_type: "shell",

@@ -1,4 +1,4 @@
-// The pages of a job that `pawl apply` manages say so.
+// The dashboard shows when a job is managed by `pawl apply`.
 
 import assert from "node:assert/strict";
 import type { Client } from "../../src/client/index.ts";

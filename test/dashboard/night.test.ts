@@ -90,7 +90,7 @@ async function waiting({ page, client }: Scene): Promise<void> {
   await page.sees(/1 job needs you\. The other 100,0\d\d run on time\. A limit or a pause is holding back 3 runs\./);
   await client.jobs.submit({ job_id: "train", job_type: "noop", schedule: { every: "PT1S" }, placement: { tags: ["gpu"] } });
   await page.sees(/2 jobs need you.*1 job is due, but no node can run it\. train: No node has the tag gpu/);
-  // Live figures can move the chart between the press and the release of a click.
+  // A live update can move the chart between mouse down and mouse up, so retry the click.
   await until("a bar is open", WITHIN_MS, async () => {
     await page.tab.locator("rect.hit").last().click();
     return page.tab.url().includes("at=");
@@ -133,7 +133,7 @@ async function wallAndElection({ page, nodes, client, home }: Scene): Promise<Re
     const id = await leaderId();
     return nodes.find((node) => node.id === id && node !== home);
   });
-  // A real election may be over between two looks of a page, so this one is held still.
+  // A real election could finish between two polls, so fake one that lasts.
   await page.tab.route(/\/api\/v1\/cluster$/, async (route) => {
     const real = (await (await route.fetch()).json()) as { members: { id: string }[] };
     const members = real.members.map((member) => ({ ...member, healthy: member.id !== leader.id }));

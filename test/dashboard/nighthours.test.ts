@@ -1,4 +1,4 @@
-// Which hours "last night" are, what is counted in them, and what counts as late.
+// Which hours make up "last night", which runs count toward it, and what counts as late.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// Inputs, skips and an interval from the end, as somebody uses them in the dashboard.
+// Dashboard flows for inputs, skips and intervals that count from the end of a run.
 
 import assert from "node:assert/strict";
 import type { Client } from "../../src/client/index.ts";

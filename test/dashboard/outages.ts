@@ -1,4 +1,4 @@
-// What a page says and does while something is wrong, each trouble made for real.
+// How the dashboard behaves during real outages: lost connections, killed nodes and a changed token.
 
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
@@ -13,7 +13,7 @@ type Cluster = { readonly page: BrowserPage; readonly nodes: readonly RealNode[]
 
 const OTHER_TOKEN = "another-token-of-the-process-tests-0123456789";
 
-/** A job that nothing starts but who presses its button. */
+/** Creates a job that, in practice, runs only when triggered. */
 async function quietJob(client: Client, jobId: string): Promise<void> {
   await client.jobs.submit({ job_id: jobId, job_type: "noop", schedule: { cron: "0 0 1 1 *" } });
 }
@@ -24,7 +24,7 @@ async function runsOf(client: Client, jobId: string): Promise<number> {
   return count;
 }
 
-/** Where headlines and what can be pressed lie: what is told of a trouble moves none of it. */
+/** The positions of headings and buttons, which an outage notice must not shift. */
 function places({ tab }: BrowserPage): Promise<unknown> {
   const script = `JSON.stringify([...document.querySelectorAll("h1, h2, .head button")].map((each) => each.getBoundingClientRect().y))`;
   return tab.evaluate(script);
@@ -76,7 +76,7 @@ async function leaderOf(client: Client, nodes: readonly RealNode[]): Promise<Rea
   });
 }
 
-/** The node that the page is of never is the one that is killed. */
+/** Kills the leader, after making sure that it isn't the node serving the page. */
 export async function killedLeader({ page, nodes, client }: Cluster): Promise<void> {
   await quietJob(client, "while-none-leads");
   if ((await leaderOf(client, nodes)) === nodes[0]) await client.cluster.transfer("node-b");
@@ -110,7 +110,7 @@ export async function noMajority({ page, nodes }: Cluster): Promise<void> {
   await page.sees(/^(?!.*[Nn]o majority).*Started a run of once/);
 }
 
-/** The last one: the client's token is not good any more afterwards. */
+/** Must run last, because it invalidates the client's token. */
 export async function otherToken({ page, nodes }: Cluster): Promise<void> {
   const [node] = nodes;
   assert.ok(node !== undefined);

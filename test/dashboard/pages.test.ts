@@ -1,5 +1,5 @@
-// The dashboard as somebody uses it, on a real cluster and in a real browser. `npm test` tries only the main paths, on one node.
-// Without a browser, those paths are tried in a DOM.
+// End-to-end dashboard tests on a real cluster and browser. `npm test` covers only the main paths on one node, in a simulated DOM if there
+// is no browser.
 
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
@@ -19,7 +19,7 @@ import { byLink } from "./signedin.ts";
 import * as trouble from "./outages.ts";
 import { act, byKeyboard, decide, edit, many, pagesWith, share, signIn, tell } from "./user-flows.ts";
 
-/** Tabs that look at pages side by side. */
+/** The number of tabs that check pages in parallel. */
 const ABREAST = 3;
 const SETTINGS = "[shell]\nenabled = true\n";
 
@@ -70,12 +70,12 @@ async function readMail(page: Page, client: Client): Promise<void> {
   await staysText(page, "/inbox");
 }
 
-/** A worker that takes nothing that the others wait for. It is there once the cluster takes workers. */
+/** Starts a worker that takes none of the test's jobs. It attaches once the cluster accepts workers. */
 function startHands(servers: readonly string[]): ReturnType<typeof startWorker> {
   return startWorker({ servers, token: TOKEN, name: "hands", tags: ["gpu"], slots: 4, namespaces: ["none"] });
 }
 
-/** What the browser itself complains of. It reports each answer that is no success, and each connection that fails: those are none. */
+/** Collects page errors, dialogs and console warnings, except the browser's own reports of failed requests. */
 function complaintsOf({ tab }: BrowserPage): string[] {
   const complaints: string[] = [];
   tab.on("pageerror", (error) => complaints.push(error.message));
@@ -106,7 +106,7 @@ async function inBrowser(t: TestContext, chromium: string): Promise<void> {
     return byLink(own, browser, { nodes, client }, "hostile");
   });
   const cluster = { page, nodes, client };
-  // It mostly waits, in a tab of its own: so long the pages are looked at.
+  // This test mostly waits in its own tab, so the page checks run at the same time.
   const lost = t.test("does a thing once whose answer was lost, and goes on after a lost connection", (own) => {
     return trouble.connection(own, cluster);
   });

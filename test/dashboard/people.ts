@@ -1,4 +1,4 @@
-// The pages of access as people go them: somebody is let in, chooses a password, and gets what he may do and no more.
+// Flows through the access pages: a user is added, chooses a password, and can do only what they were granted.
 
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
@@ -15,7 +15,7 @@ async function toldOnce(page: BrowserPage): Promise<string> {
   return text;
 }
 
-/** Sets a secret, replaces and deletes it; its value is nowhere afterwards. */
+/** Sets, replaces and deletes a secret, and checks that its value doesn't remain in the page. */
 async function keepSecret(page: BrowserPage): Promise<void> {
   await page.open("/secrets");
   await page.write("Name", "stripe");

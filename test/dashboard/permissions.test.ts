@@ -1,4 +1,4 @@
-// What the pages say of who may do what, before anything is pressed.
+// How the dashboard describes permissions before the user tries an action.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// `node bin/run.mjs pictures`: the pictures of the dashboard in the manual, of a cluster that has worked for a minute.
+// `node bin/run.mjs pictures` takes the manual's dashboard screenshots, on a cluster that has been running jobs for a minute.
 
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
@@ -9,7 +9,7 @@ import { findChromium, launch } from "./chromium.ts";
 
 const WORKED_MS = 120_000;
 const RUNS = 24;
-/** What comes after the rest of a page. */
+/** Late-loading content to wait for on each page. */
 const WAITED: Readonly<Record<string, RegExp>> = {
   overview: /Busy[^]*node-c/,
   job: /Why it failed[^]*Download[^]*Next runs[^]*in \d/,
@@ -46,7 +46,7 @@ function after(...ids: readonly string[]): object {
   return { job_type: "shell", payload: { argv: ["sh", "-c", "true"] }, depends_on: ids.map((job_id) => ({ job_id })) };
 }
 
-/** Behind that one price stands much more. */
+/** A large chain that is blocked by one bad price. */
 const chain: Readonly<Record<string, object>> = {
   "clean-prices": shell("echo 'line 812: price is not a number: n/a' >&2; exit 2", { cron: "0 2 * * *" }, "", "shop"),
   "clean-orders": shell("true", { cron: "0 2 * * *" }, "", "shop"),
@@ -73,7 +73,7 @@ async function work(client: Client): Promise<{ readonly failed: string }> {
   throw new Error("import-prices has not failed");
 }
 
-/** Something to wait for in each queue. */
+/** Creates queues that each have waiting runs. */
 async function share({ queues, jobs: { submit } }: Client): Promise<void> {
   await queues.set("emails", { rate_limit: { count: 2, per: "PT1M" } });
   await queues.set("etl", { weight: 3, max_concurrent: 1 });
@@ -85,7 +85,7 @@ async function share({ queues, jobs: { submit } }: Client): Promise<void> {
   await Promise.all(waiting.map((queue, i) => submit({ job_id: `${queue}-${i}`, job_type: "shell", payload, schedule_time: now, queue })));
 }
 
-/** Two teams and their programs. */
+/** Adds users and tokens for two teams. */
 async function letIn({ users, tokens }: Client): Promise<void> {
   await users.add({ name: "anna", grants: ["admin@*"] });
   await users.add({ name: "ben", grants: ["admin@reports"] });

@@ -1,11 +1,11 @@
-// What may lie between a browser and a node: passes on all that comes, until it is cut, or told to lose answers.
+// A proxy between the browser and a node that can cut connections or drop responses.
 
 import { createServer, request, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { TestContext } from "node:test";
 
 export class Proxy {
-  /** Answers to requests with this method are lost, after the node has given them. */
+  /** Requests with this method reach the node, but their responses are dropped. */
   loses: string | undefined;
   lost = 0;
   private isCut = false;
@@ -31,7 +31,7 @@ export class Proxy {
     this.server.on("connection", (socket) => this.isCut && socket.destroy());
   }
 
-  /** Its address. */
+  /** Starts listening and returns the proxy's URL. */
   async listen(t: TestContext): Promise<string> {
     await new Promise<void>((resolve) => this.server.listen(0, "127.0.0.1", resolve));
     t.after(() => this.server.close().closeAllConnections());

@@ -1,4 +1,4 @@
-// What the page of queues says of them, and what it makes of what is typed to change one.
+// How the queues page describes queues and parses its edit form.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

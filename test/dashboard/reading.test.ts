@@ -1,4 +1,4 @@
-// What the pages make of answers before they show them: runs on a ribbon of time, what a job's last runs say, and what people type.
+// How the dashboard prepares data for display (the timeline chart, a job's recent runs) and parses user input.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -19,7 +19,7 @@ function recent(...statuses: readonly RecentRun["status"][]): RecentRun[] {
   });
 }
 
-/** Due so many minutes before noon. */
+/** A run that was due `minutes` before noon. */
 function run(minutes: number, status: Execution["status"], tookMs: number): Execution {
   const at = new Date(NOON - minutes * MINUTE).toISOString();
   return { scheduled_at: at, start_time: at, end_time: new Date(NOON - minutes * MINUTE + tookMs).toISOString(), status } as Execution;

@@ -154,7 +154,7 @@ async function showOthers(page: BrowserPage, client: Client): Promise<void> {
   await page.sees(/Completed with a warning.*with region=us.*exit code 24: 2 files vanished/);
 }
 
-/** The values of the column that claims to be sorted, after checking that they are. */
+/** Asserts that the column marked as sorted really is, and returns its values. */
 async function sortedBy(page: BrowserPage, name: string, direction: "ascending" | "descending"): Promise<readonly string[]> {
   const head = page.tab.locator(`table:has(tbody tr) th[aria-sort=${direction}]`, { hasText: name });
   const values = await head.evaluate((th) =>

@@ -1,4 +1,4 @@
-// What the dashboard works out about runs: usual times, a chain's estimate, the last line of output, and why a run was skipped.
+// Values that the dashboard derives from runs: typical durations, a chain's estimate, the last output line and skip reasons.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// What keys mean, how hard a question is, what marks a job in the list, and how much a first visit downloads.
+// Keyboard shortcuts, typed confirmations, job list badges and the size of the first page load.
 
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";

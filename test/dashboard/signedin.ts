@@ -1,4 +1,4 @@
-// Who is signed in: at every node of the cluster, and for the pages of these nodes alone.
+// A session works on every node of the cluster, but not from other sites.
 
 import assert from "node:assert/strict";
 import { createServer } from "node:http";
@@ -9,7 +9,7 @@ import type { Client } from "../../src/client/index.ts";
 import type { RealNode } from "../support/processes.ts";
 import { BrowserPage } from "./browsing.ts";
 
-/** A page of somebody else, on the same host. */
+/** Serves a page from a different origin on the same host. */
 async function foreignPage(t: TestContext): Promise<string> {
   const server = createServer((_, answer) => answer.setHeader("content-type", "text/html").end("<!doctype html><title>Elsewhere</title>"));
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
@@ -19,7 +19,7 @@ async function foreignPage(t: TestContext): Promise<string> {
 
 type Cluster = { readonly nodes: readonly RealNode[]; readonly client: Client };
 
-/** `jobId`: a job that a stranger would like to run. */
+/** `jobId` is the job that the cross-site request tries to trigger. */
 export async function byLink(t: TestContext, browser: Browser, { nodes, client }: Cluster, jobId: string): Promise<void> {
   const [first, other] = nodes;
   assert.ok(first !== undefined && other !== undefined);

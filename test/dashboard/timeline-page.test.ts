@@ -1,4 +1,4 @@
-// A job's story in a real browser: who changed what, the change that failures follow, a rollback, drift, and the audit page's links.
+// A job's timeline in a real browser: who changed what, the change that preceded failures, rollback, drift and audit links.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// The words of a job's story, when it may blame a change, and the links of the audit page.
+// A job's timeline: its wording, when it blames a change for failures, and links from the audit page.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -9,7 +9,7 @@ import type { AuditRecord, Execution } from "../../src/dashboard/app/types.ts";
 const STATUSES: Readonly<Record<string, string>> = { "+": "completed", "-": "failed", s: "skipped", "?": "unknown" };
 const FIELDS: Readonly<Record<string, string>> = { U: "payload.url", D: "description" };
 
-/** Oldest first, one sign a minute: a run, a change of the URL or description, or T for the oldest revision that is kept. */
+/** Builds a history from one character per minute, oldest first: a run, a change (U or D), or T for the oldest kept revision. */
 function played(signs: string): { revisions: Revision[]; runs: Execution[] } {
   const [revisions, runs]: [Revision[], Execution[]] = [[], []];
   for (const [minute, sign] of [...signs].entries()) {

@@ -1,4 +1,4 @@
-// The main ways through the pages, as people go them: signing in, looking, making, changing and deleting a job.
+// The dashboard's main user flows: signing in, browsing, and creating, editing and deleting a job.
 
 import assert from "node:assert/strict";
 import type { Client } from "../../src/client/index.ts";
@@ -19,7 +19,7 @@ export async function signIn(page: Page): Promise<void> {
 
 type Failures = { readonly failed: string; readonly refused: string };
 
-/** Each page, and what it says of jobs that are markup. */
+/** Each page's path, and the text it should show for the jobs from hostile.ts. */
 export function pagesWith({ failed, refused }: Failures): readonly (readonly [string, RegExp])[] {
   return [
     ["/", /hostile ?exit code 3/],
@@ -37,7 +37,7 @@ export function pagesWith({ failed, refused }: Failures): readonly (readonly [st
     ],
     ["/alerts", /Nobody is notified when a job fails.*Add an alert/],
     ["/queues", /No runs are waiting\..*default/],
-    // At midnight, which on that day is not within 24 hours until an hour has passed.
+    // The jobs run at midnight, which the 24-hour forecast doesn't reach during the first hour of the day.
     ["/forecast?hours=72", /3 starts in a minute/],
     ["/nodes", /\d members? and 1 worker are accepting runs.*node-a.*hands.*gpu/],
     ["/nodes/hands", /hands ?is accepting runs.*Nothing is running on this node.*stores no data/],
@@ -101,7 +101,7 @@ export async function act(page: Page): Promise<void> {
   await page.sees(/made-here was deleted/);
 }
 
-/** Decides about two failures, and makes a job that runs after one of them. */
+/** Sets one failure aside, redrives another, and creates a job that depends on one of them. */
 export async function decide(page: Page, failed: string): Promise<void> {
   await page.open("/failures");
   await page.press("Set aside");
@@ -154,7 +154,7 @@ export async function tell(page: Page): Promise<void> {
   await page.sees(/tell-me was deleted/);
 }
 
-/** Limits a queue, and pauses it, a node and the cluster: each says who and why, and what it is that waits. */
+/** Limits a queue, then pauses it, a node and the cluster. Each shows who paused it and why, and what is waiting. */
 export async function share(page: Page, client: Client): Promise<void> {
   await client.queues.set("a-queue", { weight: 2 });
   await page.open("/queues");
@@ -201,8 +201,10 @@ export async function share(page: Page, client: Client): Promise<void> {
 
 const MANY = 120;
 
-/** More jobs than a page shows, and than are well due at once: the forecast tells what to type for each, and the cluster pauses and deletes
- *  them, and tells of that also after a reload. */
+/**
+ * With more than a page of jobs due at once, the forecast suggests jitter commands. Bulk pause and delete work, and their results still
+ * show after a reload.
+ */
 export async function many(page: BrowserPage, client: Client): Promise<void> {
   const cron = `7 ${(new Date().getUTCHours() + 6) % 24} * * *`;
   const job = { job_type: "noop", schedule: { cron }, labels: { batch: "many" } };
@@ -237,7 +239,7 @@ export async function many(page: BrowserPage, client: Client): Promise<void> {
   );
 }
 
-/** Finds a job, opens it and runs it, without a pointer. */
+/** Finds, opens and runs a job using only the keyboard. */
 export async function byKeyboard(page: BrowserPage, client: Client): Promise<void> {
   const { keyboard } = page.tab;
   await client.jobs.submit({ job_id: "by-keys", job_type: "noop", schedule: { cron: "0 0 1 1 *" } });

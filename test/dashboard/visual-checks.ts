@@ -1,19 +1,19 @@
-// How pages look and are told: to a screen reader, in both themes, on a phone and enlarged.
+// Accessibility and layout checks: screen readers, both themes, phones and zoom.
 
 import { AxeBuilder } from "@axe-core/playwright";
 import { sized } from "../support/depth.ts";
 import type { BrowserPage } from "./browsing.ts";
 
 const DESK = { width: 1280, height: 900 };
-/** Two phones, a window of 1,280 px at 200 %, and wider windows, among them the narrowest with tables in columns. */
+/** Two phones, a 1,280 px window at 200% zoom, and wider windows, including the narrowest that shows table columns. */
 const WIDTHS_PX = [320, 390, 640, 721, 861, 1024, 1360];
-/** Two rows. */
+/** The top bar may take up two rows. */
 const BAR_MAX_PX = 100;
 
 const MOVING = `[...document.querySelectorAll("*")].map((each) => getComputedStyle(each))
   .filter(({ transitionDuration: time, animationName: name }) => /[1-9]/.test(time) || name !== "none").length`;
 
-/** On a phone, "Not live" takes a third row, and a busy machine can cause it on any page. */
+/** Skips a top bar that shows "Not live": it takes a third row on a phone, and a busy machine can cause it on any page. */
 const BAR = `document.querySelector(".bar:not(:has(.tools .down))")`;
 const SIZES = `[document.documentElement.scrollWidth - innerWidth, ${BAR}?.offsetHeight ?? 0]`;
 
@@ -27,7 +27,7 @@ async function axeOn(page: BrowserPage, rules: readonly string[] = []): Promise<
   return violations.map(({ id, help, nodes }) => `${id}: ${help}: ${nodes.map(({ html }) => html.slice(0, 200)).join(" ")}`);
 }
 
-/** What is wrong with the page that is open. */
+/** Returns the accessibility and layout problems on the current page. */
 export async function findingsOn(page: BrowserPage): Promise<readonly string[]> {
   const { tab } = page;
   const found = [...(await axeOn(page))];
@@ -50,12 +50,12 @@ export async function findingsOn(page: BrowserPage): Promise<readonly string[]> 
   return found;
 }
 
-/** How far from the top each element that the selector matches begins. */
+/** Returns the top coordinate of each element that matches the selector. */
 export function topsOf({ tab }: BrowserPage, selector: string): Promise<number[]> {
   return tab.evaluate(`[...document.querySelectorAll(${JSON.stringify(selector)})].map((each) => each.getBoundingClientRect().top)`);
 }
 
-/** The same for the overview when what comes next is tomorrow, which makes its rows longest. */
+/** Runs `findingsOn` on the overview with the next run due tomorrow, which makes its rows longest. */
 export async function findingsBeforeMidnight(page: BrowserPage): Promise<readonly string[]> {
   const at = new Date(new Date().setUTCHours(24, 8, 0, 0)).toISOString();
   const isForecast = ({ pathname }: URL): boolean => pathname === "/api/v1/forecast";

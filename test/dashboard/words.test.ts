@@ -1,4 +1,4 @@
-// What people read on the dashboard instead of values.
+// How the dashboard formats values for display.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// The grammar of exit_codes and status_codes: what a text means, which word a refusal names, and which jobs can have which.
+// The exit_codes and status_codes grammar: what rules mean, what errors quote, and which job types accept which field.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

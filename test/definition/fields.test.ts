@@ -1,4 +1,4 @@
-// What every row of the table of fields must keep to, tried on `owner` from flag to stored form and back.
+// Rules for every entry in the field table, tested by taking `owner` from CLI flag to stored form and back.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// Definitions as version 2 stored and answered them. Members of different versions must make the same bytes.
+// Job definitions as version 2 stored and returned them. Members on different versions must produce the same bytes.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-// Which workers that are no members a leader lets in, under which names, and that it asks for one session at a time.
+// Tests which non-member workers the leader admits, under which names, and that it proposes one session at a time.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -21,7 +21,7 @@ class Leader {
     wallClock: () => undefined,
   });
 
-  /** Connections that a session is asked for, after this one did. */
+  /** Sends an attach message. Returns the connections for which the leader then proposes a session. */
   ask(connection: number, part: Partial<AttachMessage> = {}): number[] {
     const usual = { node: "w", birth: 7, turn: connection, known: 0, newest: 0, slots: 4, lostAfterMs: 15_000, tags: [], held: [] };
     this.desk.receive(part.node ?? "w", { kind: "attach", connection, ...usual, offer, ...part }, this.nowMs, "n1");
@@ -33,7 +33,7 @@ class Leader {
 
   private waiting: ReturnType<LeaderDesk["takeCommands"]> = [];
 
-  /** What was asked for last is applied. */
+  /** Applies the most recently proposed commands. */
   apply(): void {
     this.machine.entry(this.waiting);
     const { session = 0 } = this.machine.state.nodes.find("w") ?? {};

@@ -1,4 +1,4 @@
-// When attempts ran whose machine had lost the time.
+// Tests how an attempt's start and end times are corrected when the worker's clock is wrong.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

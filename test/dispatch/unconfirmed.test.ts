@@ -1,4 +1,4 @@
-// What becomes of starts that a worker may never have heard of, when it is silent for less time than what runs there is left alone.
+// Tests starts that a worker may never have received, when the worker goes silent but doesn't count as lost yet.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -34,14 +34,14 @@ class Leader {
     this.desk.receive("w", beat, this.nowMs, "n1");
   }
 
-  /** Started at the worker; its token. */
+  /** Starts a run on the worker and returns its token. */
   run(jobId: string, delivery: "at_least_once" | "at_most_once" = "at_least_once"): number {
     this.machine.create(jobId, spec(at(NOON), { delivery }), NOON);
     this.machine.fire(jobId, 0, this.session);
     return this.machine.state.live.token[this.machine.only(jobId)] as number;
   }
 
-  /** Time goes on in silence; tokens that are said to have never begun, which then is applied. */
+  /** Advances time without heartbeats. Applies the resulting "not started" results and returns their tokens. */
   silent(ms: number): number[] {
     for (const endMs = this.nowMs + ms; this.nowMs < endMs; this.desk.tick(this.nowMs)) this.nowMs += limits.heartbeatMs;
     const items = this.desk.takeResultItems(Number.MAX_SAFE_INTEGER);

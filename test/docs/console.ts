@@ -1,11 +1,11 @@
-// The console blocks of a page: the commands that a reader types, and whether what they print is what the page shows.
+// Parses the commands in a page's console blocks, and compares their real output with what the page shows.
 
 import { blocksOf, type Page } from "./pages.ts";
 
 /** `code` is 0 unless the line ends with a comment such as `# exits with 1`. */
 export type ShownCommand = { readonly line: string; readonly printed: string; readonly code: number };
 
-/** A command goes on after a backslash, and until its single quotes are closed. */
+/** A command continues on the next line after a backslash or inside single quotes. */
 const COMMAND = /^((?:'[^']*'|\\\n|[^'\n])*)\n([\s\S]*)$/;
 
 export function commandsOf(page: Page): ShownCommand[] {
@@ -17,7 +17,7 @@ export function commandsOf(page: Page): ShownCommand[] {
     });
 }
 
-/** The page's text with other outputs, in the order of its commands. Undefined leaves one as it is. */
+/** Returns the page with each command's output replaced, in order. An undefined entry keeps the existing output. */
 export function withOutputs({ text }: Page, outputs: readonly (string | undefined)[]): string {
   let at = 0;
   return text.replaceAll(/(?<=^```console\n)[\s\S]*?(?=^```)/gm, (block) =>
@@ -33,7 +33,7 @@ export function withOutputs({ text }: Page, outputs: readonly (string | undefine
 }
 
 const DAY = String.raw`(?:(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun) )?(?:\d{4}-\d\d-\d\d|\d\d?[ /][A-Z][a-z]{2,3}[ /]\d{4})`;
-/** What differs from run to run. */
+/** Output that differs from run to run, and the placeholders that replace it. */
 const VARYING: readonly (readonly [RegExp, string])[] = [
   [/\b[a-z0-9]{8}-[a-z0-9]{1,4}\b(?!-)/g, "ID"],
   [/(?<=\()[a-z0-9]{20}(?=\))/g, "CLUSTER"],

@@ -1,4 +1,4 @@
-// docs/correctness.md has every rule that is cited, and the interleavings that mutants are wanted for.
+// Checks that docs/correctness.md defines every cited rule, and lists exactly the interleavings that need mutants.
 
 import assert from "node:assert/strict";
 import { readFileSync, readdirSync } from "node:fs";
@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { timelines } from "../mutants/rules.ts";
 import { pageAt, root } from "./pages.ts";
 
-/** Rules, and their interleavings: "H6", "H6c", "H16.3". */
+/** Returns the labels of all rules and their interleavings, such as "H6", "H6c" and "H16.3". */
 function rulesOfPage(): Set<string> {
   const [, ...sections] = pageAt("docs/correctness.md").text.split(/^## (?=H\d)/m);
   return new Set(

@@ -1,4 +1,4 @@
-// Every configuration in the manual is read by the program's own reader, and the example of a client runs against a real node.
+// Loads every configuration in the manual with the real parser, and runs the client example against a real node.
 
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
@@ -16,11 +16,11 @@ test("every configuration of the manual is read", (t) => {
   const blocks = manualPages().flatMap((page) => blocksOf(page, "toml").map((block) => ({ block, path: page.path })));
   assert.ok(blocks.length > 0);
   writeFileSync(join(folder, "admin.token"), TOKEN, { mode: 0o600 });
-  // A file with a name is read by the commands of its page.
+  // Skip blocks that have a file name: the commands on their page already load them.
   for (const [at, { block, path }] of blocks.filter(({ block }) => !/^# \S+\.toml\n/.test(block)).entries()) {
     const file = join(folder, `${at}.toml`);
     writeFileSync(file, block.replaceAll("/var/lib/pawl", join(folder, "data")).replaceAll("0.0.0.0", "127.0.0.1"));
-    // A piece of a file is completed by what every node needs.
+    // Add the required settings that a fragment leaves out.
     const node = block.includes("[node]") ? {} : { "node-id": "node-a", "data-dir": join(folder, "data") };
     const cluster = block.includes("[cluster]") ? {} : { "cluster-name": "production" };
     assert.doesNotThrow(() => loadConfig({ file, flags: { ...node, ...cluster }, env: {} }), `${path}: ${block}`);

@@ -1,4 +1,4 @@
-// The files of docs/install are what `pawl install` writes, and name only what there is: flags, variables, routes, and keys of the Secret.
+// Checks that docs/install matches the output of `pawl install`, and that its flags, variables, routes and Secret keys exist.
 
 import assert from "node:assert/strict";
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -13,7 +13,7 @@ import { folder, ranWith } from "../cli/helpers.ts";
 import { installed } from "./installed.ts";
 import { root } from "./pages.ts";
 
-/** Of the command line. */
+/** Environment variables that the CLI reads. */
 const ofClients = ["PAWL_SERVER", "PAWL_TOKEN_FILE", "PAWL_CA_FILE"];
 
 test("the manual shows the files that are written, and they name settings that exist", () => {

@@ -1,4 +1,4 @@
-// The files by which service managers run a node, as the manual shows them: what `pawl install` writes for the single executable.
+// The service files shown in the manual, as `pawl install` generates them for the single executable.
 
 import { formOf, kinds, type Kind } from "../../src/cli/install/plan.ts";
 

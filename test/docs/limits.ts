@@ -1,4 +1,4 @@
-// Owns: the bounds that users meet, in their own words: what docs/limits.md tells of src/limits.ts.
+// The user-facing limits of src/limits.ts, with their descriptions for docs/limits.md.
 
 import type { ErrorCode } from "../../src/base/errors.ts";
 import { limits } from "../../src/limits.ts";
@@ -6,7 +6,7 @@ import { limits } from "../../src/limits.ts";
 export type Bound = {
   readonly what: string;
   readonly limit: keyof typeof limits;
-  /** The code of the refusal, or what happens instead. */
+  /** The error code returned when the limit is exceeded, or a description of what happens instead. */
   readonly beyond: ErrorCode | { readonly text: string };
 };
 
@@ -91,7 +91,7 @@ const units: readonly (readonly [end: string, steps: readonly (readonly [size: n
   ["Ms", [[86_400_000, "days"], [1_000, "s"], [1, "ms"]]],
 ];
 
-/** In the largest whole unit of the kind that is the last word of its name. */
+/** Formats a limit in the largest unit that divides it evenly. The name's suffix (Bytes or Ms) selects the units. */
 export function valueOf(limit: keyof typeof limits): string {
   const value = limits[limit];
   const steps = units.find(([end]) => limit.endsWith(end))?.[1];

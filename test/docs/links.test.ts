@@ -1,4 +1,4 @@
-// No link leads nowhere: not in the repository's pages, not in the npm package, and not in what the program prints.
+// Checks for broken links in the repository's pages, the npm package and the program's output.
 
 import assert from "node:assert/strict";
 import { existsSync, readFileSync, readdirSync } from "node:fs";

@@ -1,4 +1,4 @@
-// Owns: what docs/errors.md advises for each error code that a caller of the API can get.
+// The advice in docs/errors.md for each error code that the API can return.
 
 import type { ErrorCode } from "../../src/base/errors.ts";
 

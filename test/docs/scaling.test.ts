@@ -1,4 +1,4 @@
-// The manual's KEDA example, read as the metrics-api scaler documents it: a number in the JSON response to a GET with a bearer token.
+// Checks the manual's KEDA example. The metrics-api scaler sends a GET with a bearer token and reads a number from the JSON response.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

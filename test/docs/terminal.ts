@@ -1,6 +1,5 @@
-// A reader at a terminal, on machines made of namespaces that reach nothing outside. test/docs/setups/ prepares them for each page.
-// The reader is the user anna on one empty machine, or root beside the three machines of a cluster.
-// `npm`, `sudo`, `crontab`, `ssh` and `scp` are stand-ins.
+// Simulates a reader's terminal on machines built from isolated Linux namespaces. test/docs/setups/ prepares them for each page. The reader
+// is either the user anna on an empty machine, or root on a cluster's admin machine. `npm`, `sudo`, `crontab`, `ssh` and `scp` are stubs.
 
 import assert from "node:assert/strict";
 import { chmodSync, copyFileSync, cpSync, existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
@@ -12,7 +11,7 @@ import { blocksOf, root, type Page } from "./pages.ts";
 const executable = process.env["PAWL_TEST_EXECUTABLE"] || join(root, "dist.binary", "pawl");
 const SETUPS = join(import.meta.dirname, "setups");
 const CLUSTER = { web1: "10.0.0.1", web2: "10.0.0.2", web3: "10.0.0.3", web4: "10.0.0.4" };
-/** A setup that names this folder of the repository finds a copy under ~/pawl. */
+/** This folder is copied to ~/pawl if the page's setup script mentions it. */
 const PYTHON = "clients/python";
 const LANGUAGES = ["bash", "python", "php", "ruby", "toml", "yaml", "sql"];
 /** A block is saved as a file if a comment at its top gives its name. */
@@ -30,7 +29,7 @@ export class Terminal {
   private readonly page: Page;
   private readonly machine: string;
   private readonly home: string;
-  /** Each command gets a shell of its own, so these are typed again before it. */
+  /** Earlier commands such as `export` and `cd`. Each command runs in a new shell, so they are replayed first. */
   private readonly exports: string[] = [];
 
   constructor(lan: Lan, page: Page) {

@@ -1,5 +1,5 @@
-// One name for one thing: no text of the program, the manual, the example settings or the changelog uses a word that docs/terms.md,
-// or plain English, has a better one for.
+// Enforces the terminology of docs/terms.md, and plain English, in the program's messages, the manual, the example settings and the
+// changelog.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -27,7 +27,7 @@ const BETTER: readonly (readonly [avoided: RegExp, better: string])[] = [
   [/\b(?:he|him|his|himself)\b/i, "they"],
 ];
 
-/** Names in code stay as they are. */
+/** Strips code spans, link targets and identifiers, which are exempt. */
 const withoutCode = (text: string): string => text.replaceAll(/`[^`]*`|\]\([^)]*\)|\b\w+(?:[_/.]\w[\w-]*)+/g, "");
 
 function allTexts(): ProgramText[] {
@@ -38,7 +38,7 @@ function allTexts(): ProgramText[] {
     "these pages are empty",
   );
   const lines = pages.flatMap(({ path, text }) => text.split("\n").map((line, at) => ({ path, line: at + 1, text: line })));
-  // What apply stores can't change; src/api/responses/stored-errors.ts rewords it.
+  // Messages that the state machine stores can't change, so src/api/responses/stored-errors.ts rewords them.
   const stored = ["src/jobs/apply/applycalendars.ts"];
   return [...programTexts().filter(({ path }) => !stored.includes(path)), ...lines];
 }

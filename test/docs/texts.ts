@@ -1,5 +1,4 @@
-// The list of the program's texts: every string in src that holds words for people.
-// Assertions are left out, because only developers read them.
+// Extracts every user-facing string in src. Assertion messages are left out, because only developers read them.
 
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";

@@ -1,6 +1,6 @@
-// Types the console blocks of every page at a terminal, and compares what they print with the page. Then it submits the page's JSON jobs.
-// PAWL_PAGES=backup,members tries only those pages. With PAWL_RECORD=1, output that differs is written into the page.
-// docs/three-machines.md has a test of its own, which goes on after the page.
+// Runs each page's console blocks in a terminal, compares the output with the page, then submits the page's JSON jobs.
+// PAWL_PAGES=backup,members tests only those pages. PAWL_RECORD=1 writes changed output back to the page. docs/three-machines.md has its
+// own, longer test.
 
 import assert from "node:assert/strict";
 import { existsSync, writeFileSync } from "node:fs";
@@ -15,17 +15,17 @@ import { noObstacle, requires } from "../support/requires.ts";
 
 const isRecording = process.env["PAWL_RECORD"] === "1";
 const PROGRAMS = ["curl", "jq", "python3", "php", "ruby"];
-/** These run until they are stopped, like any command that ends with `&`. The second command succeeds once they are ready. */
+/** Commands that run until stopped, each paired with a readiness check. Commands that end with `&` also keep running. */
 const SERVERS: readonly (readonly [RegExp, string])[] = [
   [/^pawl dev$/, "pawl job get once"],
   [/^pawl worker$/, `test "$(pawl node ls | grep -c ' up ')" = 4`],
   [/^python3 app\.py/, "curl -s 127.0.0.1:8000"],
 ];
-/** These change nothing, so they are repeated until the cluster has caught up: a reader types more slowly than a test. */
+/** Read-only commands are retried until the cluster catches up, because a test types faster than a reader. */
 const VERBS = "logs|history|why|ls|get|show|graph|status|health|demand|audit";
 const READING = new RegExp(`^(?:ssh [^|;&]*)?(?:pawl (?:[a-z-]+ )?(?:${VERBS})\\b|grep |journalctl|curl (?!.* -[dX] ))`, "s");
 
-/** Returns what the page must show instead, if it is recorded and differs. */
+/** Runs a command and checks its output. In recording mode, returns the new output if it differs from the page. */
 async function follow(terminal: Terminal, { line, printed, code }: ShownCommand): Promise<string | undefined> {
   await terminal.hook("before", line);
   const ready = SERVERS.find(([pattern]) => pattern.test(line))?.[1];
@@ -50,7 +50,7 @@ function jobsOf(page: Page): string[] {
     .filter((line) => /^\{.*"job_type": "(?!container).*\}$/.test(line));
 }
 
-/** Paused, so that it runs nothing. */
+/** Submits the job paused, so that it never runs. */
 async function submit(terminal: Terminal, job: string): Promise<void> {
   const { job_id: _, ...fields } = JSON.parse(job) as Record<string, unknown>;
   const isWhole = ["schedule", "schedule_time", "depends_on", "alert"].some((name) => name in fields);

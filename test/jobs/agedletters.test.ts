@@ -1,4 +1,4 @@
-// A schedule whose last run failed ends as "completed" and has a dead letter. Retention then forgets the job.
+// A recurring job whose last run failed ends as "completed" with a dead letter. Tests what happens when retention removes the job.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

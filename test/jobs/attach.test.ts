@@ -1,5 +1,5 @@
-// What a worker's attachment does to the state: what it holds goes on, what never reached it begins anew, and whoever comes too late, or
-// has the name of somebody else, changes nothing of theirs.
+// Tests how a worker's attach changes the state: attempts that it holds continue, and starts that it never received are requeued. A stale
+// attach, or one that uses a member's name, changes nothing.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -18,14 +18,14 @@ class Attaching extends Machine {
     return this.state.nodes.find("w")?.session ?? 0;
   }
 
-  /** The session that the worker has then. */
+  /** Attaches the worker and returns its session afterwards. */
   attach(fields: Partial<AttachFields> = {}): number {
     const usual = { node: "w", connection: 1, birth: 7, turn: 1, replaces: this.session, newest: 0, slots: 4, lostAfterMs: 15_000 };
     this.entry([{ kind: "attach", ...usual, tags: [], offer, held: [], ...fields }]);
     return this.session;
   }
 
-  /** Started at the worker. */
+  /** Creates a job and starts its run on the worker. */
   run(jobId: string, delivery: "at_least_once" | "at_most_once" = "at_most_once"): HeldAttempt {
     this.create(jobId, spec(at(NOON), { delivery }), NOON);
     this.fire(jobId, 0, this.session);
@@ -33,7 +33,7 @@ class Attaching extends Machine {
     return { sequence: this.state.live.sequence[slot] as number, token: this.state.live.token[slot] as number };
   }
 
-  /** What became of it: its state and whose it is, or how it ended. */
+  /** Returns the run's state (plus "here" if it is in the worker's session), or its outcome if it has ended. */
   fate(jobId: string): string {
     const [slot] = this.liveOf(jobId);
     if (slot === undefined) return this.history.at(-1)?.how ?? "nothing";
@@ -84,7 +84,7 @@ test("members keep their names, and take them from workers", () => {
   assert.equal(machine.state.nodes.find("n1")?.session, member);
   machine.attach({ connection: 2 ** 40 });
   machine.run("job");
-  // Links refuse a member whose incarnation is lower than the one that is known.
+  // Peer links refuse a member whose incarnation is lower than the recorded one, so a worker must not record any.
   assert.equal(machine.state.nodes.incarnationOf("w"), undefined);
   machine.up("w", { incarnation: 1 });
   assert.equal(machine.state.nodes.incarnationOf("w"), 1);

@@ -1,5 +1,5 @@
-// Random graphs under the simulator's judge, without a cluster, so that many more of them fit: slow branches, failures, runs by hand,
-// pauses, and a replica that restarts all the time. PAWL_SEED replays one.
+// Runs random dependency graphs against the simulator's checker, without a cluster so that there is time for many more. Covers slow
+// branches, failures, manual runs, pauses and a replica that keeps restarting. PAWL_SEED replays one graph.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -35,7 +35,7 @@ function commandFor(machine: Machine, graph: Graph, jobId: string, random: () =>
   return { kind: "plan", items: planOf((writer) => writer.start(slot, machine.state.live.sequence[slot] as number, 0, session)) };
 }
 
-/** Returns how many runs of joins there were. */
+/** Runs one random graph and returns the number of join runs. */
 function play(seed: number): number {
   const random = seeded(seed);
   const graph = drawGraph(random, 10, SECOND);

@@ -1,4 +1,4 @@
-// Owns: a chain under test: a state machine whose runs begin and end when the test says so. Runs of the first job are called 1, 2, 3.
+// Fixture for job chains: a state machine whose runs the test starts and ends. Runs of the first job are numbered 1, 2, 3.
 
 import assert from "node:assert/strict";
 import type { CountingEnd, JobSpec } from "../../src/definition/spec.ts";
@@ -8,7 +8,7 @@ import { everySecond, Machine, SECOND, spec } from "./machine.ts";
 
 export type Outcome = "completed" | "failed" | "cancelled";
 
-/** Of "job", or "job:failure". */
+/** Builds a job that depends on `upstreams`, each written as "job" or "job:failure". */
 export function after(...upstreams: readonly string[]): JobSpec {
   const named = upstreams.map((each) => each.split(":") as [string, CountingEnd?]);
   return spec({ kind: "after", upstreams: named.map(([jobId, on = "success"]) => ({ jobId, on })) }, { overlap: "queue" });
@@ -38,7 +38,7 @@ export class ChainPlay {
     this.specs.set(jobId, of);
   }
 
-  /** Goes on from a checkpoint, which must hold all that counts. */
+  /** Restarts from a checkpoint and asserts that no state was lost. */
   restart(): void {
     const other = this.machine.restarted();
     assert.deepEqual(other.image(), this.machine.image());
@@ -50,7 +50,7 @@ export class ChainPlay {
     return job !== 0 && this.machine.state.jobs.dueAtMs[job] !== 0;
   }
 
-  /** Starts what is due of a job, and returns its live row. */
+  /** Starts the job's due run and returns its live row. */
   start(jobId: string, isLast = false): number {
     const { machine } = this;
     assert.ok(this.isDue(jobId), `${jobId} is not due`);
@@ -82,7 +82,7 @@ export class ChainPlay {
     this.machine.result(slot, outcome, 0, outcome === "failed" ? "exit 1" : result);
   }
 
-  /** Runs each of these in turn; "job!" fails. */
+  /** Runs each job in turn. A trailing "!" makes the run fail. */
   run(...jobIds: readonly string[]): void {
     for (const each of jobIds) this.end(this.start(each.replace("!", "")), each.endsWith("!") ? "failed" : "completed");
   }
@@ -92,7 +92,10 @@ export class ChainPlay {
     assert.equal(this.machine.one(paused ? { kind: "pause", ...fields } : { kind: "resume", ...fields, nextDueMs: 0 }).kind, "done");
   }
 
-  /** Runs a job if it is due. Returns what it ran for and the runs that it named, as "3: 2-3 3"; "waits" if it isn't due. */
+  /**
+   * Runs the job, or returns "waits" if it isn't due. "3: 2-3 3" means that it covered run 3 of the first job, and that its two upstream
+   * runs covered runs 2-3 and run 3.
+   */
   report(jobId = "report"): string {
     if (!this.isDue(jobId)) return "waits";
     const slot = this.start(jobId);
@@ -102,7 +105,7 @@ export class ChainPlay {
     return `${this.spanText(sequence)}: ${named.join(" ")}`;
   }
 
-  /** "?" for a run without a number. */
+  /** Formats the range of first-job runs that this run covers, or "?" if it is unknown. */
   private spanText(sequence: number): string {
     const { from, to } = aboutOf(this.machine.state, sequence)?.spans?.[0] ?? { from: sequence, to: sequence };
     if (!this.firstRuns.includes(to)) return "?";

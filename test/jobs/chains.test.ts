@@ -1,4 +1,4 @@
-// A run follows its run: which run of the first job each run in a chain is for, and when a job after several others is ready.
+// Tests which run of the first job each run in a chain belongs to, and when a job with several upstream jobs is ready.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// What attempts save of how far they got: the next one begins with it, whoever was replaced changes nothing.
+// Tests progress checkpoints: the next attempt resumes from the last one saved, and a superseded attempt can't overwrite it.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -31,7 +31,7 @@ test("the next attempt has what the newest one saved, also after a restart, and 
   assert.deepEqual([save(run, first, "1"), save(run, first, "2")], ["saved", "saved"]);
   const told = { token: first, atMs: machine.clockMs, text: "2" };
   machine.result(slot, "failed", machine.clockMs + SECOND, "exit 1");
-  // Its last words may come after its end, as long as nobody else has begun.
+  // A save may arrive after its attempt has ended, as long as the next attempt hasn't started.
   assert.equal(save(run, first, "2"), "saved");
   machine.clockMs += SECOND;
   machine.plan((writer) => writer.start(slot, run.sequence, 1, sessionOf(machine)));

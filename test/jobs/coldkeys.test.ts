@@ -1,4 +1,4 @@
-// The keys of cold rows are stored, so their form never changes.
+// Cold row keys are stored on disk, so their format must never change.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

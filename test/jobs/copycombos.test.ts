@@ -1,4 +1,4 @@
-// Jobs that run on every node (H26), together with skips and intervals that count from the end (H27), rights and quotas.
+// Tests every-node jobs (H26) in combination with skips and after-end intervals (H27), permissions and quotas.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -21,12 +21,12 @@ const skip = (play: Play, part: Partial<SkipChange> = {}): string => play.ask({ 
 const dueOf = ({ machine }: Play, jobId: string): number => machine.state.jobs.dueAtMs[machine.job(jobId)] as number;
 const shown = ({ machine }: Play): ReturnType<typeof skippingOf> => skippingOf(machine.state, machine.job("j"));
 
-/** In steps, so that nothing is late. */
+/** Advances the clock in steps, so that no run is late. */
 function passTo(play: Play, toMs: number): void {
   while (play.machine.clockMs < toMs) play.pass(Math.min(30 * MINUTE, toMs - play.machine.clockMs));
 }
 
-/** Starts at 12:30, when every delay of the 12:00 run is over. */
+/** Adds the job at 12:30, after the jitter window of the 12:00 run. */
 function withJitter(members: readonly string[]): Play {
   const play = new Play(members);
   play.pass(30 * MINUTE);

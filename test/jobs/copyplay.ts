@@ -1,4 +1,4 @@
-// A cluster for tests of jobs that run on every node: the real state machine, planner and leader's commands, entry by entry.
+// Fixture for every-node jobs. Drives the real state machine, planner and leader commands one entry at a time.
 
 import assert from "node:assert/strict";
 import type { ClassSpec, JobSpec, WhenSpec } from "../../src/definition/spec.ts";
@@ -35,7 +35,7 @@ export class Play {
     for (const member of members) machine.up(member);
   }
 
-  /** What a leader puts into the entry for this change. */
+  /** Returns the commands that a leader would propose for this change. */
   commands(change: Plannable): Command[] {
     const { state, clockMs } = this.machine;
     const { settle, command } = planChange(state, new ScheduleBook(state), change, undefined, clockMs, 0);
@@ -58,7 +58,7 @@ export class Play {
     return order === undefined ? [] : [{ kind: "copies", text: JSON.stringify(order) }];
   }
 
-  /** The leader's part, until it has nothing to do; a restarted replica must be the same then. */
+  /** Runs the leader's copy maintenance until it is idle, then checks that a restarted replica has the same state. */
   keep(): void {
     for (let left = 5; this.order().length > 0; left--) {
       assert.ok(left > 0, "the leader comes to no end");
@@ -68,7 +68,7 @@ export class Play {
     assert.deepEqual([everyNode.parents, everyNode.copies], [this.machine.state.everyNode.parents, this.machine.state.everyNode.copies]);
   }
 
-  /** Time passes, and all that can run does. */
+  /** Advances the clock and finishes every run that can start. Runs on the node `failing` fail. */
   pass(ms: number, failing = ""): void {
     const { machine, leader } = this;
     const { live } = machine.state;
@@ -111,7 +111,7 @@ export class Play {
       .toSorted();
   }
 
-  /** Like "13 completed", by the hour that was due; a range has its count. */
+  /** Returns the job's history as scheduled hour and outcome, such as "13 completed". Ranges also show their count. */
   records(jobId: string): string[] {
     const { state, history } = this.machine;
     const job = this.machine.job(jobId);

@@ -1,4 +1,4 @@
-// Jobs that run on every node keep the promises of plain jobs through quotas, deletion, absence and conversion (H26).
+// Tests that every-node jobs keep the guarantees of plain jobs under quotas, deletion, node outages and conversion (H26).
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

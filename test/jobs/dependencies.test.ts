@@ -1,4 +1,4 @@
-// Jobs that run after others: which ends count, what is handed on, and how chains end that can never run.
+// Tests job dependencies: which outcomes release a job, what is passed downstream, and how a chain that can never run ends.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -33,7 +33,7 @@ const follow = (machine: Machine, jobId: string, of: JobSpec): void => {
   assert.equal(reply.kind, "done", JSON.stringify(reply));
 };
 
-/** Runs what is due of a job, and ends it. Returns what its execution was told. */
+/** Starts and finishes the job's due run. Returns the context that the run received. */
 function run(
   machine: Machine,
   jobId: string,
@@ -165,7 +165,7 @@ for (const schedule of ["at", "every"] as const)
       told = due;
       const other = machine.restarted();
       for (const each of [machine, other]) each.entry([{ kind: "tell" }]);
-      // Not deepEqual: describing how two such images differ takes more memory than there is.
+      // Avoid `deepEqual` here: diffing two images of this size runs out of memory.
       assert.ok(isDeepStrictEqual(other.image(), machine.image()), "a restart changes what the fan is told");
       assert.ok(entries < 10);
     }

@@ -1,4 +1,4 @@
-// Jobs that run on every node (H26), on the real state machine, planner and leader's commands, entry by entry.
+// Tests every-node jobs (H26) against the real state machine, planner and leader commands, one entry at a time.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

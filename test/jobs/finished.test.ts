@@ -1,5 +1,5 @@
-// A finished one-shot is to everybody what an archived one is. The model is a replica whose results have no names, so that its jobs get
-// their cold rows as they end.
+// Tests that callers can't distinguish a finished one-off job from an archived one. The reference model is a replica whose results carry no
+// job ids, so it archives each job as soon as the job ends.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -33,7 +33,7 @@ function batchOf(jobIds: readonly string[]): Command {
   return { kind: "createMany", key: undefined, batch };
 }
 
-/** Runs a job that is due. Its result has `name` as the job's id, or none. */
+/** Runs a due job. The result carries `name` as the job id, if given. */
 function run(machine: Machine, jobId: string, name: string | undefined): void {
   machine.fire(jobId, 0, 1);
   const { live } = machine.state;
@@ -64,7 +64,7 @@ const IDS = 60;
 const kinds = ["create", "batch", "run", "run", "run", "cancel", "follow", "archive", "restart"] as const;
 type Step = { readonly kind: (typeof kinds)[number]; readonly from: number; readonly count: number };
 
-/** Returns what callers are told. */
+/** Applies one step and returns the reply that a caller would see. */
 function take(machine: Machine, { kind, from, count }: Step, isNamed: boolean): unknown {
   const [jobId = ""] = idsOf(1, from);
   if (kind === "create") return machine.create(jobId, once, NOON);

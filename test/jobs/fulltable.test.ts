@@ -1,4 +1,4 @@
-// A new job brings a failed upstream job back into the table. That must not end every node when the new job took the last row.
+// A new job reloads its failed upstream job into the table. If the new job took the last row, that must not crash every node.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

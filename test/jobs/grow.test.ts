@@ -1,4 +1,4 @@
-// Owns: the limit of jobs as replicated state: what raises it, what a replica without the room does, and job numbers beyond 24 bits.
+// Tests the replicated job limit: raising it, replicas with too little capacity, and job numbers beyond 24 bits.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -98,7 +98,7 @@ test("jobs with the highest numbers are found, fired, recorded and cancelled", (
   grow(machine, limits.jobsGrownMax);
   const { state, wheel } = machine;
   const numbers = [2 ** 24, 2 ** 26 + 1, limits.jobsGrownMax];
-  // Taking the hundred million numbers below them would be slow.
+  // Mock the pool, because allocating the hundred million lower numbers would be slow.
   const left = [...numbers];
   t.mock.method(state.jobs.pool, "take", () => {
     const job = left.shift() as number;

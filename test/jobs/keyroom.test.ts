@@ -1,4 +1,4 @@
-// Concurrency keys can't take all the room for policies.
+// Tests that concurrency keys can't fill the whole table of policy classes.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// Many sessions that end together: what they ran is found by one look, and is given up in the same order as one by one.
+// When many sessions end together, one scan finds their runs, and releases them in the same order as if they had ended one by one.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -8,7 +8,7 @@ import { at, Machine, NOON, planOf, spec } from "./machine.ts";
 const NODES = 200;
 const JOBS = 600;
 
-/** Each session runs three executions, far from each other in the table; `ended` has those given up, in order. */
+/** Gives each session three executions, far apart in the table. `ended` collects the stopped ones, in order. */
 function busy(): { readonly machine: Machine; readonly sessions: readonly number[]; readonly ended: number[] } {
   const machine = new Machine({ jobsMax: JOBS + 1, liveMax: JOBS + 1 });
   machine.entry([{ kind: "raiseVersion", to: 2 }]);

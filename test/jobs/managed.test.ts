@@ -1,4 +1,4 @@
-// What the state does with the commands of `pawl apply` (H25), and who may send them.
+// Tests how the state machine handles the commands of `pawl apply` (H25), and who may send them.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -33,7 +33,7 @@ class Cluster {
     return this.machine.one({ kind: "as", ...judged, command });
   }
 
-  /** "done", or the code of the refusal. */
+  /** Submits a change. Returns "done", or the error code if it is refused. */
   ask(change: Plannable, number = 0): string {
     try {
       const reply = this.reply(change, number);

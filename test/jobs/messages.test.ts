@@ -1,4 +1,4 @@
-// What becomes of an alert's events when their message doesn't complete, and of those that are dropped on purpose.
+// Tests what happens to an alert's events when their message isn't delivered, and when they are dropped on purpose.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -43,7 +43,7 @@ class Alerting {
     }
   }
 
-  /** Moves on to when the next message is due. */
+  /** Advances the clock until the next message is due. */
   due(): number {
     const { machine } = this;
     const dueMs = machine.state.jobs.dueAtMs[machine.job("page")] as number;
@@ -64,7 +64,7 @@ class Alerting {
     return aboutOf(state, state.live.sequence[slot] as number)?.news as News;
   }
 
-  /** The due time gets a record instead of an execution. */
+  /** Records the next due message in the history without running it. */
   record(write: (writer: PlanWriter, ...item: [job: number, generation: number, revision: number, dueMs: number]) => void): void {
     const { job, generation, revision } = this.machine.ref("page");
     const dueMs = this.due();

@@ -1,4 +1,4 @@
-// Dead letters and alerts: what the end of an execution means for those who have to decide about it, or to hear of it.
+// Tests how the outcome of a run produces dead letters and alerts.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -24,7 +24,7 @@ const sessionOf = (machine: Machine): number => machine.state.nodes.rows[0]?.ses
 
 type Ran = { readonly sequence: number; readonly about: About | undefined };
 
-/** Fires what is due, and ends it. Returns what its execution was told, and its number. */
+/** Starts and finishes the job's due run. Returns the run's sequence number and the context that it received. */
 function run(machine: Machine, jobId: string, outcome: "completed" | "failed", nextDueMs = 0): Ran {
   machine.fire(jobId, nextDueMs, sessionOf(machine));
   return finish(machine, jobId, outcome);
@@ -130,7 +130,7 @@ test("a deleted job is no dead letter", () => {
 const alertOn = (on: readonly ("failed" | "recovered" | "missed")[], match: object = {}): JobSpec =>
   spec({ kind: "alert", on, match, everyMs: 300_000 }, { overlap: "queue" });
 
-/** Moves time to when the alert is due, and returns what it tells. */
+/** Advances the clock until the alert is due, and returns its message. */
 function toldBy(machine: Machine, alert: string): About["news"] {
   const dueMs = machine.state.jobs.dueAtMs[machine.job(alert)] as number;
   assert.notEqual(dueMs, 0, `${alert} has nothing to tell`);

@@ -1,4 +1,4 @@
-// What a definition remembers of changes: who paused, resumed, rescheduled and deleted a job, and what it was due by before.
+// Tests a job's change history: who paused, resumed, rescheduled or deleted it, and its earlier schedules.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// What a definition keeps of its revisions, within which bounds, and that older state versions keep none.
+// Tests which revisions of a job are kept, their limits, and that older state versions keep none.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

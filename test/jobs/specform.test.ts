@@ -1,4 +1,4 @@
-// The stored form of a job's definition: what is read from it is what was written, and gives the same class (src/jobs/apply/revive.ts, V1).
+// Tests that a job definition round-trips through its stored form and yields the same class (src/jobs/apply/revive.ts, V1).
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// A warning from a node's result to the history, events and alerts; a run that gives up; and what the history says of cancelled runs.
+// Tests how warnings reach the history, events and alerts. Also covers runs that give up, and the history of cancelled runs.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -34,7 +34,7 @@ class Cluster extends Machine {
     return this.only(jobId);
   }
 
-  /** Returns the result as a leader logs it, which would retry any failure. */
+  /** Returns the result as logged by a leader whose policy is to retry every failure. */
   logged(slot: number, outcome: keyof typeof resultOutcome, text: string): Uint8Array {
     const later = (): number => this.clockMs + SECOND;
     const desk = new LeaderDesk(this.state, 1, 0, { send: () => undefined, wallClock: () => undefined, retryAt: later, later });

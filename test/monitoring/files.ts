@@ -25,7 +25,7 @@ export function panelsIn(text: string): WrittenPanel[] {
   return (JSON.parse(text) as { panels: WrittenPanel[] }).panels;
 }
 
-/** With Grafana's variables filled in. */
+/** Returns the dashboard's queries, with Grafana's variables filled in. */
 export function queriesIn(text: string, window: string): { title: string; expr: string; legend: string }[] {
   return panelsIn(text).flatMap(({ title, targets = [] }) =>
     targets.map(({ expr, legendFormat: legend }) => ({

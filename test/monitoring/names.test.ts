@@ -16,7 +16,7 @@ const PROMQL = new Set("absent and by count histogram_quantile increase max min 
 const samplesOf = (metric: string): string[] => lines.filter((line) => line.startsWith(`${metric} `) || line.startsWith(`${metric}{`));
 const captured = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map(([, found = ""]) => found);
 
-/** What a query, and the text that is filled with its labels, name that doesn't exist. */
+/** Returns the unknown metrics, labels and label values that a query or its text template refers to. */
 function unknownIn(expr: string, text = ""): string[] {
   const grouping = /\b(?:by|on) \(([^)]*)\)/g;
   const bare = expr.replaceAll(grouping, "").replaceAll(/\[\w+\]/g, "");

@@ -1,5 +1,5 @@
-// Prometheus' own tool reads the files, and evaluates the rules with their real waits over made-up series of three nodes.
-// trial.ts does the same with real nodes.
+// Validates the monitoring files with promtool, and evaluates the rules, with their real `for` durations, against synthetic series for
+// three nodes. trial.ts does the same with real nodes.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -13,7 +13,7 @@ import { folder } from "../cli/helpers.ts";
 import { queriesIn, rulesIn } from "./files.ts";
 import { installed, requires } from "../support/requires.ts";
 
-/** By series: a value a minute, in promtool's notation. A list is by node, a text is for all three. Node a leads. */
+/** One value per minute for each series, in promtool's notation: an array per node, or one string for all. Node a is the leader. */
 type Nodes = Readonly<Record<string, string | readonly string[]>>;
 type Case = { readonly name: string; readonly series: Nodes; readonly fires: readonly string[]; readonly at?: string };
 

@@ -1,5 +1,5 @@
-// What trial.ts runs on: three nodes with TLS, each on a disk of its own, and a Prometheus that was set up by `pawl install`.
-// It mounts file systems, so it needs a mount namespace of its own.
+// The environment for trial.ts: three TLS nodes on separate disks, and a Prometheus configured by `pawl install`. It mounts file systems,
+// so it needs its own mount namespace.
 
 import assert from "node:assert/strict";
 import { execFileSync, spawn, type ChildProcess } from "node:child_process";
@@ -27,10 +27,10 @@ export class Rig {
     this.client = createClient({ servers: this.servers, token: TOKEN, ca: readFileSync("certs/a/ca.pem", "utf8") });
   }
 
-  /** Leaves this process in the cluster's folder. */
+  /** Also changes this process's working directory to the cluster's folder. */
   static async started(t: TestContext): Promise<Rig> {
     let rig: Rig | undefined;
-    // Before the hook that removes the folder.
+    // Registered first, so that it runs before the hook that removes the folder.
     t.after(() => rig?.stop());
     const { nodes, folder } = await layOut(t, ["a", "b", "c"]);
     process.chdir(folder);
@@ -61,7 +61,7 @@ export class Rig {
     return stdout;
   }
 
-  /** Only the waits change: `for`, and how often Prometheus scrapes and evaluates. */
+  /** Starts Prometheus with the generated files, shortening only `for` and the scrape and evaluation intervals. */
   async startPrometheus(): Promise<void> {
     const said = await this.pawl("install", "--for", "prometheus");
     await this.pawl(...(/pawl (token add .*)/.exec(said)?.[1] ?? "").replaceAll("'", "").split(" "));
@@ -108,7 +108,7 @@ export class Rig {
     return alerts.filter(({ state }) => state === "firing").map(({ labels, annotations }) => ({ name: labels.alertname, ...annotations }));
   }
 
-  /** Waits until Prometheus has scraped that many more times. */
+  /** Waits for `count` more scrapes. */
   async scrapes(count: number): Promise<void> {
     const counted = (): Promise<number> => this.value("max(count_over_time(up[1h]))");
     const before = await counted();

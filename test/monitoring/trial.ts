@@ -18,7 +18,7 @@ const FAILING = 4;
 const seen = new Set<string>();
 const everySecond = { schedule: { every: "PT1S" } };
 
-/** Waits for exactly one alert of each name. No rule whose cause is still to come may fire. */
+/** Waits for exactly one alert of each name. Fails if a rule fires before the test has provoked it. */
 async function fires(rig: Rig, expected: Readonly<Record<string, RegExp>>): Promise<void> {
   const names = Object.keys(expected);
   const firing = await until(`${names.join(", ")} fires`, 90_000, async () => {
@@ -56,7 +56,7 @@ async function healthy(rig: Rig): Promise<void> {
   const { leader_id: leader } = await rig.client.cluster.status();
   await rig.pawl("cluster", "transfer", leader === "a" ? "b" : "a");
   await rig.scrapes(20);
-  // PawlNotScraped is right to fire before Prometheus has found its targets.
+  // PawlNotScraped legitimately fires until Prometheus has found its targets.
   assert.deepEqual(await rig.query('count_over_time(ALERTS{alertstate="firing",alertname!="PawlNotScraped"}[1h])'), []);
   assert.deepEqual(await rig.query("ALERTS"), [], "nothing is pending either");
   console.log("quiet    while healthy, and through a change of leader");

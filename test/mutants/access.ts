@@ -1,4 +1,4 @@
-// Owns: mistakes in who may do what, and in what is written down of it.
+// Mutants for authorization and the audit log.
 
 import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 

@@ -1,4 +1,4 @@
-// Owns: mutants of calendars: which days are days off, and that due times follow a changed calendar.
+// Mutants for calendars: holidays, and rescheduling after a calendar changes.
 
 import { mutant, type Mutant } from "./mutant.ts";
 

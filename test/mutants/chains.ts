@@ -1,4 +1,4 @@
-// Owns: mistakes against "a run follows its run".
+// Mutants for job chains, where each run must follow the matching upstream run.
 
 import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 

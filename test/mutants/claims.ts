@@ -1,4 +1,4 @@
-// Owns: mistakes against "nobody waits for ever".
+// Mutants for claims, which prevent starvation.
 
 import { mutant, type Mutant } from "./mutant.ts";
 

@@ -1,4 +1,4 @@
-// Mistakes in company login, and in the grants that groups give.
+// Mutants for OIDC login and group grants.
 
 import { SEEDS, mutant, type Mutant } from "./mutant.ts";
 

@@ -1,4 +1,4 @@
-// Mistakes in what exit codes and statuses mean, and in warnings.
+// Mutants for the handling of exit codes, statuses and warnings.
 
 import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 

@@ -1,4 +1,4 @@
-// Mistakes in jobs that run on every node, and in the tag with a node's name.
+// Mutants for every-node jobs and node name tags.
 
 import { mutant, type Edit, type Mutant } from "./mutant.ts";
 

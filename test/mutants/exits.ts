@@ -1,4 +1,4 @@
-// Owns: mutants of elections that begin early: each condition of the evidence that a leader has exited, and what voters do with it.
+// Mutants for early elections: each condition for concluding that the leader has exited, and how voters react.
 
 import { mutant, type Mutant } from "./mutant.ts";
 

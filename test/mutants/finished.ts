@@ -1,4 +1,4 @@
-// Mutants of one-shots that are finished and not archived yet.
+// Mutants for one-off jobs that have finished but aren't archived yet.
 
 import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 

@@ -1,4 +1,4 @@
-// Owns: mistakes in what follows executions: jobs that run after others, dead letters, alerts.
+// Mutants for job dependencies, dead letters and alerts.
 
 import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 

@@ -1,4 +1,4 @@
-// Owns: mutants of a cluster that grows (H2c).
+// Mutants for raising the cluster's job limit (H2c).
 
 import { mutant, type Mutant } from "./mutant.ts";
 

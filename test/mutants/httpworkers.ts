@@ -1,4 +1,4 @@
-// Mutants of the members' side of HTTP workers.
+// Mutants for the server side of HTTP workers.
 
 import { mutant, type Mutant } from "./mutant.ts";
 

@@ -1,4 +1,4 @@
-// Mistakes in what `pawl apply` may change, and when.
+// Mutants for what `pawl apply` may change, and when.
 
 import { mutant, type Mutant } from "./mutant.ts";
 

@@ -1,4 +1,4 @@
-// Mistakes in one run that differs: skips, intervals that count from the end, and inputs.
+// Mutants for skips, after-end intervals and run inputs.
 
 import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 

@@ -1,4 +1,4 @@
-// Owns: mistakes in long work on many jobs.
+// Mutants for bulk operations and backfills.
 
 import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 

@@ -1,4 +1,4 @@
-// Owns: mistakes in what long attempts tell of themselves: how far they got, and that they live.
+// Mutants for the checkpoints and heartbeats of long-running attempts.
 
 import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 

@@ -1,4 +1,4 @@
-// Mistakes in keeping a job's revisions, and in going back to one.
+// Mutants for job revisions and rollback.
 
 import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 

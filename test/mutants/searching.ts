@@ -1,4 +1,4 @@
-// Mistakes in the search for a text, which decides which jobs an operation changes.
+// Mutants for text search, which also selects the jobs of a bulk operation.
 
 import { mutant, type Mutant } from "./mutant.ts";
 

@@ -1,4 +1,4 @@
-// Owns: mistakes in what limits starts: jobs, keys, queues, rates, what nodes offer, and who is next.
+// Mutants for concurrency limits, keys, queues, rate limits, node resources and fairness.
 
 import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 

@@ -1,4 +1,4 @@
-// Owns: mistakes in when a job is due that its schedule alone does not decide: its own delay, and how many executions it has left.
+// Mutants for jitter and for the limit on a job's number of runs.
 
 import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 

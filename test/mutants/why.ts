@@ -1,4 +1,4 @@
-// Owns: mistakes in telling why a job did or did not run.
+// Mutants for the explanation of why a job did or didn't run.
 
 import { mutant, type Mutant } from "./mutant.ts";
 

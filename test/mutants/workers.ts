@@ -1,4 +1,4 @@
-// Owns: mutants of workers that are no members: their attachment, their member, and what the log makes of both.
+// Mutants for remote workers: attaching, the member that serves them, and how the state machine handles both.
 
 import { mutant, type Mutant } from "./mutant.ts";
 

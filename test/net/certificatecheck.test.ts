@@ -1,4 +1,4 @@
-// What is said of a node's certificate files before it starts: each way in which they cannot work names its file.
+// Tests the startup check of a node's certificates. Each error must name the file at fault.
 
 import assert from "node:assert/strict";
 import { before, test } from "node:test";

@@ -1,4 +1,4 @@
-// Certificates that are replaced while a node runs: which files are taken over when, what the links make of them, and what the API shows.
+// Tests certificate rotation on a running node: when new files are loaded, and how peer links and the API switch to them.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -101,7 +101,7 @@ test("a renewed certificate next to its place is named once; older ones and othe
 async function pass(nodes: readonly TestNode[], ms: number): Promise<void> {
   for (let passed = 0; passed < ms; passed += 1_000) {
     for (const { system } of nodes) system.advance(1_000);
-    for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => void setImmediate(resolve)); // pings are answered
+    for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => void setImmediate(resolve)); // let pings be answered
   }
 }
 
@@ -126,7 +126,7 @@ test("an authority is replaced in three rounds, each link is made anew, and no f
       const before = dials(node);
       node.links.setTls(round(node.id));
       node.system.advance(1);
-      // To believe another authority besides changes nothing about the links that stand.
+      // The first round only adds a trusted CA, which doesn't affect open links.
       if (round !== rounds[0]) await renewed(node, before);
     }
   }

@@ -1,4 +1,4 @@
-// What counts as evidence that a peer's process has exited (H24), with real sockets. Time moves only where a test moves it.
+// Tests what counts as evidence that a peer's process has exited (H24), with real sockets and a fake clock.
 
 import assert from "node:assert/strict";
 import { connect, createServer, type Socket } from "node:net";
@@ -9,13 +9,13 @@ import { closeAll, eventually, FakeSystem, freePorts, makeNode, makePair, outbou
 
 const exitsOf = (node: TestNode): string[] => node.watch.of("exited").map(({ peer, evidence }) => `${peer} ${evidence}`);
 
-/** Waits until all connections of "a" to "b" have ended, and `inbound` of the others are left. */
+/** Waits until all connections from "a" to "b" have closed, and "a" has `inbound` incoming connections left. */
 function unlinked(a: TestNode, inbound: number): Promise<void> {
   const isWaiting = (lane: "control" | "bulk"): boolean => outbound(a, "b", lane).state === "waiting";
   return eventually(() => isWaiting("control") && isWaiting("bulk") && a.links.stats().inbound.connections === inbound);
 }
 
-/** Lets this much time pass, and waits until the dials that it brought have failed. */
+/** Advances the clock by `ms`, and waits for the resulting connection attempts to fail. */
 async function dialAfter(a: TestNode, ms: number, inbound = 0): Promise<void> {
   const { dials } = outbound(a, "b", "control");
   a.system.advance(ms);

@@ -1,5 +1,5 @@
-// Without TLS: whose processes of this machine are believed. The table of connections is the system's own; who is in it the test says where
-// no second user is at hand.
+// Tests which local processes are trusted as peers without TLS. Uses the OS connection table, or fakes the peer's user where no second user
+// is available.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -39,7 +39,7 @@ test("a connection of another user is seen to be one", async (t) => {
   server.close();
 });
 
-/** Two nodes of a cluster whose processes belong to two users, as both see it. */
+/** Starts two nodes that each see the other as running under a different user. */
 async function pair(
   tokens: readonly [string, string | undefined],
   isStrict: () => boolean,

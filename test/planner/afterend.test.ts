@@ -1,4 +1,4 @@
-// Intervals that count from the end of a run: every record of the job starts the interval again, and nothing ends the series (H27).
+// Tests intervals that count from the end of a run. Every outcome restarts the interval, so the series never stalls (H27).
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

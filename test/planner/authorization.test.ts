@@ -1,4 +1,4 @@
-// Who may change what, as the leader judges it, and what is written down of it.
+// Tests how the leader authorizes changes, and what the audit log records.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -25,7 +25,7 @@ class Cluster {
     this.machine.entry([{ kind: "raiseVersion", to: 2 }]);
   }
 
-  /** The answer's status, or the code and text of the refusal. `late`: somebody is quicker, between the judgement and its entry. */
+  /** Submits a change and returns its status or error. `late` runs between authorization and apply, to simulate a race. */
   ask(number: number, change: Plannable, key?: string, late: () => void = () => undefined): string {
     const { state, clockMs } = this.machine;
     const name = number === 0 ? "admin" : (state.principals.rows.get(number)?.name ?? "nobody");

@@ -1,4 +1,4 @@
-// No mix of changes may end a node or strand an execution (churn.ts). PAWL_SEED replays one seed, and PAWL_SEED=1000-2000 tries a range.
+// No mix of changes may crash a node or strand an execution. PAWL_SEED replays one seed, and PAWL_SEED=1000-2000 runs a range.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

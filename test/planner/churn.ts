@@ -1,6 +1,6 @@
-// Owns: a leader and its replicas under seeded churn, without a cluster: several entries in flight, lost entries, new leaders, restarts.
-// What callers ask for is drawn in churnchanges.ts. Nothing may throw, a restarted replica must agree with one that never restarted,
-// counters must match the rows, and in the end everything that was due must have run.
+// Fuzzes a leader and its replicas without a cluster: random changes, several entries in flight, lost entries, failovers and restarts.
+// Nothing may throw, a restarted replica must agree with one that never restarted, counters must match the rows, and everything that was
+// due must eventually run.
 
 import assert from "node:assert/strict";
 import { Queries } from "../../src/cluster/answers/queries.ts";
@@ -110,7 +110,7 @@ export class Churn {
     return { planner, runner, refresh: new CalendarRefresh(state, book), book, sinceMs };
   }
 
-  /** Puts an entry together in the order that the real leader uses. One in twenty is refused by the log. */
+  /** Builds an entry in the same order as the real leader. The log refuses one entry in twenty. */
   private propose(own: readonly Command[], asked: readonly Plannable[], results: Uint8Array | undefined, budget: number): void {
     const {
       state,
@@ -154,7 +154,7 @@ export class Churn {
     for (const { state } of [this.machine, this.witness]) applyEntry(state, state.appliedIndex + 1, data);
   }
 
-  /** Some of the entries in flight survive their leader. */
+  /** Elects a new leader. Only some of the entries in flight are committed. */
   private failOver(): void {
     for (const { data } of this.inFlight.splice(0).slice(0, this.random(4))) this.apply(data);
     this.compare();
@@ -179,7 +179,7 @@ export class Churn {
     this.compare();
   }
 
-  /** What a leader proposes by itself. History is dropped up to tomorrow, so that every row of an ended job counts as old. */
+  /** Picks random maintenance commands. History is dropped up to tomorrow, so that every finished job counts as expired. */
   private upkeep(): Command[] {
     const { random, state, nowMs } = this;
     const draw = random(400);
@@ -202,7 +202,7 @@ export class Churn {
     return [{ kind: "nodeUp", node, incarnation: ++this.incarnation, slots: pick(random, [1, 4, 50]), tags, held }];
   }
 
-  /** Results that are in flight already may be sent again, as by a node that has not heard back. */
+  /** Picks random results. They may repeat results in flight, as when a node resends for lack of an acknowledgement. */
   private results(oneIn: number, always?: "completed"): Uint8Array | undefined {
     const { random, state, nowMs } = this;
     const { live } = state;
@@ -240,14 +240,14 @@ export class Churn {
     for (const kind of ["nodes", "operations", "alerts", "namespaces"] as const) await queries.answer({ kind });
   }
 
-  /** A restart counts everything again from the rows, so it also checks the counters. */
+  /** Compares the replicas. Also checks the counters against a restart, which recomputes them from the rows. */
   private compare(): void {
     const { state } = this.witness;
     assert.deepEqual(this.state.hash(), state.hash());
     assert.deepEqual(countersOf(state), countersOf(this.witness.restarted().state));
   }
 
-  /** Every node is up with room for any job, and no queue is paused or limited. */
+  /** Brings every node up with capacity for any job, and removes all pauses and queue limits. */
   private openAll(): void {
     const put = (name: string, text: string): Command => ({ kind: "put", key: undefined, name, text });
     const offer = JSON.stringify({ cpuMilli: 4_000, memoryMib: 1_024 });
@@ -260,10 +260,10 @@ export class Churn {
     this.apply(entryOf([...nodes, ...queues, put(settingNames.halt, "")], this.nowMs));
   }
 
-  /** The same leader pauses every job. Whatever has not ended must then run and end: no line may have lost it. */
+  /** Pauses every job without a failover. All live executions must then finish, which proves that the planner lost none. */
   private drain(): void {
     this.openAll();
-    // Executions that share one key take turns.
+    // Allow plenty of entries, because executions that share a key run one after another.
     for (let left = 3 * this.state.capacity.liveMax + DRAIN_ENTRIES_SPARE; left > 0; left--) {
       const { jobs, live, operations } = this.state;
       const enabled = usedIn(jobs.pool).filter((job) => jobs.enabled(job));

@@ -1,5 +1,5 @@
-// Owns: the random changes that callers ask for in churn.ts. Ids are few and keys are many, so that job numbers and class references
-// are reused all the time. Each seed has its own mix.
+// Generates the random changes for churn.ts. Few ids and many keys force constant reuse of job numbers and class references. Each seed has
+// its own mix.
 
 import { executionId } from "../../src/base/token.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
@@ -16,7 +16,7 @@ import { pick, type Random } from "../schedule/random.ts";
 export const nodeIds = ["a", "b", "c"];
 export const queueNames = ["default", "mail", "reports"];
 
-/** The last one makes the tests' day a day off. */
+/** The last calendar makes the simulated date a holiday. */
 const calendars = [undefined, { dates: [], weekend: [] }, { dates: [{ date: "2026-11-21" }], weekend: [] }];
 
 const rareKinds = ["operate", "set", "backfill", "calendar", "mute"] as const;

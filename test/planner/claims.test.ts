@@ -1,4 +1,4 @@
-// Nobody waits for ever: runs that a busy crowd would pass over, and that a run which can never start holds nobody back.
+// Tests that no run starves under constant load, and that a run which can never start doesn't block others.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -259,7 +259,7 @@ function drawStream(random: () => number): Stream {
   return { policy, waiting: pick(random, [1, 3, 8]), isTriggered: random() < 0.2, runMs: () => meanMs * (0.5 + random()) };
 }
 
-/** Returns how many later starts the judge counted. */
+/** Runs one random mix. Returns how often the checker saw a later run start first. */
 function playMix(seed: number): number {
   const random = seeded(seed);
   const drawNode = (): CrowdNode => ({ slots: pick(random, [2, 6, 20]), cpu: pick(random, [2, 4, 4]), tags: pick(random, [[], ["gpu"]]) });
@@ -280,7 +280,7 @@ function playMix(seed: number): number {
     const { name = "", shared } = waitersIn(crowd.machine.state)[0] ?? {};
     const starts = shared?.queue.starts ?? 0;
     if (name !== oldest.name || name === "") oldest = { name, second, starts };
-    // In a slow queue it takes long until a low priority has its turn, and only every other turn is that of a due time.
+    // Allow for slow queues: a low priority waits long for its turn, and only every other turn goes to a scheduled run.
     const isStarved = second - oldest.second > 200 && (starts - oldest.starts > 42 + limits.overtakesMax || starts === oldest.starts);
     assert.ok(!isStarved, `${name} has been the oldest for ${second - oldest.second} s and ${starts - oldest.starts} starts of its queue`);
   }

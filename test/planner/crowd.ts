@@ -1,5 +1,5 @@
-// Owns: a leader under a load that never lets up: streams of one-shots, each of which is replaced when it has started. Time passes in steps
-// of a tenth of a second, with one entry on its way while the next one is planned.
+// A leader under constant load from streams of one-off jobs, each replaced as soon as it starts. Time advances in 100 ms steps, with one
+// entry in flight while the next is planned.
 
 import type { ClassSpec } from "../../src/definition/spec.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
@@ -9,7 +9,7 @@ import { at, Machine, spec } from "../jobs/machine.ts";
 import { Turns } from "../sim/turns.ts";
 import { Leader } from "./leader.ts";
 
-/** `waiting`: how many of it are due at any time. `isTriggered`: they are triggers of one job. `total`: it ends after so many. */
+/** Keeps `waiting` runs due at all times, up to `total` runs. With `isTriggered`, they are all triggers of one job. */
 export type Stream = {
   readonly policy: Partial<ClassSpec>;
   readonly runMs: () => number;
@@ -55,7 +55,7 @@ export class Crowd {
     if (stream.isTriggered) this.machine.create(`${name}.0`, spec(at(inAYear), policy), inAYear);
   }
 
-  /** One run. */
+  /** Adds a stream with a single run. */
   addOne(name: string, policy: Partial<ClassSpec>, runMs = STEP_MS): void {
     this.add(name, { policy, runMs: () => runMs, waiting: 1, total: 1 });
   }
@@ -68,7 +68,7 @@ export class Crowd {
     for (let left = ms; left > 0; left -= STEP_MS) this.step();
   }
 
-  /** How long it took until this stream had its next start, and who started meanwhile; Infinity if it had none by then. */
+  /** Advances to the stream's next start. Returns the wait (Infinity after `maxMs`) and the other starts in between. */
   until(stream: string, maxMs: number): { readonly waitedMs: number; readonly others: readonly Start[] } {
     const [fromMs, from] = [this.machine.clockMs, this.starts.length];
     const found = (): number => this.starts.findIndex((start, i) => i >= from && start.stream === stream);

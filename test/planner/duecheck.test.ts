@@ -1,5 +1,5 @@
-// Zone data that change under stored due times: by a new Node, and back and forth while the nodes of a cluster are upgraded. Two zones of
-// fixed offsets stand for the zone before and after. PAWL_SEED replays another run.
+// Tests stored run times when time zone data changes, as with a new Node.js or back and forth during a rolling upgrade. Two fixed-offset
+// zones simulate the old and new data. PAWL_SEED picks another seed.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -23,7 +23,7 @@ const daily = (zone: string, hour = 2): ScheduleSpec => ({
   overlap: "first",
 });
 
-/** As a leader has it to whom the schedule of job a means `of`: its text stays, what its zone is changes. */
+/** Returns a schedule book that interprets job a's stored schedule as `of`, like a leader with different zone data. */
 function bookOf(machine: Machine, of: ScheduleSpec): ScheduleBook {
   const { schedules, jobs } = machine.state;
   const own = jobs.schedule[machine.job("a")] as number;
@@ -34,7 +34,7 @@ function bookOf(machine: Machine, of: ScheduleSpec): ScheduleBook {
   return new ScheduleBook(Object.create(machine.state, { schedules: { value: seen } }) as State);
 }
 
-/** Looks until the end, as a leader does over some turns; its commands are applied. */
+/** Runs the check to completion and applies its commands. Returns the number of corrected jobs. */
 function look(machine: Machine, book: ScheduleBook): number {
   const check = new DueCheck(machine.state, book);
   for (let turn = 0; !check.isDone; turn++) {
@@ -64,7 +64,7 @@ test("H14: a job fires once a day, however often leaders with other zone data fo
         now = 1 - now;
         const book = bookOf(machine, zones[now] as ScheduleSpec);
         leader.elect(book);
-        // At times the leader comes to the job late, or not at all before the next one.
+        // Sometimes a leader is replaced before it has checked the job.
         if (random(4) !== 0) look(machine, book);
       }
       leader.pass(HOUR / 2);

@@ -1,4 +1,4 @@
-// While every live row is taken, apply leaves a job that another one released due. The planner must not keep proposing it.
+// When the live table is full, a job released by its upstream job stays due. The planner must not keep proposing it.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

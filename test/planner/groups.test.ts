@@ -1,4 +1,4 @@
-// Mapped groups in the state: company users have exactly their groups' grants, from the entry that changes a mapping (H19f).
+// Tests group mappings: OIDC users have exactly their groups' grants, as of the entry that changes a mapping (H19f).
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -21,7 +21,7 @@ class Leader {
     this.machine.entry([{ kind: "raiseVersion", to: 3 }]);
   }
 
-  /** Judges a change now, and returns the function that applies it. */
+  /** Authorizes a change now, and returns a function that applies it later. */
   judged(name: string, change: Plannable): () => string {
     const { state, clockMs } = this.machine;
     const asked = { ...change, by: { number: state.principals.named(name)?.number ?? 0, principal: name } };

@@ -1,4 +1,4 @@
-// A run's inputs in the replicated state: what each attempt is handed, and who may set or declare them.
+// Tests run inputs in the replicated state: what each attempt receives, and who may set or declare them.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -12,7 +12,7 @@ import { Bench, minute } from "./onerun.ts";
 const inputs = { month: "", region: "eu" };
 const withJob = (): Bench => new Bench().add("a", hourly, { jobType: "shell" }, { inputs });
 
-/** What the executor of the job's only live run gets, on a worker. */
+/** Returns the inputs that a worker receives for the job's only live run. */
 function handed({ machine }: Bench): unknown {
   const { state } = machine;
   const slot = machine.only("a");

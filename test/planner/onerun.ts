@@ -1,4 +1,4 @@
-// A leader with one node, and short ways to ask for changes and read records: for the tests of skips, inputs and intervals from the end.
+// Fixture for tests of skips, inputs and after-end intervals: a leader with one node, plus helpers for changes and history.
 
 import { PawlError } from "../../src/base/errors.ts";
 import type { ClassSpec, JobSpec, WhenSpec } from "../../src/definition/spec.ts";
@@ -12,7 +12,7 @@ import { Leader } from "./leader.ts";
 
 export const MINUTE = 60 * SECOND;
 
-/** So many minutes after noon. */
+/** The time `count` minutes after noon. */
 export const minute = (count: number): number => NOON + count * MINUTE;
 
 export class Bench {
@@ -36,7 +36,7 @@ export class Bench {
     return this;
   }
 
-  /** The status of the answer, or the code and text of the refusal. */
+  /** Submits a change. Returns the reply's status, or the error code and message. */
   ask(change: Plannable, key?: string): string {
     const { state, clockMs } = this.machine;
     const used = key === undefined ? undefined : { scope: key, bodyHash: "h" };
@@ -63,14 +63,14 @@ export class Bench {
     this.leader.settle();
   }
 
-  /** Nobody leads until then, and the state is loaded from a checkpoint. */
+  /** Simulates an outage until minute `count`, followed by a restart from a checkpoint. */
   backAt(count: number): void {
     this.leader = new Leader(this.machine.restarted());
     this.leader.servedSinceMs = minute(count);
     this.at(count);
   }
 
-  /** Completes what runs of the job, and whatever starts because of that. */
+  /** Completes the job's live runs, including any that start as a result. */
   complete(jobId: string): void {
     for (let [slot] = this.machine.liveOf(jobId); slot !== undefined; [slot] = this.machine.liveOf(jobId)) {
       this.machine.result(slot, "completed");
@@ -79,13 +79,13 @@ export class Bench {
     }
   }
 
-  /** In minutes after noon; undefined for none. */
+  /** Returns when the job is next due, in minutes after noon, or undefined if it isn't scheduled. */
   dueOf(jobId: string): number | undefined {
     const dueMs = this.machine.state.jobs.dueAtMs[this.machine.job(jobId)] as number;
     return dueMs === 0 ? undefined : (dueMs - NOON) / MINUTE;
   }
 
-  /** Since the last restart, like "10 completed", "20-40 missed: misfire". */
+  /** Returns the history since the last restart, such as "10 completed" or "20-40 missed: misfire". */
   records(): string[] {
     return this.machine.history.map(({ scheduledAtMs, rangeToMs, how, note }) => {
       const [from, to] = [scheduledAtMs, rangeToMs].map((atMs) => (atMs - NOON) / MINUTE);

@@ -1,4 +1,4 @@
-// Operations on many jobs and the copies of a job that runs on every node: each copy that the list shows is counted, and changed once.
+// Tests bulk operations on every-node jobs: each listed copy is counted, and changed exactly once.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -12,7 +12,7 @@ import { HOUR, hourly, spec } from "../jobs/machine.ts";
 
 type Action = "pause" | "resume" | "trigger" | "cancel";
 
-/** Each step has one job and a new leader. */
+/** Runs an operation to completion, with one job per step and a new leader for each step. */
 function operate({ machine }: Play, commands: ReturnType<Play["commands"]>): OperationRow {
   const { state } = machine;
   const reply = machine.entry(commands).at(-1);
@@ -26,7 +26,7 @@ function operate({ machine }: Play, commands: ReturnType<Play["commands"]>): Ope
   return row();
 }
 
-/** How many were changed and refused, which a dry run must have foretold. */
+/** Runs an operation and returns its [changed, refused] counts. Asserts that a dry run predicts the same. */
 function counted(play: Play, action: Action, select: Selection): number[] {
   const [dry, real] = [true, false].map((isDry) => {
     const { done, refused } = operate(play, play.commands({ kind: "operate", action, select, rate: 1, isDry }));

@@ -1,4 +1,4 @@
-// Operations on many jobs: the real runner of a leader over a machine, whose entries the test applies or loses, by several leaders.
+// Tests bulk operations with the real runner and state machine, through lost entries and leader changes.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -62,12 +62,12 @@ class Cluster {
     return this.machine.state.operations.rows.get(number) as OperationRow;
   }
 
-  /** The next step, undefined while there is none. */
+  /** Returns the commands of the next step, or undefined if none is ready. */
   async step(): Promise<Command[] | undefined> {
     return (await this.found()) ? this.take() : undefined;
   }
 
-  /** Whether there are jobs for one. */
+  /** Ticks the runner, and returns whether it found jobs for a step. */
   async found(): Promise<boolean> {
     for (let turns = 0; turns < 50 && !this.runner.isReady; turns++) {
       this.nowMs += 50;
@@ -106,7 +106,7 @@ class Cluster {
     return this.change({ kind: "backfill", jobId, times, fromMs, toMs, most, uid });
   }
 
-  /** Every execution that lives completes; returns when they were due. */
+  /** Completes every live execution and returns their scheduled times. */
   complete(): number[] {
     const { state } = this.machine;
     const due: number[] = [];
@@ -139,14 +139,14 @@ test("all that is selected is paused once, whoever leads and whatever is lost or
   const first = (await cluster.step()) as Command[];
   cluster.apply(first);
   assert.equal(cluster.paused().length, limits.pausedPerStepMax);
-  // What an earlier leader had proposed arrives late, and what was applied comes again.
+  // The previous leader's step arrives late, and the applied step is repeated.
   cluster.machine.entry([...lost, ...first]);
   assert.equal(cluster.of(number).done, limits.pausedPerStepMax);
   cluster.runner = cluster.elected();
   const { done, refused, reason } = await cluster.finish(number);
   assert.deepEqual([done, refused, reason], [5_000, 0, undefined]);
   assert.equal(cluster.paused().length, 5_000);
-  // No definition was written, and the log holds next to nothing of them.
+  // Pausing didn't rewrite any job definition.
   assert.deepEqual(cluster.machine.state.jobs.revision.slice(1, 5_001), revisions);
   assert.equal(cluster.machine.cold.rows.size, written);
 });
@@ -159,7 +159,7 @@ test("a job that changes between the look and the step is changed once, too; one
   const seen = (await cluster.step()) as Command[];
   cluster.change({ kind: "update", jobId: "job-50", patch: { description: "new" } });
   cluster.change({ kind: "cancel", jobId: "job-60", running: "leave" });
-  // They take the numbers of those that have gone.
+  // These reuse the numbers of the deleted jobs.
   cluster.machine.create("late-1", spec(hourly), NOON + HOUR);
   cluster.machine.create("late-2", spec(hourly), NOON + HOUR);
   cluster.machine.create("late-3", spec(hourly), NOON + HOUR);
@@ -226,7 +226,7 @@ test("why a job did not run tells who paused it among others, for as long as his
   await doing(10, { action: "pause", select: { labels: { team: "a" } } });
   assert.match(why("job-1", 60), /^paused: It has been paused by alice since 12:10, along with other jobs\. It won't run then/);
   await doing(130, { action: "resume", select: { status: "paused" } });
-  // It finds nothing to resume, and changes no answer.
+  // The resume below finds job-1 already active, so it must not affect that job's explanation.
   await doing(140, { action: "pause", select: { prefix: "job-5" } });
   await doing(150, { action: "resume", select: {} });
   for (const minutes of [60, 120]) {
@@ -235,7 +235,7 @@ test("why a job did not run tells who paused it among others, for as long as his
   assert.match(why("job-1", 145), /^not_due: /);
   assert.match(why("job-5", 30), /^not_due: /);
   assert.equal(why("job-5", 145), "paused: It was paused by alice from 14:20 until 14:30.");
-  // A day later they are shown no more, but known for as long as the history of then.
+  // Operations drop off the list after a day, but are remembered for as long as that period's history.
   machine.clockMs = NOON + 10 * limits.operationShownMs;
   cluster.begin({ action: "pause", select: {}, isDry: true });
   assert.match(why("job-1", 60), /by alice from 12:10 until 14:10/);
@@ -331,7 +331,7 @@ test("a backfill runs each due time once that has no completed or live execution
     if (turns === 2) cluster.runner = cluster.elected();
     const step = (await cluster.step()) ?? [];
     cluster.apply(step);
-    // It comes again, and so does one that asks for more than may live at once: neither has an effect.
+    // Neither a repeated step nor one that exceeds the concurrency limit has any effect.
     const greedy = { kind: "step", number, at: cluster.of(number).at, next: "", isLast: true, rights: 0, items: Uint8Array.of(9) } as const;
     cluster.machine.entry([...step, greedy]);
     const due = cluster.complete();
@@ -415,7 +415,7 @@ test("a slice ends on time when the matching jobs are far apart", () => {
   many(cluster, 1_000, (at) => ({ paused: at % 100 === 0 }));
   const { state } = cluster.machine;
   const number = cluster.begin({ action: "resume", select: { status: "paused" } });
-  // Each slice is over at its first look at the clock.
+  // With this clock, every time slice has expired by its first check.
   const late = { monotonicMs: () => cluster.nowMs + limits.operationSliceMs };
   cluster.runner = new OperationRunner({ state, cold: coldOf(cluster.machine) }, new ScheduleBook(state), late, assert.ifError);
   for (const nowMs of [0, limits.operationWaitMs]) cluster.runner.tick((cluster.nowMs = nowMs), NOON);

@@ -1,4 +1,4 @@
-// Executions that should have completed, and members in trouble, as alerts are told of them.
+// Tests alert events for overdue runs and unhealthy members.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

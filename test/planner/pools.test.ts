@@ -1,4 +1,4 @@
-// Which session is next, and how much is compared to find it: the sessions of a plan alone, and how the planner uses them.
+// Tests which session gets the next run and how many comparisons that takes, both in isolation and through the planner.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,5 +1,5 @@
-// Calendars that change under the due times of jobs, while leaders follow each other and come late to look at them. What ran is compared
-// with the calendar that was in force at each due time. PAWL_SEED replays another run.
+// Changes calendars while jobs are scheduled, with failovers and delayed refreshes. Each run is checked against the calendar in force at
+// its scheduled time. PAWL_SEED picks another seed.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -29,7 +29,7 @@ function set(machine: Machine, dates: readonly string[]): void {
   assert.equal(machine.one({ kind: "calendar", key: undefined, name: "off", by: "anna", text }).kind, "done");
 }
 
-/** As a leader does over some turns. */
+/** Runs the calendar refresh to completion, as a leader does over several turns. */
 function refresh(machine: Machine, book: ScheduleBook): void {
   const looking = new CalendarRefresh(machine.state, book);
   for (let turns = 0; machine.state.calendars.refreshes.size > 0; turns++) {
@@ -58,7 +58,7 @@ test("each due time is judged by the calendar that was in force, whoever led and
       leader.pass(HOUR);
       const { clockMs } = machine;
       if (clockMs % (6 * HOUR) === 0 && !dates.includes(dateOf(clockMs))) expected.push(clockMs);
-      // Between two changes in a row the last one counts.
+      // Wait for the previous refresh, because only the last of two back-to-back changes counts.
       if (machine.state.calendars.refreshes.size === 0 && random(8) === 0) {
         edits++;
         dates = Array.from({ length: random(4) }, () => dateOf(clockMs + random(3) * DAY));
@@ -106,7 +106,7 @@ test("after a restart the calendar is there, and who was not looked at yet still
   assert.equal(again.state.jobs.dueAtMs[again.job("a")], NOON + 12 * HOUR);
 });
 
-/** Ids of the jobs that the calendar is said to leave without due times. */
+/** Returns the ids of the jobs that the calendar leaves without any future run. */
 function stoppedIn({ state }: Machine): string[] {
   return calendarsOf(state, "off").flatMap(({ stopped }) => stopped.map(({ jobId }) => jobId));
 }

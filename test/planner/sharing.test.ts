@@ -1,4 +1,4 @@
-// Who waits for whom, and who is next: shares of queues, limits of jobs, keys and queues, and what overlapping or missed due times become.
+// Tests scheduling order: queue weights, limits per job, key and queue, and the handling of overlapping or missed runs.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -16,7 +16,7 @@ const everyTen = { kind: "every", everyMs: 10 * SECOND, anchorMs: NOON } as cons
 
 type Started = { readonly jobId: string; readonly atMs: number; readonly sequence: number };
 
-/** A cluster of the second version whose executions run until they are ended here. */
+/** A cluster at state version 2 whose executions run until the test ends them. */
 class Play {
   readonly leader: Leader;
   readonly machine: Machine;
@@ -48,7 +48,7 @@ class Play {
     this.machine.one({ kind: "put", key: undefined, name, text: value === undefined ? "" : JSON.stringify(value) });
   }
 
-  /** Time passes in steps, and the leader does what it can in each. */
+  /** Advances the clock in steps, and lets the leader plan after each. */
   pass(ms: number, stepMs = SECOND): void {
     for (let left = ms; left > 0; left -= stepMs) {
       this.leader.pass(Math.min(stepMs, left));
@@ -56,7 +56,7 @@ class Play {
     }
   }
 
-  /** What runs of a job completes, by an entry of the leader. */
+  /** Completes the job's running executions through the leader. */
   complete(jobId: string): void {
     this.end(this.machine.liveOf(jobId).filter((slot) => this.machine.state.occupies(slot)));
   }
@@ -67,7 +67,7 @@ class Play {
     this.leader.settle();
   }
 
-  /** When the executions of a job were due that have started since this was last asked. */
+  /** Returns the scheduled times, in seconds after noon, of the job's runs that started since the last call. */
   dueOf(jobId: string): number[] {
     const due = this.started.filter((each) => each.jobId === jobId).map(({ atMs }) => (atMs - NOON) / SECOND);
     this.started.length = 0;
@@ -83,14 +83,14 @@ class Play {
   }
 }
 
-/** What a caller asks for, as a leader puts it into an entry. */
+/** Plans and applies a change, as a leader would. */
 function change({ machine, leader }: Play, asked: Plannable): void {
   const { state, clockMs } = machine;
   const { settle, command } = planChange(state, new ScheduleBook(state), asked, undefined, clockMs, leader.servedSinceMs);
   machine.entry([...(settle === undefined ? [] : [{ kind: "plan", items: settle } as const]), command]);
 }
 
-/** The rows of all that runs. */
+/** Returns the slots of all running executions. */
 function running({ machine: { state } }: Play): number[] {
   const { pool } = state.live;
   const slots: number[] = [];
@@ -246,7 +246,7 @@ test("resources: a node is given no more than it offers, and none that says noth
   assert.equal(play.started.length, 3);
 });
 
-/** A job that is due each ten seconds comes to a cluster that was away for so long; each run ends before the next look. */
+/** Returns how a job due every ten seconds catches up after an outage of `awayMs`. Each run ends before the next plan. */
 function caughtUp(misfire: ClassSpec["misfire"], awayMs: number): { ran: number; records: string[] } {
   const play = new Play();
   play.add("a", everyTen, { overlap: "skip", misfire });
@@ -293,7 +293,7 @@ test("H9: what is to be caught up waits also for what was started while it was o
   play.leader.pass(2 * SECOND);
   const planned = play.leader.plan();
   const { machine } = play;
-  // An entry from before the break, which was committed only now.
+  // An entry from before the outage that is only committed now.
   machine.clockMs = NOON;
   machine.one({ kind: "trigger", key: undefined, ref: machine.ref("a") });
   machine.clockMs = NOON + 2 * SECOND;

@@ -1,4 +1,4 @@
-// Runs that somebody asked to skip: what becomes of them, whatever else happens to their job (H27).
+// Tests user-requested skips, and how they interact with everything else that can happen to a job (H27).
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

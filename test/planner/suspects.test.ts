@@ -1,4 +1,4 @@
-// A model of supervised workers that some jobs crash, under the real planner and apply.
+// Simulates jobs that crash their auto-restarting workers, using the real planner and state machine.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -7,7 +7,7 @@ import { limits } from "../../src/limits.ts";
 import { at, HOUR, Machine, NOON, spec } from "../jobs/machine.ts";
 import { Leader } from "./leader.ts";
 
-/** A step is `limits.rereadMs`. A culprit crashes its worker long before a healthy job is done. */
+/** Run lengths in steps of `limits.rereadMs`. A culprit crashes its worker long before a healthy job finishes. */
 const STEPS = { culprit: 3, healthy: 30 };
 
 class Crashes extends Leader {

@@ -1,4 +1,4 @@
-// Schedules that jobs share, as their planner keeps them: a delay of its own for each job, a window, and the end of a job after it.
+// Tests how the planner handles shared schedules: per-job jitter, start and end times, and finishing a job when its schedule ends.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
@@ -25,7 +25,7 @@ function made(jobIds: readonly string[], schedule: AnySpec, part: Partial<ClassS
   return new Leader(machine);
 }
 
-/** When each job was due, as its records say, with all executions ended at once. */
+/** Advances the clock, completing each run immediately. Returns the scheduled times of each job's runs. */
 function played(leader: Leader, ms: number, stepMs = 10 * SECOND): Map<string, number[]> {
   const { machine } = leader;
   const { state } = machine;
@@ -87,7 +87,7 @@ describe("a number of executions", () => {
     machine.one({ kind: "trigger", key: undefined, ref: machine.ref("a") });
     assert.equal(machine.state.schedules.size, 1);
     const dueAt = played(leader, 60 * MINUTE);
-    // The one by hand is beside them.
+    // The triggered run doesn't count toward the limit.
     assert.deepEqual([dueAt.get("a")?.slice(1), dueAt.get("b")], [minutes(10, 20), minutes(10, 20)]);
     assert.deepEqual([machine.job("a"), machine.job("b"), machine.state.schedules.size], [0, 0, 0]);
   });

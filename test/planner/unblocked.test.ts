@@ -1,4 +1,4 @@
-// Chains go on with the entry that holds the result before them, and lose nothing where that guess was wrong.
+// The planner speculatively starts a dependant in the same entry as its upstream result. A wrong guess must lose nothing.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// What is due and does not start: what people are told of one job, from the rows, and of all, from the leader's lines, must be the same.
+// Tests that the wait reason for one job, derived from the state, agrees with the totals from the leader's planner.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -16,7 +16,7 @@ type Case = {
   readonly text: string;
   readonly own?: Partial<ClassSpec>;
   readonly set?: readonly [name: string, value: object];
-  /** Of this kind runs one already. */
+  /** Start another job of the same class first. */
   readonly isBeside?: true;
   readonly slots?: number;
 };
@@ -105,7 +105,7 @@ test("a due time that waits for its own job's execution says so; what runs, or i
   assert.equal(jobWaitsFor(machine.state, machine.job("own")), undefined);
   leader.pass(SECOND);
   leader.settle();
-  // As a leader writes now and then while something is due.
+  // A leader periodically writes an empty entry while something is due.
   machine.entry([]);
   const text = "waits for its previous run to finish";
   assert.deepEqual(jobWaitsFor(machine.state, machine.job("own")), { reason: "self", text });

@@ -1,4 +1,4 @@
-// `pawl apply` against a real node: plans, ownership, pruning, chains, other applies in between, and kills.
+// Tests `pawl apply` against a real node: plans, ownership, pruning, chains, concurrent applies and crashes.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";

@@ -1,4 +1,4 @@
-// What the children of a node or worker inherit, as they list it themselves. Linux only: the list comes from /proc.
+// Tests which file descriptors the child processes of a node or worker inherit. Linux only, because they are read from /proc.
 
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
@@ -25,12 +25,12 @@ import { installed, requires, rootUser } from "../support/requires.ts";
 
 const skip = process.platform !== "linux";
 const isRoot = process.getuid?.() === 0;
-/** The second command keeps the shell from becoming `ls`, which has a descriptor of its own. */
+/** The trailing `true` stops the shell from exec'ing `ls`, which opens a descriptor of its own. */
 const LIST = "ls -m /proc/$$/fd; true";
 const STREAMS = "0, 1, 2";
-/** Node itself only takes care of the first few descriptors that it was started with. */
+/** A high number, because Node.js itself only protects the first few descriptors that it inherits. */
 const LEFT_OPEN_FD = 200;
-/** A test's own timeout ends neither a call that blocks nor a child. */
+/** A test's timeout can't interrupt a blocking call or kill a child, so children need their own. */
 const bounded = { timeout: underLoad(240_000), killSignal: "SIGKILL" } as const;
 
 const PLUGIN = `import { exec, execSync } from "node:child_process";
@@ -39,7 +39,7 @@ export const list = { type: "list", run: async ({ logger }) => {
   logger.info(String(execSync("${LIST}")).trim() + " and " + (await promisify(exec)("${LIST}")).stdout.trim());
 } };`;
 
-/** Runs `use` while a process runs whose starter left a file open. */
+/** Starts a process with an extra inherited descriptor, runs `use`, then stops the process. */
 async function withProcess([file = "", ...args]: readonly string[], use: (pid: number) => Promise<void>, env = {}): Promise<void> {
   const fd = openSync(import.meta.filename, "r");
   const unused = Array.from({ length: LEFT_OPEN_FD - 3 }, () => "ignore" as const);
@@ -89,7 +89,7 @@ async function assertStreamsOnly(client: Client): Promise<void> {
   assert.match(ofPlugin, new RegExp(`${STREAMS} and ${STREAMS}$`));
 }
 
-/** Submits jobs until LevelDB has written a table, for which it opens new files. */
+/** Submits jobs until LevelDB writes a table, which makes it open new files. */
 async function load({ api, dataDir }: RealNode): Promise<void> {
   const line = JSON.stringify({ job_type: "noop", schedule: { every: "P1D" }, payload: { data: "x".repeat(4_000) } });
   const headers = { authorization: `Bearer ${TOKEN}`, "content-type": "application/x-ndjson" };

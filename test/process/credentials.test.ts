@@ -1,5 +1,5 @@
-// The table of credentials in docs/access.md, row by row, at each of three real nodes: who the audit log names, what ends each one, and
-// which of them a restored cluster accepts. How long they last is tested with a clock that moves, in test/api/.
+// Checks each row of the credentials table in docs/access.md on three real nodes: who the audit log names, what revokes the credential, and
+// whether a restored cluster accepts it. Expiry is tested with a fake clock in test/api/.
 
 import assert from "node:assert/strict";
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -64,7 +64,7 @@ class Desk {
     return (await this.done({}, "POST /auth/login", await this.link(by))).cookie;
   }
 
-  /** Every node takes these for that name, or refuses them with that status, once it has applied what was committed. */
+  /** Asserts that every node, once caught up, authenticates the credentials as `wanted`, or rejects them if `wanted` is 401. */
   async expect(wanted: string | 401, ...credentials: readonly Credential[]): Promise<void> {
     for (const node of this.cluster.nodes) {
       await until(`${node.id} has caught up`, 30_000, async () => (await this.ask(admin, "GET /users", undefined, node)).status === 200);
@@ -81,7 +81,7 @@ class Desk {
     for (const node of this.cluster.nodes) assert.equal((await this.ask({}, "POST /auth/login", login, node)).status, 401, node.id);
   }
 
-  /** These credentials, and the sessions and links made from them, work until `end` and not after it. */
+  /** Asserts that `end` revokes these credentials, along with the sessions and links created from them. */
   async endWith(name: string, credentials: readonly Credential[], end: () => Promise<unknown>): Promise<void> {
     const all = [...credentials, ...(await Promise.all(credentials.map((by) => this.session(by))))];
     const link = await this.link(credentials[0] as Credential);

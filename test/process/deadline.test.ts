@@ -1,4 +1,4 @@
-// `npm test` ends by itself when a test file doesn't, and says which one it was.
+// Tests that `npm test` stops at its deadline when a test file hangs, and names that file.
 
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";

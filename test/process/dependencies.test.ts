@@ -1,5 +1,5 @@
-// Three real nodes, of which the leader is killed between the end of a job and those that run after it, while these are being told, and
-// while an alert gathers failures: each of them runs once, and each failure is told once.
+// Kills the leader of three real nodes after an upstream job ends, during the fan-out, and while an alert collects failures. Each dependant
+// must run once, and each failure must be reported once.
 
 import assert from "node:assert/strict";
 import { createServer } from "node:http";
@@ -16,7 +16,7 @@ const SETTLED_MS = 40_000;
 
 type News = { readonly events: readonly { readonly job_id: string }[]; readonly more: number };
 
-/** A target that fails where it is asked to, and counts what an alert tells it, each message once. */
+/** Starts an HTTP target that fails on /fails, and records alert messages, deduplicated by idempotency key. */
 async function openTarget(t: TestContext): Promise<{ url: (path: string) => string; reached: Set<string>; told: Map<string, News> }> {
   const reached = new Set<string>();
   const told = new Map<string, News>();

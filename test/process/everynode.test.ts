@@ -13,7 +13,7 @@ const workerNames = Array.from({ length: 10 }, (_, at) => `w${at + 1}`);
 
 type Outcome = { readonly dueMs: number; readonly status: string; readonly node: string | null };
 
-/** One for each due time that has a record, oldest first. */
+/** Returns the node's outcome for each recorded scheduled time, oldest first. */
 async function outcomesOn(client: Client, name: string): Promise<Outcome[]> {
   const outcomes: Outcome[] = [];
   for await (const run of client.executions.list({ job_id: `tick@${name}` })) {
@@ -23,12 +23,12 @@ async function outcomesOn(client: Client, name: string): Promise<Outcome[]> {
   return outcomes.toSorted((a, b) => a.dueMs - b.dueMs);
 }
 
-/** Waits until each of them has completed a run that is due from now on, and returns now. */
+/** Waits until each node has completed a run scheduled more than `aheadMs` from now. Returns when the wait began. */
 async function runsOn(client: Client, names: readonly string[], aheadMs = 0): Promise<number> {
   const nowMs = Date.now();
   for (const name of names) {
     await until(`${name} has run`, WAIT_MS, async () => {
-      // It has no copy yet, or the member that was asked is down.
+      // The request fails if the node has no copy yet, or if the member it goes to is down.
       const outcomes = await outcomesOn(client, name).catch(() => []);
       return outcomes.some(({ dueMs, status }) => dueMs > nowMs + aheadMs && status === "completed");
     });

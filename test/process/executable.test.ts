@@ -1,4 +1,4 @@
-// The single executable: it needs nothing but a folder for its data, and holds all that the program reads of itself.
+// Tests that the single executable bundles all its assets, and needs nothing but a data folder.
 
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
@@ -19,7 +19,7 @@ const PLUGIN = `import { definePlugin } from "pawl";
 export const greet = definePlugin({ type: "greet", run: ({ logger }) => logger.info("hello") });
 `;
 
-/** Another user gets there only through folders that all may pass. */
+/** Whether other users can traverse this folder and all its ancestors. */
 function isOpenToAll(folder: string): boolean {
   const above = dirname(folder);
   return (statSync(folder).mode & 1) === 1 && (above === folder || isOpenToAll(above));

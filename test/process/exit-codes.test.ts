@@ -1,5 +1,4 @@
-// A real node and a real worker run commands with exit codes: what the command line, events, metrics and alerts then show, also after
-// the node was killed.
+// Tests exit code rules on a real node and worker: what the CLI, events, metrics and alerts show, including after a crash.
 
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";

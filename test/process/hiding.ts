@@ -1,4 +1,4 @@
-// Owns: jobs that use a secret, and the look for its value in all that a cluster tells and keeps. For tests that have one running anyway.
+// Runs a job that uses secrets, then searches the cluster's responses, logs and files for leaks. For tests that already have a cluster.
 
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
@@ -15,7 +15,7 @@ const HIDDEN = [VALUE, KEY, encodeURIComponent(VALUE), Buffer.from(VALUE).toStri
 
 type Asked = { readonly headers: IncomingHttpHeaders; readonly body: string; readonly verified: readonly boolean[] };
 
-/** Refuses the first request and takes the second; asks meanwhile whether the tokens of both still count. */
+/** Starts a target that fails the first request and accepts the second. Each time, it verifies all fencing tokens seen so far. */
 async function target(t: TestContext, client: Client): Promise<{ readonly url: string; readonly asked: Asked[] }> {
   const asked: Asked[] = [];
   const server = createServer(
@@ -35,10 +35,10 @@ async function target(t: TestContext, client: Client): Promise<{ readonly url: s
   return { url: `http://127.0.0.1:${address.port}/`, asked };
 }
 
-/** A job that uses secrets fails once and is done; nothing shows them but the requests. */
+/** Runs a job with secrets that succeeds on its retry. The values must appear only in the job's HTTP requests. */
 export async function useSecrets(t: TestContext, { client, nodes }: RealCluster): Promise<void> {
   const { url, asked } = await target(t, client);
-  // All members have the cluster's key a moment after they found each other.
+  // Retry, because members only get the cluster key shortly after they connect.
   await until("a secret is taken", 30_000, () =>
     client.secrets.set("stripe", VALUE).then(
       () => true,
@@ -76,7 +76,7 @@ export async function useSecrets(t: TestContext, { client, nodes }: RealCluster)
   assert.deepEqual([(await client.secrets.get("stripe")).readable, (await client.secrets.get("stripe")).revision], [true, 1]);
 }
 
-/** Fails where a value of a secret is in the bytes. */
+/** Asserts that the bytes contain no secret value. */
 export function hides(bytes: Buffer, where: string): void {
   for (const value of HIDDEN) assert.ok(!bytes.includes(value), `${where} has ${value}`);
 }
@@ -98,7 +98,7 @@ async function tellsAll(apis: readonly string[], id: string): Promise<string> {
   const read = async (url: string): Promise<string> => {
     const enough = new AbortController();
     const answer = await fetch(url, { headers: { authorization: `Bearer ${TOKEN}` }, signal: enough.signal });
-    // The stream of events does not end.
+    // The event stream never ends by itself.
     if (url.includes("/events")) setTimeout(() => enough.abort(), 1_000);
     let text = "";
     try {

@@ -1,4 +1,4 @@
-// The call of HTTP workers at a real node: what attempts carry, what results do, and what is refused.
+// Tests the HTTP worker endpoint on a real node: the contents of attempts, the effect of results, and invalid requests.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

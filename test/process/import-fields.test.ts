@@ -12,7 +12,7 @@ const shell = { job_type: "shell", payload: { command: "true" } };
 const http = { job_type: "http", payload: { url: "http://127.0.0.1:1/" } };
 const window = { start_at: "2090-01-01T00:00:00Z" };
 
-/** One job goes through all of these, so each field is set, changed and removed. */
+/** One job is updated through all these versions, so that each field is set, changed and removed. */
 const versions: readonly object[] = [
   shell,
   { ...shell, exit_codes: "1=warn", keep_output: "P1D", inputs: { month: "1" }, owner: "anna", every_node: true },
@@ -37,7 +37,7 @@ async function imported(project: Project, code: number, ...flags: readonly strin
   return ran.stdout + ran.stderr;
 }
 
-/** A job that was changed must be what a new one would be. */
+/** Updates a job through every version, and checks each time that it equals a newly created one. */
 async function throughVersions(project: Project, id: string, bring: () => Promise<void>): Promise<void> {
   const { jobs } = project.client;
   const shown = async (jobId: string): Promise<object> => ({ ...definitionOf(await jobs.get(jobId)), job_id: id });
@@ -152,7 +152,7 @@ async function crontab(project: Project): Promise<void> {
   assert.match(await project.apply(1, "--yes", ...flags), /add --adopt/);
   assert.match(await project.apply(0, "--yes", "--adopt", ...flags), /Plan: 2 to adopt unchanged\./);
   await project.apply(0, "--check", ...flags);
-  // The same line of another machine must not take the job away from this one.
+  // Applying the same crontab line for another machine must not move the job away from this one.
   assert.match(await project.apply(2, "--yes", ...flags.with(-1, "b")), /already runs on a/);
   for await (const job of project.client.jobs.list({ prefix: "echo" })) assert.equal(job.last_run, null, job.job_id);
   const { code, stderr } = await project.pawl("apply", "-", "--name", "crontab", "--yes", "--prune=9");

@@ -21,7 +21,7 @@ const plugin = (type: string): string => `export const ${type} = { type: "${type
 
 type Stage = { node: RealNode; client: Client; folder: string; start: string[]; worker: string[] };
 
-/** The node alone runs jobs of the type "here", the worker those of the type "there". */
+/** Sets up a node that runs jobs of type "here", and a worker that runs jobs of type "there". */
 async function stage(t: TestContext): Promise<Stage> {
   let own = "";
   t.after(() => own !== "" && spawnSync("/bin/sh", ["-c", `kill -9 ${processesNaming(own).join(" ")}`]));
@@ -79,7 +79,7 @@ test("when their terminal is closed, a node and a worker stop in order", { skip 
   const { node, client, folder, start, worker } = await stage(t);
   const terminals = [worker, start].map((args, at) => {
     const codeFile = join(folder, `code-${at}`);
-    // As a login shell does, this one passes the hangup on.
+    // This shell forwards SIGHUP, as a login shell does.
     const line = `'${[...program, ...args].join("' '")}' & trap 'kill -HUP $!' HUP; wait; wait $!; echo $? >${codeFile}`;
     const env = { ...process.env, SHELL: "/bin/sh" };
     return { codeFile, terminal: spawn("script", ["-qc", line, "/dev/null"], { env, stdio: ["pipe", "ignore", "ignore"] }) };

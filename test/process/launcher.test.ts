@@ -1,5 +1,5 @@
-// bin/pawl on a Node that is too old: what it says, installed and in a clone, and that the node which it starts under the pinned one ends
-// with it. A module that is loaded first makes this Node call itself 20.
+// Tests bin/pawl on a Node.js that is too old: its messages when installed and in a clone, and that the process it starts under the pinned
+// Node.js exits with it.
 
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
@@ -8,7 +8,7 @@ import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { freePorts, processesNaming, root, temporaryFolder, until } from "../support/processes.ts";
 
-/** The launcher alone knows this Node as 20: what it starts has the variable. */
+/** Preload script that fakes Node.js 20 for the launcher only. Its child has PAWL_LAUNCHED set. */
 const OLD = `if (!process.env.PAWL_LAUNCHED) {
   Object.defineProperty(process, "versions", { value: { ...process.versions, node: "20.20.2" } });
   Object.defineProperty(process, "version", { value: "v20.20.2" });

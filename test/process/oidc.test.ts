@@ -1,4 +1,4 @@
-// Company login with real nodes, a real provider, the real command line and Chromium.
+// Tests OIDC login with real nodes, a real provider, the real CLI and Chromium.
 
 import assert from "node:assert/strict";
 import { readFileSync, rmSync } from "node:fs";
@@ -63,10 +63,10 @@ async function inDashboard({ nodes, provider, first, client }: Stage, page: Page
   const expire = async (): Promise<void> => {
     await page.context().clearCookies({ name: /^pawl-/ });
     await page.evaluate(`localStorage.setItem("pawl.company", "2020-01-01T00:00:00Z")`);
-    // Other grants end the page's stream, so it notices before its next poll.
+    // Changing the grants closes the page's event stream, so the page notices before its next poll.
     await client.groups.map("ops", ["admin@*", `viewer@round-${++rounds}`]);
   };
-  // It begins at a member whose address the provider doesn't know.
+  // Start at a member whose address isn't registered with the provider.
   await page.goto(`${nodes[1]?.api}/people`);
   await page.getByRole("button", BUTTON).click();
   await signedIn();
@@ -77,7 +77,7 @@ async function inDashboard({ nodes, provider, first, client }: Stage, page: Page
   await signedIn();
   assert.deepEqual([page.url(), provider.prompts], [`${first.api}/people`, prompts]);
 
-  // What was typed survives the next renewal, which happens in another tab.
+  // Form input survives the next session renewal, which happens in another tab.
   await page.getByLabel("Group", { exact: true }).fill("Data Team/EU");
   await expire();
   await page.getByRole("button", { name: /in a new tab$/ }).click();
@@ -102,7 +102,7 @@ async function inDashboard({ nodes, provider, first, client }: Stage, page: Page
   await Promise.all([page.waitForResponse(/auth\/company\/finish/), page.getByRole("button", BUTTON).click()]);
   await signedIn();
 
-  // Somebody whose session at the provider has ended stays out.
+  // A user whose provider session has ended stays logged out.
   await page.context().clearCookies({ domain: "localhost" });
   await expire();
   await page.getByRole("dialog").getByText("login_required").waitFor();

@@ -1,5 +1,5 @@
-// The package as others get it: made by `npm pack`, unpacked into an empty project, and used from there by the command line, by ES modules,
-// by CommonJS and by TypeScript. Its dependencies are links to those that are installed here.
+// Tests the output of `npm pack` in an empty project, from the CLI, ES modules, CommonJS and TypeScript. Its dependencies are symlinked
+// from this repository.
 
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
@@ -12,14 +12,14 @@ import { root, temporaryFolder, until } from "../support/processes.ts";
 const run = promisify(execFile);
 const { dependencies } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { dependencies: Record<string, string> };
 
-/** `npm pack` in a clone; the path of the package. */
+/** Runs `npm pack` in a clone and returns the tarball's path. */
 async function pack(clone: string, folder: string): Promise<string> {
   const { stdout } = await run("npm", ["pack", "--json", "--offline", "--pack-destination", folder], { cwd: clone });
   const made = JSON.parse(stdout) as readonly { readonly filename: string }[];
   return join(folder, made[0]?.filename ?? "");
 }
 
-/** A project that has the package and what it names as its dependencies, nothing else. */
+/** Creates a project with only the package and its declared dependencies. */
 async function projectWith(archive: string, folder: string): Promise<string> {
   const project = join(folder, "project");
   const pawl = join(project, "node_modules", "pawl");
@@ -33,7 +33,7 @@ async function projectWith(archive: string, folder: string): Promise<string> {
   return project;
 }
 
-/** What is in the package and should not be: all of dist comes from a file of the source. */
+/** Returns the files that shouldn't be in the package, such as files in dist without a source file. */
 function surplus(pawl: string): string[] {
   const files = readdirSync(pawl, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
   const paths = files.map((entry) => join(entry.parentPath, entry.name).slice(pawl.length + 1));
@@ -43,7 +43,7 @@ function surplus(pawl: string): string[] {
   return paths.filter((path) => !others.test(path) && !ofDashboard.test(path) && !(path.startsWith("dist/") && existsSync(sourceOf(path))));
 }
 
-/** Runs a program of the project until its output matches, and stops it; it must end with 0 and complain of nothing. */
+/** Runs a program until its output matches, then signals it. It must exit with 0 and print nothing to stderr. */
 async function runs(t: TestContext, project: string, args: readonly string[], wanted: RegExp, signal: NodeJS.Signals): Promise<void> {
   const env = { ...process.env, HOME: project, TMPDIR: project };
   const child = spawn(process.execPath, args, { cwd: project, env, stdio: ["ignore", "pipe", "pipe"] });
@@ -75,7 +75,7 @@ test("a clone that was never built builds itself before it is packed", async (t)
   symlinkSync(join(root, "node_modules"), join(clone, "node_modules"));
   mkdirSync(join(clone, "src"));
   writeFileSync(join(clone, "src", "index.ts"), "export const one: number = 1;\n");
-  // The dashboard, and what it shares with the nodes.
+  // Modules that the dashboard shares with the server.
   const shared = [
     "base/alertservices",
     "base/errors",
@@ -114,7 +114,7 @@ test("a clone that was never built builds itself before it is packed", async (t)
 test("`npm install --global .` in a fresh clone installs the clone's packages", async (t) => {
   const [clone, tools] = [temporaryFolder(t), temporaryFolder(t)];
   for (const name of ["bin", "package.json", "package-lock.json"]) cpSync(join(root, name), join(clone, name), { recursive: true });
-  // The outer npm is the real one. The inner one would download, so it only says what it was asked.
+  // The outer npm is real. The nested one would download packages, so a stub prints its arguments instead.
   writeFileSync(join(tools, "npm"), '#!/bin/sh\necho "asked for npm $*" >&2; exit 1\n', { mode: 0o755 });
   const script = 'real=$(command -v npm); PATH="$0:$PATH" "$real" install --global --offline .';
   const env = { PATH: process.env["PATH"], HOME: tools, npm_config_prefix: tools };

@@ -1,4 +1,4 @@
-// What the project's own tools do on another platform. macOS is imitated: only the platform's name is changed.
+// Tests the project's tooling on another platform. macOS is simulated by overriding `process.platform`.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";

@@ -1,4 +1,4 @@
-// A folder of job files, and the commands that bring it to a real node.
+// A folder of job files, with helpers that apply it to a real node.
 
 import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
@@ -42,7 +42,7 @@ export class Project {
     return ranWith(argv, { env: this.env, system: realSystem });
   }
 
-  /** What it printed. */
+  /** Runs `pawl apply`, checks its exit code and returns its output. */
   async apply(code: number, ...flags: readonly string[]): Promise<string> {
     const ran = await this.pawl("apply", this.path, ...flags);
     const said = (ran.stdout + ran.stderr).replaceAll(`${this.path}/`, "");
@@ -50,7 +50,7 @@ export class Project {
     return said;
   }
 
-  /** At a terminal. Each question is answered by the next function. */
+  /** Runs `pawl apply` interactively. Each prompt is answered by the next function. */
   applyAsked(...answers: readonly (() => Promise<string>)[]): Promise<{ code: number; said: string }> {
     return this.applyWatched([], answers, () => undefined);
   }
@@ -78,7 +78,7 @@ export class Project {
     return { code: await run(["apply", this.path, ...flags], io, { onSignal: none, onInputEnd: none, exitNow: none }), said };
   }
 
-  /** Plays a git whose clone has only this commit. */
+  /** Installs a fake git whose repository has only this commit. */
   isAt(digit: string, seconds: number): void {
     const bin = this.env["PATH"] as string;
     mkdirSync(bin, { recursive: true });

@@ -1,4 +1,4 @@
-// `pawl apply` against a real node: what a plan knows in advance, what a replacement keeps, and whose files an apply comes from.
+// Tests job replacement by `pawl apply` on a real node: what the plan detects, what a replaced job keeps, and repository checks.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -97,7 +97,10 @@ async function skipsOfOneNode(project: Project): Promise<void> {
   }
 }
 
-/** A full pipe holds output back, and a kill then loses it. A closed pipe ends a command with 0, unless it outlives its output. */
+/**
+ * A kill loses output that is stuck behind a full pipe, so apply must flush its note before deleting jobs. It must also call
+ * `outliveOutput`, or a closed pipe would end it with exit code 0.
+ */
 async function slowReader(project: Project): Promise<void> {
   project.has(yearly("front"), after("back", "front"));
   await project.apply(0, "--yes");

@@ -1,4 +1,4 @@
-// A follower that was away lets in who was let in meanwhile: until it knows, it says so, and refuses nobody for good.
+// A restarted follower must accept tokens created while it was down. Until it has caught up, it responds with 503, never 401.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -19,7 +19,7 @@ test("a token that was made while a node was away is never unknown to it", async
     const token = await tokenOf(leader, `t${round}`);
     away.start();
     let status = 0;
-    // Whatever it answers else is its last word.
+    // Any other status is final.
     while (status === 0 || status === 503) status = await statusFor(away, token);
     seen.add(status);
   }
@@ -33,7 +33,7 @@ async function tokenOf(node: RealNode, name: string): Promise<string> {
   return ((await answer.json()) as { token: string }).token;
 }
 
-/** 0 without an answer. */
+/** Returns the HTTP status, or 0 if there is no response. */
 function statusFor(node: RealNode, token: string): Promise<number> {
   const headers = { authorization: `Bearer ${token}` };
   return fetch(`${node.api}/api/v1/jobs`, { headers }).then(

@@ -1,4 +1,4 @@
-// Revisions on a real node, by client and command line: authors, rights, drift, rollbacks, a crash and a restore.
+// Tests revisions on a real node through the client and the CLI: authors, permissions, drift, rollbacks, a crash and a restore.
 
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";

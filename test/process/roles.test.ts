@@ -1,13 +1,14 @@
-// Every route, asked by nobody, by each role in one namespace, by each role in all, and by who may see one and do all in another: what
-// each is answered follows from this table alone. A route that is not in it fails the test.
+// Checks every route against the table below: anonymously, with each role in one namespace and in all, and as viewer in one namespace and
+// admin in another. A route that is missing from the table fails the test.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { layOut, TOKEN, type RealNode } from "../support/processes.ts";
 
 /**
- * Lowest role, and where it is needed: of the "job" or "execution" in the path, "any"where, or in all ("cluster"); "list" leaves out what
- * is not theirs, and so does a "secret"; "own" asks for a good token alone. JOB and EXECUTION are in the namespace that is asked about, NS.
+ * Column 1 is the lowest role needed; "own" needs only a valid token. Column 2 is where it is needed: in the namespace of the "job" or
+ * "execution" in the path, in "any" namespace, or in all ("cluster"). "list" and "secret" routes hide what the caller can't access. JOB and
+ * EXECUTION belong to NS, the namespace under test.
  */
 const table = `
 viewer     list       GET    /api/v1/jobs
@@ -133,7 +134,7 @@ type Row = {
   readonly path: string;
   readonly body: string | undefined;
 };
-/** `rank`: of the role in a namespace, or in all of them with "*". */
+/** `rank` returns the rank of the caller's role in a namespace, or across all namespaces for "*". */
 type Caller = { readonly name: string; readonly token: string | undefined; rank(namespace: string): number };
 type Told = { readonly status: number; readonly text: string };
 
@@ -146,14 +147,14 @@ const rows = table
   });
 const isThing = ({ reach }: Row): boolean => reach === "job" || reach === "execution";
 
-/** What the table says of a thing in this namespace. */
+/** Returns the outcome that the table predicts for a request in this namespace. */
 function expected({ lowest, reach }: Row, { token, rank }: Caller, namespace: string): "done" | 401 | 403 | 404 {
   if (lowest === PUBLIC) return "done";
   if (token === undefined) return 401;
   if (reach === "cluster") return rank("*") >= lowest ? "done" : 403;
   if (Math.max(...spaces.map(rank)) < lowest) return 403;
   if (reach === "any" || reach === "list" || reach === "lines" || rank(namespace) >= lowest) return "done";
-  // Who may not even see it there is told of nothing.
+  // A caller without read access gets 404, so that the object's existence isn't revealed.
   return reach === "secret" || (reach !== "body" && rank(namespace) < VIEWER) ? 404 : 403;
 }
 
@@ -161,7 +162,7 @@ async function ask(node: RealNode, token: string | undefined, { method, path, bo
   const headers = new Headers(token === undefined ? {} : { authorization: `Bearer ${token}` });
   if (body !== undefined) headers.set("content-type", reach === "lines" ? "application/x-ndjson" : "application/json");
   const response = await fetch(node.api + path, { method, headers, ...(body !== undefined && { body }) });
-  // What never ends by itself has answered with its head.
+  // Streams never end, so only their status is read.
   if (!/\/(live|events)$/.test(path) || !response.ok) return { status: response.status, text: await response.text() };
   await response.body?.cancel();
   return { status: response.status, text: "" };
@@ -174,7 +175,7 @@ async function post(node: RealNode, path: string, body: object | string, reach =
   return answer.text;
 }
 
-/** Routes of the OpenAPI document that no row of the table asks. */
+/** Returns the routes of the OpenAPI document that the table doesn't cover. */
 async function unlisted(node: RealNode): Promise<string[]> {
   const { text } = await ask(node, TOKEN, { method: "GET", path: "/api/v1/openapi.json", body: undefined, reach: "any" });
   const { paths } = JSON.parse(text) as { paths: Record<string, object> };
@@ -208,10 +209,10 @@ async function callersOf(node: RealNode): Promise<Caller[]> {
   return [...callers, { name: "viewer here, admin there", token: both, rank: rankOfBoth }];
 }
 
-/** Whether the answer is what the table says; one about a thing that somebody cannot see is that about one that is not there. */
+/** Whether the response matches the table. A hidden object must get exactly the same response as a missing one. */
 function isRight({ status, text }: Told, row: Row, wanted: ReturnType<typeof expected>, missing: Told | undefined): boolean {
   if (wanted === 404) return status === 404 && (missing === undefined || (missing.status === 404 && missing.text === text));
-  // What cannot be done to anybody may be said first to who sees the thing.
+  // A caller who can see the object may get 409 instead of 403, if the action is impossible anyway.
   if (wanted !== "done") return status === wanted || (wanted === 403 && isThing(row) && status === 409);
   if (row.path.startsWith("/api/v1/auth/")) return status !== 403;
   return status !== 401 && status !== 403 && (!isThing(row) || status !== 404 || text.includes("no output is stored"));
@@ -226,7 +227,7 @@ test("each route answers each role as the table says, here and in a foreign name
   await node.ready();
   assert.deepEqual(await unlisted(node), [], "routes without a row");
   const callers = await callersOf(node);
-  // Each request about a job has one of its own, since it may end it.
+  // Each request gets its own job, because it may delete it.
   const count = rows.filter(isThing).length * callers.length + 1;
   const job = { job_type: "noop", schedule: { every: "P1D" } };
   const run = new Map<string, string>();

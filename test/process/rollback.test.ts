@@ -1,4 +1,4 @@
-// A cluster goes back to a backup while its jobs are due all the time. Its target must see every scheduled run exactly once.
+// Rolls a cluster back to a backup while its jobs keep coming due. The HTTP target must see every scheduled run exactly once.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";

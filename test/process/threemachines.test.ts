@@ -1,5 +1,5 @@
-// Types the commands of docs/three-machines.md on empty machines with the real systemd, and compares what they print with the page. Then it
-// checks what the page promises beyond them. The machines and the stand-ins for ssh, scp and sudo: test/support/lan.
+// Runs the commands of docs/three-machines.md on empty machines with real systemd, and compares the output with the page. Then checks the
+// page's other promises. The machines and the stubs for ssh, scp and sudo are in test/support/lan.
 
 import assert from "node:assert/strict";
 import { copyFileSync, mkdirSync, readFileSync } from "node:fs";
@@ -56,7 +56,7 @@ async function assertMail(lan: Lan, at: number): Promise<void> {
 }
 
 async function typeThePage(lan: Lan): Promise<void> {
-  // The build is what `npm run test:all` has just done.
+  // Stub the build, because `npm run test:all` has just built the executable.
   mkdirSync(lan.path(ADMIN, "/var/built"));
   copyFileSync(executable, lan.path(ADMIN, "/var/built/pawl"));
   lan.addCommand(ADMIN, "npm", '[ "$*" = "run build:binary" ] && mv /var/built dist.binary && echo ...');

@@ -1,4 +1,4 @@
-// `pawl worker check` with real nodes: a correct worker passes every case, and each mistake fails the case that is there for it.
+// Tests `pawl worker check` with real nodes: a correct worker passes every case, and each bug fails the case meant to catch it.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -34,7 +34,7 @@ test("pawl worker check", { concurrency: true }, async (t) => {
       assert.deepEqual([code, stdout.match(/^pass /gm)?.length], [0, Object.keys(workerCases).length], stdout);
     }),
     t.test("fails each mistake in its case", async () => {
-      // Each case's worker has the case's name, so one cluster serves all mistakes.
+      // Each worker is named after its case and picks its bug by that name, so one cluster can test them all.
       const arms = Object.entries(mistakes).map(([name, [mistake]]) => `${name}) m=${mistake};;`);
       const pick = `case $PAWL_WORKER_NAME in ${arms.join(" ")} esac`;
       const command = ["sh", "-c", `${pick}; exec "$0" "$1" $m`, process.execPath, reference];

@@ -1,5 +1,5 @@
-// A worker that is no member, beside three real nodes: that it takes work, goes on through another member when its own is killed, and
-// leaves nothing behind when it ends, however that comes about.
+// Tests remote workers with three real nodes. A worker takes work, fails over when its member is killed, and leaves nothing behind however
+// it exits.
 
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
@@ -11,7 +11,7 @@ import { layOut, Pawl, TOKEN, until } from "../support/processes.ts";
 
 const BESIDE = 20;
 
-/** A worker whose token nobody knows ends, and says why. */
+/** A worker with an unknown token exits with an explanation. */
 async function refused(t: TestContext, folder: string, api: string): Promise<void> {
   const tokenFile = join(folder, "wrong.token");
   writeFileSync(tokenFile, `${TOKEN}x`);
@@ -62,7 +62,7 @@ test("workers take work, outlive the member that they speak to, and leave in ord
   const submit = (job: NewJob): Promise<unknown> => client.jobs.submit({ schedule_time: new Date().toISOString(), ...job });
   const ended = (jobId: string): ReturnType<typeof runs> =>
     until(`${jobId} has ended`, 40_000, async () => {
-      // A member that is down is still asked now and then.
+      // The request can fail, because the client still tries the dead member occasionally.
       const run = await runs(jobId).catch(() => undefined);
       return run !== undefined && ["completed", "failed", "unknown"].includes(run.status) ? run : undefined;
     });
@@ -71,7 +71,7 @@ test("workers take work, outlive the member that they speak to, and leave in ord
 
   await assert.rejects(submit({ job_id: "early", job_type: "greet" }), /unknown job type "greet"/);
   const greeted: unknown[] = [];
-  // They end once the member that they were started by is gone.
+  // The slow jobs block until the member that dispatched them has been killed.
   const { promise: released, resolve: release } = Promise.withResolvers<void>();
   const own = await createWorker({
     servers: [first.api],

@@ -1,4 +1,4 @@
-// A program that calls createWorker() without a logger, and never reads `ended`, still learns of trouble.
+// Tests that worker errors are still reported if a program calls createWorker() without a logger and never reads `ended`.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";

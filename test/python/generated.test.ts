@@ -1,4 +1,4 @@
-// The Python client matches the API. This needs no Python.
+// Checks that the generated Python client matches the API. Runs without Python.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

@@ -20,7 +20,7 @@ export type OpenApiDocument = {
 type NamedRoute = ApiOperation & { readonly method: string; readonly path: string; readonly name: string };
 type BodyCode = { readonly positional: readonly string[]; readonly keywords: readonly string[]; readonly code: string | undefined };
 
-/** Names that don't follow from the path (see `nameOf`). A route without a name here gets no method. */
+/** Method names that `nameOf` can't derive from the path. An empty list means that the route gets no method. */
 const names: Readonly<Record<string, readonly string[]>> = {
   "POST /jobs": ["jobs.submit"],
   "POST /jobs/batch": ["jobs.submit_many"],
@@ -44,20 +44,20 @@ const names: Readonly<Record<string, readonly string[]>> = {
   "POST /cluster/members/{member_id}/demote": ["cluster.demote"],
   "GET /openapi.json": ["openapi"],
   ...Object.fromEntries(["events", "live", "activity", "forecast", "metrics", "livez", "readyz"].map((name) => [`GET /${name}`, [name]])),
-  // The WebSocket of `pawl worker`, which changes with Pawl.
+  // The internal WebSocket of `pawl worker`, whose protocol changes between versions.
   "GET /workers/connect": [],
-  // Company login needs a person with a browser. Programs use tokens.
+  // OIDC login needs a person with a browser. Programs use tokens.
   "GET /auth/company": [],
   "POST /auth/company/begin": [],
   "POST /auth/company/finish": [],
 };
 
-/** The functions of _streams.py. The document doesn't describe the items of a stream. */
+/** Maps streaming methods to their functions in _streams.py. The OpenAPI document doesn't describe stream items. */
 const streams: Readonly<Record<string, string>> = { events: "events", live: "live", "executions.follow": "output" };
 const verbs: Readonly<Record<string, string>> = { POST: "create", PUT: "set", DELETE: "remove" };
 /** The client sets these itself. */
 const ownParameters = new Set(["follow", "Last-Event-ID", "Idempotency-Key"]);
-/** These are text in the API, and the client also takes a datetime. */
+/** Timestamp fields. They are strings in the API, but the client also accepts a datetime. */
 const instants = new Set(["at", "from", "to", "start_time"]);
 const HEADER = "Generated from Pawl's OpenAPI document by `npm run docs`. Don't edit it.";
 
@@ -149,7 +149,7 @@ function methodOf(route: NamedRoute, types: PythonTypes): string {
   ];
   const [returned, code] = readerOf(route, { mediaType, schema, isPaged }, types);
   const parameters = ["self", ...positional, ...(keywords.length > 0 ? ["*", ...keywords] : [])];
-  // In a class with a method named list, the plain word means that method.
+  // A method named `list` shadows the builtin inside its class.
   const signature = `    def ${route.name.split(".").at(-1)}(${parameters.join(", ")}) -> ${returned}:`.replaceAll(
     "list[",
     "builtins.list[",
@@ -175,7 +175,7 @@ function readerOf(
   return ["str", "self._caller.text(call)"];
 }
 
-/** A body with a name in the document is one argument. The fields of any other body are keyword arguments. */
+/** A body with a named schema becomes one argument. The fields of any other body become keyword arguments. */
 function bodyOf({ requestBody, name }: NamedRoute, types: PythonTypes): BodyCode {
   const [mediaType, content] = Object.entries(requestBody?.content ?? {})[0] ?? [];
   if (content === undefined) return { positional: [], keywords: [], code: undefined };
@@ -203,7 +203,7 @@ function parameterOf({ name, schema, required }: ApiParameter, typeName: string,
 }
 
 function withDatetime(route: string, name: string, type: string): string {
-  // The `to` of a transfer is a member.
+  // In a leadership transfer, `to` is a member id rather than a time.
   return type === "str" && instants.has(name) && route !== "cluster.transfer" ? "Union[str, datetime]" : type;
 }
 

@@ -26,7 +26,7 @@ async function stageOf(t: TestContext): Promise<Stage> {
   return { client, folder, env: { PAWL_SERVER: nodes[0]?.api ?? "", PAWL_TOKEN: token ?? "" } };
 }
 
-/** Resolves when Pawl lists the worker, with a function that sends SIGTERM and expects the exit code 0. */
+/** Starts a worker and waits until Pawl lists it. Returns a function that sends SIGTERM and expects exit code 0. */
 async function startWorker(t: TestContext, { client, folder, env }: Stage, file: string): Promise<() => Promise<void>> {
   const child = spawn(python, [file], { cwd: folder, env: { ...pythonEnv, ...env }, stdio: ["ignore", "ignore", "pipe"] });
   t.after(() => child.kill("SIGKILL"));
@@ -51,7 +51,7 @@ function runOf(client: Client, jobId: string, status: string): Promise<Execution
   });
 }
 
-/** A comment after a `print` is a line that the example prints. */
+/** Runs an example. The comment after each `print` gives the expected output. */
 async function printsWhatItSays({ env, folder }: Stage, file: string): Promise<void> {
   const expected = [...(examples.get(file) ?? "").matchAll(/print\(.*\) {2}# (.+)/g)].map(([, line]) => `${line}\n`);
   assert.equal(await ranPython([file], env, folder), expected.join(""));

@@ -1,4 +1,4 @@
-// Runs Python for tests, with the package on its path. PAWL_TEST_PYTHON names another interpreter than python3.
+// Runs Python for tests, with the package on its path. PAWL_TEST_PYTHON overrides the default interpreter, python3.
 
 import assert from "node:assert/strict";
 import { execFile, spawnSync } from "node:child_process";
@@ -22,7 +22,7 @@ export function needsPython(...modules: readonly string[]): { readonly skip: str
   return { skip: status !== 0 && `not tried: needs ${["Python 3.9 or later", ...modules].join(" and ")}` };
 }
 
-/** Returns what Python printed, and fails with it unless Python exits with 0. */
+/** Runs Python and returns its output. Rejects with the output if the exit code isn't 0. */
 export function ranPython(args: readonly string[], env: Readonly<Record<string, string>> = {}, cwd = packageFolder): Promise<string> {
   const options = { cwd, env: { ...pythonEnv, ...env }, timeout: underLoad(90_000), killSignal: "SIGKILL" } as const;
   return new Promise((resolve, reject) => {

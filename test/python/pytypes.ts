@@ -47,7 +47,7 @@ export function wrapped(line: string): string {
 }
 
 export class PythonTypes {
-  /** Each comes after those that it uses. */
+  /** The generated type definitions, in dependency order. */
   readonly definitions: string[] = [];
   private readonly components: Readonly<Record<string, JsonSchema>>;
   private readonly shapes = new Map<string, string>();
@@ -96,7 +96,7 @@ export class PythonTypes {
     this.shapes.set(JSON.stringify(fields), name);
     const [required, optional] = [fields.filter((field) => field.isRequired), fields.filter((field) => !field.isRequired)];
     if (required.length === 0 || optional.length === 0) return this.define(name, typedDict(name, fields));
-    // Python 3.9 has no NotRequired, so a type with both kinds of fields inherits from two.
+    // Python 3.9 has no NotRequired, so required and optional fields go into two base classes.
     const parts = [typedDict(`_${name}Required`, required), typedDict(`_${name}Optional`, optional)];
     return this.define(name, [...parts, `${wrapped(`class ${name}(_${name}Required, _${name}Optional):`)}\n    pass`].join("\n\n\n"));
   }

@@ -1,5 +1,5 @@
-// Owns: job bodies that use every field and every kind of schedule of version 2, with usual and unusual values. The released commit has
-// recorded what it makes of them (definitions.ts), and has stored them in its data (fill.ts).
+// Job bodies that cover every field and schedule kind of version 2, with default and unusual values. The release's output for them is
+// recorded by definitions.ts, and fill.ts stores them in its data.
 
 export type Body = { readonly job_id: string } & Readonly<Record<string, unknown>>;
 type Bodies = Readonly<Record<string, object>>;
@@ -125,7 +125,7 @@ const fields: Bodies = {
 
 const scheduled = Object.entries(schedules).map(([name, schedule]) => [name, { schedule }] as const);
 
-/** A job comes after the jobs that it depends on. Some need the calendar `holidays`. */
+/** In dependency order. Some of these jobs need the calendar `holidays`. */
 export const bodies: readonly Body[] = [...scheduled, ...Object.entries(fields)].map(([name, rest]) => ({
   job_id: `def-${name}`,
   job_type: "noop",

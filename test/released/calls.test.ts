@@ -1,5 +1,5 @@
-// Programs that were written against a released version go on working: the calls of test/released/calls/ are played on today's code, and
-// each answer must be the one that the released commit gave, or more. Names are calls, too: of exports, flags, settings, fields, metrics.
+// Backward compatibility: replays test/released/calls/ against the current code. Each response must match the release's, except for added
+// fields. The names of exports, flags, settings, fields and metrics are checked too.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -27,7 +27,7 @@ test("every call is answered as released versions did, or with more", async (t) 
   assert.deepEqual(unknown, [], "corrected.ts names calls that there are");
 });
 
-// Of the routes and functions that later versions added, only the names are recorded. Their commands are in commands.test.ts.
+// For routes and functions added after version 1, only the names are recorded. commands.test.ts covers newer commands.
 test("every route, command and client function of version 1 is called", () => {
   const [version] = versions as [Version];
   const calls = Object.keys(recorded(version, "answers") as Answers);

@@ -1,5 +1,4 @@
-// Owns: the date of a process of the program that is started with `--import` of this file: all its threads read a wall clock that is ahead
-// by PAWL_TEST_AHEAD_MS. The monotonic clock stays true.
+// Load with `--import` to move the wall clock of all threads ahead by PAWL_TEST_AHEAD_MS. The monotonic clock is unaffected.
 
 const realNow = Date.now.bind(Date);
 const aheadMs = Number(process.env["PAWL_TEST_AHEAD_MS"]);

@@ -28,7 +28,7 @@ for (const [version, then] of recordings) {
   });
 }
 
-// Each release gets a node of its own, because a call that it lacks would change the answers to later ones.
+// Each release gets its own node, because a call that it doesn't have would change the output of later calls.
 test("commands answer as those of each release did, or with more", { concurrency: true }, async (t) => {
   await Promise.all(
     recordings.map(([version, then]) =>

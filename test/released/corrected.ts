@@ -1,15 +1,13 @@
-// Owns: released answers that were wrong and are corrected on purpose. All else that a released version answered stays, or gets more.
-//
-//   { call: "as the failed test names it", at: ["body", "retry", "max_delay"], now: "PT1M", why: "what was wrong with the old answer" }
-//
-// `at` is the place in the answer, [] all of it; `now` is what stands there from now on, undefined when nothing does. That is held to, too.
+// Deliberate corrections to responses that a release got wrong. All other responses may only gain fields.
+// `call` is the name that the failing test prints. `at` is the path in the response, such as ["body", "retry", "max_delay"], or [] for all
+// of it. `now` is the value that the tests expect from now on, or undefined if it was removed. `why` says what was wrong.
 
 export type Corrected = {
   readonly call: string;
   readonly at: readonly string[];
   readonly now: unknown;
   readonly why: string;
-  /** The number of the version whose answer this corrects; every version if absent. */
+  /** The version whose response is corrected. Defaults to all versions. */
   readonly version?: number;
 };
 
@@ -25,7 +23,7 @@ function lostAttempts(version: number, executionIds: readonly string[]): readonl
 
 const IMPORT = "$ pawl job import {folder}/made/";
 
-/** These calls now give another exit code. The other version's recording holds the rest of their answers. */
+/** Corrects only the exit code of these calls. Another version's recording checks the rest of their output. */
 function nowExits(version: number, code: number, why: string, calls: readonly string[]): readonly Corrected[] {
   return calls.map((call) => ({ version, call, at: [], now: { code }, why }));
 }
@@ -56,7 +54,7 @@ const contradictions: readonly Corrected[] = [
 
 const dryRuns = (...files: readonly string[]): string[] => files.map((file) => `${IMPORT}${file} --tz UTC --dry-run`);
 
-/** What version 3 added, where version 2 had a refusal or less. */
+/** Features added in version 3, where version 2 failed or did less. */
 const additions: readonly Corrected[] = [
   ...nowExits(2, 0, "these formats couldn't be imported", dryRuns("anacrontab", "trim.timer", "ofelia.ini", "compose.yaml")),
   ...nowExits(2, 1, "these formats weren't recognized; now each entry is refused with advice", dryRuns("eventbridge.json", "quartz.xml")),

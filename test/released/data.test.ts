@@ -1,5 +1,5 @@
-// What released versions stored opens whole: a node that was alone, whose data end in the middle of work; the same years later; and one of
-// three members, the others lost. What must be seen is what the commit that wrote the data made of them itself (make.ts).
+// Opens data written by each release: a single node killed mid-work, the same data years later, and the only survivor of three members. The
+// result must match what the release itself made of that data (see make.ts).
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -20,7 +20,7 @@ const definition = [
   "job_type", "schedule", "priority", "namespace", "description", "labels", "overlap", "delivery", "timeout", "retry", "misfire",
   "placement", "payload", "revision",
 ];
-/** An answer may have more fields than it had, but a job that had none of these must not get one. */
+/** Fields added in version 2. Responses may gain fields, but these must not appear on a job that didn't set them. */
 const sinceSecond = ["heartbeat_timeout", "max_concurrent", "concurrency_key", "queue", "resources", "keep_result", "depends_on", "alert"];
 const sinceThird = ["every_node", "owner", "output_encoding", "exit_codes", "status_codes", "keep_output", "inputs"];
 
@@ -52,7 +52,7 @@ function chosen(rows: Rows, choose: (row: Row) => Row | undefined): Rows {
   );
 }
 
-/** What no time changes: how jobs are defined, and what had ended. */
+/** Keeps only what doesn't change over time: job definitions and finished runs. */
 function timeless({ number }: Version, { jobs, executions }: Seen): object {
   const fields = [definition, sinceSecond, sinceThird].slice(0, number).flat();
   const defined = chosen(jobs, (row) => Object.fromEntries(fields.map((name) => [name, row[name]])));

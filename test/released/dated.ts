@@ -1,5 +1,4 @@
-// Owns: a node of any build of Pawl at any date. Data that a released commit wrote can so be opened at the time at which it was written, or
-// years later, whenever a test runs; and the commit itself can be asked in the same way.
+// Runs a node of any build with a fake date, so that a release's data can be opened at the time it was written or years later.
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -18,7 +17,7 @@ export type Request = {
   readonly headers?: Readonly<Record<string, string>> | undefined;
 };
 
-/** For a process whose wall clock begins at `atMs`. */
+/** Returns environment variables that start a process's wall clock at `atMs`. */
 export function dated(atMs: number): Readonly<Record<string, string>> {
   return { NODE_OPTIONS: `--import=${clock}`, PAWL_TEST_AHEAD_MS: String(atMs - Date.now()) };
 }
@@ -44,7 +43,7 @@ export class DatedNode {
     this.configFile = join(folder, `${id}.toml`);
   }
 
-  /** The nodes of a cluster, none started. `build` is the folder of the program, `more` are settings besides. */
+  /** Configures a cluster's nodes without starting them. `build` is the program's folder, and `more` is extra TOML. */
   static async cluster(build: string, folder: string, ids: readonly string[], more = ""): Promise<readonly DatedNode[]> {
     const ports = await freePorts(2 * ids.length);
     const members = ids.map((id, at) => ({ id, peer: `127.0.0.1:${ports[2 * at]}`, api: `127.0.0.1:${ports[2 * at + 1]}` }));
@@ -61,7 +60,7 @@ export class DatedNode {
     });
   }
 
-  /** Its wall clock begins at `atMs`. Waits until it is ready. `build`: when it is another one from now on. */
+  /** Starts the node with its wall clock at `atMs`, and waits until it is ready. Pass `build` to switch to another build. */
   async start(atMs: number, build = this.build): Promise<void> {
     this.build = build;
     const started = new Pawl(["start", "--config", this.configFile], dated(atMs), build);
@@ -79,7 +78,7 @@ export class DatedNode {
     await this.process?.kill(signal);
   }
 
-  /** A text as body is a list. */
+  /** A string body is sent as NDJSON. */
   async send({ method, path, body, headers }: Request): Promise<Response> {
     const type = { "content-type": typeof body === "string" ? "application/x-ndjson" : "application/json" };
     return fetch(this.api + path, {

@@ -1,11 +1,11 @@
-// Owns: what the commit of version 2 makes of each job body: the texts that it stores, and its answer. It calls that commit's own
-// functions, so a test can compare today's with them without starting a node.
+// Records the stored form and the response that version 2 produces for each job body. It calls that release's functions directly, so that a
+// test can compare them with the current ones without a node.
 
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { bodies } from "./bodies.ts";
 
-/** Signatures as they are in that commit, as far as they matter here. */
+/** The relevant parts of the signatures in version 2. */
 type Spec = { readonly class: object; readonly schedule: object };
 type Released = {
   readonly jobSpecOf: (body: object, known: object, nowMs: number) => Spec;
@@ -19,7 +19,7 @@ const files = ["api/parse.js", "api/present.js", "jobs/definition.js", "jobs/vie
 const known = { jobTypes: (): readonly string[] => ["noop", "http", "shell"], validatePayload: (): void => undefined };
 const nowMs = Date.UTC(2026, 0, 1);
 
-/** `build` is a built checkout of that commit. */
+/** `build` is a built checkout of version 2. */
 export async function definitionsOf(build: string): Promise<readonly object[]> {
   const modules = await Promise.all(files.map(async (file): Promise<unknown> => import(pathToFileURL(join(build, "dist", file)).href)));
   const { jobSpecOf, specText, classText, scheduleText, presentJob } = Object.assign({}, ...modules) as Released;

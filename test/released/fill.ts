@@ -1,5 +1,5 @@
-// Owns: what a data directory of a released version holds: each kind of job, of execution and of record, written by that version itself in
-// three runs of its node. The night is one on which the clocks of Berlin go back: 02:30 comes at 00:30 and at 01:30 UTC.
+// Has a release fill its data directory with every kind of job, execution and record, over three runs of its node. The date is the night
+// DST ends in Berlin, when 02:30 occurs at both 00:30 and 01:30 UTC.
 
 import { Ledger } from "../support/ledger.ts";
 import { until } from "../support/processes.ts";
@@ -10,19 +10,19 @@ import { Filler, WAIT_MAX_MS, later, long, now, tenMinutes } from "./filler.ts";
 import type { Version } from "./versions.ts";
 
 const on = (time: string): number => Date.parse(`2026-10-25T${time}Z`);
-/** Nothing is due between this and the next ten minutes' mark. */
+/** Nothing is due from this time until 01:40. */
 export const reopenedAtMs = on("01:33:00");
 
-/** More than share one stored definition. */
+/** More jobs than can share one stored definition. */
 const LISTED = 20;
-/** A list as `pawl job import` sends it, with one line that is wrong. */
+/** An NDJSON batch as `pawl job import` sends it, with one invalid line. */
 const list = Array.from({ length: LISTED }, (_, at) =>
   JSON.stringify({ job_id: `listed-${at}`, job_type: "noop", schedule_time: "2096-01-01T00:00:00Z", payload: { data: { line: at } } }),
 )
   .concat('{"job_id": "listed-wrong"}')
   .join("\n");
 
-/** Changes with a key: whoever sends one again, with the same body, is given the first answer. */
+/** Requests with idempotency keys. Resending one must return the original response. */
 export const keyed = [
   { path: "/api/v1/jobs", key: "create-1", body: { job_type: "noop", schedule_time: "2096-01-01T00:00:00Z", description: "without id" } },
   { path: "/api/v1/jobs/full/trigger", key: "trigger-1", body: undefined },
@@ -101,7 +101,7 @@ async function secondRun(filler: Filler): Promise<void> {
   await filler.see({ removed: "completed" });
 }
 
-/** What is only in the log: no checkpoint is made so soon. */
+/** These changes exist only in the log, because the node is killed before its next checkpoint. */
 async function thirdRun(filler: Filler): Promise<void> {
   const stubborn = { command: "trap '' TERM; sleep 4" };
   await filler.send("POST", "/jobs", { job_id: "cancelling", job_type: "shell", ...now, payload: stubborn });
@@ -113,7 +113,7 @@ async function thirdRun(filler: Filler): Promise<void> {
 
 export type Filled<T> = { readonly seen: T; readonly credentials: Partial<Record<Age, Credentials>> };
 
-/** Leaves the data as a killed node leaves them. `look` is called right before that. */
+/** Fills a single node with data, calls `look`, then kills the node. */
 export async function fillAlone<T>(node: DatedNode, version: Version, look: (node: DatedNode) => Promise<T>): Promise<Filled<T>> {
   const filler = new Filler(node);
   const credentials: Partial<Record<Age, Credentials>> = {};
@@ -135,7 +135,7 @@ export async function fillAlone<T>(node: DatedNode, version: Version, look: (nod
   return { seen, credentials };
 }
 
-/** Three members, of which the first leads when all are killed. */
+/** Fills a cluster of three, makes the first member the leader, then kills them all. */
 export async function fillTogether<T>(nodes: readonly DatedNode[], look: (node: DatedNode) => Promise<T>): Promise<T> {
   const first = nodes[0] as DatedNode;
   const filler = new Filler(first);

@@ -1,6 +1,5 @@
-// Owns: what version 2 can store and version 1 could not. Most of it is written twice: names that start with `early` end up in a
-// checkpoint of the state, and those with `late` are only in the log. Unfinished work waits in a paused queue until seen2.ts resumes it.
-// All passwords, tokens and secrets here are test material.
+// Writes the data that is new in version 2, most of it twice: `early` names end up in a checkpoint, and `late` names only in the log.
+// Unfinished work waits in a paused queue until seen2.ts resumes it. All passwords, tokens and secrets are test values.
 
 import assert from "node:assert/strict";
 import { until } from "../support/processes.ts";
@@ -9,12 +8,12 @@ import { WAIT_MAX_MS, later, now, tenMinutes, type Filler } from "./filler.ts";
 
 export type Age = "early" | "late";
 export const PASSWORD = "a throwaway phrase for old data";
-/** What the released commit showed only once. */
+/** Credentials that the release returns only once, on creation. */
 export type Credentials = { readonly tokens: Readonly<Record<string, string>>; readonly code: string };
 
 const YEARLY = { schedule: { cron: "0 12 1 1 *" } };
 const FAILING = { payload: { fail: true }, retry: { max_attempts: 1 } };
-/** One in this many of the bodies is also loaded in bulk. */
+/** Every nth job body is also submitted in a batch. */
 const BULK_STEP = 4;
 
 /** A command whose output is its result. */
@@ -79,7 +78,7 @@ async function fillDefinitions(filler: Filler, age: Age): Promise<void> {
   await filler.send("PUT", `/jobs/${age}-merged`, { resources: { cpu: null }, schedule: { jitter: null }, overlap: "cancel_running" });
 }
 
-/** A diamond, and a join of two unrelated jobs. Each join has one of its two ends. */
+/** Adds a diamond, and a join of two unrelated jobs. In each, only one of the two upstream jobs has finished. */
 async function fillChains(filler: Filler, age: Age): Promise<void> {
   const after = (...names: readonly string[]): object => ({ depends_on: names.map((name) => ({ job_id: `${age}-${name}` })) });
   const joining = returning('echo "$PAWL_UPSTREAM"');
@@ -113,7 +112,7 @@ async function fillFailures(filler: Filler, age: Age): Promise<void> {
   await filler.see({ [`${age}-redriven`]: "failed 2" });
 }
 
-/** One that is done, one that was cancelled, and a backfill that still runs. */
+/** Adds a finished operation, a cancelled one, and a backfill that is still running. */
 async function fillOperations(filler: Filler, age: Age): Promise<void> {
   type Operation = { readonly operation_id: string; readonly status: string };
   const held = { ...YEARLY, queue: `${age}-held` };
@@ -158,10 +157,10 @@ async function fillAccess(filler: Filler, age: Age): Promise<Credentials> {
   return { tokens: { login, own, program, revoked }, code: await codeOf(`${age}-ben`) };
 }
 
-/** Every body, and jobs whose runs are counted. */
+/** Submits every job body, plus jobs with `max_executions`. */
 async function fillBodies(filler: Filler): Promise<void> {
   for (const body of bodies) await filler.send("POST", "/jobs", body);
-  // Nothing answers at its address.
+  // Pause this job, because nothing listens at its URL.
   await filler.send("POST", "/jobs/def-http/pause");
   await add(filler, "early", {
     counted: { schedule: { ...tenMinutes, max_executions: 100 } },

@@ -7,7 +7,7 @@ import { later, now, type Filler } from "./filler.ts";
 
 const YEARLY = { schedule: { cron: "0 12 1 1 *" } };
 
-/** What the apply named after an age manages. */
+/** The items managed by the apply named `age`. */
 export function appliedItems(age: Age): readonly object[] {
   const job = (name: string, rest: object): object => ({
     kind: "job",

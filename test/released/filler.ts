@@ -1,4 +1,4 @@
-// Owns: sending changes to a node that must accept them, and waiting for their executions.
+// Helpers that send requests which must succeed, and wait for the resulting executions.
 
 import assert from "node:assert/strict";
 import { until } from "../support/processes.ts";
@@ -17,14 +17,14 @@ export class Filler {
     this.node = node;
   }
 
-  /** Returns the body of the answer. */
+  /** Returns the response body. */
   async send<T = unknown>(method: string, path: string, body?: unknown, headers: Readonly<Record<string, string>> = {}): Promise<T> {
     const answer = await this.node.ask({ method, path: `/api/v1${path}`, body, headers });
     assert.ok(answer.status < 300, `${method} ${path}: ${JSON.stringify(answer.body)}`);
     return answer.body as T;
   }
 
-  /** Waits until each job has executions with a status: "failed" is one, "failed 2" are two. */
+  /** Waits until each job has runs with the given status: "failed" waits for one, and "failed 2" for two. */
   async see(wanted: Readonly<Record<string, string>>): Promise<void> {
     for (const [id, words] of Object.entries(wanted)) {
       const [status, count = "1"] = words.split(" ");

@@ -1,4 +1,4 @@
-// What counts as the released answer or more, and how a corrected one takes its place.
+// Tests which responses count as compatible with a release, and how corrections override the recording.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

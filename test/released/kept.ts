@@ -1,4 +1,4 @@
-// Owns: whether an answer of today is the released one, or more: fields may be added, everything else must be equal.
+// Checks that a response is compatible with the released one: fields may be added, but everything else must be equal.
 
 import assert from "node:assert/strict";
 import { corrected, type Corrected } from "./corrected.ts";
@@ -16,12 +16,12 @@ function isObject(value: unknown): value is Fields {
 
 export function differences(was: unknown, now: unknown, at: readonly string[] = []): readonly Difference[] {
   if (!isObject(was) || !isObject(now) || Array.isArray(was) !== Array.isArray(now)) return Object.is(was, now) ? [] : [{ at, was, now }];
-  // A list with more in it is another list.
+  // Unlike extra fields, extra array items count as a difference.
   const names = Object.keys(Array.isArray(was) ? { ...was, ...now } : was);
   return names.flatMap((name) => differences(was[name], now[name], [...at, name]));
 }
 
-/** The answer with another value at a place; undefined takes away what is there. */
+/** Returns a copy with the value at the path replaced, or removed if `now` is undefined. */
 export function replaced(answer: unknown, [name, ...rest]: readonly string[], now: unknown): unknown {
   if (name === undefined) return now;
   assert.ok(isObject(answer), `test/released/corrected.ts: there is no place ${name}`);
@@ -36,7 +36,7 @@ function shown(value: unknown): string {
   return text.length > TEXT_CHARS_MAX ? `${text.slice(0, TEXT_CHARS_MAX)}...` : text;
 }
 
-/** Fails unless `now` is what the commit answered, or more, corrections included. */
+/** Asserts that `now` matches the release's response, allowing for added fields and corrections. */
 export function assertKept(version: Version, call: string, was: unknown, now: unknown, rows: readonly Corrected[] = corrected): void {
   const { number, commit } = version;
   const own = rows.filter((row) => row.call === call && (row.version ?? number) === number);
@@ -71,7 +71,7 @@ function failureOf(check: () => void): string | undefined {
   }
 }
 
-/** Like assertKept for whole recordings. It reports every call that differs, not only the first. */
+/** Like `assertKept`, for whole recordings. Reports every call that differs. */
 export function assertAllKept(recordings: readonly (readonly [Version, Fields])[], now: Fields): void {
   const failures = recordings.flatMap(([version, then]) =>
     Object.entries(then).flatMap(([call, was]) => failureOf(() => assertKept(version, call, was, now[call])) ?? []),

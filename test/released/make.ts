@@ -1,7 +1,6 @@
-// Makes the folder of a released version: its data, what it answered, and for version 2 its definitions.
-// Whichever is there already stays.
-//   node test/released/make.ts NUMBER [CHECKOUT]
-// NUMBER is a row of versions.ts. CHECKOUT is a built one of its commit; without it one is made, built and removed again.
+// Records a release's fixtures: its data, its responses and, for version 2, its definitions. Existing files are kept.
+// Usage: node test/released/make.ts NUMBER [CHECKOUT]
+// NUMBER is a version from versions.ts. CHECKOUT is a built checkout of its commit; without it, a temporary one is built.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -59,7 +58,7 @@ async function makeData(version: Version, build: string, folder: string, target:
   write(target, "data", { alone: ofAlone, ...second, ...third, member: { told: recovered.told, ...recovered.lasting } });
 }
 
-/** Twice: what differs between both is no answer to rely on, and calls/normal.ts is to leave it out. */
+/** Runs the calls twice. Anything that differs between the runs must be masked in calls/normal.ts. */
 async function makeAnswers(version: Version, build: string, folder: string, target: string): Promise<void> {
   const [first, second] = [join(folder, "first"), join(folder, "second")];
   for (const each of [first, second]) mkdirSync(each);
@@ -78,7 +77,7 @@ function write(target: string, name: string, value: unknown): void {
   writeFileSync(join(target, `${name}.json`), `${lines(value, name === "data" ? 3 : 1)}\n`);
 }
 
-/** JSON with a line for each thing of so many levels, so that people can read it and it stays short. */
+/** Formats JSON with line breaks in the top `levels` levels only, so that it is readable but short. */
 function lines(value: unknown, levels: number): string {
   if (levels === 0 || typeof value !== "object" || value === null || Array.isArray(value)) return JSON.stringify(value);
   const rows = Object.entries(value).map(([name, each]) => `${JSON.stringify(name)}: ${lines(each, levels - 1)}`);

@@ -1,5 +1,4 @@
-// Owns: the data of a released version in a folder of their own, and what a node of any build makes of them. The commit that wrote them was
-// asked the same, in the same way, when they were made.
+// Unpacks a release's data and opens it with a node of any build. The expected results were recorded the same way from that release.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -8,9 +7,9 @@ import { DatedNode, dated } from "./dated.ts";
 import { reopenedAtMs } from "./fill.ts";
 import { lasting, repeatedOn, seenOn, type Row, type Seen } from "./seen.ts";
 
-/** From the start of a process to an answer, also on a busy machine. */
+/** How long a node may take to settle after starting, even on a busy machine. */
 const SETTLED_MAX_MS = 30_000;
-/** The node that was a cluster by itself, and the one that led three. */
+/** The ids of the single node, and of the leader of the three-node cluster. */
 export const ids = { alone: "alone", member: "a" } as const;
 
 export function pack(folder: string, file: string): void {
@@ -26,7 +25,7 @@ function tar(args: readonly string[]): void {
   assert.equal(status, 0, `tar ${args.join(" ")}: ${error?.message ?? stderr}`);
 }
 
-/** What is seen when these jobs run again. */
+/** Waits until these jobs are running again, then returns a snapshot of the node. */
 async function seenRunning(node: DatedNode, jobIds: readonly string[]): Promise<Seen> {
   for (const id of jobIds) {
     await until(`${id} runs again`, SETTLED_MAX_MS, async () => {
@@ -47,24 +46,24 @@ export async function openAlone(node: DatedNode): Promise<Opened> {
 
 const laterMs = Date.parse("2041-05-05T06:01:00Z");
 
-/** Years after they were written: what is seen once all due times since then are accounted for, and when each job runs next. */
+/** Opens the data years later. Once all missed runs are handled, returns a snapshot and each job's next run. */
 export async function openLater(node: DatedNode): Promise<{ readonly seen: Seen; readonly next: Readonly<Record<string, unknown>> }> {
   await node.start(laterMs);
-  // After so long a gap a leader asks whether its clock is right.
+  // After such a long gap, the leader needs its clock confirmed.
   await node.ask({ method: "POST", path: "/api/v1/cluster/clock/confirm" });
   await until("all due times since then are accounted for", SETTLED_MAX_MS, async () => {
     const { body } = await node.ask({ method: "GET", path: "/api/v1/jobs?limit=1000" });
     return (body as readonly Row[]).every(({ next_run: next }) => next === null || Date.parse(String(next)) > laterMs);
   });
   const seen = await seenOn(node);
-  // What governments do to zones until then is not promised.
+  // Compare only UTC schedules, because time zone rules may change by then.
   const inUtc = Object.entries(seen.jobs).filter(([, { schedule }]) => ((schedule as Row | null)?.["timezone"] ?? "UTC") === "UTC");
   return { seen, next: Object.fromEntries(inUtc.map(([id, job]) => [id, job["next_run"]])) };
 }
 
 export type Recovered = { readonly told: Readonly<Record<string, unknown>>; readonly seen: Seen; readonly lasting: Seen };
 
-/** The majority is lost for good: the member goes on as a cluster of its own. */
+/** Force-recovers the member as a new cluster, as after a permanent loss of the majority. */
 export async function openMember(node: DatedNode, build: string): Promise<Recovered> {
   const recover = new Pawl(["recover", "--force-new-cluster", "--yes", "--json", "--config", node.configFile], dated(reopenedAtMs), build);
   const { code } = await recover.ended;
@@ -77,6 +76,6 @@ export async function openMember(node: DatedNode, build: string): Promise<Recove
     cluster: { members },
     ...rest
   } = lasting(seen, reopenedAtMs);
-  // Its cluster has a new id.
+  // Leave out the cluster id, which changes on recovery.
   return { told, seen, lasting: { ...rest, cluster: { members } } };
 }

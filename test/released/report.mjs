@@ -1,4 +1,4 @@
-// A plugin of the data that released versions wrote. It imports nothing, so that it is the same for every build.
+// The plugin that jobs in the released data use. It imports nothing, so that it works with every build.
 
 export const report = {
   type: "report",

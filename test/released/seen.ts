@@ -1,5 +1,4 @@
-// Owns: what a node tells of the data that it has opened: each job with all its fields, its executions, the members, and what it answers to
-// changes that are sent again under their keys.
+// Takes a snapshot of a node through its API: jobs, executions, members, and the responses to repeated idempotency keys.
 
 import type { DatedNode } from "./dated.ts";
 import { keyed } from "./fill.ts";
@@ -8,7 +7,7 @@ export type Row = Readonly<Record<string, unknown>>;
 export type Rows = Readonly<Record<string, Row>>;
 export type Seen = { readonly jobs: Rows; readonly executions: Rows; readonly cluster: Row };
 
-/** Longer than a node needs to open its data and to be asked. */
+/** An upper bound on the time it takes to start a node and query it. */
 export const OPENING_MS = 400_000;
 
 export async function rows(node: DatedNode, path: string): Promise<readonly Row[]> {
@@ -21,7 +20,7 @@ export async function rows(node: DatedNode, path: string): Promise<readonly Row[
   return found;
 }
 
-/** Executions by their ids; records of due times that did not run have none. */
+/** Identifies an execution by its id. Missed and skipped runs have none, so they use job, time and status. */
 function nameOf({ execution_id: id, job_id: job, scheduled_at: at, status }: Row): string {
   return typeof id === "string" ? id : `${job} ${at} ${status}`;
 }
@@ -34,7 +33,7 @@ export async function seenOn(node: DatedNode): Promise<Seen> {
   return { jobs: Object.fromEntries(jobs), executions: Object.fromEntries(executions), cluster: await one("cluster") };
 }
 
-/** What was seen without what each start makes anew: instants since then, what follows from them, tokens, places in the log, addresses. */
+/** Strips what changes with each start: recent timestamps and values derived from them, tokens, log positions and addresses. */
 export function lasting({ jobs, executions, cluster }: Seen, startedAtMs: number): Seen {
   const isNew = (value: unknown): boolean => {
     const sinceMs = typeof value === "string" && /^\d{4}-\d\d-\d\dT/.test(value) ? Date.parse(value) - startedAtMs : -1;

@@ -1,4 +1,4 @@
-// Owns: what a node makes of the data of fill2.ts: the records that it lists, and how the unfinished work in them goes on.
+// Reads back the data written by fill2.ts, and resumes its unfinished work.
 
 import { until } from "../support/processes.ts";
 import { normal } from "./calls/normal.ts";
@@ -9,7 +9,7 @@ import { Filler, WAIT_MAX_MS } from "./filler.ts";
 import { OPENING_MS, rows, type Row, type Rows } from "./seen.ts";
 
 // oxfmt-ignore
-/** Each list with the fields that name one of its rows. */
+/** Maps each list route to the fields that identify a row. */
 const lists = {
   queues: ["name"], namespaces: ["name"], secrets: ["namespace", "name"], calendars: ["name"], users: ["name"], tokens: ["name"],
   alerts: ["job_id"], "dead-letters": ["job_id"], operations: ["operation_id"], "audit?book=access": ["number"],
@@ -23,19 +23,19 @@ export async function recordsOn(node: DatedNode): Promise<Row> {
     const found = await rows(node, `/api/v1/${path}`);
     records[path] = Object.fromEntries(found.map((row) => [names.map((name) => row[name]).join(" "), row]));
   }
-  // What runs and waits in a queue is counted anew after a start.
+  // Keep only the queue settings, because running and waiting counts are recomputed at startup.
   const queues = Object.entries(records["queues"] as Rows);
   records["queues"] = Object.fromEntries(
     queues.map(([name, { weight, max_concurrent, rate_limit, paused }]) => [name, { weight, max_concurrent, rate_limit, paused }]),
   );
-  // An alert's error is a text for people.
+  // Mask alert errors, because their wording may change.
   const alerts = Object.entries(records["alerts"] as Rows);
   records["alerts"] = Object.fromEntries(alerts.map(([id, alert]) => [id, { ...alert, error: alert["error"] && "<error>" }]));
   for (const path of singles) records[path] = await new Filler(node).send("GET", `/${path}`);
   return records;
 }
 
-/** Logs in with what the released commit handed out. */
+/** Tries each credential that the release issued. */
 async function admitted(node: DatedNode, age: string, { tokens, code }: Credentials): Promise<Row> {
   const answers: Record<string, unknown> = {};
   for (const [kind, token] of Object.entries(tokens)) {
@@ -65,7 +65,7 @@ async function finished(filler: Filler, age: string): Promise<Row> {
   return { ...answers, backfilled: backfilled.map((row) => row["scheduled_at"]) };
 }
 
-/** Resumes the paused queues and waits for the work in them. Returns the results, and whom the node lets in. */
+/** Resumes the paused queues and waits for their work. Returns the results, and which credentials still work. */
 export async function resume(node: DatedNode, credentials: Readonly<Record<string, Credentials>>): Promise<unknown> {
   const filler = new Filler(node);
   const answers: Record<string, unknown> = {};
@@ -75,7 +75,7 @@ export async function resume(node: DatedNode, credentials: Readonly<Record<strin
   await until("the backfills are done", WAIT_MAX_MS, async () =>
     (await filler.send<readonly Row[]>("GET", "/operations")).every(({ status }) => status !== "running"),
   );
-  // How late a message is depends on how quickly the node came up.
+  // Drop `age_ms`, which depends on how quickly the node started.
   const lasting: unknown = JSON.parse(JSON.stringify(answers, (name, value: unknown) => (name === "age_ms" ? undefined : value)));
   return normal(lasting, { names: [], fromMs: reopenedAtMs, toMs: reopenedAtMs + OPENING_MS });
 }

@@ -1,4 +1,4 @@
-// What a node makes of the data of fill3.ts: the records that it lists, and how the unfinished work in them goes on.
+// Reads back the data written by fill3.ts, and resumes its unfinished work.
 
 import { until } from "../support/processes.ts";
 import type { DatedNode } from "./dated.ts";

@@ -1,5 +1,5 @@
-// Owns: the versions of what Pawl stores, each with the commit that stands for it: it wrote the data and gave the answers in the folder of
-// that number (see make.ts). Neither is ever made anew or taken away: what it holds is promised (docs/compatibility.md).
+// Each storage version, with the commit that produced the fixtures in its folder. Never regenerate or remove fixtures: they are a
+// compatibility promise (docs/compatibility.md).
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -16,7 +16,7 @@ export function folderOf({ number }: Version): string {
   return join(import.meta.dirname, String(number));
 }
 
-/** One of the files of JSON in the folder of a version. */
+/** Reads a JSON fixture from the version's folder. */
 export function recorded(version: Version, name: string): unknown {
   return JSON.parse(readFileSync(join(folderOf(version), `${name}.json`), "utf8"));
 }

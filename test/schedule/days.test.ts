@@ -1,5 +1,5 @@
-// The day fields, in all their forms, against a second and slow reading: each piece of a random field comes with a test of its own that a
-// day either passes or not, and forty years are gone through day by day. PAWL_SEED replays another run.
+// Checks random cron day fields against a slow reference: each generated term has its own predicate, which is evaluated for every day of
+// forty years. PAWL_SEED picks another seed.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -24,7 +24,7 @@ for (let atMs = FROM; atMs < UNTIL; atMs += DAY_MS) {
   days.push({ date: at.getUTCDate(), last, weekday: at.getUTCDay(), month: at.getUTCMonth() + 1 });
 }
 
-/** The Monday to Friday of the day's month that is nearest to a date of it; 0 where the month has no such date. */
+/** Returns the weekday (Monday to Friday) nearest to `date` in this month, or 0 if the month has no such date. */
 function nearest(day: Day, date: number): number {
   if (date < 1 || date > day.last || Math.abs(day.date - date) > 2) return 0;
   const isWork = (other: number): boolean => ![0, 6].includes((((day.weekday + other - day.date) % 7) + 7) % 7);
@@ -32,7 +32,7 @@ function nearest(day: Day, date: number): number {
   return work.reduce((best, other) => (Math.abs(other - date) < Math.abs(best - date) ? other : best));
 }
 
-/** From one value on to another, round the end if need be. */
+/** Whether `value` is in the inclusive range, which may wrap around. */
 function isWithin(value: number, from: number, to: number): boolean {
   return from <= to ? value >= from && value <= to : value >= from || value <= to;
 }
@@ -64,7 +64,7 @@ function weekdayPiece(random: Random): Piece {
   ]);
 }
 
-/** A list of pieces, of which one is enough; or any day. */
+/** Generates a random field: either "*" or a list of alternatives. */
 function field(random: Random, piece: (random: Random) => Piece): Piece {
   if (random(4) === 0) return { text: "*", fits: () => true };
   const pieces = Array.from({ length: 1 + random(3) }, () => piece(random));

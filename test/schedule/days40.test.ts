@@ -1,5 +1,5 @@
-// Forty years, day by day: what each form of the day fields means, against a matcher that looks at every day by itself and at the words of
-// the manual alone. Times of the day and clock changes have a scan of their own (oracle.test.ts).
+// Checks each form of the cron day fields over forty years, against a naive matcher based only on the manual. oracle.test.ts covers times
+// of day and DST.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
@@ -10,7 +10,7 @@ const DAY = 86_400_000;
 const FROM = Date.UTC(2026, 0, 1);
 const UNTIL = Date.UTC(2066, 0, 1);
 
-/** A day as people look at one. */
+/** A calendar day. `last` is the number of days in its month. */
 type Day = { readonly date: number; readonly month: number; readonly weekday: number; readonly last: number; readonly atMs: number };
 
 function dayOf(atMs: number): Day {
@@ -21,7 +21,7 @@ function dayOf(atMs: number): Day {
 
 const isWorkday = ({ weekday }: Day): boolean => weekday !== 0 && weekday !== 6;
 
-/** The weekday nearest to a date of its month, the earlier one first, found by looking at all of them. */
+/** Whether `day` is the weekday nearest to `date` in its month, by brute force. Ties go to the earlier day. */
 function isNearest(day: Day, date: number): boolean {
   if (date > day.last || Math.abs(day.date - date) > 2) return false;
   const workdays = Array.from({ length: day.last }, (_, at) => dayOf(day.atMs + (at + 1 - day.date) * DAY)).filter(isWorkday);

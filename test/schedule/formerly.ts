@@ -1,5 +1,5 @@
-// Owns: how cron texts were read before version 2 of the state: by cron-parser, and with the checks around it. What was accepted then is
-// stored in clusters, and keeps its times.
+// Cron parsing as it was before state version 2: cron-parser plus validation. Clusters still store expressions that it accepted, and their
+// run times must not change.
 
 import { CronExpressionParser } from "cron-parser";
 import { noDays } from "../../src/schedule/days.ts";
@@ -11,7 +11,7 @@ const HIGHEST = [59, 59, 23, 31, 12, 7];
 const NAME = /jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec|sun|mon|tue|wed|thu|fri|sat/gi;
 const WORDS = ["", "", "", "", "janfebmaraprmayjunjulaugsepoctnovdec", "sunmontuewedthufrisat"];
 
-/** Undefined for a text that was refused. */
+/** Returns undefined for an expression that the old parser rejected. */
 export function formerly(text: string): CronFields | undefined {
   const raw = (firstAliases.get(text) ?? text).split(" ");
   if (raw.length < 5 || raw.length > 6) return undefined;

@@ -1,5 +1,5 @@
-// Due times around holidays against a plain matcher: it lists all due times of the schedule, moves each by itself, and looks for the
-// instant of a local time minute by minute. PAWL_SEED replays another run.
+// Checks holiday handling against a naive reference, which lists every scheduled time, moves each one separately, and resolves local times
+// by searching minute by minute. PAWL_SEED picks another seed.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -14,7 +14,7 @@ import { expression, pick, seeded, type Random } from "./random.ts";
 const SEED = Number(process.env["PAWL_SEED"] ?? 20_261_220);
 const DAY = 86_400_000;
 const MINUTE = 60_000;
-/** Of those that are due more often each would be looked for minute by minute. */
+/** Skip schedules with more runs than this, because the reference would be too slow. */
 const DUE_TIMES_MAX = 600;
 const NOW = Date.parse("2026-12-20T12:00:00Z");
 
@@ -28,7 +28,7 @@ function shifted(date: string, days: number): string {
   return new Date(Date.parse(date) + days * DAY).toISOString().slice(0, 10);
 }
 
-/** Where one due time goes; undefined when it is left out. */
+/** Returns the time that a run moves to, or undefined if it is skipped. */
 function moved(dueMs: number, plain: Plain, onHoliday: HolidayPolicy, clock: (second: number) => number): number | undefined {
   const [date, time] = new Date(clock(dueMs / 1000) * 1000).toISOString().split("T") as [string, string];
   if (!isOff(plain, date)) return dueMs;
@@ -41,7 +41,7 @@ function moved(dueMs: number, plain: Plain, onHoliday: HolidayPolicy, clock: (se
   return atMs;
 }
 
-/** The instants of a local time by the DST rules of a cron schedule. */
+/** Resolves a local time to zero, one or two instants, following the schedule's DST policy. */
 function instantsOf(localMs: number, spec: CronSpec, clock: (second: number) => number): readonly number[] {
   const nearMs = 2 * localMs - clock(localMs / 1000) * 1000;
   const around = Array.from({ length: 9 }, (_, step) => nearMs + (step - 4) * 30 * MINUTE);
@@ -64,7 +64,7 @@ function listed(schedule: DueTimes, fromMs: number, untilMs: number): number[] {
   return due;
 }
 
-/** Some days off near an instant, alone and in rows. */
+/** Generates random holidays near `nearMs`, both single and consecutive. */
 function randomDays(random: Random, nearMs: number): Plain {
   const dates = new Set<string>();
   for (let rows = random(4); rows > 0; rows--) {
@@ -172,7 +172,7 @@ test("a moved run keeps the time that was written, and follows the DST rules of 
   }
 });
 
-/** Counts what it is asked. */
+/** Counts the calls to `nextAfter`. */
 class Counted implements DueTimes {
   asked = 0;
   private readonly schedule: DueTimes;

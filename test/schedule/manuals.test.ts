@@ -1,5 +1,5 @@
-// What the manuals of other schedulers give as examples is due here when they say it is, or it is refused with the name of who writes it so
-// and the right spelling. Expected times were written by hand from what each manual says, not computed.
+// Examples from other schedulers' manuals must run when those manuals say, or be rejected with an error that names the dialect and the Pawl
+// equivalent. The expected times were worked out by hand from each manual.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
@@ -10,7 +10,7 @@ import { compileSchedule, parseCron } from "../../src/schedule/schedule.ts";
 const AFTER = "2026-03-03 00:00";
 type Row = readonly [expression: string, due: readonly string[], timezone?: string | undefined, after?: string];
 
-/** `due` in UTC; what a text leaves out in front is as in the one before it. */
+/** `due` times are in UTC. Each may omit the prefix that it shares with the previous one. */
 function check(rows: readonly Row[]): void {
   for (const [expression, due, timezone, after = AFTER] of rows) {
     test(expression, () => {
@@ -54,7 +54,7 @@ describe("crontab(5)", () => {
   checkRefusals([["@reboot", /@reboot/]]);
 });
 
-// What has a fixed time runs once, and soon after a gap; what has a wildcard goes by the clock.
+// Fixed times run once, right after the DST gap if they fall into it. Wildcard schedules follow the clock.
 describe("cron(8), when the clocks change", () => {
   const [spring, autumn] = ["2026-03-28 12:00", "2026-10-24 12:00"];
   check([
@@ -83,7 +83,7 @@ describe("Quartz, its CronTrigger tutorial", () => {
     ["0 15 10 L-2 * ?", ["2026-03-29 10:15:00", "04-28 10:15:00"]],
     ["0 0 12 1/5 * ?", ["2026-03-26 12:00:00", "31 12:00:00", "04-01 12:00:00"], undefined, "2026-03-21 12:00"],
     ["0 11 11 11 11 ?", ["2026-11-11 11:11:00", "2027-11-11 11:11:00"]],
-    // Its days by number, as the refusals below have them spelt.
+    // The tutorial gives these weekdays as numbers. They are spelled here as the errors below suggest.
     ["0 15 10 ? * FRIL", ["2026-03-27 10:15:00", "04-24 10:15:00"]],
     ["0 15 10 ? * FRI#3", ["2026-03-20 10:15:00", "04-17 10:15:00"]],
   ]);
@@ -107,7 +107,7 @@ describe("Kubernetes, CronJob", () => {
 
 describe("Jenkins, its help of Build periodically: an H is one number for each job", () => {
   const ids = Array.from({ length: 40 }, (_, at) => `job-${at}`);
-  /** What must be so of the times of any job from a Monday on. */
+  /** Each predicate must hold for any job's runs over `days` days, starting on a Monday. */
   const rows: readonly (readonly [expression: string, days: number, isRight: (times: readonly Date[]) => boolean])[] = [
     ["H/15 * * * *", 1, (times) => times.length === 96 && areApart(times, 15)],
     ["H(0-29)/10 * * * *", 1, (times) => times.length === 72 && times.every((time) => time.getUTCMinutes() < 30)],
@@ -143,7 +143,7 @@ function areApart(times: readonly Date[], minutes: number): boolean {
   return times.every((time, at) => at === 0 || time.getTime() - (times[at - 1] as Date).getTime() === minutes * 60_000);
 }
 
-/** Of every month except December. */
+/** Whether this is the 1st or 15th of a month other than December. */
 function isFirstOrMiddle(time: Date): boolean {
   return [1, 15].includes(time.getUTCDate()) && time.getUTCMonth() < 11;
 }

@@ -110,7 +110,7 @@ const MONTHS = "January February March April May June July August September Octo
 const ordinal = (n: number): string => `${n}${n > 3 && n < 21 ? "th" : (["th", "st", "nd", "rd"][n % 10] ?? "th")}`;
 const some = (min: number, max: number) => fc.uniqueArray(fc.integer({ min, max }), { minLength: 1, maxLength: 3 });
 
-/** Words, and the days that they allow. */
+/** A clause of a phrase, and a predicate for the days that it allows. */
 type Part = { readonly words: string; readonly allows: (day: Date) => boolean };
 const part = (words: string, allows: Part["allows"]): Part => ({ words, allows });
 
@@ -174,7 +174,7 @@ test(`every clause of a phrase has its effect in any order, and its words read b
 });
 
 // oxfmt-ignore
-/** Clauses of schedules with times. Braces hold words that mean different things, and an empty choice drops the word. */
+/** Clause templates. Braces hold alternatives with different meanings, and an empty alternative drops the word. */
 const CLAUSES = [
   "at {9|10}:{15|45}{am|pm}", "at {noon|midnight}{ and 17:00|}", "every {2|3} {seconds|minutes|hours|days|weeks}",
   "every {other |}{hour|day|week}", "from {06|01}:00 to {17|23}:00", "at {minute|second} {5|20}", "{weekdays|weekends}",
@@ -197,7 +197,7 @@ test(`changing a word of an accepted phrase changes the schedule or is refused, 
     fc.constantFrom(" ", ", ", "; "),
     fc.array(fc.nat(59), { minLength: 12, maxLength: 12 }),
   );
-  // Each clause also meets the partners that it may need, so that none goes untested.
+  // Also pair each clause with the clauses that it may need to be valid, so that none goes untested.
   const pairs = CLAUSES.flatMap((clause) => PARTNERS.map((partner): [string[], string, number[]] => [[partner, clause], ", ", []]));
   const unused = new Set(CLAUSES);
   for (const [clauses, separator, picks] of [...pairs, ...fc.sample(phrases, { seed, numRuns: sized(400, 5_000) })]) {

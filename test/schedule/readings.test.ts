@@ -1,5 +1,5 @@
-// Cron texts under both readings: what is stored without a mark keeps its times whatever it is, and only what those before would take for
-// the same is stored without one (H14). PAWL_SEED replays another run.
+// Compares the legacy and current cron parsers. An expression stored without the `days` marker must keep its times, and the marker is
+// omitted only if older members would parse the expression the same way (H14). PAWL_SEED picks another seed.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -19,7 +19,7 @@ const MONTHS = ["jan", "FEB", "mar", "dec", "JANUARY", "sept"];
 const WEEKDAYS = ["sun", "MON", "fri", "SAT", "Monday", "thurs"];
 const HIGHEST = [59, 59, 23, 31, 12, 7];
 
-/** A field of usual and unusual pieces, many of them wrong. */
+/** Generates a random cron field from common and unusual terms, many of them invalid. */
 function field(random: Random, index: number): string {
   const number = (): string => String(random(20) === 0 ? `0${random(9)}` : random((HIGHEST[index] as number) + (random(15) === 0 ? 3 : 1)));
   const names = index === 4 ? MONTHS : index === 5 ? WEEKDAYS : [];

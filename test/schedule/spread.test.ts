@@ -1,4 +1,4 @@
-// What the id of a job decides of its times: numbers for an H, and the delay of a job with jitter.
+// Tests the values derived from a job's id: the numbers for H in a cron expression, and the jitter delay.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";

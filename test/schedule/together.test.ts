@@ -1,4 +1,4 @@
-// Several schedules as one, their window, and intervals of whole days at a local time.
+// Tests combined schedules, start and end times, and intervals of whole days at a local time.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";

@@ -1,4 +1,4 @@
-// A schedule in one line of English, and what is said of one that is stored under the first reading.
+// Tests the one-line English description of a schedule, and the warning for expressions stored by the legacy cron parser.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";

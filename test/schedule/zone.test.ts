@@ -1,4 +1,4 @@
-// Offsets and local times of zones, against Intl.
+// Checks time zone offsets and local times against Intl.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,7 +1,8 @@
-// Applies that race under one name in a simulated cluster with faults. Each change reaches a random node late, and none gives up.
-// I22: an apply begins only on the version that it names, only the newest apply changes a job, and a job and its row exist together.
-//      So a replacement that is refused, or lost with its leader, leaves the old job.
-//      One that succeeds keeps the job's skips, its mute and its run count.
+// Races several applies under one name in a simulated cluster with faults. Each change reaches a random node after a delay, and no applier
+// gives up.
+// I22: an apply begins only on the version that it names, only the newest apply changes a job, and a job exists exactly when its managed
+// row does. So a replacement that is refused or lost in a failover leaves the old job. One that succeeds keeps the job's skips, mute and
+// run count.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -26,7 +27,7 @@ const IDS = ["applied-1", "applied-2"];
 const APPLIERS = 3;
 const FAR_MS = Date.UTC(2300, 0, 1);
 
-/** Each step writes the id of its apply into the job's description; each beginning puts the version that it names into its commit. */
+/** For the checker, each step stores its apply id in the job's description, and each begin stores its planned version in the commit. */
 function nextChange({ world }: Simulation, state: State, apply: number): Change {
   if (apply === 0 || world.chance(0.15)) {
     const plannedOn = findSet(state, SET)?.version ?? 0;
@@ -95,7 +96,7 @@ type Kept = {
   readonly jobId: string;
   readonly spec: JobSpec;
   readonly arrange?: Change;
-  /** Nothing in this simulation is meant to lower it. */
+  /** The value that a replacement must preserve. It should never decrease in this simulation. */
   amount(state: State, job: number): number;
 };
 
@@ -119,7 +120,7 @@ const kept: readonly Kept[] = [
   },
 ];
 
-/** Replaces one job again and again, as soon as it has something to lose. */
+/** Repeatedly replaces one job, once it has state that could be lost. */
 function replacer(simulation: Simulation, { jobId, spec: wanted, arrange, amount }: Kept, outcomes: Map<string, number>): void {
   const {
     world,

@@ -1,4 +1,4 @@
-// HTTP workers in whole simulated clusters, under all the faults and invariants of the other seeds.
+// Runs HTTP workers in simulated clusters, with all the usual faults and invariant checks.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,5 +1,5 @@
-// HTTP workers beside a simulated cluster. Each call goes to any member, and calls and answers are lost, repeated and held up, so that
-// they overtake each other. The workers follow docs/http-workers.md, are killed, fall silent and leave. The judge sees what they start.
+// Simulated HTTP workers that follow docs/http-workers.md, and get killed, go silent or leave. Each request goes to a random member.
+// Requests and responses are dropped, duplicated, delayed and reordered. Every start is reported to the invariant checker.
 
 import { resultOutcome } from "../../src/jobs/items.ts";
 import { splitWarned } from "../../src/jobs/warnings.ts";
@@ -53,7 +53,7 @@ class CallingProcess {
     this.poll();
   }
 
-  /** Answers to calls that it has given up on still count. */
+  /** Long-polls in a loop. A response that arrives after its request has timed out is still processed. */
   private poll(): void {
     const { world } = this.around;
     let isOpen = true;
@@ -171,7 +171,7 @@ export class CallingWorkers {
     world.at(limits.takeTickMs, () => this.tick());
   }
 
-  /** Once, twice or never, and at times much later. */
+  /** Delivers a message zero, one or two times, sometimes after a long delay. */
   private carry(run: () => void): void {
     const { world, storming } = this.around;
     const times = storming ? world.pick([0, 1, 1, 1, 1, 1, 1, 2]) : 1;

@@ -1,4 +1,4 @@
-// The simulator's own check of `why` (H23).
+// Tests the simulator's checker for `why` (H23).
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

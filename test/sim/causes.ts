@@ -1,5 +1,5 @@
-// Owns: that whoever asks later why a due time did or did not run is told its cause (H23). What became of each, the oracle has told as it
-// happened; of what was due while a job was paused, before it was made and after it was deleted it knows by plain arithmetic.
+// Checks that `why` gives the right cause for each scheduled time (H23). The oracle reports outcomes as they happen, and calculates the
+// times that fell during a pause, before the job's creation or after its deletion.
 
 import { wholePast } from "../../src/api/why/past-state.ts";
 import { causeAt, soughtIn } from "../../src/api/why/cause.ts";
@@ -16,11 +16,11 @@ import type { ExecutionView, JobView } from "../../src/jobs/views.ts";
 import { demand } from "./oracle.ts";
 
 type Code = Cause["code"];
-/** `sequence`: of the execution that it became. */
+/** `sequence` identifies the execution created for this time, if any. */
 type Expected = { readonly atMs: number; readonly code?: Code; readonly sequence?: number };
 type Told = { readonly id: string; readonly uid: number; readonly expected: Expected[]; readonly rows: HistoryRow[]; isWhole: boolean };
 
-/** So many of the newest of each job that became the same are asked for. */
+/** For each job, only this many of the latest times per outcome are checked. */
 const ASKED = 3;
 const ended: Readonly<Partial<Record<StoredEvent["type"], Code>>> = {
   "execution.completed": "ran",
@@ -40,9 +40,9 @@ export class Causes {
     this.state = state;
   }
 
-  /** A job was made; `isWhole`: all that will be done to it is written down. */
+  /** Registers a new job. `isWhole` means that the state records all its changes, which needs version 2. */
   made(key: string, id: string, uid: number, atMs: number): void {
-    // A job that was created, deleted and created again in one entry has the same uid twice. Only the last can be asked about.
+    // A job that is created, deleted and recreated in one entry reuses its uid. Only the last one can be queried.
     for (const [other, told] of this.jobs) if (told.uid === uid && told.id === id) this.jobs.delete(other);
     const expected = [{ atMs: atMs - 1, code: "not_made" } as const];
     this.jobs.set(key, { id, uid, expected, rows: [], isWhole: this.state.version > 1 });
@@ -50,10 +50,10 @@ export class Causes {
 
   expect(key: string, expected: Expected, row?: HistoryRow): void {
     const told = this.jobs.get(key);
-    // What is missed after a pause did not run because of that.
+    // If a run that fell in a pause is later recorded as missed, the pause is still the cause.
     const pause = told?.expected.findIndex(({ atMs, code }) => code === "paused" && atMs === expected.atMs) ?? -1;
     if (told === undefined || (pause >= 0 && expected.code === "missed")) return;
-    // A one-shot that was resumed could have run then, but for a run that was not over.
+    // A resumed one-off job would have run, had an unfinished run not blocked it. So the cause is the skip, not the pause.
     if (pause >= 0 && expected.code === "skipped") told.expected.splice(pause, 1);
     const alike = told.expected.filter(({ code }) => code === expected.code);
     if (alike.length >= ASKED) told.expected.splice(told.expected.indexOf(alike[0] as Expected), 1);
@@ -66,7 +66,7 @@ export class Causes {
     if (code !== undefined) this.ends.set(sequence, code);
   }
 
-  /** `records`: all that are kept. */
+  /** Runs the final check. `records` is the whole retained history. */
   finished(records: readonly HistoryRow[]): void {
     const bySequence = new Map(records.map((row) => [row.sequence, row]));
     const kept = new Set(records.map(({ ordinal }) => ordinal));
@@ -78,7 +78,7 @@ export class Causes {
     }
   }
 
-  /** Undefined when its id is another job's by now, or forgotten. */
+  /** Returns undefined if the job has been forgotten, or its id now belongs to another job. */
   private view({ id, uid }: Told): JobView | undefined {
     const { state } = this;
     const job = findJob(state, id);
@@ -102,7 +102,7 @@ export class Causes {
     const runs: ExecutionView[] = found.map((row) => showRecord(state, row, job.jobId));
     const slot = sequence === undefined ? 0 : state.live.find(sequence);
     if (slot !== 0) runs.push(showLive(state, slot, job.jobId));
-    // Its day of history has gone.
+    // Retention has dropped the history for that day.
     if (runs.length === 0 && (sequence !== undefined || code === "missed" || code === "skipped" || code === "unknown")) return;
     const facts: Facts = { ...known, runs };
     const cause = causeAt(facts, { fromMs: atMs, toMs: atMs + 1 });

@@ -1,4 +1,4 @@
-// Owns: random graphs of jobs that all follow one first job, and what people do to them in a simulated cluster.
+// Generates random dependency graphs with a single root job, and random user actions on them in a simulated cluster.
 
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import { BulkWriter } from "../../src/jobs/bulk.ts";
@@ -19,7 +19,7 @@ export function pick<T>(random: () => number, items: readonly T[]): T {
   return items[Math.floor(random() * items.length)] as T;
 }
 
-/** The first job, two branches, and jobs after one, two or three of those before them. */
+/** Generates a root job, two branches, and further jobs that each depend on a few earlier ones. */
 export function drawGraph(random: () => number, sizeMax: number, everyMs: number): Graph {
   const graph = new Map([[FIRST_JOB, specOf(random, { kind: "every", everyMs, anchorMs: 0 })]]);
   const size = 4 + Math.floor(random() * (sizeMax - 3));
@@ -27,7 +27,7 @@ export function drawGraph(random: () => number, sizeMax: number, everyMs: number
     const ids = [...graph.keys()];
     const drawn = Array.from({ length: at < 3 ? 1 : pick(random, [1, 2, 2, 3]) }, () => pick(random, ids.slice(-4)));
     const upstreams = [...new Set(at === size - 1 ? [...drawn, ...ids.slice(-2)] : drawn)].map((jobId): UpstreamSpec => {
-      // A join that needs the first job both to succeed and to fail follows another rule.
+      // Never depend on the root's failure: a join that needs it both to succeed and to fail follows a different rule.
       const rare = jobId === FIRST_JOB ? (["completion"] as const) : (["completion", "failure"] as const);
       return { jobId, on: random() < 0.8 ? "success" : pick(random, rare) };
     });

@@ -1,6 +1,8 @@
-// Owns: what must hold in a chain with one first job (I17), worked out from the events of the log and from the graph alone.
-// Each run names ends that count for one run of the first job. A join takes the newest such run, once, and never goes back.
-// A busy job catches up on what it skipped. After every entry, whoever could run is due.
+// Checks the invariants of a chain with one root job (I17), using only the log's events and the graph:
+// - The upstream runs of each run all cover the same root run.
+// - A join takes the newest such root run, once, and never goes back.
+// - A busy job catches up on the runs that it skipped.
+// - After every entry, each job that could run is due.
 
 import { KEPT } from "../../src/jobs/about.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
@@ -21,11 +23,11 @@ type Input = UpstreamSpec & { unused: Ended[] };
 type Job = { readonly id: string; readonly inputs: readonly Input[]; done: number; last: DueSpan; skippedFrom: number };
 
 export class ChainJudge {
-  /** Runs of joins that were checked. */
+  /** The number of join runs checked. */
   joinRuns = 0;
   private readonly state: State;
   private readonly graph: Graph;
-  /** By number; none of them is ever deleted. */
+  /** Keyed by job number, which is safe because these jobs are never deleted. */
   private readonly jobs = new Map<number, Job>();
   private readonly spans = new Map<number, DueSpan>();
   /** The execution numbers of the first job. */
@@ -36,7 +38,7 @@ export class ChainJudge {
     this.graph = graph;
   }
 
-  /** An entry was applied. `recordOf`: the history record of an event that ends an execution or a due time. */
+  /** Called after each entry. `recordOf` returns an event's history record, if it ends, skips or misses a run. */
   entry(events: readonly StoredEvent[], recordOf: (event: StoredEvent) => HistoryRow | undefined): void {
     if (events.some(({ type }) => type === "job.submitted")) this.findJobs();
     for (const event of events) {
@@ -106,7 +108,7 @@ export class ChainJudge {
     return { from: job.skippedFrom === 0 ? from : Math.min(from, job.skippedFrom), to };
   }
 
-  /** Tries every run of the first job, oldest first; 0 stands for runs by hand that follow none. */
+  /** Returns the root runs that this job is ready for, oldest first. 0 stands for manual runs that follow no root run. */
   private readyRuns({ inputs, done }: Job): number[] {
     if (inputs.length === 0 || inputs.some(({ unused }) => unused.length === 0)) return [];
     const runs = [0, ...this.firstRuns].filter((run) => inputs.length === 1 || run > done || done === 0);
@@ -131,7 +133,7 @@ export class ChainJudge {
     const bare = isJoin && isDue && end.to !== 0 ? input.unused.filter(({ to }) => to === 0) : [];
     const all = [...input.unused.filter(({ to }) => to !== 0), end].sort((one, other) => one.to - other.to);
     const kept: Ended[] = [];
-    // From the newest down: ends for the same run, and those beyond the limit, are folded into the newer one.
+    // Newest first. An outcome for the same root run, or one beyond the limit, is merged into the newer one.
     for (const each of all.toReversed()) {
       const newer = kept[0];
       const isFolded = newer !== undefined && (newer.to === each.to || kept.length === (isJoin ? limits.endsPerDependencyMax : 1));

@@ -1,10 +1,10 @@
-// Owns: what must hold of how far attempts say they got (I15): one that begins knows the newest checkpoint that an attempt before it was
-// told is saved, or a newer one, on whatever node, and never an older one.
+// Checks progress checkpoints (I15): on any node, an attempt starts with a checkpoint at least as new as the last one acknowledged to an
+// earlier attempt.
 
 import type { StartSeen } from "./face.ts";
 import { demand } from "./oracle.ts";
 
-/** The `n`th that the attempt with this token saved. */
+/** The `n`th checkpoint saved by the attempt with this token. */
 export type SavedHere = { readonly token: number; readonly n: number };
 
 const none: SavedHere = { token: 0, n: 0 };
@@ -14,10 +14,10 @@ export function isNewer(one: SavedHere, than: SavedHere): boolean {
 }
 
 export class Checkpoints {
-  /** By execution, what attempts were told is saved, and with what attempts began. */
+  /** Acknowledged checkpoints, by execution. `begun` holds the checkpoint that each attempt started with. */
   private readonly saved = new Map<number, SavedHere[]>();
   private readonly begun = new Map<number, StartSeen[]>();
-  /** Attempts that began with one. */
+  /** The number of attempts that started with a checkpoint. */
   handedOn = 0;
 
   started(seen: StartSeen): void {

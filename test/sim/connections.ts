@@ -1,5 +1,5 @@
-// Owns: simulated connections of workers that are no members: in order each way, slow, stalled, broken, or cut so that neither end hears of
-// it. The worker's end looks as a WebSocket does to worker/remote/connection.ts; the other end does what api/workers/websockets.ts does.
+// Simulated connections of remote workers. Delivery is ordered, but can be slow, stalled, broken or silently cut. The worker's end acts as
+// a WebSocket, and the server's end mimics api/workers/websockets.ts.
 
 import { EventEmitter } from "node:events";
 import { WebSocket } from "ws";
@@ -12,12 +12,12 @@ import type { Process, World } from "./world.ts";
 
 const CONNECTIONS = 2 ** 48 - 1;
 
-/** One direction. */
+/** One direction of a connection. */
 class Way {
   private newestMs = 0;
   private stalledUntilMs = 0;
 
-  /** What is sent before this time arrives after it. */
+  /** Holds all messages back until `untilMs`. */
   stall(untilMs: number): void {
     this.stalledUntilMs = untilMs;
   }
@@ -36,7 +36,7 @@ export class Connection {
   readonly socket: SimSocket;
   readonly up = new Way();
   readonly down = new Way();
-  /** Nothing arrives any more, and nobody is told. */
+  /** Drops all messages without notifying either end. */
   isCut = false;
   isAccepted = false;
   private isAttached = false;
@@ -80,14 +80,14 @@ export class Connection {
     this.look();
   }
 
-  /** Who is silent for long is cut off. */
+  /** Closes the connection if the worker has been silent for too long. */
   private look(): void {
     if (!this.isAccepted) return;
     if (this.world.nowMs - this.heardAtMs > limits.leaseLeaderMs) return this.ended();
     this.world.at(limits.workerBeatMs, () => this.look(), this.server);
   }
 
-  /** A frame of the worker. */
+  /** Handles a frame from the worker. */
   receive(data: Uint8Array): void {
     if (!this.isAccepted) return;
     this.heardAtMs = this.world.nowMs;
@@ -108,13 +108,13 @@ export class Connection {
     if (this.isAttached) this.tell({ kind: "gone", connection: this.id, isOver });
   }
 
-  /** The server's end is closed, and the other one hears of it. */
+  /** Closes the server's end and notifies the worker. */
   ended(): void {
     this.gone(false);
     this.toWorker(() => this.socket.closed());
   }
 
-  /** To the worker. */
+  /** Forwards a message to the worker. */
   pass(message: ToWorker): void {
     if (!this.isAccepted) return;
     if (message.kind === "welcome") return this.send({ kind: "welcome", clusterId: message.clusterId, servers: this.servers() });
@@ -131,7 +131,7 @@ export class Connection {
   }
 }
 
-/** As much of a WebSocket as a worker uses. */
+/** The subset of WebSocket that a worker uses. */
 export class SimSocket extends EventEmitter implements Socket {
   readyState: number = WebSocket.CONNECTING;
   private readonly connection: Connection;
@@ -163,7 +163,7 @@ export class SimSocket extends EventEmitter implements Socket {
     this.connection.toServer(() => this.connection.receive(data));
   }
 
-  /** For output, which nobody writes here. */
+  /** Only needed when sending job output, which simulated jobs don't produce. */
   ping(): void {}
 
   close(): void {

@@ -1,8 +1,9 @@
-// Jobs that are converted to run on every node and back, changed, redriven and deleted, in a namespace whose limit comes and goes, while
-// nodes are drained. The accounts are kept from events alone, by node; a run as a plain job counts for every node.
-// I25: no node has two runs for one due time, or more than `max_executions`; with overlap "skip", no plain run is beside a copy's.
-//      No run is made for a job that was deleted, and no scheduled run for a node that is away.
-//      A one-off job ends only when every member that has been up since its creation has a run or a record.
+// Converts jobs to every-node and back, and updates, redrives and deletes them, while the quota changes and nodes are drained. Runs are
+// counted per node from events alone; a run of the plain job counts for every node. I25 requires:
+// - No node runs a scheduled time twice, or exceeds `max_executions`.
+// - With overlap "skip", a plain run never overlaps a copy's run.
+// - A deleted job gets no run, and a drained or down node gets no scheduled run.
+// - A one-off job ends only when every member that has been up since its creation has a run or a record.
 
 import { nodeTag, splitCopyId } from "../../src/definition/copies.ts";
 import type { JobPatch, JobSpec } from "../../src/definition/spec.ts";
@@ -28,7 +29,7 @@ const ends = new Set(["execution.completed", "execution.failed", "execution.canc
 type Account = {
   readonly isOneOff: boolean;
   readonly createdAtMs: number;
-  /** Due times that became runs, by node. */
+  /** The scheduled times of each node's runs. */
   readonly runs: Map<string, number[]>;
   readonly recorded: Set<string>;
   /** The node of each scheduled run that has started and not ended. */
@@ -65,9 +66,9 @@ export class Conversions {
   private readonly state: State;
   private readonly accounts = new Map<string, Account>();
   private readonly names = new Map<string, string>();
-  /** Since when each node has had a session without a break. */
+  /** When each node's current uninterrupted session began. */
   private readonly upSinceMs = new Map<string, number>();
-  /** Nodes that are drained or down. A leader may plan a run before it has applied that, so the check allows a second. */
+  /** When each node was drained or went down. The check allows a second, because the leader may already have planned a run. */
   private readonly awaySinceMs = new Map<string, number>();
   private made = 0;
   private tidyRounds = 0;
@@ -80,13 +81,13 @@ export class Conversions {
     const up = nodes.filter(({ up: isUp, assembled }) => isUp && assembled !== undefined);
     const changes = isOver() ? this.tidying() : this.state.version < 4 ? [] : [this.next(world)];
     for (const change of up.length > 0 ? changes : []) world.pick(up).assembled?.replica.submit(change, undefined, 200, () => undefined);
-    // A drain may still be on its way when the faults end.
+    // Keep cleaning up for a while, because a drain may still be in flight when the faults stop.
     if (!isOver() || changes.length > 0 || this.tidyRounds++ < TIDY_ROUNDS) world.at(ASK_MS, () => this.begin(world, nodes, isOver));
   }
 
   private tidying(): Change[] {
     const drained = this.state.nodes.rows.filter(({ halt }) => halt !== undefined);
-    // A job or a redriven copy may wait for a member that was removed.
+    // Delete all remaining jobs, because a job or a redriven copy may be waiting for a removed member.
     const left = [...this.accounts].filter(([, { state }]) => state !== "deleted").map(([jobId]) => jobId);
     return [
       ...drained.map(({ id }): Change => ({ kind: "set", name: settingNames.nodeHalt(id), value: undefined, what: "drain" })),
@@ -100,7 +101,7 @@ export class Conversions {
     const [jobId, node] = [world.pick(live), world.pick(members)];
     const anyId = world.pick([...this.accounts.keys()].slice(-4));
     const update = (patch: JobPatch): Change => ({ kind: "update", jobId, patch });
-    // Left to chance, few jobs are converted between their first run and their last.
+    // Favor converting a job between its first and last run, which would rarely happen by chance.
     const { runs, isOneOff } = this.accounts.get(jobId) as Account;
     if (!isOneOff && runs.size === 1 && runs.has(PLAIN) && world.chance(0.7)) return update({ class: { everyNode: true } });
     const halt = { by: "operator", atMs: this.state.clockMs, reason: "" };
@@ -137,7 +138,6 @@ export class Conversions {
     return name;
   }
 
-  /** `isByHand`: whether an execution is a redrive. */
   event(event: StoredEvent, isByHand: (sequence: number) => boolean): void {
     const { type, atMs, sequence } = event;
     const named = this.state.nodes.number(event.node)?.id ?? "";
@@ -176,7 +176,7 @@ export class Conversions {
     }
   }
 
-  /** An entry was applied. */
+  /** Called after each entry is applied. */
   entry(): void {
     const { nodes, clockMs } = this.state;
     for (const { id, session, halt } of nodes.rows) {

@@ -1,4 +1,4 @@
-// A whole simulated cluster under a load that never lets up, judged by I18: who waits for a busy key or a whole node starts, whoever leads.
+// Checks I18 in a simulated cluster under constant load: a run that waits for a busy key or a whole node starts, despite failovers.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

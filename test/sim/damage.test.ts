@@ -1,4 +1,4 @@
-// Owns: the damages that the simulator does, tried by themselves: each must take what an open can miss, or a run demands too much.
+// Tests the simulator's disk damage in isolation. It must be detectable on open, or the simulation would expect the impossible.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

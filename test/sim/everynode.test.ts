@@ -1,4 +1,4 @@
-// Three members and ten workers that come, go and die amid drawn faults, while jobs run on every node (I23 and I24 in everynode.ts).
+// Simulates every-node jobs on three members and ten workers that join, leave and die under random faults (I23, I24).
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,7 +1,7 @@
-// Jobs that run on every node in a simulated cluster, and what must hold of them (H26), worked out from the events of the reference.
-// I23: each due time has at most one run or missed run on a node, and exactly one if the node was there or is a member that was once.
-//      A copy starts only on its node, and has its parent's definition after every entry.
-// I24: an at-boot job is due once for each boot of a worker, and never for a restart.
+// Drives every-node jobs in a simulated cluster, and checks their invariants (H26) from the reference state's events.
+// I23: each scheduled time has at most one run or missed run per node, and exactly one if the node was up or is a member that has been up
+// before. A copy starts only on its node, and has its parent's definition after every entry.
+// I24: an at-boot job is due once for each boot of a worker, and never for a process restart.
 
 import { copyId, nodeTag, splitCopyId } from "../../src/definition/copies.ts";
 import type { JobSpec } from "../../src/definition/spec.ts";
@@ -21,7 +21,7 @@ const TIMED = "everywhere";
 const BOOTED = "booted";
 const EVERY_MS = 3_000;
 const ASK_MS = 900;
-/** Members and workers, also those that join later. */
+/** Name tags for all members and workers, including those that join later. */
 const tags = Array.from({ length: 12 }, (_, at) => [nodeTag(`n${at + 1}`), nodeTag(`w${at + 1}`)]).flat();
 
 function specFor(schedule: JobSpec["schedule"], policy: "skip" | "fire_once"): JobSpec {
@@ -54,10 +54,10 @@ export class EveryNode {
   readonly counts = { runs: 0, missed: 0, dropped: 0, boots: 0, required: 0 };
   private readonly state: State;
   private readonly machines = new Map<string, Machine>();
-  /** While the timed job was there and not paused. */
+  /** The periods in which the recurring job existed and wasn't paused. */
   private readonly active: Span[] = [];
   private readonly names = new Map<string, string>();
-  /** Then a node may have had to wait for its copy. */
+  /** Whether the job table was ever nearly full, in which case a node may have had to wait for its copy. */
   private wasFull = false;
   /** Whether a job has changed in this entry. */
   private hasChanged = false;
@@ -66,7 +66,7 @@ export class EveryNode {
     this.state = state;
   }
 
-  /** Makes both jobs, and then changes the timed one now and then. */
+  /** Creates both jobs, then occasionally changes the recurring one. */
   begin(world: World, nodes: readonly SimNode[], isOver: () => boolean): void {
     if (isOver()) return;
     const up = nodes.filter(({ up: isUp, assembled }) => isUp && assembled !== undefined);
@@ -122,7 +122,7 @@ export class EveryNode {
     if (type === "job.cancelled") {
       this.counts.dropped++;
       demand((this.state.nodes.find(name)?.session ?? 0) === 0 || there.at(-1)?.fromMs === atMs, "I23", `${name} is up and lost its copy`);
-      // A member that was removed.
+      // A member loses its copy when it is removed, and is owed no more runs.
       close(there, atMs);
     }
     if (type !== "execution.queued" && type !== "execution.missed" && type !== "execution.skipped") return;
@@ -134,7 +134,7 @@ export class EveryNode {
     }
   }
 
-  /** An entry was applied. */
+  /** Called after each entry is applied. */
   entry(): void {
     const { state } = this;
     const { everyNode, jobs, nodes } = state;
@@ -149,7 +149,7 @@ export class EveryNode {
       const machine = this.machine(id);
       if (worker === undefined || worker.offer.bootId === machine.bootId) continue;
       machine.bootId = worker.offer.bootId;
-      // A boot for which the run of the one before is still due shares that run.
+      // If the previous boot's run is still due, this boot shares it.
       const copy = findJob(state, copyId(BOOTED, id));
       if (findJob(state, BOOTED) !== 0 && (copy === 0 || jobs.dueAtMs[copy] === 0 || machine.boots === machine.bootRuns)) machine.boots++;
     }
@@ -163,13 +163,13 @@ export class EveryNode {
     const firstMs = (Math.floor(this.active[0].fromMs / EVERY_MS) + 1) * EVERY_MS;
     for (const [name, { there, records, boots, bootRuns }] of this.machines) {
       for (let dueMs = firstMs; dueMs <= untilMs; dueMs += EVERY_MS) {
-        // A member that is down when the job is made gets its copy from the leader, a little later.
+        // A member that is down when the job is created gets its copy from the leader a little later.
         const isOwed = within(this.active, dueMs) && within(there, dueMs) && (name.startsWith("w") || dueMs >= Math.min(...records));
         demand(!isOwed || records.has(dueMs), "I23", `${name} has no record for ${dueMs}`);
         this.counts.required += Number(isOwed);
       }
       this.counts.boots += boots;
-      // Its job may have been made later in the entry that told of the boot.
+      // Allow one run fewer if the job was created in the same entry that reported the boot.
       demand(bootRuns >= boots - Number(this.bootedWithJob(name)), "I24", `${name} has ${bootRuns} runs for ${boots} boots`);
     }
   }

@@ -1,5 +1,4 @@
-// How soon a killed leader is replaced, and what must not replace a leader that lives (H24). Whole clusters in simulated time, under the
-// same judge as every simulated run.
+// Tests how quickly a killed leader is replaced, and that a live one isn't (H24), in simulated clusters with all invariant checks.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -61,7 +60,7 @@ class Cluster extends Simulation {
       },
     } = this;
     const before = state.lastSequence;
-    // Two, because the simulated face gives back an attempt now and then.
+    // Create two jobs, because the simulated executor occasionally declines an attempt.
     for (const n of [1, 2]) this.submit({ kind: "create", jobId: `job-${before + n}`, spec: spec(at(Math.floor(world.wallMs) + 102)) });
     await this.wait(90);
     for (const { id } of this.followers) if (world.chance(0.4)) this.network.link(head.id, id).cutUntilMs = world.nowMs + 10;
@@ -110,7 +109,7 @@ test("a forwarder that ends while the leader lives costs one election, and the o
 });
 
 // oxfmt-ignore
-/** What leaves the leader in office, and whether some node is right to suspect it. */
+/** Disturbances that must not depose the leader, and whether a node has reason to suspect that it exited. */
 const harmless: readonly (readonly [name: string, isSuspected: boolean, disturb: (cluster: Cluster) => void])[] = [
   ["busy machines whose links break", false, (cluster): void => {
     for (const node of cluster.nodes) node.slow(0.3);

@@ -1,4 +1,4 @@
-// I21: a finished one-shot has ended for everybody who asks, and only waits for its cold row.
+// I21: every query sees a finished one-off job as ended, even though it hasn't been archived yet.
 
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import type { State } from "../../src/jobs/state.ts";

@@ -1,7 +1,8 @@
-// Owns: what must hold of what follows executions (I13): each run of a job names for every one before it an end that counts and that no
-// earlier run has named, and at rest nobody has all that it waits for and is idle (of joins: chainjudge.ts); a job is a dead letter just
-// while its newest execution failed and nobody has decided about that; and each failure is in exactly one place: a completed message of the
-// alert, a live one, or waiting for one that is due. Worked out anew from the records of the log.
+// Checks dependencies, dead letters and alerts (I13), recomputed from the log's records:
+// - Each run refers to one qualifying run of every upstream job, which no earlier run has used.
+// - At the end, no job is idle although its dependencies are met. chainjudge.ts checks joins.
+// - A job is a dead letter exactly while its latest run has failed and hasn't been handled.
+// - Each failure is in exactly one place: a delivered alert message, a live one, or waiting for one that is due.
 
 import { countOf, KEPT, type News } from "../../src/jobs/about.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
@@ -20,11 +21,11 @@ import { demand } from "./oracle.ts";
 export const ALERT = "watch";
 
 type End = { readonly ordinal: number; readonly how: string };
-/** `usedUpTo`: the newest record when it was made, or last used its ends. */
+/** `usedUpTo` is the latest history ordinal when the job was created or last consumed its upstream runs. */
 type Follower = { readonly upstreams: readonly UpstreamSpec[]; readonly named: Set<number>; usedUpTo: number; isJoin: boolean };
 
 const failures = new Set(["failed", "unknown"]);
-/** By what is waited for: which ends count. */
+/** The outcomes that satisfy each dependency condition. */
 export const counting: Readonly<Record<UpstreamSpec["on"], ReadonlySet<string>>> = {
   success: new Set(["completed"]),
   failure: failures,
@@ -33,7 +34,7 @@ export const counting: Readonly<Record<UpstreamSpec["on"], ReadonlySet<string>>>
 
 const endsOne = new Set<string>(endings.map((name) => `execution.${name}`));
 
-/** Finds the history record of an event that ends an execution or a due time, among those of one entry. */
+/** Pairs one entry's terminal execution events with their history records, and returns a lookup function. */
 export function recordsByEvent(
   events: readonly StoredEvent[],
   records: readonly HistoryRow[],
@@ -49,13 +50,13 @@ export class Followers {
   private readonly newest = new Map<string, End & { readonly sequence: number }>();
   private readonly ends = new Map<number, { readonly jobId: string; readonly how: string }>();
   private readonly followers = new Map<string, Follower>();
-  /** Jobs that are deleted, by id, and rows whose job was, since an id can be used again. */
+  /** Deleted jobs, tracked both by id and by row, because ids can be reused. */
   private readonly deleted = new Set<string>();
   private readonly deletedRows = new Set<string>();
   private newestOrdinal = 0;
   private failed = 0;
   private delivered = 0;
-  /** The failed executions that delivered messages have named. */
+  /** The failed executions listed in delivered messages. */
   private readonly named = new Set<string>();
   /** Live messages of the alert, by sequence. */
   private readonly messages = new Map<number, News>();
@@ -65,7 +66,7 @@ export class Followers {
     this.state = state;
   }
 
-  /** Of an entry that was just applied, in order; `record` belongs to an event that ends an execution or a due time. */
+  /** Called for each event of an applied entry, in order. Terminal execution events come with their `record`. */
   event(event: StoredEvent, record: HistoryRow | undefined): void {
     const who = `${event.job}:${event.generation}`;
     if (event.type === "job.submitted") this.made(who, event);
@@ -132,10 +133,10 @@ export class Followers {
     this.messageEnded(sequence, how);
     const isFailure = failures.has(how);
     const follower = this.followers.get(jobId);
-    // Of an earlier job with the id of one that is there.
+    // This run belongs to a deleted job whose id has since been reused.
     if (isDeleted && !this.deleted.has(jobId)) return;
     if (sequence !== 0 || isFailure) this.newest.set(jobId, { ordinal, how, sequence });
-    // What made it due is used up with a due time that became no execution.
+    // A skipped or missed run also consumes the upstream runs that made it due.
     else if (follower !== undefined) follower.usedUpTo = ordinal;
     if (isFailure && this.isWatched && jobId !== ALERT && !isDeleted) this.failed++;
   }

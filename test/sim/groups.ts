@@ -1,5 +1,5 @@
-// Mapped groups and company logins in the simulator. I29: after every entry, each company user has exactly the grants of their groups.
-// The judge compares every replica with the reference, so that also holds after restarts and installed snapshots.
+// Simulates group mappings and OIDC logins. I29: after every entry, each OIDC user has exactly the grants of their groups. Every replica is
+// compared with the reference, so this also holds after restarts and snapshot installs.
 
 import { rowNameOfGroup } from "../../src/jobs/companygroups.ts";
 import type { State } from "../../src/jobs/state.ts";
@@ -11,7 +11,7 @@ import type { World } from "./world.ts";
 const GROUPS = ["data", "ops"] as const;
 const GRANTS = ["admin@*", "admin@reports", "viewer@*"] as const;
 
-/** A mapping, a login or a removal, made from one node's state, which may be outdated. A login brings grants that mustn't count. */
+/** Returns a random mapping, login or removal, based on a node's possibly stale state. A login's own grants must be ignored. */
 export function groupChange(world: World, state: State | undefined): Change {
   const [grants, person] = [[world.pick(GRANTS)], world.pick(["anna", "ben"])];
   const value: PrincipalFields = world.chance(0.6)

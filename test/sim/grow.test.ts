@@ -1,5 +1,5 @@
-// Owns: plays of a simulated cluster that grows (H2c): who may hold it back, who stops for lack of room, and growing amid faults.
-// In every seed the nodes have different room (node.ts), and the reference checks the limit after each entry (reference.ts).
+// Tests raising the job limit in a simulated cluster (H2c): members that block it, nodes that stop for lack of capacity, and faults. The
+// random simulations also give nodes different capacities, and check the limit after each entry.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -16,7 +16,7 @@ const grow = { kind: "grow", jobs: ROOM_MIN } as const;
 const TOO_LITTLE = ROOM_MIN - 1;
 const stops = { code: "config", message: /Set storage\.job_capacity to at least 80/ };
 
-/** Three nodes without faults or callers, of which n1 leads. */
+/** Starts three nodes without faults or clients, with n1 as the leader. */
 async function begun(prepare: (nodes: [SimNode, SimNode, SimNode]) => void = () => undefined): Promise<Simulation> {
   const simulation = new Simulation({ seed: 7, nodes: 3, faults: [] });
   simulation.callers.stop();
@@ -35,7 +35,7 @@ function nodeOf({ nodes }: Simulation, id: string): SimNode {
   return nodes.find((node) => node.id === id) as SimNode;
 }
 
-/** The status of the answer, or the message of the refusal. */
+/** Submits a change at a node. Returns the reply's status or the error message. */
 async function ask(simulation: Simulation, id: string, change: Change | Order): Promise<string> {
   let answer = "nothing";
   nodeOf(simulation, id).assembled?.replica.submit(change, undefined, 0, (outcome) => {
@@ -49,7 +49,7 @@ function limitsOf({ nodes }: Simulation): (number | undefined)[] {
   return nodes.map(({ assembled }) => assembled?.replica.state.jobsMax);
 }
 
-/** A node that was added through the operator, so that the judge expects it. */
+/** Adds a node, and registers the request so that the membership checker expects it. */
 async function join(simulation: Simulation, jobRoom: number, as: "voter" | "learner"): Promise<SimNode> {
   const node = simulation.newcomer();
   node.jobRoom = jobRoom;
@@ -115,7 +115,7 @@ test("H2c: a node that joins with too little room gets no vote until it has enou
   const ends: Error[] = [];
   simulation.mayEnd = (error) => ends.push(error) > 0;
   const n4 = await join(simulation, TOO_LITTLE, "voter");
-  // While it loads, it already acknowledges entries: it looks caught up before it learns the limit.
+  // A loading node already acknowledges entries, so it looks caught up before it learns the limit.
   n4.disk.loadMs = 3_000;
   simulation.crash(n4, 10);
   await pass(simulation, 8_000);

@@ -1,5 +1,5 @@
-// Owns: operations on many jobs in a simulated cluster, and what must hold of them (I16): each job that is selected is changed once,
-// whoever leads meanwhile, and at the end none is left out. Seen by the events of the reference. Their jobs are touched by nobody else.
+// Runs bulk operations in a simulated cluster, and checks I16 from the reference state's events: each selected job is changed exactly once,
+// despite failovers. Nothing else touches these jobs.
 
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import { BulkWriter } from "../../src/jobs/bulk.ts";
@@ -16,12 +16,12 @@ import type { World } from "./world.ts";
 
 const PREFIX = "mass-";
 const JOBS = 8;
-/** So slow that leaders change in the midst of it. */
+/** Slow enough for the leader to change during an operation. */
 const PER_SECOND = 10;
 const ASK_MS = 700;
-/** So seldom that some of it falls into a pause. */
+/** Chosen so that some scheduled times fall within a pause. */
 const DUE_MS = 5_000;
-/** No definition is written for them. */
+/** Bulk pause and resume don't rewrite the definition, so the revision stays at 1. */
 const FIRST_REVISION = 1;
 
 // oxfmt-ignore
@@ -36,7 +36,7 @@ const spec: JobSpec = {
 };
 
 export class ManyJobs {
-  /** Operations that came to their end. */
+  /** The number of finished operations. */
   ended = 0;
   private readonly state: State;
   private readonly changed = new Map<number, Set<number>>();
@@ -47,7 +47,7 @@ export class ManyJobs {
     this.state = state;
   }
 
-  /** Asks for one after the other, at any node; what is not answered is asked again with the same key. */
+  /** Submits operations one at a time to random nodes. Unanswered requests are retried with the same idempotency key. */
   begin(world: World, nodes: readonly SimNode[], isOver: () => boolean): void {
     if (isOver()) return;
     const up = nodes.filter(({ up: isUp, assembled }) => isUp && assembled !== undefined);
@@ -82,7 +82,7 @@ export class ManyJobs {
     this.changed.set(number, changed.add(job));
   }
 
-  /** An entry was applied. */
+  /** Called after each entry is applied. */
   entry(): void {
     for (const operation of this.state.operations.rows.values()) {
       if (operation.endedAtMs === 0 || this.seen.has(operation.number)) continue;

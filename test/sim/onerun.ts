@@ -1,6 +1,6 @@
-// One run that differs, in a simulated cluster. Two jobs are skipped, triggered, paused and redriven at any node, and must keep:
-//   I25  a due time is skipped on request exactly if a skip for it stands in the log, and no range swallows it
-//   I26  an interval from the end has no due time while a run is live, and else exactly one, an interval after it last started counting
+// Skips, triggers, pauses and redrives two jobs through random nodes of a simulated cluster, and checks:
+// I25: a run is skipped on request exactly if the log has a skip for it, and no range record absorbs it.
+// I26: an after-end job isn't scheduled while a run is live. Otherwise it is due exactly one interval after the interval last restarted.
 
 import type { ClassSpec, JobSpec, WhenSpec } from "../../src/definition/spec.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
@@ -19,7 +19,7 @@ const FIXED = "one-fixed";
 const AFTER_END = "one-after-end";
 const EVERY_MS = 1_500;
 const ACTION_GAP_MS = 900;
-/** Of the seeds. The others stay what they are without these jobs. */
+/** The fraction of seeds that get these jobs. The other seeds are unaffected. */
 const SHARE = 0.2;
 const SKIPPED = endings.indexOf("skipped");
 
@@ -81,7 +81,7 @@ export class OneRun {
     return pick(random, [...skips, ...others, { kind: "trigger", jobId, inputs: { n: "1" } }]);
   }
 
-  /** An entry was applied, with these events and records. */
+  /** Called after each entry is applied, with its events and history records. */
   entry(events: readonly StoredEvent[], records: readonly HistoryRow[]): void {
     const { state } = this;
     if (state.afterEndSchedules > 0) this.checkInterval(findJob(state, AFTER_END), events, records);
@@ -95,7 +95,7 @@ export class OneRun {
     this.standing = state.skips.of(job).map(({ atMs }) => atMs);
   }
 
-  /** A skip is for a time after its entry, so no entry holds both a skip or its undoing and that time's record. */
+  /** Skips are always for future times, so a skip or its undo never shares an entry with that time's record. */
   private checkRecord({ scheduledAtMs: fromMs, rangeToMs: toMs, ending, note }: HistoryRow): void {
     const isAsked = this.standing.some((atMs) => atMs >= fromMs && atMs <= toMs);
     const isSkip = ending === SKIPPED && isSkipNote(note) && fromMs === toMs;
@@ -109,7 +109,7 @@ export class OneRun {
     const [dueMs, before] = [jobs.dueAtMs[job] as number, this.dueMs];
     this.dueMs = dueMs;
     const told = `${AFTER_END} is due at ${dueMs}, at ${clockMs} with ${jobs.liveCount[job]} live; before it was ${before}`;
-    // A redrive leaves a due time that has passed, which still needs its record.
+    // A redrive keeps an overdue scheduled time, because that time still needs a history record.
     const isOwed = dueMs === before && dueMs !== 0 && dueMs <= clockMs;
     if (!jobs.enabled(job) || jobs.liveCount[job] !== 0) return demand(dueMs === 0 || isOwed, "I26", told);
     const hasRecord = records.some((record) => record.job === job);

@@ -1,5 +1,5 @@
-// Owns: what must hold of limits (I10, I12): at no start are there more in a job, with a key, in a queue or within a rate than they allow,
-// nothing starts where somebody stopped it, and what the state counts is what its rows say after every entry. Counted here from the rows.
+// Checks limits by recounting the rows (I10, I12). No start exceeds a job, key, queue or rate limit, nothing starts while paused or on a
+// drained node, and the state's counters match its rows after every entry.
 
 import { ownMax } from "../../src/definition/spec.ts";
 import { ignoring, type State } from "../../src/jobs/state.ts";
@@ -11,14 +11,14 @@ type Starts = { readonly rate: Rate; readonly atMs: number[] };
 
 export class Places {
   private readonly state: State;
-  /** By queue, while its rate is the same. */
+  /** Start times by queue, reset whenever the queue's rate limit changes. */
   private readonly starts = new Map<string, Starts>();
 
   private constructor(state: State) {
     this.state = state;
   }
 
-  /** Every start that is applied to this state is looked at. */
+  /** Checks every start that is applied to this state. */
   static watch(state: State, turns: Turns): void {
     const places = new Places(state);
     const started = (slot: number): void => {
@@ -67,7 +67,7 @@ export class Places {
   }
 }
 
-/** Of any replica, after entries and restarts alike. */
+/** Checks a replica's queue and key counters against its rows. Must hold after entries and after restarts. */
 export function groupsAgree(state: State, where: string): void {
   const queues = new Map<string, number>();
   const keys = new Map<string, number>();

@@ -1,6 +1,6 @@
-// Owns: workers that are no members, beside a simulated cluster: the real Attachment and MemberLine (src/worker/remote) on a simulated
-// process, clock and connection. What becomes of them is drawn here too: they are killed, paused, cut off, stopped in order and restarted
-// under the same name, also while another process still has it. What they start, the judge of the whole run sees.
+// Simulated remote workers: the real `Attachment` and `MemberLine` on a fake process, clock and connection. They are randomly killed,
+// paused, cut off, stopped cleanly and restarted, sometimes while another process still has their name. Every start is reported to the
+// invariant checker.
 
 import { limits } from "../../src/limits.ts";
 import { Attachment } from "../../src/worker/remote/attachment.ts";
@@ -19,11 +19,11 @@ import { Process, type World } from "./world.ts";
 
 const GRACE_MS = 2_000;
 const LOOK_MS = 50;
-/** So long after the storm the last machine is back. */
+/** All workers are reachable again this long after the faults stop. */
 const AWAY_MS = 25_000;
 const offer = { types: ["noop"], namespaces: [], version: "sim", cpuMilli: 1_000, memoryMib: 1_000 };
 
-/** What workers know of the simulation. */
+/** The parts of the simulation that workers use. */
 export type Around = {
   readonly world: World;
   readonly nodes: readonly SimNode[];
@@ -38,7 +38,7 @@ export type Around = {
 
 type Dialled = (connection: Connection) => void;
 
-/** One process. */
+/** One worker process. */
 class SimWorker {
   readonly id: string;
   readonly process: Process;
@@ -46,7 +46,7 @@ class SimWorker {
   readonly simFace: SimFace;
   readonly birth: number;
   connection: Connection | undefined;
-  /** Its machine reaches nobody meanwhile, and nobody hears of that. */
+  /** During this period, the worker's machine is silently cut off from the network. */
   awayFromMs = 0;
   awayUntilMs = 0;
   private readonly line: MemberLine;
@@ -131,7 +131,7 @@ class SimWorker {
     this.awayUntilMs = Math.min(this.awayUntilMs, byMs);
   }
 
-  /** All members that it knew may have been replaced: the names that it was given lead to those that there are. */
+  /** Gives the worker the current members, as DNS would, because all those it knew may have been replaced. */
   findMembers(): void {
     this.line.learn(this.around.nodes.map(({ id }) => `${id}:2`));
   }
@@ -140,14 +140,14 @@ class SimWorker {
     return this.simFace.holds(sequence, token);
   }
 
-  /** `isPower`: no system closes its connection. */
+  /** `isPower` simulates a power cut, where the OS doesn't close the connection. */
   kill(isPower: boolean): void {
     this.process.alive = false;
     if (isPower && this.connection) this.connection.isCut = true;
     else this.connection?.socket.close();
   }
 
-  /** Takes nothing new, waits for what runs, says that it goes, and is gone. */
+  /** Shuts down gracefully: stops taking work, waits for running attempts, sends "bye", then calls `gone`. */
   leave(gone: () => void): void {
     const { world } = this.around;
     this.attachment.leave();
@@ -164,7 +164,7 @@ class SimWorker {
 
 export class Remotes {
   readonly names: readonly string[];
-  /** All processes that live, of one name several at times. */
+  /** All live worker processes. Several may share a name. */
   private workers: SimWorker[] = [];
   private readonly connections = new Map<number, Connection>();
   private readonly around: Around;
@@ -191,11 +191,11 @@ export class Remotes {
     const bootId = `${name}-${this.boots.get(name) ?? 0}`;
     const worker = new SimWorker(name, bootId, this.around, (connection) => void this.connections.set(connection.id, connection));
     this.workers.push(worker);
-    // A process that began to leave during the storm may be replaced long after it.
+    // A process that began to leave during the faults may be replaced long after they stop.
     if (!this.around.storming) worker.findMembers();
   }
 
-  /** Another process has the name soon, at times while this one has not ended. */
+  /** Ends the worker and soon starts another under its name, sometimes before the old one is gone. */
   private end(worker: SimWorker, end: () => void): void {
     const { world } = this.around;
     end();
@@ -240,7 +240,7 @@ export class Remotes {
     kinds[kind]();
   }
 
-  /** Everything works again, and each name is that of one process. */
+  /** Ends all faults, and leaves exactly one process per name. */
   calm(): void {
     const { nowMs } = this.around.world;
     const names = new Set<string>();
@@ -257,7 +257,7 @@ export class Remotes {
     for (const worker of this.workers) worker.findMembers();
   }
 
-  /** What the member of a node says. */
+  /** Delivers a node's messages to its workers. */
   pass(node: SimNode, messages: readonly ToWorker[]): void {
     for (const message of messages) {
       const connection = this.connections.get(message.connection);
@@ -265,7 +265,7 @@ export class Remotes {
     }
   }
 
-  /** Its system may tell those who were connected, or not. */
+  /** Each connection of the dead node is either closed by its OS or silently cut. */
   nodeDied(process: Process): void {
     const { world } = this.around;
     for (const [id, connection] of this.connections) {
@@ -285,7 +285,7 @@ export class Remotes {
     return this.workers.every(({ attachment }) => attachment.isAttached);
   }
 
-  /** At the end all are attached, and have nothing that the cluster does not know. */
+  /** Final check: every worker is attached, and has no backlog of unconfirmed results. */
   finished(): void {
     this.calling.finished();
     if (this.silences.seen.size > 0) this.around.note("starts that never arrived");

@@ -1,4 +1,4 @@
-// I30: each revision that a job keeps is exactly what the job was then, and it keeps as many as it should, but no more (H23e).
+// I30: each stored revision matches the job as it was then, and exactly the right number of revisions is kept (H23e).
 
 import { keptRevisions, specOfRevision } from "../../src/api/revisions/history.ts";
 import { specText } from "../../src/definition/stored.ts";
@@ -13,7 +13,7 @@ const textOf = (spec: JobSpec): string => specText({ ...spec, paused: false });
 
 export class Revisions {
   private readonly state: State;
-  /** By job and revision: what it was at the end of an entry, since revisions are kept. */
+  /** The definition after each entry, by job and revision. Only tracked from state version 3, which added revisions. */
   private readonly seen = new Map<string, Map<number, string>>();
 
   constructor(state: State) {

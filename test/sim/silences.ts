@@ -1,5 +1,5 @@
-// Owns: what must become of starts that were sent to a worker when it could not be reached any more: others have them soon, though what
-// runs there is left alone for longer (H6m). The leader has to know what reached it: such a start is one of its own.
+// Checks that starts sent to an unreachable worker are reassigned quickly, although its running attempts get more time (H6m). Only the
+// current leader's own starts count, because it must know which ones arrived.
 
 import { limits } from "../../src/limits.ts";
 import { demand } from "./oracle.ts";
@@ -8,9 +8,9 @@ import type { Judge } from "./judge.ts";
 import type { World } from "./world.ts";
 
 const LOOK_MS = 500;
-/** Until an entry of a new leader is applied everywhere. */
+/** Time for a new leader's first entry to be applied everywhere. */
 const SETTLED_MS = 1_000;
-/** For what was still on its way, and for the entry that takes them back. */
+/** Allows for messages still in flight, and for the entry that revokes the starts. */
 const SLACK_MS = 5_000;
 
 type Around = { readonly world: World; readonly judge: Judge; leader(): SimNode | undefined };
@@ -22,13 +22,13 @@ export type Away = {
 };
 
 export class Silences {
-  /** How many starts were taken for unreached, by their tokens. */
+  /** The tokens of starts that never reached their worker. */
   readonly seen = new Set<number>();
   private readonly around: Around;
   private readonly away: () => readonly Away[];
   private leader = "";
   private sinceMs = 0;
-  /** The newest token when this leader had settled: those after it are its own. */
+  /** The latest token once the current leader had settled. All later tokens were issued by this leader. */
   private firstToken = Number.POSITIVE_INFINITY;
 
   constructor(around: Around, away: () => readonly Away[]) {

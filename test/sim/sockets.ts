@@ -1,7 +1,6 @@
-// Owns: the connections between simulated nodes, as src/net sees them: they open and close, and dials succeed or fail. The real ExitWatch
-// draws its conclusions from that. Frames are network.ts's.
-// (I19) A node asks for pre-votes before its leader has been silent for an election timeout only with evidence of its own. Evidence is
-//       about a dead process, or about one whose connections have all closed and whose address refuses new ones.
+// Simulates connections between nodes opening, closing and failing, and feeds that to the real `ExitWatch`. network.ts carries the frames.
+// (I19) A node requests pre-votes before the election timeout only if it has its own evidence that the leader exited. Either the process is
+//       dead, or all its connections have closed and its address refuses new ones.
 
 import { limits } from "../../src/limits.ts";
 import { ExitWatch } from "../../src/net/exits.ts";
@@ -16,7 +15,7 @@ export type Exit = "killed" | "killed behind a proxy" | "vanished";
 export type DialFailure = "ECONNREFUSED" | "ECONNRESET" | "ETIMEDOUT" | "EHOSTUNREACH";
 
 type Connection = { readonly from: Endpoint; readonly to: Endpoint };
-/** The last frame of a leader, and whether evidence of its exit has come since. */
+/** The last frame received from a leader, and whether there has been evidence of its exit since. */
 type Word = { readonly raft: Raft; readonly leader: string; readonly term: number; readonly atMs: number; isDoubted: boolean };
 
 /** One process, and what it knows of its peers, by their ids. */
@@ -85,7 +84,7 @@ export class Sockets {
     if (connection) this.closeAfter(connection, 0);
   }
 
-  /** Something between them ends that connection, and makes new ones fail for a while. */
+  /** Simulates a middlebox that drops the connection and fails new ones for `forMs`. */
   reject(from: SimNode, to: SimNode, failure: DialFailure, forMs: number): void {
     const untilMs = this.world.nowMs + forMs;
     const link = this.stage.network.link(from.id, to.id);
@@ -94,14 +93,14 @@ export class Sockets {
     this.close(from, to);
   }
 
-  /** An append or a heartbeat of this term was handed to the node. */
+  /** Called when the node receives an append or a heartbeat. */
   heard(node: SimNode, leader: string, term: number, atMs: number): void {
     const own = this.endpoints.get(node.id);
     const raft = node.voting?.voter.raft;
     if (own && raft?.status().term === term) own.word = { raft, leader, term, atMs: own.process.monotonicMs(atMs), isDoubted: false };
   }
 
-  /** The node asks for a pre-vote (I19). */
+  /** Checks I19 when the node requests a pre-vote. */
   asks(node: SimNode): void {
     const own = this.endpoints.get(node.id);
     const word = own?.word;
@@ -145,7 +144,7 @@ export class Sockets {
   private answered(own: Endpoint, peer: string): void {
     const other = this.endpoints.get(peer) as Endpoint;
     const code = this.failureOf(own.node.id, peer);
-    // The machine of a stopped process accepts the connection, and the handshake waits.
+    // If the process is suspended, its OS accepts the connection but the handshake stalls.
     const stoppedMs = other.process.pausedUntilMs - this.world.nowMs;
     if (code === undefined && stoppedMs > 0) return void this.world.at(stoppedMs, () => this.answered(own, peer), own.process);
     own.dialing.delete(peer);
@@ -164,7 +163,7 @@ export class Sockets {
     this.dial(to, from.node.id);
   }
 
-  /** A newer process ends the connections with the older one. */
+  /** Connecting to a peer's new process closes the connections to its old one. */
   private meet(own: Endpoint, other: Endpoint): void {
     const { id } = other.node;
     if ((own.met.get(id) ?? other) !== other) {

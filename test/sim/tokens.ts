@@ -1,5 +1,4 @@
-// Owns: what must hold of those who ask (I14): behind the entry that takes a token away nothing that it asked for is done, whichever node
-// was asked, and each change that was done has its record. Seen by the audit log of the reference.
+// Checks I14 from the reference audit log: no change by a token is applied after its revocation, on any node, and every change is audited.
 
 import { utf8Text } from "../../src/base/bytes.ts";
 import type { State } from "../../src/jobs/state.ts";
@@ -12,7 +11,7 @@ export class Tokens {
   private readonly state: State;
   private readonly seen: Record<Book, number> = { access: 0, work: 0 };
   private readonly last: Record<Book, string> = { access: "", work: "" };
-  /** By name: when they were taken away. */
+  /** The log index at which each token was revoked, by name. */
   private readonly gone = new Map<string, number>();
   done = 0;
 
@@ -20,7 +19,7 @@ export class Tokens {
     this.state = state;
   }
 
-  /** An entry was applied. */
+  /** Called after each entry is applied. */
   entry(index: number): void {
     for (const record of [...this.fresh("work"), ...this.fresh("access")]) {
       const { principal, action, target = "" } = record;

@@ -1,5 +1,5 @@
-// Owns: the bound on how many later runs go first (I18, docs/sharing.md), counted from the rows at each start.
-// It holds for the oldest run that waits for a key, or for the one node that can run it, while it lacks nothing else.
+// Checks the limit on how many later runs may overtake a waiting run (I18, docs/sharing.md). It applies to the oldest run that is blocked
+// only by a key, or by the one node that can run it.
 
 import { hasRoom, isFull, runsMost, sharedObstacle } from "../../src/jobs/apply/admission.ts";
 import type { State } from "../../src/jobs/state.ts";
@@ -14,11 +14,11 @@ import { demand } from "./oracle.ts";
 export type Waiter = { readonly name: string; readonly sinceMs: number; readonly shared: ShardClass };
 type Oldest = Waiter & { readonly firstAtMs: number; overtakes: number };
 
-/** The leader looks ten times a second, and what it has proposed by then still starts. */
+/** The leader checks claims ten times a second, and runs that it has already proposed still start. */
 const LOOK_MS = 1_500;
 const IN_FLIGHT_MAX = 4;
 
-/** Those that are due and could start if nothing else ran, oldest first. */
+/** Returns the due runs that could start if nothing else were running, oldest first. */
 export function waitersIn(state: State): Waiter[] {
   const { jobs, live, clockMs } = state;
   const waiters: Waiter[] = [];
@@ -43,19 +43,19 @@ export class Turns {
   /** Later starts that were counted against the bound. */
   counted = 0;
   private readonly state: State;
-  /** By key, or by node. */
+  /** The oldest waiter for each key or node. */
   private oldest = new Map<object, Oldest>();
 
   constructor(state: State) {
     this.state = state;
   }
 
-  /** Claims are a leader's memory: another leader counts anew. */
+  /** Resets the counts on failover, because claims exist only in the leader's memory. */
   forget(): void {
     this.oldest.clear();
   }
 
-  /** An entry was applied. */
+  /** Called after each entry is applied. */
   entry(): void {
     const { state } = this;
     const before = this.oldest;
@@ -81,7 +81,7 @@ export class Turns {
     }
   }
 
-  /** An execution has started, and is counted where it runs. */
+  /** Called once an execution has started and counts toward its key and node. */
   started(slot: number): void {
     const { state } = this;
     const { live } = state;

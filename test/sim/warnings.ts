@@ -1,5 +1,5 @@
-// What must hold of warnings and of runs that give up (I27). A completed run has a warning exactly if the attempt that completed it warned,
-// over every resend and change of leader. No attempt follows one that gave up. The token decides which attempts do, so no number is drawn.
+// Checks I27: a completed run has a warning exactly if its last attempt warned, despite resends and failovers, and an attempt that gave up
+// is never retried. The token picks which attempts warn or give up, so no random number is consumed.
 
 import type { HistoryRow } from "../../src/jobs/history.ts";
 import { lastErrorOf } from "../../src/jobs/apply/messages.ts";
@@ -15,7 +15,7 @@ const GAVE_UP = "it gave up";
 
 const warningOf = (token: number): string => (token % WARNS_OF === 0 ? `warning of ${token}` : "");
 
-/** What a simulated attempt reports that would otherwise report this outcome and text. */
+/** Turns some failures into give-ups and some successes into warnings, depending on the token. */
 export function judged(token: number, outcome: number, text: string): readonly [outcome: number, text: string] {
   if (outcome === resultOutcome.failed && token % GIVES_UP_OF === 0) return [resultOutcome.gaveUp, GAVE_UP];
   const isWarned = outcome === resultOutcome.completed && warningOf(token) !== "";
@@ -23,7 +23,7 @@ export function judged(token: number, outcome: number, text: string): readonly [
 }
 
 export class Warnings {
-  /** A leader drops a warning that it gets before state version 3, so only later tokens must have theirs. */
+  /** The leader drops warnings before state version 3, so they are only required from this token on. */
   private sureFromToken = Number.POSITIVE_INFINITY;
   private announced = 0;
 

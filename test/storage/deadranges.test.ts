@@ -1,4 +1,4 @@
-// Where the room of deleted rows is taken back: what is counted together, and when it is worth it.
+// Tests how deleted rows are grouped into key ranges, and when a range is worth compacting.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,10 +1,10 @@
-// A directory is synced after each change of it, also when two changes have one time (Y1).
+// Tests that a directory is synced after every change, even if two changes have the same timestamp (Y1).
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DirectorySync } from "../../src/storage/disk/directorysync.ts";
 
-/** After which of the writes the directory was synced; each is given as the time of the last change that it sees. */
+/** Returns whether each write synced the directory, given the directory timestamp that each write saw. */
 function synced(openedAt: bigint, seen: readonly bigint[]): boolean[] {
   const sync = new DirectorySync(openedAt);
   return seen.map((changedNs) => {

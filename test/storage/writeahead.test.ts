@@ -33,7 +33,7 @@ const valueOf = (bytes: number, at: number): Uint8Array => new Uint8Array(bytes)
 const put = (kv: Kv, key: string, value: Uint8Array): Promise<void> => finished((done) => kv.write([{ put: key, value }], done));
 const fileOf = (name: string): string => join(root, name, readdirSync(join(root, name)).find((file) => file.endsWith(".log")) ?? "");
 
-/** An open database answers from memory, whatever becomes of its file. */
+/** Truncates the file to see whether reads depend on it. An open database would still read from memory. */
 function readsFromFile(kv: Kv, key: string): boolean {
   truncateSync(fileOf("db"), 0);
   return kv.get(key) === undefined;

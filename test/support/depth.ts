@@ -1,5 +1,5 @@
-// Owns: how deep a test goes. `npm test` sets PAWL_TEST_QUICK=1 and gets smaller numbers. Everything else gets the full ones:
-// `npm run test:all`, a single file, and `npm run mutants`. Whole files that `npm test` leaves out are listed in bin/testfiles.mjs.
+// Scales test sizes. `npm test` sets PAWL_TEST_QUICK=1 for smaller sizes; `npm run test:all`, single files and `npm run mutants` use the
+// full ones. bin/testfiles.mjs lists the files that `npm test` skips entirely.
 
 const isQuick = process.env["PAWL_TEST_QUICK"] === "1";
 

@@ -1,4 +1,4 @@
-// Owns: random jobs as people may define them, for tests of what becomes of a definition on its way.
+// Generators of random valid job definitions, for round-trip tests.
 
 import fc from "./fc.ts";
 import type { NewJob } from "../../src/client/index.ts";
@@ -8,7 +8,7 @@ const instant = fc.integer({ min: Date.UTC(2027, 0), max: Date.UTC(2040, 0) }).m
 const zone = fc.constantFrom("UTC", "Europe/Berlin", "America/New_York", "Asia/Kolkata");
 const cron = fc.constantFrom("* * * * *", "0 9 * * 1-5", "*/15 8-18 1 */2 *", "30 2 * * SUN", "5 0 9 * * *");
 const text = fc.string({ unit: "grapheme", maxLength: 40 });
-/** Of these no object is refused: the names that reach prototypes are. */
+/** Starts with a capital or a digit, to avoid keys such as `constructor`, which are rejected. */
 const name = fc.stringMatching(/^[A-Z0-9][A-Za-z0-9_-]{0,20}$/);
 
 const schedule = fc.oneof(
@@ -55,7 +55,7 @@ const others = fc.record(
 /** Valid jobs without an id. */
 export const newJobs = fc.tuple(time, others).map((parts) => ({ job_type: "noop", ...parts[0], ...parts[1] }) as NewJob);
 
-/** Valid jobs that no time makes due. */
+/** Valid jobs without a schedule: dependants and alerts. */
 export const newFollowers = fc
   .tuple(
     fc.oneof(

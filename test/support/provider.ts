@@ -1,4 +1,4 @@
-// A real OpenID Connect provider on loopback, with switches for its faults, and a scripted visitor for its pages.
+// A real OIDC provider on loopback with injectable faults, and a scripted user agent for its pages.
 
 import assert from "node:assert/strict";
 import { generateKeyPairSync, randomUUID, sign, type KeyObject } from "node:crypto";
@@ -18,7 +18,7 @@ const firstKey = newKey();
 
 export class TestProvider {
   issuer = "";
-  /** Who logs in next, and the claims of each subject. */
+  /** The subject that logs in next. `accounts` holds each subject's claims. */
   subject = "1";
   readonly accounts = new Map<string, Fields>([["1", { preferred_username: "Anna", groups: ["ops"] }]]);
   fault: "none" | "down" | "slow" | "failing" | "busy" | "slow_down" = "none";
@@ -28,7 +28,7 @@ export class TestProvider {
   readonly canned = new Map<string, readonly [status: number, body: object]>();
   /** Changes each JSON response of the provider. */
   edit: (body: Fields) => void = () => undefined;
-  /** Every token that was issued, how often somebody had to log in, and how many requests were left unanswered. */
+  /** Every issued token. `prompts` counts login prompts, and `held` counts requests left unanswered. */
   readonly issued: string[] = [];
   prompts = 0;
   held = 0;
@@ -52,7 +52,7 @@ export class TestProvider {
     });
     await once(server.listen(0, "127.0.0.1"), "listening");
     t.after(() => server.close().closeAllConnections());
-    // For a browser, localhost is another site than the nodes' 127.0.0.1.
+    // Browsers treat localhost and the nodes' 127.0.0.1 as different sites.
     this.issuer = `${tls === undefined ? "http://localhost" : "https://127.0.0.1"}:${(server.address() as AddressInfo).port}`;
     this.returnUrl = `${dashboardUrl}/login/company`;
     this.restart();

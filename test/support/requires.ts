@@ -1,4 +1,4 @@
-// For tests that can't run on every machine.
+// Skips tests whose requirements this machine doesn't meet.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -14,7 +14,7 @@ export function installed(program: string): Requirement {
   return { name: program, isMet: spawnSync("/bin/sh", ["-c", 'command -v "$0"', program]).status === 0 };
 }
 
-/** For a check that returns what is missing, or undefined. */
+/** Builds a requirement from a check that returns what is missing, or undefined if nothing is. */
 export function noObstacle(obstacle: string | undefined): Requirement {
   return { name: `another machine (${obstacle})`, isMet: obstacle === undefined };
 }

@@ -1,4 +1,4 @@
-// Skips and intervals from the end over simulated days: what the history, `why` and a backfill make of them.
+// Tests how skips and after-end intervals appear in the history, `why` and backfills, over simulated days.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

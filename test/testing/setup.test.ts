@@ -1,4 +1,4 @@
-// The function that submits a simulation's jobs: which time it sees, and that it can't hang the test.
+// Tests the `jobs` function of `simulate`: which time it sees, and that it can't hang the test.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

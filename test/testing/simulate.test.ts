@@ -1,4 +1,4 @@
-// What the kit for users' tests promises: the real scheduler in simulated time, the same run for the same seed, the API's own refusals.
+// Tests `simulate`: the real scheduler in simulated time, deterministic for a seed, with the same errors as the API.
 
 import assert from "node:assert/strict";
 import { mock, test } from "node:test";
@@ -89,7 +89,7 @@ test("a node that dies takes its runs with it: they run again with a higher toke
       ["unknown", 1],
     ],
   );
-  // What the cluster waits before it gives the node up.
+  // The cluster waits for the lease to expire before it declares the node lost.
   const endMs = Date.parse("2026-03-02T09:07:00Z") + limits.leaseLeaderMs;
   assert.ok(Math.abs(Date.parse(run.ran("again")[0]?.end_time ?? "") - endMs) < 1_000, String(run));
 });
@@ -169,7 +169,7 @@ test("a job is refused with the code, field and text that the API has for it", a
   const submit = async (client: Client): Promise<void> => {
     for (const body of bodies) {
       const { code, field, detail } = (await ask(api, "POST", "/api/v1/jobs", body)).json<Record<string, string>>();
-      // The backend of these tests knows fewer types and payloads.
+      // The API tests' fake backend knows fewer job types and payloads.
       if ((field === "job_type" && code === "unprocessable") || field?.startsWith("payload") === true) continue;
       const sent = client.request({ method: "POST", path: "/api/v1/jobs", body, change: true });
       const error: unknown = await sent.then(

@@ -1,4 +1,4 @@
-// What is newer than the linter has no findings, the linter finds what it is for, and the list of what it passes over only gets shorter.
+// Checks that newer files pass the linter, that the linter works, and that the list of exempt files only shrinks.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -10,12 +10,12 @@ import { test } from "node:test";
 
 const root = join(import.meta.dirname, "..", "..");
 const LIST = "test/tidy/before-the-linter.txt";
-/** Of the paths as they were when the linter came, sorted, one a line. */
+/** Hash of the paths that existed when the linter was introduced, sorted, one per line. */
 const STOOD_SHA256 = "51ed4a6c18cd5816ef3aabc3ec3ffc329d603d36e032b9d76ed95dc87ef844d5";
 
 type Entry = { readonly from: string; readonly now: string | undefined };
 
-/** "/PATH", or "# from PATH" and then "/PATH", or "# gone: PATH". */
+/** Parses the exempt list. An entry is "/PATH", "# from PATH" followed by "/PATH" for a moved file, or "# gone: PATH". */
 function entriesOf(text: string): Entry[] {
   const found: Entry[] = [];
   let from: string | undefined;

@@ -1,4 +1,4 @@
-// Checks: how an alert's news reads, and that it stays text wherever a payload has a place for it.
+// Tests the wording of alert messages, and that they are escaped wherever a payload has a placeholder.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

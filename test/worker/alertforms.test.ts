@@ -1,5 +1,5 @@
-// Checks: the services that people have their alerts sent to take what leaves for them, by what they document of their requests: fields,
-// kinds and lengths. A server on this machine stands for them all and refuses whatever is beyond that.
+// Checks alert requests against the fields, types and length limits that each service documents. A local server stands in for all the
+// services and rejects anything else.
 
 import assert from "node:assert/strict";
 import http from "node:http";
@@ -17,7 +17,7 @@ const strict = { additionalProperties: false } as const;
 const text = (maxLength: number) => Type.String({ minLength: 1, maxLength });
 
 // oxfmt-ignore
-/** Slack: "Sending messages using incoming webhooks", "Section block", "Text object". */
+/** From Slack's docs: "Sending messages using incoming webhooks", "Section block" and "Text object". */
 const slack = Type.Object({
   text: text(40_000),
   blocks: Type.Array(Type.Object({
@@ -26,7 +26,7 @@ const slack = Type.Object({
   }, strict), { maxItems: 50 }),
 }, strict);
 
-/** Microsoft: "Send Adaptive Cards using an Incoming Webhook"; Adaptive Cards 1.2, "RichTextBlock" and "TextRun". */
+/** From Microsoft's "Send Adaptive Cards using an Incoming Webhook", and "RichTextBlock" and "TextRun" in Adaptive Cards 1.2. */
 const run = Type.Object(
   {
     type: Type.Literal("TextRun"),
@@ -51,14 +51,14 @@ const teams = Type.Object({
   }, strict), { minItems: 1 }),
 }, strict);
 
-/** Discord: "Execute Webhook", "Allowed Mentions Object". */
+/** From Discord's docs: "Execute Webhook" and "Allowed Mentions Object". */
 const discord = Type.Object(
   { content: text(2_000), allowed_mentions: Type.Object({ parse: Type.Array(Type.Enum(["roles", "users", "everyone"])) }, strict) },
   strict,
 );
 
 // oxfmt-ignore
-/** PagerDuty: "Send an Alert Event". */
+/** From PagerDuty's docs: "Send an Alert Event". */
 const pagerduty = Type.Object({
   routing_key: Type.String({ minLength: 32, maxLength: 32 }),
   event_action: Type.Enum(["trigger", "acknowledge", "resolve"]),
@@ -71,7 +71,7 @@ const pagerduty = Type.Object({
 
 const webhook = Type.Object({ text: text(4_000), details: text(8_000), events: Type.Array(Type.Object({})), more: Type.Integer() }, strict);
 
-/** Path, what it takes, and what it answers to that. */
+/** Each service's request schema and success status, by URL path. */
 const services = {
   slack: [slack, 200],
   teams: [teams, 202],

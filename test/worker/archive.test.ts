@@ -1,4 +1,4 @@
-// Checks: archives that go into containers and come out of them, against the real tar.
+// Checks the archives that are copied into and out of containers against the real tar.
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";

@@ -1,4 +1,4 @@
-// The worker's end of its attachment, step by step: what it says to a new member, what it begins, what it keeps, and whom it leaves.
+// Tests the worker's side of an attachment: its hello, which attempts it starts and keeps, and when it disconnects from a member.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -30,7 +30,7 @@ class Attached {
     },
   );
 
-  /** What it says first on a new connection. */
+  /** Opens a new connection and returns the worker's hello. */
   connect(clusterId = "c"): WorkerHello {
     this.sent.length = 0;
     this.end.connected();

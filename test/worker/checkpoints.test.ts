@@ -1,4 +1,4 @@
-// Checks: how far an attempt has got, from the code or command that says it to the next attempt.
+// Tests how a checkpoint gets from a handler or command to the next attempt.
 
 import assert from "node:assert/strict";
 import fs from "node:fs";

@@ -1,4 +1,4 @@
-// Checks: when targets to which no connection comes about are given a rest, for how long, and what ends it.
+// Tests when the circuit opens for an unreachable target, for how long, and what closes it.
 
 import assert from "node:assert/strict";
 import http from "node:http";
@@ -17,14 +17,14 @@ class Targets {
   readonly system = new TestSystem();
   readonly circuits = new Circuits(this.system);
 
-  /** Connections to a target that end like this; null for one that comes about. */
+  /** Simulates connection attempts that fail with `error`, or succeed if it is null. */
   dial(error: Error | null, times = 1, host = "a.example"): void {
     const target = { hostname: host, protocol: "http:", port: "" } as buildConnector.Options;
     const connect = this.circuits.watching((_target, callback) => (error === null ? callback(null, new Socket()) : callback(error, null)));
     for (let n = 0; n < times; n++) connect(target, () => undefined);
   }
 
-  /** Lets the rest pass, then one attempt go, which fails. */
+  /** Waits out the cooldown and fails the probe request. Returns the new cooldown. */
   failAgain(): number {
     this.system.advance(this.circuits.restMs(A));
     assert.equal(this.circuits.restMs(A), 0, "one goes through when the rest is over");

@@ -1,4 +1,4 @@
-// How http jobs share connections in a burst, against a real server on this machine. The test decides when a turn of the loop ends.
+// Tests how HTTP jobs share connections in a burst, against a real local server. The test controls when each event loop turn ends.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";

@@ -1,4 +1,4 @@
-// Checks: container jobs against a mock of the Docker Engine API: how they end, what is asked of the engine, and that nothing is left.
+// Tests container jobs against a mock Docker Engine API: outcomes, the requests sent to the engine, and cleanup.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -30,7 +30,7 @@ function folderOf(): string {
   return folder;
 }
 
-/** Each data directory draws a mark of its own. However busy this machine is, an engine takes no time. */
+/** Real randomness gives each data directory its own owner id. The fake clock makes engine calls take no time, even under load. */
 class DrawingSystem extends ProcessSystem {
   override monotonicMs(): number {
     return this.now;
@@ -166,7 +166,7 @@ test("an attempt goes on from where the one before it says that it got", async (
   assert.equal(await long.answer, "exit code 3");
   assert.deepEqual(long.saved, ['{"row":8}', '{"row":9}']);
   assert.match(long.text("log"), /^warn not saved: checkpoint: 5002 bytes as JSON, but the limit is 4096; [^\n]+\n$/);
-  // What it began with, and a file that is just being written.
+  // Neither an unchanged checkpoint nor an empty, half-written file is saved.
   for (const write of [() => undefined, (file: string) => writeFileSync(file, "")]) {
     const { container, answer, saved, text, file } = await begin();
     write(file);
@@ -189,7 +189,7 @@ test("what a container took of its machine is told, once it has run for a while"
   };
   tell(900, 5 * 2 ** 20);
   tell(1_500, 3 * 2 ** 20);
-  // As of one that has ended.
+  // The engine reports zeros for a container that has exited.
   tell(0, 0);
   await new Promise<void>((resolve) => void container.stats?.write("\n", () => resolve()));
   await settled();
@@ -288,7 +288,7 @@ test("what an earlier process of the same node left is removed at the next start
   await begun();
   assert.equal(engine.containers.size, 2, "another cluster may have the same token");
   const labels = [...engine.containers.values()].at(-1)?.body.Labels ?? {};
-  // Of a worker that was killed together with what watched it: another process has its number now.
+  // Left by a worker that was killed along with its guardian, and whose pid has been reused.
   engine.add("pawl-2", { ...labels, "pawl.owner": "gone", "pawl.process": `${labels["pawl.process"]}0` });
   engine.add("pawl-3", { ...labels, "pawl.owner": "elsewhere", "pawl.process": `another-boot ${labels["pawl.process"]}` });
   await removeAllOf(dataDir, engine.socket, realSystem);

@@ -1,4 +1,4 @@
-// Output of a job that names its encoding: stored as UTF-8, whole across chunks, and without its secrets.
+// Tests `output_encoding`: output is stored as UTF-8, characters survive chunk boundaries, and secrets are masked.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -12,7 +12,7 @@ const vault = new Vault();
 vault.take(["k".repeat(43)]);
 const secrets = { db: vault.encrypt("default", "db", SECRET, new Uint8Array(12)) };
 
-/** What is stored of a command that writes these bytes one by one. */
+/** Returns the stored output of a command that writes these bytes one at a time. */
 async function storedOf(outputEncoding: string, bytes: Uint8Array): Promise<string> {
   let id = "";
   const executor: Executor = {

@@ -1,4 +1,4 @@
-// Checks what an alert's message says about failed runs: how it is found out, how it reads, and that hostile output stays harmless.
+// Tests the details of failed runs in alert messages: how they are fetched and worded, and that hostile output is harmless.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -134,12 +134,12 @@ test("a message is late a minute after it was due, but not for waiting out its i
 type Cluster = {
   readonly ranOn?: string;
   readonly job?: { readonly namespace?: string; readonly createdAtMs?: number };
-  /** By member. One that is missing never answers. */
+  /** The stored output on each member. A member that isn't listed never responds. */
   readonly kept?: Readonly<Record<string, readonly OutputPart[] | "away">>;
   readonly includesOutput?: boolean;
 };
 
-/** What member a finds out about x-1 for the alert's execution x-9, and whom it asks. */
+/** Has member a fetch the details of run x-1 for alert run x-9. Returns them, followed by the members that it queried. */
 async function investigated({ ranOn = "b", job = {}, kept = {}, includesOutput = true }: Cluster): Promise<[FailedRun?, ...string[]]> {
   const { namespace = "ops", createdAtMs = 0 } = job;
   const asked: string[] = [];

@@ -1,4 +1,4 @@
-// Checks: who waits for whom when names resolve slowly (N1 to N3), and that the process apart answers as the system does.
+// Tests how DNS lookups queue when some are slow (N1 to N3), and that the helper process resolves names like the system.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -11,7 +11,7 @@ import { TestSystem } from "./fixtures.ts";
 const OWN_MAX = 2;
 const found: LookupAddress[] = [{ address: "127.0.0.1", family: 4 }];
 
-/** Look-ups that answer when the test says so, here and in processes apart. */
+/** Fake lookups that the test completes, either in this process (`here`) or in helper processes (`apart`). */
 class Stage {
   readonly system = new TestSystem();
   readonly here = new Map<string, Resolved>();
@@ -34,7 +34,7 @@ class Stage {
     }
   }
 
-  /** All places here are taken by slow names, and one more waits, so that a process apart is started. */
+  /** Fills the in-process slots with slow lookups and queues one more, which starts a helper process. */
   fill(): void {
     this.ask("slow-1", "slow-2", "waits");
     this.system.advance(limits.nameSlowMs);
@@ -136,7 +136,7 @@ test("the process apart gives the system's own answers, errors too, and ends whe
     const ready = (): void =>
       apart?.find("localhost", { all: true, family: 4 }, (error, addresses) => {
         if (error !== null || addresses[0]?.address !== "127.0.0.1") reject(error ?? new Error(JSON.stringify(addresses)));
-        // Too long for a name: nobody is asked.
+        // This label is too long to be valid, so no DNS query is sent.
         apart?.find(`${"x".repeat(70)}.invalid`, { all: true }, (failure) => {
           if (failure === null || !("code" in failure)) reject(new Error("it was found"));
           apart?.close();

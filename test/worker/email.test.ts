@@ -1,4 +1,4 @@
-// Checks: email jobs against a real SMTP server on this machine: what arrives, and what is said when nothing does.
+// Tests email jobs against a real local SMTP server: the delivered messages, and the errors when delivery fails.
 
 import assert from "node:assert/strict";
 import dns from "node:dns";
@@ -30,7 +30,7 @@ const { private: key, cert } = await generate([{ name: "commonName", value: "loc
 
 const nobody = Object.assign(new Error("nobody here"), { responseCode: 550 });
 
-/** A server that has TLS, wants the password "right" and knows no gone@example.com. */
+/** Starts a server that supports TLS, accepts the password "right", and rejects gone@example.com. */
 async function mailServer(options: SMTPServerOptions = {}) {
   const arrived: Arrived[] = [];
   const server = new SMTPServer({
@@ -290,7 +290,7 @@ test("OAuth: a token is renewed in time with the newest refresh token, and a ref
   }
 });
 
-/** Attempts of one execution, each on a node of its own: they share nothing but the checkpoint. */
+/** Returns a function that runs the next attempt of one execution. Attempts share only the checkpoint, as on different nodes. */
 function attemptsOf(port: number, to: string, overrides: Partial<RunContext> = {}): () => ReturnType<typeof send> {
   let checkpoint: string | undefined;
   return () => send(mailer(port), { to }, { ...overrides, checkpoint, save: (text) => void (checkpoint = text) });

@@ -1,6 +1,7 @@
-// Owns: a mock of the Docker Engine API on a socket of its own, with containers that do what their command says: ["exit", "3"],
-// ["say", "out", "err"], ["hog"], which the kernel kills for its memory, ["wait"], which ends at a TERM, and ["stay"], which does not.
-// What is in a container is a folder here, and archives are the business of the real tar.
+// A mock Docker Engine API on its own socket. A container's file system is a local folder, archived with the real tar. Commands:
+// - ["exit", "3"] exits with that code, and ["say", "out", "err"] writes to stdout and stderr.
+// - ["hog"] is killed for running out of memory.
+// - ["wait"] runs until SIGTERM, and ["stay"] ignores SIGTERM.
 
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
@@ -27,7 +28,7 @@ export class FakeContainer {
   wasShort = false;
   output: Socket | undefined;
   waiting: (() => void)[] = [];
-  /** What it has of its own. */
+  /** The host folder that acts as the container's file system. */
   readonly folder: string;
   stats: ServerResponse | undefined;
 
@@ -36,7 +37,7 @@ export class FakeContainer {
     this.folder = folder;
   }
 
-  /** Where a file of it is that one of its variables names. */
+  /** Returns the host path of the file that this environment variable points to. */
   fileOf(variable: string): string {
     const found = this.body.Env.find((each) => each.startsWith(`${variable}=`));
     if (found === undefined) throw new Error(`it has no ${variable}`);
@@ -62,7 +63,7 @@ export class FakeContainer {
     for (const tell of this.waiting) tell();
   }
 
-  /** In two pieces, cut inside of the head. */
+  /** Writes a frame in two chunks, split inside its header. */
   private write(stream: number, text: string): void {
     const head = Buffer.from([stream, 0, 0, 0, 0, 0, 0, 0]);
     head.writeUInt32BE(Buffer.byteLength(text), 4);
@@ -75,12 +76,12 @@ export class FakeEngine {
   readonly socket: string;
   readonly images = new Set(["tool:1"]);
   readonly containers = new Map<string, FakeContainer>();
-  /** Of each pull, as it was sent. */
+  /** The image and credentials of each image pull. */
   readonly pulls: { readonly image: string; readonly login: unknown }[] = [];
   readonly asked: string[] = [];
-  /** Called with each container that begins. */
+  /** Called when a container starts. */
   begun: (container: FakeContainer) => void = () => undefined;
-  /** Called before a container is made. */
+  /** Called before a container is created. */
   creating: (name: string, labels: Body["Labels"]) => void = () => undefined;
   network = "bridge";
   oldestApi = "1.24";
@@ -98,7 +99,7 @@ export class FakeEngine {
     return this;
   }
 
-  /** One that somebody else has made. */
+  /** Adds a container as if another process had created it. */
   add(name: string, labels: Body["Labels"]): void {
     this.containers.set(name, this.containerOf({ Image: "tool:1", Env: [], Labels: labels, HostConfig: {} }));
   }
@@ -136,7 +137,7 @@ export class FakeEngine {
       const name = query.get("name") ?? "";
       if (!this.images.has(body.Image)) return say(404, { message: `No such image: ${body.Image}` });
       this.creating(name, body.Labels);
-      // As Podman up to 5 does; Docker answers 409.
+      // Podman up to version 5 responds with 500 here, and Docker with 409.
       if (this.containers.has(name)) return say(500, { message: "The container name is already in use" });
       this.containers.set(name, this.containerOf(body));
       return say(201, { Id: name });
@@ -176,7 +177,7 @@ export class FakeEngine {
     switch (what) {
       case "POST attach":
         container.output = response.socket ?? undefined;
-        // As Docker does: no length, and no end but that of the connection.
+        // Like Docker, send no Content-Length: the stream ends when the connection closes.
         container.output?.write("HTTP/1.1 200 OK\r\nContent-Type: application/vnd.docker.raw-stream\r\n\r\n");
         return;
       case "POST start":
@@ -215,7 +216,7 @@ export class FakeEngine {
     return [...this.containers].map(([name, { body }]) => ({ Id: name, Labels: body.Labels }));
   }
 
-  /** Knows no tool:9, lets only ann in, and takes for ever for slow:1. */
+  /** tool:9 doesn't exist, ghcr.io needs ann's password, and slow:1 never finishes. */
   private pull(query: URLSearchParams, request: IncomingMessage, response: ServerResponse, say: Say): void {
     const image = `${query.get("fromImage")}:${query.get("tag")}`;
     const header = request.headers["x-registry-auth"];

@@ -1,4 +1,4 @@
-// Commands, containers and requests end as their job's codes say, and what Pawl stopped itself isn't judged by them.
+// Tests that a job's exit code and status rules decide the outcome of commands, containers and requests, unless Pawl stopped them.
 
 import assert from "node:assert/strict";
 import { createServer } from "node:http";

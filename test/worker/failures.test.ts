@@ -1,4 +1,4 @@
-// Checks: that no failure is told in a library's words or with more of the URL than its host, and that its words say what to do.
+// Tests that HTTP errors give advice, and never include a library's message or any part of the URL besides the host.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// Checks: what executions are told of those that they follow, and what they give back, for each sort of job.
+// Tests how each job type receives upstream results and returns its own result.
 
 import assert from "node:assert/strict";
 import fs from "node:fs";

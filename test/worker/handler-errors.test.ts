@@ -1,4 +1,4 @@
-// Checks what becomes of whatever a handler throws, and of a run that a worker's own settings forbid.
+// Tests the handling of values thrown by handlers, and of runs that a worker's own settings forbid.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";

@@ -1,4 +1,4 @@
-// Checks: an attempt of which nothing is heard ends, one that does or says anything goes on.
+// Tests heartbeat timeouts: a silent attempt is stopped, and any activity keeps it alive.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// Checks: what an answer means beyond its status: how long to wait, where it would lead, and its text in whatever charset.
+// Tests the handling of HTTP responses beyond the status: Retry-After, redirects and charsets.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

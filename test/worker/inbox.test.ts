@@ -1,4 +1,4 @@
-// The inbox: what it keeps of a mail, its bounds, and several writers in one folder.
+// Tests the local inbox: how emails are stored, its limits, and concurrent writers in one folder.
 
 import assert from "node:assert/strict";
 import { readdirSync, statSync, writeFileSync } from "node:fs";

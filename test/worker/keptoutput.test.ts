@@ -1,4 +1,4 @@
-// Output of jobs with keep_output: it goes when its time is over and not sooner, within the one bound of a node's output.
+// Tests `keep_output`: output is deleted when it expires and no sooner, within the node's overall size limit.
 
 import assert from "node:assert/strict";
 import fs from "node:fs";
@@ -74,7 +74,7 @@ test("when its time is over it leaves memory and disk, though nothing else is wr
 
 test("a restart keeps its order and its time, also for what was read back into memory", async (t) => {
   const first = nodeIn(t);
-  // This file has the lowest number, and will take the later part of x-1.
+  // This creates the lowest-numbered file, which will also hold the later part of x-1.
   await first.write("x-0", "other", 1.5 * HOUR);
   await first.write("x-1", "early ", HOUR);
   await first.pass(HOUR / 2);

@@ -1,4 +1,4 @@
-// The manual's example (docs/retries.md) in fast time: a job of an hour whose node is killed three times loses seconds, not the hour.
+// The example of docs/retries.md in simulated time: a one-hour job whose node is killed three times loses only seconds of work.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -15,7 +15,7 @@ import { settled, silent, TestSystem } from "./fixtures.ts";
 
 const ROWS = HOUR / SECOND;
 
-/** A node that has joined: its session and its runner, on the state that all nodes share here. */
+/** Adds a node with a real session and runner on the shared state. Returns its session number. */
 function join(machine: Machine, system: TestSystem, node: string, run: Handler): number {
   const { state } = machine;
   const session: WorkerSession = new WorkerSession({ node, incarnation: 1, slots: 1, tags: [] }, state, {

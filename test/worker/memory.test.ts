@@ -1,4 +1,4 @@
-// Checks: a command uses no more memory than its job says, where control groups can be made.
+// Tests that a job's memory limit is enforced on its command, where cgroups are available.
 
 import assert from "node:assert/strict";
 import fs from "node:fs";
@@ -19,9 +19,9 @@ after(() => {
 });
 
 const skip = cgroups === undefined ? "no control groups can be made here" : false;
-/** `tail` keeps a line that has no end. */
+/** `tail` buffers the whole 40 MB, because it is one unterminated line. */
 const HOG = "{ head -c 40000000 /dev/zero; exec sleep 600; } | tail -n 1";
-/** What a shell has in a variable all of its children share until one of them changes it. */
+/** Twenty subshells share one 4 MB variable through copy-on-write. */
 const SHARING = ["x=$(head -c 4000000 /dev/zero | tr '\\0' a)", ...Array<string>(20).fill("(sleep 600; :) &"), "echo ready; wait"].join(
   "\n",
 );

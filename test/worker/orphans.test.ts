@@ -1,5 +1,5 @@
-// Checks: what an earlier process noted is killed at the next start, and nothing else is (H6h, J1, L1); also what earlier versions
-// noted. What it is that a killed node leaves behind is outlive.test.ts's.
+// Tests that a node kills the commands in its journal at startup, and nothing else (H6h, J1, L1), including records of older versions.
+// outlive.test.ts tests this with a node that really gets killed.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -28,7 +28,7 @@ const recordOf = (group: number, executionId: string, token = "64"): CommandReco
   return { group, executionId, token, startedAt: processTable().startOf(group), cgroup: undefined };
 };
 
-/** Starts `command` in a session of its own, with the marks of a run if any; returns the numbers that it wrote, so many at least. */
+/** Starts `command` in a new session with the environment variables `marks`, and waits until it has printed `count` pids. */
 async function begun(command: string, marks: Readonly<Record<string, string>> = {}, count = 1) {
   const env = { PATH: process.env["PATH"] ?? "", ...marks };
   const leader = spawn("sh", ["-c", command], { detached: true, stdio: ["ignore", "pipe", "ignore"], env });

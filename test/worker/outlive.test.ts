@@ -1,5 +1,5 @@
-// Checks: nothing that a command started outlives its attempt (S2, S3) nor, after kill -9, the next start of the node (H6h). Real
-// processes, that leave their group, their session and their parents; with control groups where this machine has them, and without.
+// Tests that no process of a command outlives its attempt (S2, S3), or the node's restart after kill -9 (H6h). Uses real processes that
+// escape their group, session and parent, both without cgroups and with them where available.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -23,7 +23,7 @@ const folder = fs.mkdtempSync(path.join(os.tmpdir(), "pawl-outlive-"));
 after(() => fs.rmSync(folder, { recursive: true, force: true }));
 
 const STAY = "sh -c 'echo $$; exec sleep 600'";
-/** Each writes its number and stays. None of them listens to TERM. */
+/** Ways to escape. Each process prints its pid, keeps running and ignores SIGTERM. */
 const escapes = [
   `setsid ${STAY} &`,
   `(set -m; ${STAY} &)`,
@@ -31,14 +31,14 @@ const escapes = [
   `(setsid ${STAY} &)`,
   `(env -i PATH="$PATH" ${STAY} &)`,
 ];
-/** What nothing marks any more: only a control group holds it. */
+/** Clears its environment and leaves the session, so only a cgroup can track it. */
 const unmarked = `(env -i PATH="$PATH" setsid ${STAY} &)`;
 
 const system = new ProcessSystem();
 const cgroups = Cgroups.tried();
 after(() => cgroups?.close());
 
-/** Reads numbers of processes until there are `count`; whoever lives at the end of the test is ended. */
+/** Collects `count` pids from the output. Any that are still alive after the test are killed. */
 function numbersOf(count: number) {
   let text = "";
   let done: (pids: number[]) => void = () => undefined;
@@ -142,11 +142,11 @@ test("what a killed node leaves ends at the next start (H6h)", async (t) => {
     assert.deepEqual(killLeftovers(journalIn(own(name)), processTable(), system), { killed, living: [] });
     assert.deepEqual(journalIn(own(name)).records(), []);
   }
-  // Whoever looks after what has no parent any more takes note of an end in his own time.
+  // Init may take a while to reap the orphans.
   await until("none is left", 10_000, () => !numbers.some(isAlive));
 });
 
-/** A node's process in small, which passes on what its command writes. */
+/** Spawns a minimal stand-in for a node, which forwards its command's output to stdout. */
 function nodeProcess(body: string) {
   const module = (file: string): string => JSON.stringify(path.resolve(file));
   const script = `

@@ -1,4 +1,4 @@
-// What attempts of a worker write: how much of it waits for the line, and that it leaves before their results.
+// Tests how much output a worker buffers while its connection is busy, and that output is sent before the result.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// Checks: F1-F3 of output/files.ts, and that what memory lacks is read from there.
+// Tests invariants F1-F3 of output/files.ts, and that output missing from memory is read from disk.
 
 import assert from "node:assert/strict";
 import fs from "node:fs";

@@ -1,4 +1,4 @@
-// What chat and paging services get from an alert, and what is made of their responses. A server on this machine stands in for them.
+// Tests what alerts send to chat and paging services, and how their responses are handled. A local server stands in for them.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -21,7 +21,7 @@ type Sent = { event_action: string; dedup_key: string; payload?: { summary: stri
 
 const KEY = "0123456789abcdef0123456789abcdef";
 const received: Sent[] = [];
-/** The next responses; after them, 202. */
+/** Queued responses. When there are none, the server responds with 202. */
 const replies: (readonly [status: number, body: string])[] = [];
 const server = createServer(
   (request, response) =>

@@ -1,4 +1,4 @@
-// What a command writes to on each platform. macOS is imitated: only the platform's name is changed.
+// Tests how command output is captured on each platform. macOS is simulated by passing its platform name.
 
 import assert from "node:assert/strict";
 import path from "node:path";

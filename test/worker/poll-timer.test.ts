@@ -1,4 +1,4 @@
-// Checks: how often it is looked into running containers, however many there are and however long a look takes.
+// Tests how often running containers are polled, depending on their number and on how long a poll takes.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -26,7 +26,7 @@ test("one is looked at after the other, and an engine that takes long gets its r
     system.advance(500);
     await settled();
   }
-  // The first round was planned for one; the look of a second is followed by ten.
+  // The first round was scheduled with only one container. The one-second poll is followed by a ten-second pause.
   assert.deepEqual(looks, ["a 5000", "a 10000", "b 12500", "a 23500"]);
   rounds.remove(a);
   rounds.remove(b);

@@ -1,4 +1,4 @@
-// Checks: F1-F3, on a table of processes that the test makes: whose they are, and that nobody else's are taken for a run's.
+// Tests F1-F3 on a fake process table: a run's processes are found, and unrelated ones are never mistaken for them.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -13,7 +13,7 @@ const SHELL = 50;
 const own = { executionId: "space-1", token: "64" };
 const run: Run = { ...own, session: 100, startedAt: "1000" };
 
-/** Init, somebody's shell, and this process as a child of init; then the first process of `run`, its child. */
+/** Builds a table with init, an unrelated shell, this process, and its child, the first process of `run`. */
 function machine(sought?: "everywhere") {
   const rows = new Map<number, Row>([
     [INIT, { parent: 0, session: 1, startedAt: 1 }],
@@ -96,7 +96,7 @@ test("a look that may have missed a child is not sure; what never tells who it i
   rows.set(101, { parent: INIT, session: 101, ids: own });
   assert.deepEqual(look(), { isSure: true, pids: [100, 101] });
 
-  // It is on the list, has ended when it is looked at, and by then has left a child.
+  // Process 102 is listed, but forks a child and exits before it is read.
   const list = table.list.bind(table);
   let lists = 0;
   table.list = () => {

@@ -1,4 +1,4 @@
-// Owns: a shell executor in a folder of its own, as a node puts it together; for the tests of this room and the processes that they start.
+// Builds a shell executor in its own folder, as a node does. Used by the worker tests and their child processes.
 
 import path from "node:path";
 import type { System } from "../../src/system.ts";
@@ -10,7 +10,7 @@ import { Pipes } from "../../src/worker/shell/pipes.ts";
 import { processTable } from "../../src/worker/shell/processes.ts";
 import { contextOf } from "./fixtures.ts";
 
-/** Processes are known by it, so that tests which run beside each other on one machine, or twice, must not share one. */
+/** Processes are tracked by execution id, so concurrent or repeated test runs must not share one. */
 export const ownId = `space-${process.pid}`;
 
 export function commandContext(payload: unknown, overrides: Partial<RunContext> = {}): ReturnType<typeof contextOf> {

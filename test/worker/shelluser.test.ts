@@ -1,4 +1,4 @@
-// Commands of another user than the node's: what they can read, who they are, and how they give something back. Needs root, to become one.
+// Tests commands that run as a different user than the node: their access, identity and results. Needs root to switch users.
 
 import assert from "node:assert/strict";
 import fs from "node:fs";
@@ -17,7 +17,7 @@ import { commandContext, journalIn } from "./shellparts.ts";
 
 type Ran = { readonly outcome: RunOutcome; readonly stdout: string; readonly stderr: string };
 
-/** Runs commands as nobody, from a folder that holds what a node has; undefined where this process cannot. */
+/** Returns a function that runs commands as the user `nobody`, with a fake data directory. Undefined unless root on Linux. */
 function asNobody(t: TestContext): ((payload: object, more?: Partial<RunContext>) => Promise<Ran>) | undefined {
   if (!requires(t, linux, rootUser)) return undefined;
   const data = fs.mkdtempSync(path.join(os.tmpdir(), "pawl-shelluser-"));

@@ -1,4 +1,4 @@
-// Checks: signatures of requests, with the reference library of the Standard Webhooks specification as a target would use it.
+// Verifies request signatures with the Standard Webhooks reference library, as a receiver would.
 
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";

@@ -1,4 +1,4 @@
-// What a worker's attempts wrote, between two members: nothing is lost with the one, and nothing piles up while there is none.
+// Tests that a worker's output survives a switch of members, and that its buffer is bounded while it is disconnected.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -7,7 +7,7 @@ import { UnheardOutputs } from "../../src/worker/remote/unacked-output.ts";
 
 class Line {
   isOpen = true;
-  /** What left since the last look; "?" for a ping. */
+  /** Frames sent since `sent` was last read. "?" stands for a ping. */
   private said: string[] = [];
   left = 0;
   readonly outputs = new UnheardOutputs({

@@ -1,4 +1,4 @@
-// Checks: that an attempt has the secrets which it refers to, or ends by name, and that its outcome shows none.
+// Tests that an attempt gets the secrets it refers to or fails naming the missing one, and that its outcome never reveals them.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -15,7 +15,7 @@ const vault = new Vault();
 vault.take(["k".repeat(43)]);
 const sealed = vault.encrypt("default", "stripe", VALUE, new Uint8Array(12));
 
-/** Reads its environment as a shell job does, and tells all of it. */
+/** An executor that resolves its environment like a shell job, and passes the secret's value to `tell`. */
 function telling(tell: (value: string) => RunOutcome | Promise<RunOutcome>): Executor {
   return { type: "shell", validate: () => undefined, run: (context) => tell(commandOf(context).env["KEY"] ?? "") };
 }
@@ -73,7 +73,7 @@ test("a reference may stand where it is looked for, and nowhere else", () => {
   const it = { $secret: "a" };
   checkReferences("http", { url: "x", headers: { a: it }, sign: [it], body: { a: [1, null] } });
   checkReferences("shell", { env: { A: it } });
-  // What it means to a handler is the handler's business.
+  // Handler payloads aren't checked, because only the handler interprets them.
   checkReferences("greet", { data: it });
   const table: readonly (readonly [string, unknown, string])[] = [
     ["http", { url: it }, "payload.url"],

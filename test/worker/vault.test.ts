@@ -1,4 +1,4 @@
-// Checks: that secrets are sealed for one name (V1), and masked in whatever an attempt writes, however it is cut into pieces (M1, M2).
+// Tests that an encrypted secret is bound to its name (V1), and that secrets are masked in output across chunk boundaries (M1, M2).
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// What workers and their members write to each other: it comes back as it was, whatever it is, and what does not read is refused by name.
+// Tests that frames between workers and members round-trip, and that malformed frames are rejected as invalid.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,8 +1,8 @@
-// Owns: the door of this folder: who sent a request, whether he may have what it asks for, and the routes of users, tokens and logins.
-// (D1) The face judges by what it knows, before a body is read: whether somebody has a permission at all. In which namespace is judged by
-//      the core, from the state that the change or the answer stands on.
-// (D2) A change with an Idempotency-Key goes on to the core in any case: if it was made before, it gets its answer, whatever its maker has
-//      lost since.
+// Entry point for access control: authentication, authorization, and the user, token and login routes.
+// (D1) Before reading the body, the main thread checks that the caller has the permission somewhere. The core checks the namespace, against
+//      the same state that the change or query uses.
+// (D2) A change with an Idempotency-Key always reaches the core, so a retry gets its original response even if the caller has since lost
+//      the permission.
 
 import type { EventEmitter } from "node:events";
 import type { IncomingHttpHeaders } from "node:http";
@@ -30,14 +30,14 @@ import { userRoutes } from "./user-routes.ts";
 
 export type Access = Asker & {
   readonly routes: readonly Route[];
-  /** How many credentials were refused, for /metrics. */
+  /** Counts of rejected credentials, for /metrics. */
   metrics(): string;
-  /** Throws unauthorized. */
+  /** Authenticates the request, or throws an "unauthorized" error. */
   identify(request: FastifyRequest): Requester;
   ofHeaders(headers: IncomingHttpHeaders, address: string): Requester;
-  /** `end` is called when a connection's credential counts no more. */
+  /** Calls `end` when the connection's credential is no longer valid. */
   holdOpen(connection: EventEmitter, headers: IncomingHttpHeaders, caller: Requester, end: () => void): void;
-  /** Throws forbidden or overloaded. */
+  /** Checks the caller's permission and rate limit. Throws "forbidden" or "overloaded". */
   admit(request: FastifyRequest, caller: Requester, route: Route | undefined, isChange: boolean): void;
   close(): void;
 };
@@ -99,7 +99,7 @@ class Doors {
     if ((site !== undefined || origin !== undefined) && (caller.isBrowser || isChange)) {
       refuseCrossSite({ site: [site].flat()[0], origin, host: request.host });
     }
-    // The leader judges rights again, but not logouts, and a node that was away may have missed one.
+    // The leader rechecks permissions but not logouts, and a node that was offline may have missed a logout.
     if (isChange && caller.login !== undefined) this.callers.needCaughtUp();
     this.rates.take(caller);
     const owner = this.callers.people.of(caller.number)?.owner;
@@ -113,20 +113,20 @@ class Doors {
     return this.known.get(request) ?? nobody;
   }
 
-  /** It ends when the credential does, or when its rights change: whoever still may asks again. */
+  /** Closes the stream when the credential becomes invalid or its rights change. A client that still has access can reconnect. */
   hold(request: FastifyRequest, stream: Readable): void {
     const caller = this.known.get(request);
     if (caller !== undefined) this.holdOpen(stream, request.headers, caller, () => stream.destroy());
   }
 
   holdOpen(connection: EventEmitter, headers: IncomingHttpHeaders, caller: Requester, end: () => void): void {
-    // The token of an API that was given one for good never ends.
+    // A fixed admin token never expires, so there is nothing to watch.
     if (caller.number === 0 && !caller.isBrowser && !this.isRotating) return;
     this.held.hold(connection, caller.scope, () => this.callers.find(headers)?.scope, end);
   }
 }
 
-/** The same route. A caller who only got past the door with a key (D2) doesn't learn from a refusal what exists. */
+/** Wraps a route so its errors don't reveal what exists to a caller who was admitted only for an Idempotency-Key (D2). */
 export function discreet(route: Route): Route {
   if (route.audit !== "command" || route.reach !== "cluster") return route;
   const handle: Route["handle"] = async (call) => {
@@ -140,7 +140,7 @@ export function discreet(route: Route): Route {
   return { ...route, handle };
 }
 
-/** (D1) */
+/** The main thread's early permission check. The core checks the namespace later (D1). */
 function checkRoute({ permission, reach }: Route, caller: Requester): void {
   if (permission !== "public" && permission !== "signed-in") need(caller, permission, reach === "cluster" ? "*" : undefined);
 }

@@ -1,4 +1,4 @@
-// Owns: the route of the audit log. What is written down, and how its records hang together, is jobs/tables/audit.ts's.
+// The route that lists audit log records.
 
 import { nextLink, pageLimit, pagesSummary, read, span } from "../reading.ts";
 import type { Backend } from "../backend.ts";

@@ -1,7 +1,6 @@
-// Owns: that orders are written down before they are done: members, leadership, clocks and backups are no commands of the log, which would
-// bring their own record with them.
-// (R1) An older member in the cluster knows no records: the order is done all the same, as it was before there were any.
-// (R2) A backup by the admin does not wait for a majority: it may be needed because there is none. The node's log says that it was made.
+// Writes an audit record before membership, leadership, clock and backup actions. Unlike log commands, they don't create their own.
+// (R1) If an older member doesn't support audit records, the action runs without one.
+// (R2) An admin's backup doesn't wait for a quorum, since losing quorum may be the reason for it. The node logs it instead.
 
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
@@ -11,7 +10,6 @@ import type { Call, Route } from "../registry.ts";
 
 export type Warn = (fields: object, message: string) => void;
 
-/** The same row; if it is an order, with its record before it. */
 export function recorded(row: Route, backend: Backend, system: System, warn: Warn): Route {
   const { audit, permission } = row;
   if (audit === undefined || audit === "command" || audit === "never" || permission === "public" || permission === "signed-in") return row;
@@ -30,12 +28,12 @@ export function recorded(row: Route, backend: Backend, system: System, warn: War
   };
 }
 
-/** (R1) */
+/** Rethrows the error unless it means that an older member doesn't support the change yet (R1). */
 export function ifNeeded(error: unknown): void {
   if (!(error instanceof PawlError) || error.code !== "upgrade_pending") throw error;
 }
 
-/** (R2) */
+/** Waits a limited time for an audit write, and logs a warning if the write fails (R2). */
 export async function unlessLate(writing: Promise<unknown>, record: object, system: System, warn: Warn): Promise<void> {
   const failed = (error: unknown): void => warn({ err: error, ...record }, "this succeeded, but couldn't be written to the audit log");
   await new Promise<void>((resolve) => {

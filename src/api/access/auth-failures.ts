@@ -1,4 +1,4 @@
-// Owns: telling of refused credentials: how many, for /metrics, and a line in the log for each source and minute, never with what was sent.
+// Counts rejected credentials for /metrics, and logs one warning per address per minute. Never logs the credential itself.
 
 import { Exposition } from "../../base/exposition.ts";
 import { limits } from "../../limits.ts";
@@ -31,7 +31,6 @@ export class Refusals {
     this.warn({ from: address, why }, "a credential was refused; further refusals from this address within a minute are only counted");
   }
 
-  /** For /metrics. */
   text(): string {
     const about = "Credentials that this node refused.";
     return new Exposition().labelled("pawl_refused_credentials_total", "counter", about, "why", [...this.counts]).text;

@@ -1,8 +1,7 @@
-// Owns: who sent a request: the admin by his token, a user by a login, a program by a token of its own. What each may do is
-// jobs/access.ts's.
-// - Unknown, revoked and expired credentials get the same answer.
-// - A token that is given counts alone: a cookie beside it is not looked at.
-// (W3) Until a node has once caught up it may lack who was let in while it was away: the unknown are told to come again, not to go.
+// Authenticates requests by the admin token, a user's login or an API token.
+// - Unknown, revoked and expired credentials get the same response.
+// - If a request has a token, its cookie is ignored.
+// (W3) Until a node first catches up, it may be missing new credentials, so unknown ones get "unavailable" instead of a 401.
 
 import type { IncomingHttpHeaders } from "node:http";
 import { PawlError } from "../../base/errors.ts";
@@ -22,15 +21,14 @@ export type Requester = {
   readonly name: string;
   /** 0 for the admin. */
   readonly number: number;
-  /** "token ci", "login"; absent for the admin's token. */
+  /** How the caller authenticated, such as "token ci" or "login". Absent for the admin token. */
   readonly via?: string | undefined;
   readonly rights: Rights;
-  /** The same text for the same rights; "" for the admin. */
+  /** A key that is equal for callers with equal rights. Empty for the admin. */
   readonly scope: string;
   readonly rate?: number | undefined;
-  /** When the credential ends by itself. */
   readonly expiresAtMs?: number | undefined;
-  /** By a cookie, which a browser sends by itself. */
+  /** Whether the credential is a cookie, which browsers send automatically. */
   readonly isBrowser: boolean;
   readonly login?: Login | undefined;
 };
@@ -40,7 +38,7 @@ export type NamedSession = Session & { readonly name: string };
 
 export const admin: Requester = { name: "admin", number: 0, rights: everything, scope: "", isBrowser: false };
 
-/** Of routes that need no credential. What it would ask of the core is refused there. */
+/** The caller on public routes. The core rejects all of its requests. */
 export const nobody: Requester = { name: "", number: -1, rights: new Rights([]), scope: "-", isBrowser: false };
 
 export type CallersOptions = {
@@ -54,7 +52,6 @@ export type CallersOptions = {
 export class Callers {
   readonly people: People;
   readonly sessions: Sessions;
-  /** Of the logins of users. */
   readonly signers: Signers;
   private readonly adminSigners: Signers;
   private readonly adminPositionOf: (token: string) => number;
@@ -65,7 +62,7 @@ export class Callers {
     this.people = new People(options.backend);
     const { backend, hasTls, system, tokens } = options;
     const signersOf = (keys: () => readonly string[]): Signers => new Signers(() => keys().map((key) => key + backend.loginState().epoch));
-    // Right after the start of a new cluster it has no key yet.
+    // A cluster that was just created has no key yet.
     this.signers = signersOf(() => [...backend.clusterKeys().slice(0, 1), ...tokens()]);
     const logins = new Logins(this.signers, system);
     this.adminSigners = signersOf(tokens);
@@ -73,14 +70,13 @@ export class Callers {
     this.adminPositionOf = adminTokens(tokens);
   }
 
-  /** Undefined when nothing good was sent. */
   find({ authorization, cookie }: Credential): Requester | undefined {
     const token = bearerOf(authorization);
     if (authorization === undefined) return this.ofCookie(cookie);
     return token === undefined ? undefined : this.ofToken(token);
   }
 
-  /** Throws unauthorized, or unavailable (W3). */
+  /** Like find(), but throws "unauthorized", or "unavailable" if the node hasn't caught up (W3). */
   of(headers: IncomingHttpHeaders, address: string): Requester {
     const caller = this.find(headers);
     if (caller !== undefined) return caller;
@@ -94,7 +90,7 @@ export class Callers {
     throw unknown("this token is unknown, expired or revoked");
   }
 
-  /** Throws unavailable (W3). */
+  /** Throws "unavailable" until the node has caught up for the first time (W3). */
   needCaughtUp(): void {
     const { ready, wasReady = ready } = this.options.backend.health();
     if (!wasReady) throw new PawlError("unavailable", "this node hasn't caught up yet, so it can't check credentials");
@@ -104,13 +100,13 @@ export class Callers {
     return this.adminPositionOf(token) >= 0;
   }
 
-  /** A browser session that has this credential's name and rights, and ends with it. Undefined when the credential is not good. */
+  /** Starts a browser session that has the credential's identity and can't outlive it. Returns undefined if it is invalid. */
   sessionFrom(credential: Credential): NamedSession | undefined {
     const caller = this.find(credential);
     if (caller === undefined) return undefined;
     const { name, number, login, expiresAtMs } = caller;
     const holder = this.people.of(number)?.row ?? { number, ...adminLogoutsIn(this.options.backend.loginState()) };
-    // A browser can only share its own session: else it could renew itself for ever.
+    // A browser can only share its existing session. Otherwise it could renew the session forever.
     if (caller.isBrowser) return { name, ...this.sessions.begin(holder, login) };
     const keyId = login?.keyId ?? this.adminSigners.all()[this.adminPositionOf(bearerOf(credential.authorization) ?? "")]?.keyId;
     return { name, ...this.sessions.begin(holder, { parentId: login?.id, keyId, expiresAtMs }) };
@@ -139,7 +135,7 @@ export class Callers {
     const known = this.people.of(login.number);
     if (known?.row.kind !== "user" && !isBrowser) return undefined;
     if (known !== undefined) return countsFor(known.row, login) ? { ...callerOf(known), ...own } : undefined;
-    // The cluster's key makes nobody the admin.
+    // An admin session must be signed with an admin token, never with the cluster key.
     const isAdmin = login.number === 0 && this.adminSigners.withKeyId(login.keyId) !== undefined;
     return isAdmin && countsFor(adminLogoutsIn(this.options.backend.loginState()), login) ? { ...admin, ...own } : undefined;
   }
@@ -154,7 +150,7 @@ function unknown(why: string): HttpRefusal {
   return new HttpRefusal(401, "unauthorized", "Authentication required", why, { "www-authenticate": 'Bearer realm="pawl"' });
 }
 
-/** Throws forbidden when somebody lacks a permission: in all namespaces with "*", anywhere at all with undefined. */
+/** Throws "forbidden" if the caller lacks the permission. Pass "*" to require it in all namespaces, or undefined for any one. */
 export function need({ name, rights }: Requester, permission: Permission, namespace: string | undefined): void {
   if (namespace === undefined ? rights.mayAnywhere(permission) : rights.may(permission, namespace)) return;
   const where = namespace === undefined ? "" : namespace === "*" ? " for all namespaces" : ` in ${namespace}`;

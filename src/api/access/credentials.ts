@@ -1,6 +1,6 @@
-// Owns: what credentials look like: tokens of users and programs, codes for a new password, and how what is kept of them is compared.
-// - Only the hash of a token or a code is kept anywhere: who reads the state or a backup cannot come in by it.
-// (K2) A token carries a checksum: one that was cut or mistyped is known as such without a look at anybody's.
+// Generates and verifies API tokens and password reset codes.
+// - Only hashes are stored, so reading the state or a backup doesn't reveal a usable token or code.
+// (K2) A token includes a checksum, so a truncated or mistyped one is detected without a lookup.
 // (K3) Hashes are compared in constant time.
 
 import { hash, randomBytes, timingSafeEqual } from "node:crypto";
@@ -14,7 +14,7 @@ const CODE = new RegExp(`^[0-9A-Za-z]{${CODE_CHARS}}$`);
 
 export type NewToken = { readonly id: string; readonly token: string; readonly hash: string };
 
-/** Each as likely as any other: bytes that would favour some are drawn again. */
+/** Returns random base-62 characters, using rejection sampling to avoid bias. */
 function letters(count: number): string {
   let text = "";
   while (text.length < count) {
@@ -23,7 +23,6 @@ function letters(count: number): string {
   return text.slice(0, count);
 }
 
-/** Six digits of base 62, which hold 32 bits. */
 function sumOf(text: string): string {
   let left = checksum(text);
   let sum = "";
@@ -41,13 +40,13 @@ export function newToken(): NewToken {
   return { id, token, hash: hashOf(token) };
 }
 
-/** The id by which a token is looked up; undefined for what is no token (K2). */
+/** Returns the token's lookup id, or undefined if its format or checksum is wrong (K2). */
 export function tokenIdIn(text: string): string | undefined {
   const [, body = "", id, sum] = TOKEN.exec(text) ?? [];
   return sum !== undefined && sum === sumOf(body) ? id : undefined;
 }
 
-/** `epoch`: see jobs/loginstate.ts. A backup holds the hashes of codes that may have been used since. */
+/** The hash includes the login epoch (jobs/loginstate.ts), because a backup may contain codes that have since been used. */
 export function newCode(epoch: string): { readonly code: string; readonly hash: string } {
   const code = letters(CODE_CHARS);
   return { code, hash: hashOf(code + epoch) };
@@ -61,7 +60,7 @@ export function hashOf(text: string): string {
   return hash("sha256", text);
 }
 
-/** (K3) `kept`: as hashOf() made it; undefined is nobody's. */
+/** Compares `text` with a stored hash in constant time (K3). An undefined hash never matches. */
 export function fits(text: string, kept: string | undefined): boolean {
   const given = hashOf(text);
   return timingSafeEqual(Buffer.from(given), Buffer.from(kept?.length === given.length ? kept : hashOf(""))) && kept !== undefined;

@@ -1,7 +1,6 @@
-// Owns: how long somebody must wait who gives wrong passwords or codes, by name and address and by address alone. Each node counts for
-// itself.
-// - A try counts as wrong from its beginning until it was right: many at once are no way around.
-// (B2) The longest forgotten go when there are too many sources.
+// Per-node backoff after wrong passwords or codes, tracked both per address and per name and address.
+// - An attempt counts as failed until it succeeds, so concurrent attempts can't bypass the limit.
+// (B2) When there are too many sources, the least recently seen is evicted.
 
 import { isIPv6 } from "node:net";
 import { limits } from "../../limits.ts";
@@ -14,17 +13,14 @@ const nothing: Source = { wrong: 0, lastMs: 0, untilMs: 0 };
 
 export class BackOff {
   private readonly system: Pick<System, "monotonicMs">;
-  /** Those that failed last come last. */
+  /** Ordered by last failure, oldest first. */
   private readonly sources = new Map<string, Source>();
 
   constructor(system: Pick<System, "monotonicMs">) {
     this.system = system;
   }
 
-  /**
-   * Throws overloaded while the source must wait. What it answers is to be called when the try was right. A code is of no name: nobody
-   * guesses one.
-   */
+  /** Counts an attempt and returns its success callback. Throws during backoff. Codes can't be guessed, so they have no `name`. */
   begin(name: string | undefined, address: string): () => void {
     const from = networkOf(address);
     const own = name === undefined ? undefined : `${from} ${name}`;
@@ -60,7 +56,7 @@ export class BackOff {
   }
 }
 
-/** Of IPv6 each customer has a whole network of addresses. */
+/** Groups IPv6 addresses by /64, because each customer gets a whole network. */
 function networkOf(address: string): string {
   const bare = address.replace(/^::ffff:(?=\d+\.)/i, "");
   if (!isIPv6(bare)) return bare;

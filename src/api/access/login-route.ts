@@ -1,7 +1,6 @@
-// Owns: how somebody logs in: a user by name and password, or by a code that is good once and a new password; the admin by his token;
-// anybody by a code of `pawl dashboard`. What a login is afterwards is login-tokens.ts's.
-// (I1) Wrong names, wrong passwords and used codes get the same answer, after the same work.
-// (I2) A code is used up by the entry that sets the password: of two who have it one gets in.
+// Logs a caller in with a name and password, a one-time code and a new password, the admin token, or a `pawl dashboard` link.
+// (I1) Wrong names, wrong passwords and used codes get the same response after the same amount of work.
+// (I2) The log entry that sets the password also consumes the code, so only one of two concurrent uses succeeds.
 
 import { PawlError } from "../../base/errors.ts";
 import type { Principal, PrincipalFields } from "../../jobs/tables/principals.ts";
@@ -41,7 +40,7 @@ export class LogIn {
     this.parts = parts;
   }
 
-  /** The user, or the browser session that a token or a link has opened. Throws unauthorized. */
+  /** Returns the user, or a browser session for a token or link. Throws "unauthorized" if the login fails. */
   async by({ name, password, code, token }: LoginBody, origin: ChangeOrigin): Promise<Principal | NamedSession> {
     const address = origin.from ?? "";
     const { callers, codes } = this.parts;
@@ -59,7 +58,7 @@ export class LogIn {
     throw new PawlError("invalid", "a name and password, a code, or the admin token is required");
   }
 
-  /** Sets another password; all logins end, and the answer is who may log in anew. */
+  /** Changes the password, ends all of the user's logins, and returns the updated user. */
   async changePassword(name: string, present: string, next: string, origin: ChangeOrigin): Promise<Principal> {
     await this.byPassword(name, present, origin.from ?? "");
     return this.setPassword(name, next, origin, "new_password", () => undefined);
@@ -70,7 +69,7 @@ export class LogIn {
     const { people } = this.parts.rows;
     const right = this.begin(name, address);
     const row = people.named(name);
-    // What was hashed is what is looked at: he may be gone by then, and have another password.
+    // Look the user up again after hashing: they may have been deleted or changed their password in the meantime.
     const isRight = await passwords.isRight(password, row?.password);
     const present = people.named(name);
     if (!isRight || present?.kind !== "user" || present.password !== row?.password) return this.wrong("password", address);
@@ -81,7 +80,7 @@ export class LogIn {
   private async byCode(code: string, password: string | undefined, origin: ChangeOrigin, address: string): Promise<Principal> {
     const right = this.begin(undefined, address);
     if (!isCode(code)) return this.wrong("code", address, WRONG.link);
-    // It may have been made at another node a moment ago.
+    // The code may have just been created on another node.
     await fresh(this.parts.rows.backend);
     const row = this.withCode(code);
     if (row === undefined) return this.wrong("code", address);
@@ -104,7 +103,7 @@ export class LogIn {
     return found;
   }
 
-  /** (I2) */
+  /** Sets the password and consumes the one-time code in a single change (I2). */
   private async setPassword(
     name: string,
     password: string,

@@ -1,7 +1,7 @@
-// Owns: logins as texts: who it is, until when, and a signature. Nothing of them is kept, so a login writes nothing to the log.
-// (L1) A login counts for as long as the user's row does not say otherwise: a new password ends all of them, a logout the one.
-// (L2) One of a browser is good as a cookie only, one of the command line as a bearer token only.
-// (L3) A session that was made from another credential never outlives it.
+// Stateless login tokens that hold an identity, an expiry and a signature. They aren't stored, so issuing one needs no log write.
+// (L1) A login is valid until the user's row revokes it. A new password revokes all logins, and a logout revokes one.
+// (L2) A browser login works only as a cookie, and a CLI login only as a bearer token.
+// (L3) A session created from another credential never outlives it.
 
 import { randomBytes } from "node:crypto";
 import type { LoginState } from "../../jobs/loginstate.ts";
@@ -16,21 +16,20 @@ const LOGIN = /^((browser|terminal)\.(\d{1,10})\.(\d{1,10})\.(\d{1,12})\.([\w-]{
 
 export type LoginKind = "browser" | "terminal";
 export type Login = {
-  /** Of its user or token; 0 for the admin. */
+  /** The number of the user or token, or 0 for the admin. */
   readonly number: number;
   readonly serial: number;
   readonly id: string;
-  /** The login on a command line from which this session was made. */
+  /** The CLI login that this session was created from. */
   readonly parentId: string | undefined;
-  /** Of the key that signed it. */
   readonly keyId: string;
   readonly expiresAtMs: number;
 };
 
-/** Which logins of a user, a token or the admin have ended. */
+/** The revoked logins of a user, a token or the admin. */
 export type Logouts = Pick<Principal, "loginsFrom" | "endedLogins">;
 export type LoginHolder = Logouts & Pick<Principal, "number">;
-/** What a session takes over from the credential that it is made from (L3). */
+/** The fields that a session inherits from its parent credential (L3). */
 export type Inherited = { readonly [Field in "id" | "parentId" | "keyId" | "expiresAtMs"]?: Login[Field] | undefined };
 
 export class Logins {
@@ -51,7 +50,7 @@ export class Logins {
     return { text: kind === "terminal" ? PREFIX + text : text, expiresAtMs: seconds * SECOND_MS };
   }
 
-  /** Undefined for what is none, has ended by itself or is of the other kind (L2). Whether it still counts is countsFor()'s. */
+  /** Returns undefined if the token is invalid, expired or of the wrong kind (L2). `countsFor` checks for revocation. */
   read(kind: LoginKind, given: string): Login | undefined {
     if (kind === "terminal" && !given.startsWith(PREFIX)) return undefined;
     const [, content = "", of, number, serial, seconds, id = "", parentId, signature = ""] =
@@ -63,7 +62,7 @@ export class Logins {
   }
 }
 
-/** (L1, L3) */
+/** True if neither the login nor its parent has been revoked (L1, L3). */
 export function countsFor({ loginsFrom = 0, endedLogins = [] }: Logouts, { serial, id, parentId }: Login): boolean {
   return serial === loginsFrom && !endedLogins.some((ended) => ended.id === id || ended.id === parentId);
 }
@@ -72,7 +71,7 @@ export function adminLogoutsIn({ adminLogouts }: LoginState): Logouts {
   return JSON.parse(adminLogouts || "{}") as Logouts;
 }
 
-/** What changes once this login has ended. */
+/** Returns the field updates that revoke this login. */
 export function withoutLogin({ loginsFrom = 0, endedLogins = [] }: Logouts, login: Login, nowMs: number): Logouts {
   const ended = [...endedLogins.filter(({ untilMs }) => untilMs > nowMs), { id: login.id, untilMs: login.expiresAtMs }];
   return ended.length > limits.endedLoginsMax ? { loginsFrom: loginsFrom + 1, endedLogins: [] } : { endedLogins: ended };

@@ -1,5 +1,4 @@
-// Owns: where a new job goes whose maker names no namespace, and which lines of a list he may not make. Of one job alone the core decides
-// (planner/authorization.ts): it would refuse a list as a whole.
+// Picks the default namespace for new jobs, and authorizes a batch line by line, because the core would reject the whole batch.
 
 import { PawlError } from "../../base/errors.ts";
 import { runsPrograms, type Permission } from "../../jobs/access.ts";
@@ -10,14 +9,14 @@ type Entitled = Pick<Requester, "rights">;
 
 const DEFAULT = "default";
 
-/** The job in the only namespace in which its maker may write, else in `default`. Throws unprocessable where he has to say which. */
+/** Fills in the caller's default namespace if the job has none. Throws "unprocessable" if the choice is ambiguous. */
 export function placed<Body extends { readonly namespace?: string | undefined }>(body: Body, caller: Entitled): Body {
   if (body.namespace !== undefined) return body;
   const namespace = usualNamespace(caller, "jobs:write");
   return namespace === DEFAULT ? body : { ...body, namespace };
 }
 
-/** For a request that names none: the only namespace in which the caller has this permission, else `default`. Throws like placed(). */
+/** Returns the only namespace where the caller has this permission, or `default`. Throws "unprocessable" if ambiguous. */
 export function usualNamespace({ rights }: Entitled, permission: Permission): string {
   const where = rights.where(permission);
   if (where === undefined || where.has(DEFAULT)) return DEFAULT;
@@ -27,14 +26,14 @@ export function usualNamespace({ rights }: Entitled, permission: Permission): st
   throw new PawlError("unprocessable", `${field}: is required; choose one of ${[only, ...others].join(", ")}`, { field });
 }
 
-/** An alert that names no namespace is about all of them, or about its own if the caller can't see all. */
+/** An alert without a namespace filter covers all namespaces, or only its own if the caller can't read them all. */
 export function scoped<Spec extends Pick<JobPatch, "schedule">>(spec: Spec, namespace: string, { rights }: Entitled): Spec {
   const { schedule } = spec;
   if (schedule?.kind !== "alert" || schedule.match.namespace !== undefined || rights.may("jobs:read", "*")) return spec;
   return { ...spec, schedule: { ...schedule, match: { ...schedule.match, namespace } } };
 }
 
-/** A team's file need not say what its alert covers. Read for an administrator, it would tell the team about everybody's jobs. */
+/** A team's file may omit its alert's namespace filter. If an admin applied it, the team would get alerts about everyone's jobs. */
 export function checkNotWidened(own: string, covered: string | undefined, wanted: string | undefined): void {
   if (covered !== own || wanted !== undefined) return;
   const field = "alert.match.namespace";
@@ -42,7 +41,6 @@ export function checkNotWidened(own: string, covered: string | undefined, wanted
   throw new PawlError("unprocessable", `${field}: the alert covers only ${own}, but the file doesn't say so; ${ways}`, { field });
 }
 
-/** Throws forbidden. */
 export function checkMayMake(caller: Requester, { namespace, class: { jobType }, schedule }: JobSpec): void {
   need(caller, "jobs:write", namespace);
   if (runsPrograms(jobType)) need(caller, "shell:write", namespace);

@@ -1,5 +1,5 @@
-// Owns: answers without an end (events, followed output, backups), which end when whoever asked for them may not have them any more.
-// (E1) That is looked at when users or tokens change, and now and then, since credentials also end by themselves.
+// Closes streaming responses (events, live output, backups) when their caller loses access.
+// (E1) Access is rechecked when users or tokens change, and also periodically, because credentials expire.
 
 import type { EventEmitter } from "node:events";
 import { limits } from "../../limits.ts";
@@ -16,7 +16,7 @@ export class HeldAnswers {
     this.system = system;
   }
 
-  /** `scopeNow`: that of the credential at the time; undefined when it is not good any more. */
+  /** `scopeNow` returns the credential's current scope, or undefined once it is invalid. */
   hold(stream: EventEmitter, scope: string, scopeNow: () => string | undefined, end: () => void): void {
     this.open.set(stream, { scope, scopeNow, end });
     stream.once("close", () => {
@@ -33,7 +33,7 @@ export class HeldAnswers {
     this.look();
   }
 
-  /** (E1) */
+  /** Closes each stream whose caller's rights have changed (E1). */
   look(): void {
     for (const { scope, scopeNow, end } of this.open.values()) if (scopeNow() !== scope) end();
   }

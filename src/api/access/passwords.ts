@@ -1,10 +1,8 @@
-// Owns: passwords: which are taken, how they are kept, and whether one is right.
-// - Kept is a hash by scrypt with a salt of its own and the cost that it was made with, so that a later release may raise the cost.
-// (S2) A name that nobody has costs the same work: neither answer nor time tells who is there.
-// - A bounded number waits; who comes then is sent away at once.
-// (S4) A password that comes alone is worked out soon, also where the machine is busy. One that comes while others wait gets what all other
-//      work leaves, so that many guesses make no job late; where that is nothing for some seconds it is worked out soon all the same. New
-//      ones, which are no guesses, never wait for those.
+// Validates, hashes and verifies passwords. The queue is bounded, and excess requests are rejected immediately.
+// - Each scrypt hash is stored with its own salt and cost, so a later release can raise the cost.
+// (S2) An unknown name costs the same work, so neither the response nor its timing reveals which users exist.
+// (S4) A lone password is hashed promptly, even on a busy machine. If others are waiting, it gets only idle CPU time, so guessing can't
+//      delay jobs, but it is promoted after a few seconds. New passwords aren't guesses, so they always get priority.
 
 import { randomBytes, timingSafeEqual } from "node:crypto";
 import type { Worker } from "node:worker_threads";
@@ -17,7 +15,7 @@ import type { HashAnswer, HashPriority, HashRequest } from "./passwordthread.ts"
 const COST = [32_768, 8, 3] as const;
 const SALT_BYTES = 16;
 const KEPT = /^scrypt\.(\d{1,8})\.(\d{1,2})\.(\d{1,2})\.([\w-]{22})\.([\w-]{43})$/;
-/** Of nobody: no password has this hash. */
+/** Stands in for an unknown user's hash. No password matches it. */
 const NOBODY = `scrypt.${COST.join(".")}.${"A".repeat(22)}.${"A".repeat(43)}`;
 
 type Waiting = {
@@ -31,7 +29,7 @@ export class Passwords {
   private readonly workers = new Map<HashPriority, Worker>();
   private readonly waiting = new Map<number, Waiting>();
   private lastId = 0;
-  /** Those for which nothing was left over, until the thread that waits for that has caught up. */
+  /** Requests promoted for lack of idle CPU time. Each stays here until the idle-priority thread gets to it. */
   private readonly starved = new Set<number>();
   private readonly system: Pick<System, "after">;
 
@@ -39,7 +37,7 @@ export class Passwords {
     this.system = system;
   }
 
-  /** The form in which it is kept. Throws unprocessable for one that is too easy. */
+  /** Hashes a new password for storage. Throws "unprocessable" if it is too weak. */
   async keep(password: string, name: string, field: string): Promise<string> {
     const text = checked(password, name, field);
     const salt = randomBytes(SALT_BYTES).toString("base64url");
@@ -48,14 +46,14 @@ export class Passwords {
     return `scrypt.${COST.join(".")}.${salt}.${hash}`;
   }
 
-  /** `kept` is undefined where there is no such user, or he has none (S2). */
+  /** `kept` is undefined if the user doesn't exist or has no password (S2). */
   async isRight(password: string, kept: string | undefined): Promise<boolean> {
     const [, N, r, p, salt = "", hash = ""] = KEPT.exec(kept ?? NOBODY) ?? [];
     const found = await this.hash(normal(password), salt, [Number(N), Number(r), Number(p)]);
     return found !== undefined && timingSafeEqual(Buffer.from(found), Buffer.from(hash)) && kept !== undefined;
   }
 
-  /** `known` as in HashRequest: undefined for a password that is too easy then. */
+  /** If `known` is given, also checks the password's strength, and resolves to undefined if it is too weak. */
   private hash(password: string, salt: string, cost: HashRequest["cost"], known?: readonly string[]): Promise<string | undefined> {
     if (this.waiting.size > limits.passwordsWaitingMax) {
       throw new PawlError("overloaded", "this node is handling too many logins; try again in a moment");
@@ -80,7 +78,7 @@ export class Passwords {
     });
   }
 
-  /** With the first login: most nodes never see one. */
+  /** Threads start on first use, because most nodes never handle a login. */
   private start(priority: HashPriority): Worker {
     const worker = startThread("api/access/passwordthread", priority);
     this.workers.set(priority, worker);
@@ -116,7 +114,7 @@ export class Passwords {
   }
 }
 
-/** The same for all ways to type the same characters. */
+/** Normalizes Unicode, so different ways of typing the same characters match. */
 function normal(password: string): string {
   return password.normalize("NFKC");
 }

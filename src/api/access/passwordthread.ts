@@ -1,6 +1,5 @@
-// Owns: the thread that works out hashes of passwords: each takes some tenths of a second of a processor, on purpose. Neither the HTTP face
-// nor libuv's threads, which write the log, may wait for that.
-// (P1) A new password is refused when somebody who knows the usual ones and how people change them finds it soon.
+// The thread that hashes passwords. Hashing is deliberately slow, and must not block the main thread or libuv's log writes.
+// (P1) A new password is rejected if it is easy to guess from common passwords and their usual variations.
 
 import { execFileSync } from "node:child_process";
 import { scryptSync } from "node:crypto";
@@ -13,12 +12,12 @@ export type HashRequest = {
   readonly password: string;
   readonly salt: string;
   readonly cost: readonly [N: number, r: number, p: number];
-  /** Of a new password: names that everybody knows who tries to guess it. */
+  /** Set for a new password: words that an attacker would know, such as the user's name. */
   readonly known?: readonly string[] | undefined;
 };
-/** "left_over": with the processor time that nothing else on the machine wants. */
+/** "left_over" uses only idle CPU time. */
 export type HashPriority = "soon" | "left_over";
-/** Without a hash: it is too easy (P1). */
+/** `hash` is undefined if the password is too weak (P1). */
 export type HashAnswer = { readonly id: number; readonly hash: string | undefined };
 
 const HASH_BYTES = 32;
@@ -28,14 +27,11 @@ const NICE = 5;
 const NICEST = 19;
 const GUESSES_MIN = 1e6;
 
-// On Linux that is the priority of this thread alone, and each may lower its own.
+// On Linux this affects only the current thread, and lowering a priority needs no privileges.
 if (process.platform === "linux") setPriority(0, NICE);
 if (process.platform === "linux" && (workerData as HashPriority) === "left_over") giveWay();
 
-/**
- * A low priority alone means a smaller share: a thread that wakes up may still have to wait until this one's turn is over. In the system's
- * class for idle times it takes its place at once. Node.js has no call for that, but nearly each Linux has the command.
- */
+/** With SCHED_IDLE, unlike a high nice value, other threads preempt this one at once. Node.js has no API for it, so use chrt. */
 function giveWay(): void {
   const thread = readlinkSync("/proc/thread-self").split("/").at(-1) ?? "";
   try {
@@ -47,7 +43,7 @@ function giveWay(): void {
 
 let judge: Promise<(password: string, known: readonly string[]) => number> | undefined;
 
-/** Its lists take some megabytes, which only a node needs where passwords are set. */
+/** Loads the strength estimator on demand, because its dictionaries take several megabytes. */
 async function guesses(): Promise<(password: string, known: readonly string[]) => number> {
   const [{ ZxcvbnFactory }, { adjacencyGraphs, dictionary }] = await Promise.all([
     import("@zxcvbn-ts/core"),

@@ -1,7 +1,7 @@
-// Owns: changes of the rows of users and tokens on their way to the core.
-// (R1) The face sees rows as its core has applied them: before one is changed, and after, it waits until that is what the cluster has.
-// (R2) What somebody does to his own (a password, a login, a token that may do no more than he) is vouched for by the face, which knows who
-//      he is: the core asks for the right to grant, which he need not have.
+// Sends changes to users and tokens to the core.
+// (R1) The main thread sees only locally applied rows, so it waits for the node to catch up before and after each change.
+// (R2) The main thread authorizes self-service changes: a user's own password, logins, and tokens within their rights. The core would
+//      require the permission to grant rights, which the user may lack.
 
 import { PawlError } from "../../base/errors.ts";
 import type { Principal, PrincipalFields } from "../../jobs/tables/principals.ts";
@@ -11,12 +11,12 @@ import type { Backend } from "../backend.ts";
 import { read } from "../reading.ts";
 import type { People } from "./principals.ts";
 
-/** (R1) Returns the headers that say how fresh the rows are. */
+/** Waits for this node to catch up (R1), and returns the response headers that report freshness. */
 export async function fresh(backend: Backend, consistency?: Consistency): Promise<Readonly<Record<string, string>>> {
   return (await read(backend, "itself", { kind: "cluster" }, consistency)).headers;
 }
 
-/** (R2) */
+/** Returns the origin for a self-service change that the main thread has already authorized (R2). */
 export function vouched(name: string, { from, route }: ChangeOrigin, via: string | undefined): ChangeOrigin {
   return { principal: name, from, route, via };
 }
@@ -28,7 +28,7 @@ export async function make({ backend }: PrincipalRows, value: PrincipalFields, o
   await fresh(backend);
 }
 
-/** As often as others change it too. `next` answers what is to become of it, nothing to take it away; it throws to refuse. */
+/** Updates a row, retrying on conflict. `next` returns the new fields, returns undefined to delete the row, or throws to abort. */
 export async function change(
   { backend, people }: PrincipalRows,
   name: string,
@@ -42,7 +42,7 @@ export async function change(
   });
 }
 
-/** Makes a change from the newest state, and again when somebody else was faster (R1). */
+/** Builds a change from the latest state and submits it, retrying on conflict (R1). */
 export async function merged(backend: Backend, origin: ChangeOrigin, next: () => Change): Promise<void> {
   for (let left: number = limits.changeMergesMax; ; left--) {
     await fresh(backend);
@@ -56,7 +56,7 @@ export async function merged(backend: Backend, origin: ChangeOrigin, next: () =>
   }
 }
 
-/** All but what the core says of a row. */
+/** Returns the row without the fields that the core assigns. */
 export function fieldsOf(row: Principal): PrincipalFields {
   const { kind, name, grants, rate, id, hash, expiresAtMs, owner, password, code, loginsFrom, endedLogins, company } = row;
   return { kind, name, grants, rate, id, hash, expiresAtMs, owner, password, code, loginsFrom, endedLogins, ...(company && { company }) };

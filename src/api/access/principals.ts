@@ -1,11 +1,10 @@
-// Owns: users and tokens as the face knows them: all of them, since the core tells it after each change. What they may do is decided by
-// the core once more, from the state that it has applied.
+// The main thread's copy of all users and tokens, refreshed after every change. The core rechecks permissions against its own state.
 
 import { Rights } from "../../jobs/access.ts";
 import type { Principal } from "../../jobs/tables/principals.ts";
 import type { Backend } from "../backend.ts";
 
-/** Somebody and what he may do now; `scope` is the same text for the same rights. */
+/** A user or token with its current rights. Equal rights have the same `scope`. */
 export type KnownPrincipal = {
   readonly row: Principal;
   readonly owner: Principal | undefined;
@@ -13,16 +12,15 @@ export type KnownPrincipal = {
   readonly scope: string;
 };
 
-/** Of a user's own token that may do all that he may: what both allow together is his. */
+/** Grants for a personal token with all of its owner's rights. A token's grants are always intersected with its owner's. */
 export const ALL_OF_HIS: readonly string[] = ["admin@*"];
 
-/** What somebody may do, as it is told to people. */
 export function grantsOf({ row, owner }: Pick<KnownPrincipal, "row" | "owner">): readonly string[] {
   return owner !== undefined && row.grants.join() === ALL_OF_HIS.join() ? owner.grants : row.grants;
 }
 
 export class People {
-  /** How often they have changed. */
+  /** Incremented whenever a user or token changes. */
   changes = 0;
   private rows = new Map<number, Principal>();
   private byId = new Map<string, Principal>();
@@ -51,7 +49,7 @@ export class People {
     return this.byId.get(id);
   }
 
-  /** Undefined when there is no such one any more, or nobody whose token it was. */
+  /** Returns undefined if the principal, or the token's owner, no longer exists. */
   of(number: number): KnownPrincipal | undefined {
     const present = this.known.get(number);
     if (present !== undefined) return present;

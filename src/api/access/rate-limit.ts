@@ -1,5 +1,4 @@
-// Owns: how many requests a second somebody may send to this node, where that is set of him. Who has not used his share may send a little
-// more at once.
+// Per-caller rate limit on this node. A caller that has been idle may send a short burst.
 
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
@@ -10,14 +9,13 @@ const SECOND_MS = 1_000;
 
 export class Rates {
   private readonly system: Pick<System, "monotonicMs">;
-  /** By a principal's number, or by address: when all of the share is there again. */
+  /** When each token bucket will be full again, keyed by principal number or address. */
   private readonly fullAtMs = new Map<number | string, number>();
 
   constructor(system: Pick<System, "monotonicMs">) {
     this.system = system;
   }
 
-  /** Throws overloaded when a request comes too early. */
   take({ name, number, rate }: Pick<Requester, "name" | "rate"> & { readonly number: number | string }): void {
     if (rate === undefined) return;
     const nowMs = this.system.monotonicMs();
@@ -31,7 +29,7 @@ export class Rates {
     }
     this.fullAtMs.delete(number);
     this.fullAtMs.set(number, fullAtMs);
-    // Who asked longest ago has all of his share again.
+    // Evict the least recently seen caller, which resets its allowance.
     const oldest = this.fullAtMs.keys().next().value;
     if (this.fullAtMs.size > limits.principalsMax && oldest !== undefined) this.fullAtMs.delete(oldest);
   }

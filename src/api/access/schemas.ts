@@ -1,4 +1,4 @@
-// Owns: what users, tokens, grants and audit records look like in requests and answers.
+// Request and response schemas for users, tokens, grants and audit records.
 
 import Type from "typebox";
 import type { Static } from "typebox";
@@ -12,7 +12,7 @@ const instantOrNull = Type.Union([instant, Type.Null()]);
 
 const NAME = "^(?!admin$)[a-z0-9][a-z0-9._@+-]{0,62}$";
 const name = Type.String({ pattern: NAME, description: "1 to 63 characters from a-z, 0-9, . _ @ + and - (admin is reserved)" });
-/** Also of a token that is a user's own: his name, a colon, and its own. */
+/** Also accepts the name of a personal token, which has the form "user:token". */
 export const isPrincipalName = (value: string): boolean => value.split(":").every((part) => new RegExp(NAME).test(part));
 
 const grant = Type.String({

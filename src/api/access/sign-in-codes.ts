@@ -1,5 +1,4 @@
-// Owns: the codes of `pawl dashboard`. A code stands for the credential that made it, once, for a bounded time, at this node.
-// That credential is checked again when the code is used, so a code ends with it.
+// Short-lived, single-use codes for `pawl dashboard`. Each stands in for its creator's credential on this node, and is revoked with it.
 
 import { randomBytes } from "node:crypto";
 import { limits } from "../../limits.ts";
@@ -9,19 +8,18 @@ import type { Credential, Requester } from "./authentication.ts";
 
 const HOUR_MS = 3_600_000;
 
-/** A used code stays for its hour, without the credential, so that it is still counted. */
+/** A used code is kept for an hour without its credential, so it still counts toward the hourly limit. */
 type Code = { readonly maker: string; readonly madeAtMs: number; readonly expiresAtMs: number; credential: Credential | undefined };
 
 export class SignInCodes {
   private readonly system: Pick<System, "wallMs">;
-  /** The oldest first. */
+  /** Ordered oldest first. */
   private readonly codes = new Map<string, Code>();
 
   constructor(system: Pick<System, "wallMs">) {
     this.system = system;
   }
 
-  /** Throws overloaded when the caller has made too many. */
   make({ name, number }: Requester, credential: Credential, validMs: number): { readonly code: string; readonly expiresAtMs: number } {
     const nowMs = this.system.wallMs();
     const recent = [...this.codes.values()].filter(({ maker, madeAtMs }) => maker === name && madeAtMs > nowMs - HOUR_MS);
@@ -37,7 +35,6 @@ export class SignInCodes {
     return made;
   }
 
-  /** Uses the code up. Undefined when it is unknown, used or expired. */
   take(code: string): Credential | undefined {
     const found = this.codes.get(code);
     if (found === undefined) return undefined;

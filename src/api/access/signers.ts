@@ -1,10 +1,10 @@
-// Owns: the signatures of sessions and logins, by keys that every node has: those of users by the cluster's key, the admin's session by his
-// token. So every node takes them, none has to remember them, and they end with that key or token.
+// Signs user logins with the cluster key, and admin sessions with the admin token. Every node has these keys, so any node can verify a
+// login without storing it. Retiring a key invalidates everything it signed.
 
 import { createHmac, timingSafeEqual } from "node:crypto";
 
 export type Signer = {
-  /** Of its key, so that two clusters on one host do not take each other's cookies. */
+  /** Identifies the key, so two clusters on one host don't mix up their cookies. */
   readonly keyId: string;
   sign(text: string): string;
 };
@@ -20,7 +20,7 @@ export class Signers {
     this.keys = keys;
   }
 
-  /** Those that are taken; new ones are signed by the first. */
+  /** Returns all accepted signers. The first one signs new logins. */
   all(): readonly Signer[] {
     const keys = this.keys();
     const text = keys.join("\n");

@@ -1,6 +1,6 @@
-// Owns: the routes of tokens: those of programs, and those of users for themselves.
-// (T1) A token is told once, in the answer that made it.
-// - A user's own token is made by a login, not by another token: who has found one cannot make himself more.
+// Routes for service tokens and personal tokens.
+// (T1) A token is returned only once, when it is created.
+// - Creating a personal token requires a login, so a stolen token can't be used to create more.
 
 import { PawlError } from "../../base/errors.ts";
 import { formatDuration, formatInstant, parseDuration } from "../../base/time.ts";
@@ -81,7 +81,6 @@ function isOf({ owner }: Principal, { number }: Requester): boolean {
   return owner !== undefined && owner === number;
 }
 
-/** Whose it is, and what it may do. */
 function placeOf({ own, name, grants }: NewTokenBody, caller: Requester): Pick<Principal, "name" | "grants" | "owner"> {
   if (own !== true) {
     need(caller, "access:admin", undefined);

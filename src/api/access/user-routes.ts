@@ -1,6 +1,6 @@
-// Owns: the routes of users: who there is, what each may do, and codes by which one sets a new password.
-// (U1) Who may grant rights in some namespaces only sees who has rights there, and those rights alone. He changes nobody who has others:
-//      with a new password he would have them, too.
+// Routes for managing users, their grants and their password reset codes.
+// (U1) A namespace admin sees only the users and grants in their namespaces. They can't change a user who has other grants, because
+//      resetting that user's password would give them those grants too.
 
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
@@ -85,7 +85,6 @@ export function userRoutes(rows: PrincipalRows, system: System): readonly Route[
   ];
 }
 
-/** What somebody else does to a user's logins. */
 function loginsOf(rows: PrincipalRows, system: System, one: string): readonly Route[] {
   return [
     route({
@@ -119,18 +118,18 @@ function loginsOf(rows: PrincipalRows, system: System, one: string): readonly Ro
   ];
 }
 
-/** A password or a grant of their own would outlive a person's company account. */
+/** Rejects OIDC users, because a local password or grant would outlive their company account. */
 function local(fields: PrincipalFields, why: string): PrincipalFields {
   if (fields.company === undefined) return fields;
   throw new PawlError("unprocessable", `${fields.name} logs in with a company account, so ${why}`);
 }
 
-/** Null takes it back, undefined leaves it. */
+/** null removes the rate limit, and undefined leaves it unchanged. */
 function withRate(fields: PrincipalFields, rate: number | null | undefined): PrincipalFields {
   return rate === undefined ? fields : { ...fields, rate: rate ?? undefined };
 }
 
-/** Under a key that was used before the first answer counts, and its code is known to whoever got that. */
+/** If the Idempotency-Key was used before, the original code still applies and can't be shown again, so `code` is null. */
 function toldCode({ people }: PrincipalRows, name: string, code: string, hash: string): Json {
   const kept = people.named(name)?.code;
   return { name, code: kept?.hash === hash ? code : null, expires_at: formatInstant(kept?.expiresAtMs ?? 0) };
@@ -148,7 +147,7 @@ export function byName(a: Principal, b: Principal): number {
   return a.name < b.name ? -1 : 1;
 }
 
-/** (U1) */
+/** Returns only the grants in namespaces that the caller administers (U1). */
 export function grantsSeen({ rights }: Requester, { grants }: Pick<Principal, "grants">): readonly string[] {
   return grants.filter((text) => rights.may("access:admin", grantIn(text)?.namespace ?? "*"));
 }
@@ -157,7 +156,7 @@ export function sees(caller: Requester, row: Principal): boolean {
   return caller.rights.may("access:admin", "*") || grantsSeen(caller, row).length > 0;
 }
 
-/** Users and tokens share their names, and a token has no password. */
+/** Rejects tokens, which are looked up by the same names as users but have no password. */
 function user(row: Principal): Principal {
   if (row.kind === "user") return row;
   throw unknownName(row.name);
@@ -169,7 +168,7 @@ function seen({ people }: PrincipalRows, caller: Requester, name: string): Princ
   throw unknownName(name);
 }
 
-/** (U1) */
+/** Throws unless the caller is allowed to give every grant that this row has (U1). */
 export function changeable(row: Principal, caller: Requester): Principal {
   if (!sees(caller, row)) throw unknownName(row.name);
   if (row.grants.every((grant) => caller.rights.mayGrant(grant))) return row;

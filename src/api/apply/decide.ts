@@ -1,5 +1,5 @@
-// Decides what an apply does about one item: what the plan shows, and the steps that carry it out. Pure.
-// Planning and carrying out both ask here, so a step does what its plan said as long as the item's fingerprint is the same.
+// Decides what `pawl apply` does with one item. Planning and execution share these pure functions, so a step matches its plan as long as
+// the item's fingerprint is unchanged.
 
 import { isDeepStrictEqual } from "node:util";
 import { PawlError } from "../../base/errors.ts";
@@ -29,7 +29,7 @@ export type ItemCase = {
 export type ItemDecision = {
   readonly plan: Omit<PlannedItem, "fingerprint">;
   readonly namespace: string;
-  /** In order. Each raises a job's revision by one. */
+  /** Applied in order. Each change increments the job's revision. */
   readonly changes: readonly StepChange[];
   readonly row: Exclude<ApplyStep["row"], "keep">;
 };
@@ -37,7 +37,7 @@ export type ItemDecision = {
 export const DUE_FIELD = /^(?:schedule|schedule_time|depends_on|alert)(?:\.|$)/;
 const fixedNames: readonly string[] = allFields.filter(({ fixed, name }) => fixed && name !== "paused").map(({ name }) => name);
 
-/** Undefined if there is nothing to do or to say. Throws what keeps the item from being applied. */
+/** Returns undefined if there is nothing to do or report. Throws if the item can't be applied. */
 export function decide(given: ItemCase): ItemDecision | undefined {
   const { set, item, wanted, mayAdopt } = given;
   const { row, text, isManaged } = given.standing;
@@ -76,7 +76,7 @@ function tiesOf(present: JobSpec, job: JobStanding): Partial<PlannedItem> {
   return { ...after, ...(followers > 0 && { followers }), ...freedBy(present, job) };
 }
 
-/** Deletes any item, or sets one that is no job. Runs of a deleted job end by themselves. */
+/** Builds the change that deletes an item, or sets a non-job item. A deleted job's active runs are left to finish. */
 function changeTo({ kind, name }: ApplyItem, text: string | undefined): StepChange {
   if (kind === "job") return { kind: "cancel", jobId: name, running: "leave" };
   const value = text === undefined ? undefined : (JSON.parse(text) as object);
@@ -110,13 +110,13 @@ function ofJob(given: ItemCase, wanted: WantedItem, spec: JobSpec): ItemDecision
   const drifted = applied === undefined || applied === present ? undefined : jobFields(applied);
   const changes = text === wanted.text ? [] : fieldChanges(jobFields(present), jobFields(spec), drifted);
   const isRetimed = changes.some(({ field }) => DUE_FIELD.test(field));
-  // A one-shot that was moved by hand and then ran has done its work.
+  // A one-shot that was rescheduled manually and then ran counts as done.
   const hasRun = job.hasEnded && (!isRetimed || (spec.schedule.kind === "at" && isDeepStrictEqual(applied?.schedule, spec.schedule)));
   if (hasRun && item.replace !== true) return ofEnded(row?.text === wanted.text, wanted, changes);
   const reason = job.hasEnded && !hasRun ? "it has finished, and its schedule changed" : whyReplaced(present, spec, changes, job);
   const isReplaced = reason !== undefined || item.replace === true;
   if ((isRetimed || isReplaced) && isTimed(spec.schedule)) checkFuture(spec.schedule, item.name, nowMs);
-  // A parent's count is each node's own, and a node that has had enough runs just ends.
+  // An every-node job counts runs per node, and a copy that has reached the limit simply finishes.
   const isCounted = isReplaced || (isRetimed && spec.class.everyNode !== true);
   checkStorable(spec, wanted.text, isCounted ? (job.arranged?.runCount ?? 0) : 0);
   const paused = wanted.paused ?? (applied?.paused === true ? false : job.isPaused);
@@ -134,14 +134,14 @@ function ofJob(given: ItemCase, wanted: WantedItem, spec: JobSpec): ItemDecision
   if (changes.length === 0) return row?.text === wanted.text ? undefined : recorded(wanted);
   const toggle = paused === job.isPaused ? [] : [{ kind: paused ? "pause" : "resume", jobId: item.name } as const];
   const note = isRetimed && !paused ? pastNote(spec, nowMs) : undefined;
-  // It can run on every node only once the jobs after it are gone.
+  // A job can switch to running on every node only after its dependents are gone.
   const ties = spec.class.everyNode === true && job.followers > 0 && { followers: job.followers };
   const plan = { action: "update", changes, ...driftIn(changes), ...(note !== undefined && { note }), ...ties } as const;
-  // A job that is paused in the end or was at the start never runs half changed.
+  // Pause before the update and resume after it, so the job never runs half updated.
   return { plan, namespace: spec.namespace, changes: paused ? [...toggle, ...update] : [...update, ...toggle], row: "write" };
 }
 
-/** The default namespace depends on who applies. Going by it, an administrator would take a team's jobs away from the team. */
+/** The default namespace depends on the caller. Without this check, an admin's apply would move a team's jobs out of its namespace. */
 function checkNamespace({ definition }: ApplyItem, { namespace }: JobSpec, wanted: JobSpec): void {
   if (namespace === wanted.namespace || (definition as FieldValues)["namespace"] !== undefined) return;
   const ways = `write \`namespace: ${namespace}\` to keep it there, or \`namespace: ${wanted.namespace}\` to move it`;
@@ -169,7 +169,6 @@ function pastNote({ schedule }: JobSpec, nowMs: number): string | undefined {
   return schedule.kind === "at" && schedule.atMs <= nowMs ? "its time has passed, so it runs immediately" : undefined;
 }
 
-/** Why the cluster can't change the job in place, if it can't. */
 function whyReplaced(present: JobSpec, { schedule }: JobSpec, changes: readonly FieldChange[], job: JobStanding): string | undefined {
   const sortOf = (when: WhenSpec): string => (when.kind === "after" ? "depends_on" : when.kind === "alert" ? "an alert" : "a schedule");
   if (sortOf(present.schedule) !== sortOf(schedule)) return `${sortOf(schedule)} can't replace ${sortOf(present.schedule)}`;
@@ -180,7 +179,7 @@ function whyReplaced(present: JobSpec, { schedule }: JobSpec, changes: readonly 
   return isTooEarly ? "its new time is before its last run" : undefined;
 }
 
-/** Names only what differs: a new schedule moves the next due time, and a new command takes `shell:write`. */
+/** Includes only changed fields, because setting a schedule moves the next due time and setting a command needs `shell:write`. */
 export function patchOf(present: JobSpec, wanted: JobSpec, isRetimed: boolean): JobPatch {
   const differing = (fields: readonly Field[], from: FieldValues, to: FieldValues): FieldValues => {
     const changed = fields.filter(({ key, fixed }) => !fixed && !isDeepStrictEqual(from[key], to[key]));

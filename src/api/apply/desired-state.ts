@@ -1,5 +1,4 @@
-// Turns an item of an apply into its stored form, with the checks of the route that would create it, and stored forms back into fields.
-// A definition must mean the same whenever it is applied, so nothing here reads the clock.
+// Validates apply items and converts them to and from stored form. Never reads the clock, so a definition always means the same thing.
 
 import { utf8Bytes } from "../../base/bytes.ts";
 import { PawlError } from "../../base/errors.ts";
@@ -26,7 +25,7 @@ import { bodyCheck } from "../validation.ts";
 export type WantedItem = {
   readonly text: string;
   readonly spec?: JobSpec | undefined;
-  /** Undefined unless the definition says so: a job that was paused by hand then stays paused. */
+  /** Undefined unless the definition sets it, so a manually paused job stays paused. */
   readonly paused?: boolean | undefined;
 };
 
@@ -36,7 +35,7 @@ const checkedQueue = bodyCheck(queueChange, "the queue", asItIs);
 const checkedCalendar = bodyCheck(newCalendar, "the calendar", asItIs);
 const checkedNamespace = bodyCheck(namespaceChange, "the namespace", asItIs);
 
-/** Long past, so a schedule that has ended by now can still be read. */
+/** Used as "now" when parsing, so a schedule that has already ended is still accepted. */
 const LONG_AGO_MS = Date.UTC(2000, 0, 1);
 const RELATIVE = /^\s*(?:[+-]?P|[+-]\d|\d+\s*[a-z]+\s*$|(?:now|in|today|tonight|tomorrow|next)\b)/i;
 
@@ -62,7 +61,7 @@ function wantedJob(jobId: string, definition: unknown, known: Known, caller: Req
   const body = placed(checkedJobBody(definition, checkedJob, known, LONG_AGO_MS), caller);
   if ((body.job_id ?? jobId) !== jobId) throw new PawlError("invalid", "job_id: differs from the item's name", { field: "job_id" });
   if (RELATIVE.test(body.schedule_time ?? "")) throw relative("schedule_time");
-  // Read without a clock, words like "in 2 hours" are refused.
+  // Parse without a clock, so relative phrases like "in 2 hours" are rejected.
   const timeless = body.schedule?.when === undefined ? body : { ...body, schedule: withoutPhrase(body.schedule, {}) };
   const asked = jobSpecOf(timeless, known, LONG_AGO_MS, jobId);
   const spec = scoped(asked, asked.namespace, caller);
@@ -78,16 +77,16 @@ export function specIn(text: string): JobSpec {
   return specFrom(utf8Bytes(text));
 }
 
-/** What makes a job due, in the API's words. The order of upstream jobs means nothing. */
+/** Returns the API fields that trigger the job. Upstream jobs are sorted, because their order doesn't matter. */
 function whenFields({ schedule }: JobSpec): FieldValues {
   if (schedule.kind === "at") return { schedule_time: formatInstant(schedule.atMs) };
   if (schedule.kind !== "after") return {};
   return { depends_on: presentFollowing(schedule).depends_on?.toSorted((a, b) => (a.job_id < b.job_id ? -1 : 1)) };
 }
 
-/** Every field of the table, with its default if need be, but not whether the job is paused. */
+/** Returns all of the job's fields except `paused`, with defaults filled in. */
 export function jobFields(spec: JobSpec): FieldValues {
-  // Not copied: a plan does this twice for each of 100,000 jobs.
+  // Mutate rather than copy, because a plan may call this twice for each of 100,000 jobs.
   const fields: Record<string, unknown> = presentMergeable(spec);
   fields["schedule"] ??= undefined;
   fields["job_type"] = spec.class.jobType;

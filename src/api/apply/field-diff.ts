@@ -1,11 +1,11 @@
-// Compares two definitions field by field, and tells from a third, the one last applied, which values were set by hand.
+// Compares two definitions field by field, and uses the last applied definition to detect manual changes (drift).
 
 import { isDeepStrictEqual } from "node:util";
 import type { FieldChange } from "../../client/apply.ts";
 import type { FieldValues } from "../../definition/table.ts";
 import { limits } from "../../limits.ts";
 
-/** `applied` is undefined where nothing can have drifted. */
+/** Pass undefined for `applied` to skip drift detection. */
 export function fieldChanges(present: FieldValues, wanted: FieldValues, applied: FieldValues | undefined): FieldChange[] {
   const changes: FieldChange[] = [];
   const walk = (field: string, from: unknown, to: unknown, last: unknown): void => {
@@ -17,7 +17,7 @@ export function fieldChanges(present: FieldValues, wanted: FieldValues, applied:
       };
       for (const name in after) if (before[name] !== after[name]) into(name);
       for (const name in before) if (before[name] !== undefined && !Object.hasOwn(after, name)) into(name);
-      // An empty object still differs from none.
+      // An empty object still differs from a missing one.
       if (changes.length > found || (isObject(from) && isObject(to))) return;
     } else if (isDeepStrictEqual(from, to)) return;
     const isDrift = applied !== undefined && !isDeepStrictEqual(from, last);

@@ -1,4 +1,4 @@
-// What a plan says about a job that is created, replaced or removed: what can be known to be refused, what is lost, and the room it takes.
+// Plan details for creating, replacing or removing a job: predictable errors, state that is lost, and the capacity needed.
 
 import { utf8Bytes } from "../../base/bytes.ts";
 import { PawlError } from "../../base/errors.ts";
@@ -7,7 +7,7 @@ import { isTimed, type JobSpec } from "../../definition/spec.ts";
 import { whyTooLargeToCopy } from "../../jobs/everynode.ts";
 import type { JobStanding } from "../../jobs/managed.ts";
 
-/** `text`: the stored form of `spec`. `runCount`: of the job that it changes or replaces. */
+/** `text` is `spec` in stored form. `runCount` is the run count of the job being updated or replaced. */
 export function checkStorable(spec: JobSpec, text: string, runCount: number): void {
   const tooLarge = spec.class.everyNode === true ? whyTooLargeToCopy(utf8Bytes(text).length) : undefined;
   if (tooLarge !== undefined) throw new PawlError("unprocessable", tooLarge, { field: "every_node" });
@@ -25,7 +25,7 @@ function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }
 
-/** Runs can start after the plan, so what happens to them is always said. */
+/** Lists what a replacement loses and keeps. It always mentions runs, because one may start after planning. */
 export function lossesOf(present: JobSpec, wanted: JobSpec, { arranged }: JobStanding): Pick<PlannedItem, "loses" | "keeps"> {
   if (arranged === undefined) return {};
   const { skipCount, ownSkipsCopyCount, isMuted, runCount, hasDeadLetter, pausedCopyCount } = arranged;
@@ -46,7 +46,7 @@ export function lossesOf(present: JobSpec, wanted: JobSpec, { arranged }: JobSta
   return { loses, ...(named(true).length > 0 && { keeps: named(true) }) };
 }
 
-/** `jobs`: the rows that it takes, with its copies. */
+/** `jobs` is the number of rows the job uses, including its copies. */
 export function roomUse({ namespace, class: shared, schedule }: JobSpec, jobs: number): RoomUse {
   return {
     namespace,
@@ -57,12 +57,12 @@ export function roomUse({ namespace, class: shared, schedule }: JobSpec, jobs: n
   };
 }
 
-/** One that has finished takes no room. */
+/** Returns the capacity that removing the job frees. A finished job uses none. */
 export function freedBy(present: JobSpec, { arranged }: JobStanding): Pick<PlannedItem, "frees"> {
   return arranged === undefined ? {} : { frees: roomUse(present, arranged.rowCount) };
 }
 
-/** Copies of a job that ends can take turns in the room of one. */
+/** If the job eventually finishes, its copies can take turns using a single row. */
 export function rowsNeeded(spec: JobSpec, copies: number): number {
   const ends = spec.schedule.kind === "at" || runsMaxOf(spec) !== undefined;
   return 1 + (spec.class.everyNode === true ? Math.max(1, ends ? 1 : copies) : 0);

@@ -1,5 +1,4 @@
-// The routes behind `pawl apply`. What becomes of an item is decided in decide.ts; the state checks each step again (H25).
-// Steps use no Idempotency-Key: one that was done already finds nothing left to do.
+// The routes behind `pawl apply`. The state machine rechecks each step (H25). Steps are idempotent, so they need no Idempotency-Key.
 
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant, parseInstant } from "../../base/time.ts";
@@ -71,7 +70,7 @@ export function applyRoutes(backend: Backend, system: System): readonly Route[] 
       body: schemas.stepsBody,
       answers: { 200: schemas.stepsAnswer },
       handle: async ({ param, body: { apply_id: apply, items, adopt = false }, origin, caller }) => {
-        // The door lets a request with an Idempotency-Key pass unchecked.
+        // Requests with an Idempotency-Key skip the early permission check, so check here.
         need(caller, "jobs:write", undefined);
         const asking = { backend, caller, set: param("apply_name"), mayAdopt: adopt, nowMs: system.wallMs() };
         const keyless = { ...origin, key: undefined, bodyHash: undefined };
@@ -87,7 +86,7 @@ export function applyRoutes(backend: Backend, system: System): readonly Route[] 
   ];
 }
 
-/** As in a job's revisions, names are for those who may read the audit log. */
+/** As with job revisions, only callers who can read the audit log see other people's names. */
 function lastApply(row: SetRow | undefined, { rights, name }: Requester): AppliedName["last_apply"] {
   if (row === undefined) return null;
   const { id, atMs = 0, isDirty, repository } = row.commit ?? {};
@@ -109,7 +108,7 @@ type ReadItem<Item> = { readonly at: number; readonly item: Item; readonly wante
 type Decided<Item> = ReadItem<Item> & { readonly standing: ItemStanding; readonly decision: ItemDecision };
 type Examined<Item> = Decided<Item> | { readonly at: number; readonly error: PawlError };
 
-/** The items that need something, or that can't be applied. */
+/** Returns the items that need a change or can't be applied. */
 async function examine<Item extends ApplyItem>(asking: Asking, items: readonly Item[]): Promise<Examined<Item>[]> {
   const { backend, caller, set, mayAdopt, nowMs } = asking;
   const examined: Examined<Item>[] = [];
@@ -149,9 +148,9 @@ function hidden({ kind }: ApplyItem): PawlError {
   return new PawlError("forbidden", kind === "job" ? job : `to manage a ${kind}, you need jobs:read in all namespaces`);
 }
 
-/** One confirmed read is enough: this node's later answers are at least as new. */
+/** Only the first read must be linearizable, because later reads on this node are at least as fresh. */
 async function looksOf({ backend, caller, set }: Asking, readable: readonly ReadItem<ApplyItem>[]): Promise<ItemLook[]> {
-  // Equal texts don't prove that a job is paused: an operation on many jobs resumes them without writing their definitions.
+  // A matching definition doesn't prove that a job is still paused, because bulk resume doesn't rewrite definitions.
   const items = readable.map(({ item: { kind, name, replace }, wanted }) => {
     return { kind, id: name, text: replace === true || wanted === undefined || wanted.paused === true ? "" : wanted.text };
   });
@@ -176,7 +175,7 @@ function secretCheck(
   return known.get(key);
 }
 
-/** With the room that each new job needs. Only those who may create it learn how full its namespace is. */
+/** Adds the capacity that each new job needs. Only callers who may create the job see how full its namespace is. */
 async function resultsOf({ backend, caller, set }: Asking, examined: readonly Examined<ApplyItem>[]): Promise<PlanResult[]> {
   const results = examined.map((each) => resultOf(each, caller));
   const growing = examined.flatMap((each, at) => {
@@ -212,7 +211,7 @@ function resultOf(examined: Examined<ApplyItem>, caller: Requester): PlanResult 
   return { at, plan };
 }
 
-/** The leader judges each step. This only keeps an apply from stopping halfway, above all between the halves of a replacement. */
+/** The leader authorizes each step. Checking early keeps an apply from stopping partway, especially in mid-replacement. */
 function checkAllowed({ item: { kind }, wanted, decision: { plan, namespace, changes } }: Decided<ApplyItem>, caller: Requester): void {
   need(caller, kind === "job" ? "jobs:write" : kind === "namespace" ? "access:admin" : "settings:write", namespace);
   if (wanted?.spec === undefined) return;
@@ -225,7 +224,7 @@ function checkAllowed({ item: { kind }, wanted, decision: { plan, namespace, cha
 async function carryOut(asking: Asking, decided: Decided<ApplyStepItem>, apply: number, origin: ChangeOrigin): Promise<void> {
   const { item, wanted, standing } = decided;
   const { plan, namespace, changes, row } = decided.decision;
-  // The first half of a replacement was done before.
+  // Skip if there is nothing to do, or if the delete half of a replacement is already done.
   if (plan.action === "none" || (item.replace === true && item.atomic !== true && plan.action === "create")) return;
   if (item.fingerprint !== standing.fingerprint || (item.replace === true) !== (plan.action === "replace")) {
     throw new PawlError("conflict", `${item.kind} ${item.name} changed after the plan; plan again`);

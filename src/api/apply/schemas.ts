@@ -1,4 +1,4 @@
-// The requests and answers of the apply routes as JSON Schema. Their types for callers are in client/apply.ts.
+// Request and response schemas for the apply routes.
 
 import Type from "typebox";
 import { itemKinds } from "../../jobs/managed.ts";

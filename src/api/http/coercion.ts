@@ -1,5 +1,4 @@
-// Owns: values that are written otherwise than their schema has it, and can mean one thing only: a known word in other letters ("HIGH"),
-// and null for a field that may be left out. What fits as it is never comes here.
+// After validation fails, fixes unambiguous mismatches: an enum value in the wrong case ("HIGH"), or null for an optional field.
 
 import type { TSchema } from "typebox";
 
@@ -11,7 +10,7 @@ type Form = {
   readonly type?: string | readonly string[];
 };
 
-/** The value as the schema has it, as far as that is clear; a copy where something is changed. */
+/** Coerces the value to match the schema where the intent is clear. Doesn't modify the original. */
 export function respelled(schema: TSchema, value: unknown): unknown {
   return spelledBy(schema as Form, value);
 }
@@ -21,7 +20,7 @@ function spelledBy(form: Form, value: unknown): unknown {
   if (Array.isArray(value)) return form.items === undefined ? value : value.map((item) => spelledBy(form.items as Form, item));
   const { properties, required = [] } = form;
   if (typeof value !== "object" || value === null || properties === undefined) return value;
-  // In a change null takes back what was set: there it says something.
+  // In an update, null resets a field, so it must be preserved.
   const hasMeaning = Object.values(properties).some(takesNull);
   const fields = Object.entries(value).flatMap(([name, field]: [string, unknown]) => {
     const own = Object.hasOwn(properties, name) ? properties[name] : undefined;

@@ -1,8 +1,8 @@
-// Finds a key that one JSON object sets to different values. JSON.parse keeps the last value without a word.
+// Rejects JSON objects that set the same key to different values. JSON.parse would silently keep the last one.
 
 import { PawlError } from "../../base/errors.ts";
 
-/** An open object or list: its latest key, where that key's value starts, and the earlier values as they were written. */
+/** An unclosed object or array: its current key, where that key's value starts, and the source text of earlier values. */
 type Container = { key?: string; from: number; values?: Map<string, string> };
 
 const TOKEN = /("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?|[{}[\],]/g;
@@ -10,7 +10,7 @@ const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 const SHOWN_CHARS = 80;
 
-/** `value` is what `text` was parsed to. */
+/** `value` is the result of parsing `text`. */
 export function refuseRepeatedKeys(text: string, value: unknown): void {
   if (keysAtMost(text) <= keysIn(value)) return;
   const open: Container[] = [];
@@ -38,7 +38,7 @@ function endValue(container: Container, text: string, end: number): void {
   container.values.set(key, written);
 }
 
-/** Counts the colons that follow white space or an unescaped quote, which is cheap enough for every request. */
+/** An upper bound on the key count, cheap enough for every request: counts colons after whitespace or an unescaped quote. */
 function keysAtMost(text: string): number {
   let count = 0;
   for (let at = text.indexOf(":"); at >= 0; at = text.indexOf(":", at + 1)) {

@@ -1,11 +1,11 @@
-// Owns: where a text stops being JSON, and what people mostly mean there. Only asked of texts that the parser has refused.
+// Locates the syntax error in text that JSON.parse rejected, and suggests a fix.
 
 const SHOWN_CHARS = 24;
 const STRING = String.raw`"(?:[^"\\\p{Cc}]+|\\(?:["\\/bfnrt]|u[0-9A-Fa-f]{4}))*"`;
 const NUMBER = String.raw`-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?(?![\w.])`;
 const TOKEN = new RegExp(String.raw`${STRING}|${NUMBER}|(?:true|false|null)(?!\w)|[{}[\],:]`, "uy");
 
-/** What stands where nothing like it may, with what to write instead. */
+/** Common invalid tokens, each with a hint. */
 const usual: readonly (readonly [RegExp, string])[] = [
   [/^'/, 'strings need double quotes: "..."'],
   [/^[\u201c\u201d\u201e\u2018\u2019]/, 'use a straight " instead of a curly quote'],
@@ -17,7 +17,7 @@ const usual: readonly (readonly [RegExp, string])[] = [
   [/^\p{L}/u, "names and strings need double quotes"],
 ];
 
-/** " at character 17, ...: why", to stand behind what is refused; nothing for a text that is JSON. */
+/** Returns an error message suffix like " at character 17, ...: reason", or "" if the text is valid JSON. */
 export function mistakeIn(text: string): string {
   const mistake = firstMistake(text);
   if (mistake === undefined) return "";
@@ -29,7 +29,6 @@ export function mistakeIn(text: string): string {
 
 type Mistake = { readonly at: number; readonly why?: string | undefined };
 
-/** Goes from token to token, and holds each against what may follow the ones before. */
 function firstMistake(text: string): Mistake | undefined {
   const grammar = new Grammar();
   let at = 0;
@@ -46,17 +45,17 @@ function firstMistake(text: string): Mistake | undefined {
 }
 
 class Grammar {
-  /** The closing brackets that are due. */
+  /** Stack of expected closing brackets. */
   private readonly due: string[] = [];
   private place: "value" | "name" | "colon" | "next" = "value";
-  /** Right behind an opening bracket, where the closing one may stand. */
+  /** True right after an opening bracket, where a closing bracket is also valid. */
   private isEmpty = false;
 
   get isWhole(): boolean {
     return this.due.length === 0 && this.place === "next";
   }
 
-  /** Takes a token, or says why it may not stand here. */
+  /** Consumes a token. Returns an error message if it isn't valid here. */
   refuses(token: string): string | undefined {
     const { due, place, isEmpty } = this;
     this.isEmpty = false;

@@ -1,11 +1,11 @@
-// Owns: the rest of an HTTP/1 request that was refused before its body was read. Closing a socket with unread data resets it, and the
-// sender sees a broken pipe instead of the refusal. So the rest is read and dropped first, for a bounded time and size.
+// Drains the body of an HTTP/1 request that was rejected early, up to a time and size limit. Closing a socket with unread data resets it,
+// so the client would see a broken pipe instead of the error response.
 
 import { IncomingMessage } from "node:http";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 
-/** To be called before the refusal is sent. */
+/** Call this before sending the error response. */
 export function linger(request: object, system: System): void {
   if (!(request instanceof IncomingMessage) || request.complete || request.socket.destroyed) return;
   const { socket, headers } = request;
@@ -18,12 +18,12 @@ export function linger(request: object, system: System): void {
     Reflect.deleteProperty(socket, "destroySoon");
     if (socket.writableEnded) socket.destroySoon();
   };
-  // Node calls this after an answer with "Connection: close". Until the body has ended, only our half is closed.
+  // Node calls this after a "Connection: close" response. Only half-close the socket until the body has ended.
   socket.destroySoon = (): void => void socket.end();
   socket.once("close", done);
   request.once("end", done).on("data", () => {
     if (socket.bytesRead > maxBytes) socket.destroy();
   });
-  // Node drops the listeners of a body that nobody has begun to read.
+  // Node removes a body's listeners unless reading has started.
   request.resume().read(0);
 }

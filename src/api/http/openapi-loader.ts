@@ -1,5 +1,4 @@
-// Owns: making the OpenAPI document when somebody first asks for it: what describes routes is loaded only then, and looks at them in a
-// server that serves nobody. What is made of its text is openapi.ts.
+// Generates the OpenAPI document on first request, by lazily loading @fastify/swagger into a server that never listens.
 
 import { fastify } from "fastify";
 import type { Member } from "../backend.ts";
@@ -16,7 +15,7 @@ export class ApiDocument {
     this.asker = asker;
   }
 
-  /** `url`: where the caller reached this API. */
+  /** `url` is the base URL that the caller used. */
   async for(routes: readonly Route[], url: string): Promise<object> {
     return describedFor(await (this.described ??= this.describe(routes)), routes, url);
   }

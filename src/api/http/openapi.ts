@@ -1,5 +1,4 @@
-// Owns: the OpenAPI document as a generator of clients wants it, made of what the route table gives: schemas with the names of the manual
-// instead of the same shape again and again, headers, and where the API is.
+// Adapts the generated OpenAPI document for client generators: adds named schemas in place of repeats, headers and the server URL.
 
 import type { TSchema } from "typebox";
 import { payloadForms } from "../../worker/payload-schemas.ts";
@@ -12,7 +11,7 @@ type Json = { readonly [name: string]: unknown };
 
 const memberList = answers.cluster.properties.members;
 
-/** The larger ones first where one holds another. */
+/** If one schema contains another, list the outer one first. */
 const named: Readonly<Record<string, TSchema>> = {
   NewJob: schemas.newJob,
   JobChange: schemas.jobChange,
@@ -44,7 +43,6 @@ const named: Readonly<Record<string, TSchema>> = {
   TakenAttempt: takeAnswer.properties.attempts.items,
 };
 
-/** What a payload is depends on the type of the job: "HttpPayload" for http. */
 const payloadName = (type: string): string => `${type.slice(0, 1).toUpperCase()}${type.slice(1)}Payload`;
 const payloads = Object.fromEntries(Object.entries(payloadForms).map(([type, form]) => [payloadName(type), form]));
 const payload = {
@@ -58,7 +56,7 @@ const key = "Makes a change safe to retry: it is applied once, and the first res
 const age = "max-age=5 accepts a shared response up to five seconds old. Useful for polling";
 const seen = "The id of the last event received. The stream resumes after it";
 
-/** `document`: as @fastify/swagger makes it of the routes. `url`: where the caller reached this API. */
+/** `document` is the output of @fastify/swagger. `url` is the base URL that the caller used. */
 export function describedFor(document: object, routes: readonly Route[], url: string): object {
   const names = new Map(Object.entries(named).map(([name, schema]) => [textOf(plain(schema)), name]));
   const shared = Object.entries(named).map(([name, schema]) => [name, withPayload(inner(plain(schema), names) as Json)]);
@@ -85,7 +83,7 @@ function withPayload(schema: Json): Json {
   return properties?.["payload"] === undefined ? schema : { ...schema, properties: { ...properties, payload } };
 }
 
-/** As JSON has it, in the words that generators know. */
+/** Converts a schema to plain JSON, using only keywords that client generators support. */
 function plain(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(plain);
   if (typeof value !== "object" || value === null) return value;
@@ -95,14 +93,14 @@ function plain(value: unknown): unknown {
     out["enum"] = [out["const"]];
     delete out["const"];
   }
-  // Maps, in the words that generators know.
+  // Generators expect maps to use additionalProperties.
   if (typeof patternProperties === "object" && patternProperties !== null) {
     out["additionalProperties"] = plain(Object.values(patternProperties)[0]);
   }
   return out;
 }
 
-/** The same text for the same schema, in whatever order its keywords are. */
+/** Serializes with sorted keys, so equal schemas give equal strings. */
 function textOf(value: unknown): string {
   return JSON.stringify(value, (_, part: unknown) => {
     if (typeof part !== "object" || part === null || Array.isArray(part)) return part;

@@ -1,9 +1,7 @@
-// Owns: answers that many callers get together. Who sends `Cache-Control: max-age=<seconds>` says how old an answer may be, as pages that
-// look again and again do: then one answer serves all who ask the same at about the same time, and the core is asked once.
-// - Who does not say so always gets an answer of its own.
-// (S2) Only rows of the table that say that they are shared: what they answer depends on the URL and on what the caller may see. So only
-//      the same caller with the same rights gets an answer again. Token and permission are checked before (registry.ts, A12).
-// - They are bounded by their bytes, all together: a page of jobs with their last runs has some hundred kilobytes, and costs most.
+// Caches responses for callers that send `Cache-Control: max-age`, such as polling pages, so identical requests query the core once.
+// (S2) Only routes marked `isShared` are cached. Their responses depend on the URL and the caller's rights, so the key includes the caller
+//      and their rights. Authentication and permission checks run first (registry.ts, A12).
+// - The cache is limited by total bytes, because one page of jobs with recent runs can take several hundred kilobytes.
 
 import { Kept } from "../../base/kept.ts";
 import { limits } from "../../limits.ts";
@@ -12,7 +10,7 @@ import type { Call, Result, Route } from "../registry.ts";
 
 type Shared = { readonly atMs: number; readonly result: Promise<Result>; readonly bytes: number };
 
-/** Of one that is not there yet, and of what is around each. */
+/** Size charged for a pending response, and as overhead for every entry. */
 const LEAST_BYTES = 4_096;
 
 export class SharedAnswers {
@@ -23,7 +21,6 @@ export class SharedAnswers {
     this.system = system;
   }
 
-  /** The same row, with answers that may be shared. */
   of(row: Route): Route {
     if (row.isShared !== true) return row;
     return {
@@ -60,12 +57,12 @@ export class SharedAnswers {
   }
 }
 
-/** (S2) */
+/** The key includes the caller and their rights, so a response never reaches another caller (S2). */
 function nameOf({ url, caller: { number, scope } }: Call<unknown, unknown>): string {
   return number === 0 ? url : `${url} ${number} ${scope}`;
 }
 
-/** As bytes, so that it is written once for all. */
+/** Runs the handler and serializes the body once, so cache hits can reuse the bytes. */
 async function written(row: Route, call: Call<unknown, unknown>): Promise<Result> {
   const result = await row.handle(call);
   if (Buffer.isBuffer(result.body)) return result;

@@ -1,6 +1,5 @@
-// Owns: what is wrong with a value that does not fit its schema, in Pawl's own words: each wrong field once, and beside a misspelt name
-// the right one. Whether a value fits is decided by validation.ts.
-// (A14) It is worked out field by field, up to a bound: a body with thousands of wrong fields costs no more than one with twenty.
+// Explains why a value failed schema validation, with one message per field and suggestions for misspelled names.
+// (A14) Errors are generated lazily up to a limit, so thousands of invalid fields cost no more than twenty.
 
 import type { TSchema } from "typebox";
 import { Value } from "typebox/value";
@@ -10,7 +9,6 @@ import type { FieldError } from "../problem.ts";
 
 /** The parts of JSON Schema that schemas.ts uses. */
 type Form = {
-  /** One, or the ones that it may have. */
   readonly type?: string | readonly string[];
   readonly description?: string;
   readonly properties?: Readonly<Record<string, Form>>;
@@ -34,7 +32,7 @@ type Place = { readonly path: string; readonly root: Form };
 type Found = Generator<FieldError, void, undefined>;
 
 // oxfmt-ignore
-/** How others call a field. */
+/** Field names used by other tools, mapped to Pawl's. */
 const otherNames: Readonly<Record<string, string>> = {
   id: "job_id", name: "job_id", type: "job_type", kind: "job_type",
   tz: "timezone", time_zone: "timezone", interval: "every", run_at: "schedule_time",
@@ -45,7 +43,7 @@ const otherNames: Readonly<Record<string, string>> = {
 
 const SHOWN_CHARS = 40;
 
-/** The fields that do not fit, as many as are shown and one more (A14); `what` is what the value itself is called. */
+/** Returns the invalid fields, up to one more than the display limit (A14). `what` names the whole value in messages. */
 export function mismatches(schema: TSchema, value: unknown, what: string): FieldError[] {
   const root = schema as Form;
   const errors: FieldError[] = [];
@@ -68,7 +66,7 @@ function* mismatch(form: Form, value: unknown, place: Place): Found {
   else if (isRecord(value)) yield* objectMismatch(form, value, place);
 }
 
-/** Of several forms the one of the value's own type, else the first. */
+/** Reports errors for the anyOf branch that matches the value's type, or else for the first branch. */
 function* ofSeveral(forms: readonly Form[], value: unknown, place: Place): Found {
   if (forms.some((form) => mismatch(form, value, place).next().done)) return;
   const own = forms.find(({ type }) => type !== undefined && isOfType(type, value)) ?? forms[0];
@@ -93,7 +91,7 @@ function* objectMismatch(form: Form, value: Fields, place: Place): Found {
   }
 }
 
-/** "; did you mean priority?": a field beside it, else one that others call so, else one that is elsewhere in the whole. */
+/** Returns a hint like "; did you mean priority?". Tries sibling fields, then aliases, then the rest of the schema. */
 function meant(name: string, { properties = {} }: Form, { path, root }: Place): string {
   const near = nearest(name, Object.keys(properties));
   const known = near === undefined ? elsewhere(name, placesIn(root, "")) : joined(path, near);
@@ -108,7 +106,7 @@ function elsewhere(name: string, places: readonly string[]): string | undefined 
   return places.find((place) => last(place) === near);
 }
 
-/** "schedule.cron": the places of all named fields. */
+/** Lists the paths of all named fields, such as "schedule.cron". */
 function placesIn({ properties = {} }: Form, path: string): string[] {
   return Object.entries(properties).flatMap(([name, form]) => [joined(path, name), ...placesIn(form, joined(path, name))]);
 }
@@ -124,7 +122,7 @@ function* listMismatch(form: Form, value: readonly unknown[], { path, root }: Pl
 }
 
 function* textMismatch(form: Form, value: string, path: string): Found {
-  // Only the library counts characters as the check did.
+  // Use the library here, so characters are counted the same way as in validation.
   const fits: boolean = Value.Check(form as TSchema, value);
   if (fits) return;
   const { minLength = 0, maxLength = Number.POSITIVE_INFINITY, description = "another format" } = form;

@@ -1,6 +1,6 @@
-// Owns: the cookie by which a browser is known. What is in it is access/login-tokens.ts's, the routes are routes/sign-in.ts's.
-// (C1) The cookie is signed (access/signers.ts). No script can read or write it (HttpOnly), and no other site can send it (SameSite).
-// (C2) Cookies are shared by all ports of a host: its name holds the id of the token's key, so that two clusters do not take each other's.
+// Builds and reads the browser's session cookie.
+// (C1) The cookie is signed, hidden from scripts (HttpOnly) and never sent from other sites (SameSite).
+// (C2) All ports of a host share cookies, so the name includes the signing key's id to keep two clusters apart.
 
 import type { Inherited, Login, LoginHolder, Logins } from "../access/login-tokens.ts";
 import type { Signer, Signers } from "../access/signers.ts";
@@ -10,7 +10,7 @@ const SECOND_MS = 1_000;
 
 export type Session = { readonly expiresAtMs: number; readonly cookie: string };
 
-/** Behind a proxy that ends TLS, only the page's origin shows that the browser uses https. The cookie keeps its name. */
+/** Adds Secure if the origin is https, which is the only clue behind a TLS-terminating proxy. The cookie's name is unchanged. */
 export function securedFor(origin: string | undefined, cookie: string): string {
   return origin?.startsWith("https://") === true && !cookie.endsWith("; Secure") ? `${cookie}; Secure` : cookie;
 }
@@ -38,18 +38,17 @@ export class Sessions {
     return `${this.nameOf(this.signers.first())}=${value}; Max-Age=${Math.ceil(validMs / SECOND_MS)}${this.attributes}`;
   }
 
-  /** A new session, with the value of its Set-Cookie header. */
   begin(holder: LoginHolder, inherited?: Inherited): Session {
     const { text, expiresAtMs } = this.logins.begin("browser", holder, inherited);
     return { expiresAtMs, cookie: this.cookie(text, expiresAtMs - this.system.wallMs()) };
   }
 
-  /** The value of a Set-Cookie header that ends a session in the browser. */
+  /** Returns the Set-Cookie value that clears the session. */
   ended(): string {
     return this.cookie("", 0);
   }
 
-  /** The logins in a Cookie header, those under the present name first: a browser may have kept one from before a token was replaced. */
+  /** Parses the logins in a Cookie header, current key first. A browser may still have a cookie from before a token rotation. */
   of(header = ""): Login[] {
     const cookies = header.split(/; ?/);
     return this.signers.all().flatMap((signer) => {

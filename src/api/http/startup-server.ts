@@ -1,5 +1,4 @@
-// Owns: what a node answers while the rest of it is being loaded: that it lives, and that it starts. server.ts takes its place.
-// - It gives way to every real reason why a node cannot start: where it cannot listen it is not there, and the API will say why.
+// A placeholder that answers liveness checks and reports "starting". It ignores listen errors, so the real server can report them.
 
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { PawlError } from "../../base/errors.ts";
@@ -14,7 +13,7 @@ export function starting(node: string): PawlError {
   return new PawlError("unavailable", `${node} is starting and still loading its data; try again in a moment, or use another node`);
 }
 
-/** Without TLS alone: certificates are read with the rest. */
+/** Plain HTTP only, because certificates are loaded later. */
 export async function openDoor(
   node: string,
   listen: { readonly host: string; readonly port: number },
@@ -30,7 +29,7 @@ export async function openDoor(
     server.once("error", () => resolve());
     server.listen({ ...listen, exclusive: true }, () => resolve());
   });
-  // Requests that were taken are answered; whoever says nothing is let go after a while.
+  // Accepted requests still get a response, and idle connections time out.
   return { close: () => void server.close() };
 }
 

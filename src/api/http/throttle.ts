@@ -1,4 +1,4 @@
-// Owns: how often one thing may be done by callers of this node: what comes too soon after the last time is refused.
+// Enforces a minimum interval between repeats of the same action on this node.
 
 import { PawlError } from "../../base/errors.ts";
 import type { System } from "../../system.ts";
@@ -7,7 +7,7 @@ export class Throttle {
   private readonly system: System;
   private readonly everyMs: number;
   private readonly most: number;
-  /** When it was done last, oldest first. */
+  /** When each action last ran, oldest first. */
   private readonly doneAtMs = new Map<string, number>();
 
   constructor(system: System, everyMs: number, most: number) {
@@ -16,7 +16,7 @@ export class Throttle {
     this.most = most;
   }
 
-  /** Throws overloaded. `what`: for the text of the refusal. */
+  /** Throws "overloaded" if the action ran too recently. `what` names it in the error message. */
   take(id: string, what: string): void {
     const { doneAtMs, everyMs } = this;
     const nowMs = this.system.monotonicMs();

@@ -1,4 +1,4 @@
-// What a request may combine with `after_end`, and what a preview says about such a schedule.
+// Validates and applies the `after_end` schedule option, and provides its note for previews.
 
 import { PawlError } from "../../base/errors.ts";
 import type { RuleSpec } from "../../definition/spec.ts";

@@ -1,4 +1,4 @@
-// Owns: the days of calendars for who tells due times that are to come: schedules as they are stored only name one.
+// Loads the calendar days needed to compute future due times. A stored schedule holds only its calendar's name.
 
 import type { CalendarUse, WhenSpec } from "../../definition/spec.ts";
 import { limits } from "../../limits.ts";
@@ -8,7 +8,7 @@ import { read } from "../reading.ts";
 
 export type DaysByName = ReadonlyMap<string, CalendarDays>;
 
-/** Of those that there are. */
+/** Skips calendars that don't exist. */
 export async function daysOf(backend: Backend, names: Iterable<string>): Promise<DaysByName> {
   const found = new Map<string, CalendarDays>();
   for (const name of [...new Set(names)].slice(0, limits.calendarsMax)) {
@@ -25,7 +25,6 @@ export function withDaysOf<T extends WhenSpec>(schedule: T, days: DaysByName): T
   return use === undefined ? schedule : { ...schedule, calendar: { ...use, days: days.get(use.name) } };
 }
 
-/** The schedule with the days of its calendar, if it names one. */
 export async function calendared<T extends WhenSpec>(backend: Backend, schedule: T): Promise<T> {
   const [withDays] = await calendaredAll(backend, [schedule]);
   return withDays ?? schedule;

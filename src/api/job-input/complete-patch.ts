@@ -1,19 +1,18 @@
-// Owns: whether a change of a job names all that it means, so that nobody has to look at the job first. How one that does not is completed
-// is merge-patch.ts's business, which also has the rules.
+// Detects job updates that are self-contained. All others must be merged with the stored job first (merge-patch.ts).
 
 import { allFields, type FieldValues } from "../../definition/table.ts";
 import { boundNames, type SchedulePart } from "./merge-patch.ts";
 import type { JobChangeBody } from "../schemas.ts";
 
-/** Whether the change can be told without the job (M1). */
+/** True if the update can be applied without reading the job (M1). */
 export function isWhole({ schedule, overlap, ...change }: JobChangeBody): boolean {
-  // What cannot change is compared, and of alerts there are few.
+  // Immutable fields must be compared with the job. Alerts are rare enough to always read.
   if (change.depends_on !== undefined || change.alert !== undefined || change.every_node !== undefined) return false;
   const areWhole = allFields.every(({ name, parts }) => {
     const given = (change as FieldValues)[name];
     return !given || parts.every((part) => part.name in (given as object));
   });
-  // What null means for the overlap depends on whether the job runs once.
+  // The meaning of `overlap: null` depends on whether this is a one-off job.
   return areWhole && (!schedule || isWholeSchedule(schedule)) && overlap !== null;
 }
 

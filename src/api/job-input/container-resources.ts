@@ -1,5 +1,4 @@
-// Owns: what a container job needs of a node. Its payload may say it as memory_mb and cpu, the job as resources: it is one and the same, by
-// which nodes are chosen and the container is bound.
+// Reconciles a container job's `resources` with memory_mb and cpu in its payload. Either one sets both placement and container limits.
 
 import { PawlError } from "../../base/errors.ts";
 import type { JobSpec } from "../../definition/spec.ts";
@@ -9,10 +8,7 @@ type ResourcesBody = NonNullable<WholeChange["resources"]>;
 
 const names = ["cpu", "memory_mb"] as const;
 
-/**
- * The resources of a job with what its payload says; undefined where that is nothing, or the job is of another type. Throws unprocessable
- * where both say different things. What is no number is for the check of the payload to refuse.
- */
+/** Merges a container payload's numeric limits into `resources`, and throws if they conflict. Undefined if it sets none. */
 export function containerNeeds(jobType: string, payload: unknown, resources: ResourcesBody = {}): ResourcesBody | undefined {
   if (jobType !== "container") return undefined;
   const said = saidIn(payload);
@@ -32,7 +28,7 @@ function saidIn(payload: unknown): ResourcesBody {
   return Object.fromEntries(names.flatMap((name) => (typeof fields[name] === "number" ? [[name, fields[name]]] : [])));
 }
 
-/** Of a changed job; undefined where that stays as it is. What only its payload said goes with that. */
+/** Returns an updated job's resources, or undefined if unchanged. Limits set by the old payload are dropped along with it. */
 export function changedNeeds(change: WholeChange, present: JobSpec | undefined): WholeChange["resources"] {
   const { job_type: jobType = present?.class.jobType, payload, resources } = change;
   if (jobType !== "container" || (payload === undefined && resources === undefined)) return resources;

@@ -1,5 +1,4 @@
-// Owns: `depends_on` and `alert` of a job as JSON, both ways, and the rules over more than one field in them. What becomes of them is
-// src/jobs/apply/linking.ts's business, which also knows whether the jobs exist.
+// Validates a job's `depends_on` and `alert`, and converts them to and from JSON. The state machine checks that the jobs exist.
 
 import { PawlError } from "../../base/errors.ts";
 import { formatDuration, parseDuration } from "../../base/time.ts";
@@ -36,7 +35,7 @@ function spanOf(text: string, field: string, minMs: number): number {
   throw refused(field, `must be between ${formatDuration(minMs)} and ${formatDuration(limits.timeoutMaxMs)}`);
 }
 
-/** As a caller would write them; undefined for a job that time makes due. */
+/** Returns the fields in request form, or an empty object for a time-based job. */
 export function presentFollowing(when: WhenSpec): { depends_on?: DependsOnBody; alert?: AlertBody } {
   if (when.kind === "after") return { depends_on: when.upstreams.map(({ jobId, on }) => ({ job_id: jobId, on })) };
   return when.kind === "alert" ? { alert: presentAlert(when) } : {};
@@ -52,7 +51,7 @@ function presentAlert({ on, overdueMs, match: { jobId, namespace, labels }, ever
   return { on: [...on], ...after, match, at_most_every: formatDuration(everyMs) };
 }
 
-/** Refuses another `depends_on` than the job has: so nobody comes to run after itself. */
+/** Rejects any change to `depends_on`, which rules out dependency cycles. */
 export function checkUnchanged(upstreams: DependsOnBody | null, present: WhenSpec | undefined): void {
   const textOf = (each: AfterSpec): string =>
     each.upstreams

@@ -1,4 +1,4 @@
-// The API's side of jobs that run on every node: what can't be combined with that, what can't be done to a copy, and how both are shown.
+// Validates and presents jobs that run on every node, and their per-node copies.
 
 import { PawlError } from "../../base/errors.ts";
 import { splitCopyId } from "../../definition/copies.ts";
@@ -13,7 +13,7 @@ export function bootSpecOf(body: ScheduleBody): BootSpec {
   throw new PawlError("invalid", `${field}: a job that runs at boot can't have other times; remove this`, { field });
 }
 
-/** Whether a job with this schedule runs on every node. `asked`: what the request says; `present`: what the job has. */
+/** Validates `every_node` against the schedule. `asked` is the request's value, and `present` is the job's. */
 export function everyNodeOf(when: WhenSpec | undefined, asked: boolean | null | undefined, present?: boolean): boolean | undefined {
   const isAsked = asked === null ? false : asked;
   if (when?.kind === "boot") {
@@ -30,7 +30,7 @@ function refusal(why: string): PawlError {
   return new PawlError("unprocessable", `every_node: ${why}`, { field: "every_node" });
 }
 
-/** Copies follow their parent, which would undo the change. */
+/** A copy can't be changed directly, because syncing with its parent would undo the change. */
 export function refuseCopy(jobId: string, verb: "change" | "delete"): void {
   const copy = splitCopyId(jobId);
   if (copy === undefined) return;
@@ -38,7 +38,7 @@ export function refuseCopy(jobId: string, verb: "change" | "delete"): void {
   throw new PawlError("unprocessable", `${jobId} is the copy of ${copy.parentId} for ${copy.node}; ${way}`, { field: "job_id" });
 }
 
-/** For a job whose class runs on every node. These replace what its fields say. */
+/** Returns the response fields of an every-node job or copy. They override the job's usual fields. */
 export function presentEveryNode({ jobId, copies }: JobView): Readonly<Record<string, unknown>> {
   const copy = splitCopyId(jobId);
   if (copy !== undefined) return { every_node: undefined, copy_of: copy.parentId };

@@ -1,4 +1,4 @@
-// The JSON Schema of a job's fields, for requests and for answers, made from the rows of definition/fields.ts.
+// Generates the request and response schemas of a job's fields from the table in definition/fields.ts.
 
 import Type from "typebox";
 import type { TOptional, TSchema, TUnsafe } from "typebox";
@@ -32,7 +32,7 @@ const integer: Shaper = ({ schema }) => Type.Integer(schema);
 const number: Shaper = ({ schema }) => Type.Number(schema);
 const count: Shaper = () => Type.Integer({ minimum: 0 });
 
-/** Of each kind: its shape in a request, and in an answer. Answers have no bounds, since a later release may widen them. */
+/** The request and response schema for each field kind. Responses have no limits, since a later release may raise them. */
 const shapers: Readonly<Record<FieldKind, readonly [Shaper, Shaper]>> = {
   word: [({ words = [] }) => Type.Enum([...words]), () => text],
   text: [({ schema }) => Type.String(schema), () => text],
@@ -67,7 +67,6 @@ export const newShapes = inputsOf(inputFields) as Shapes<NewFields>;
 export const changeableShapes = inputsOf(inputFields.filter(({ fixed }) => !fixed)) as Shapes<ChangeableFields>;
 export const shownShapes = outputsOf(shownFields) as Shapes<ShownFields>;
 
-/** For other requests that name the same thing, such as a queue. */
 export function shapeOf<Name extends keyof NewFields>(name: Name): TUnsafe<NonNullable<NewFields[Name]>> {
   return Type.Unsafe(inputOf(inputFields.find((field) => field.name === name) as Field));
 }

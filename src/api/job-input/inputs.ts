@@ -1,12 +1,11 @@
-// The checks of inputs in a request: those that a job declares, and the values that a trigger gives. Whether a trigger's names are the
-// job's is checked when it is applied.
+// Validates the inputs that a job declares and the values that a trigger passes. The state machine checks that the names match.
 
 import { PawlError } from "../../base/errors.ts";
 import { declarationProblem, valueProblem, type InputValues } from "../../definition/inputs.ts";
 import type { WhenSpec } from "../../definition/spec.ts";
 import { hasFields } from "../../worker/inputs.ts";
 
-/** The job as it will be, as far as that is known. */
+/** The job's fields after the change, where known. */
 type Declaring = {
   readonly inputs: InputValues | null | undefined;
   readonly jobType: string | undefined;
@@ -22,7 +21,7 @@ export function checkInputs({ inputs, jobType, payload, when }: Declaring): void
   if (!hasFields(payload)) refuse("inputs become fields of the payload, so the payload must be an object");
 }
 
-/** Undefined for a trigger without values, which stays what older members know. */
+/** Returns undefined if there are no values, so the trigger keeps a format that older members understand. */
 export function givenInputs(inputs: InputValues = {}): InputValues | undefined {
   refuse(valueProblem(inputs));
   return Object.keys(inputs).length === 0 ? undefined : inputs;

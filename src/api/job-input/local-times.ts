@@ -1,4 +1,4 @@
-// Reads a time in a schedule that has a time zone. A local time is enough there, and a refusal says so.
+// Parses times in a schedule. If the schedule has a time zone, local times are accepted, and errors suggest that format.
 
 import { PawlError } from "../../base/errors.ts";
 import { parseInstant, parseLocalTime } from "../../base/time.ts";
@@ -12,7 +12,6 @@ export function instantInZone(text: string, field: string, timezone: string | un
   return localMs === undefined ? instantOrAdvice(text, field) : instantOfLocal(localMs, timezone);
 }
 
-/** For a text that isn't a local time. */
 export function instantOrAdvice(text: string, field: string): number {
   try {
     return parseInstant(text, field);
@@ -23,7 +22,7 @@ export function instantOrAdvice(text: string, field: string): number {
   }
 }
 
-/** 05/01/2026 is in January or in May, depending on who wrote it, so both are shown. */
+/** 05/01/2026 could mean January or May, so show both. */
 function examplesFor(text: string): string[] {
   const [, first = "", separator, second = "", year, hour = "9", minute = "00"] = YEAR_LAST.exec(text) ?? [];
   const [a, b, hours] = [first, second, hour].map((part) => part.padStart(2, "0"));

@@ -1,23 +1,21 @@
-// Owns: what a change of a job leaves out: fields of an object that it does not name stay as the job has them, null takes one back. On the
-// JSON that GET answers, so that the command line can do the same: it loads none of the schemas. What the fields mean is parse.ts's
-// business.
-// (M1) An object that names all its fields means itself, whatever the job has. So does another kind of schedule, but for what goes for all
-//      kinds that repeat.
-// - In labels and payload the names are the caller's own: what is left out of them is meant to go, and they are replaced whole.
+// Merges a job update with the current job: omitted fields keep their values, and null resets a field. Works on the JSON that GET returns
+// and loads no schemas, so the CLI can use it too.
+// (M1) An object that sets all its fields doesn't depend on the current job. Nor does a schedule of a different kind, except for the
+//      options that all recurring schedules share.
+// - Labels and payload have user-defined keys, so they are replaced rather than merged.
 
 import { parseDuration } from "../../base/time.ts";
 import { hasZone } from "../../schedule/schedule.ts";
 import { groupNames, type FieldValues, type GroupFields, type ShownFields } from "../../definition/table.ts";
 import type { AlertBody, JobChangeBody, ScheduleBody } from "../schemas.ts";
 
-/** Of a job as GET answers it. */
+/** The mergeable fields of a job, as GET returns them. */
 export type Mergeable = Pick<ShownFields, keyof GroupFields> & {
   readonly schedule: ScheduleBody | null;
-  /** Of a job that tells of others. */
   readonly alert?: AlertBody | undefined;
 };
 
-/** A change whose objects need nothing of the job any more. */
+/** An update whose nested objects are already merged with the current job. */
 export type WholeChange = Omit<JobChangeBody, keyof Mergeable> &
   GroupFields & { readonly schedule?: ScheduleBody | undefined; readonly alert?: AlertBody | null | undefined };
 
@@ -25,10 +23,10 @@ export type SchedulePart = NonNullable<JobChangeBody["schedule"]>;
 type RetryPart = NonNullable<JobChangeBody["retry"]>;
 type AlertPart = NonNullable<JobChangeBody["alert"]>;
 
-/** The change with what it leaves out, as the job has it; without a job as a new one would. */
+/** Fills in omitted fields from the job. Without a job, they get the same defaults as a new job. */
 export function mergedChange(change: JobChangeBody, job: Mergeable | undefined): WholeChange {
   const { schedule, ...rest } = change;
-  // As GET shows a job that runs once: without a schedule, but with its time.
+  // GET shows a one-off job with a null schedule and a schedule_time, so that combination must keep the time.
   const unscheduled = schedule === null && rest.schedule_time === undefined ? { schedule_time: null } : {};
   const objects = Object.entries(completed(change, job ?? {})).filter(([name, part]) => name !== "schedule" || part !== null);
   const whole = objects.map(([name, part]) => [name, name === "alert" && part === null ? null : withoutNulls(part ?? {})]);
@@ -41,7 +39,7 @@ function withoutNulls(part: object): object {
   return Object.fromEntries(fields.map(([name, field]) => [name, isObject(field) ? withoutNulls(field) : field]));
 }
 
-/** The objects of a change, each with what it leaves out as `job` has it. What is null in them is to be taken back, and stays null. */
+/** Merges each nested object with the job's. Keeps nulls, which mark fields to reset. */
 export function completed(change: Pick<JobChangeBody, keyof Mergeable>, job: Partial<Mergeable>): typeof change {
   const { schedule, retry: retried, alert: telling } = change;
   const groups = groupNames.flatMap((name) => {
@@ -56,7 +54,7 @@ export function completed(change: Pick<JobChangeBody, keyof Mergeable>, job: Par
   };
 }
 
-/** What goes for all schedules that repeat, of whatever kind. */
+/** Options shared by every kind of recurring schedule. */
 export const boundNames = ["start_at", "end_at", "jitter", "max_executions", "calendar"] as const;
 
 function wholeSchedule(part: SchedulePart, present: ScheduleBody): SchedulePart {
@@ -65,14 +63,14 @@ function wholeSchedule(part: SchedulePart, present: ScheduleBody): SchedulePart 
   if (kind !== undefined && !(kind in present)) {
     return { ...Object.fromEntries(boundNames.filter((name) => name in present).map((name) => [name, present[name]])), ...part };
   }
-  // A zone in the expression itself takes the place of the job's.
+  // A time zone inside the cron expression replaces the job's.
   const zone = part.cron && hasZone(part.cron) ? { timezone: null } : {};
-  // Nobody has to take back the anchor that every other interval shows.
+  // Every fixed interval has an anchor. Clear it automatically when switching to after_end.
   const anchor = part.after_end === true && "anchor" in present ? { anchor: null } : {};
   return { ...present, ...zone, ...anchor, ...part, ...(part.dst ? { dst: { ...present.dst, ...part.dst } } : {}) };
 }
 
-/** How long something is overdue goes with that event. */
+/** Keeps `after` only while the alert still includes the "overdue" event. */
 function wholeAlert(part: AlertPart, present: AlertBody | undefined): AlertPart {
   const { after, ...rest }: Partial<AlertBody> = present ?? {};
   const isOverdue = (part.on ?? rest.on ?? []).includes("overdue");
@@ -80,7 +78,7 @@ function wholeAlert(part: AlertPart, present: AlertBody | undefined): AlertPart 
   return { ...rest, ...(isOverdue && after !== undefined ? { after } : {}), ...part, ...match };
 }
 
-/** A longest delay that is not named gives way to a longer first one, as in a new job. */
+/** Drops the inherited max_delay if the new initial_delay exceeds it, so it defaults as in a new job. */
 function wholeRetry(part: RetryPart, present: NonNullable<GroupFields["retry"]>): RetryPart {
   const { max_delay: longest, ...rest } = present;
   const first = part.initial_delay;

@@ -1,4 +1,4 @@
-// Turns a schedule that has `when` into an ordinary one. The grammar is in src/schedule/phrase.ts.
+// Converts a schedule with a `when` phrase to an ordinary one.
 
 import { PawlError } from "../../base/errors.ts";
 import { readPhrase, type PhraseContext } from "../../schedule/phrase.ts";
@@ -7,7 +7,6 @@ import type { ScheduleBody } from "../schemas.ts";
 
 const REPLACED = ["cron", "every", "at", "any_of", "anchor"] as const;
 
-/** Any other schedule comes back as it is. */
 export function withoutPhrase(body: ScheduleBody, context: Omit<PhraseContext, "timezone">): ScheduleBody {
   if (body.when === undefined) return body;
   const { when, timezone, dst, ...others } = body;
@@ -22,7 +21,7 @@ export function withoutPhrase(body: ScheduleBody, context: Omit<PhraseContext, "
   return { ...others, ...read, any_of: read.any_of.map((rule) => (rule.timezone === undefined ? rule : { ...rule, dst })) };
 }
 
-/** In a change, a phrase replaces the job's times. Like a new cron expression, it keeps the job's zone, window and calendar. */
+/** In an update, a phrase replaces the job's times. Like a new cron expression, it keeps the job's zone, window and calendar. */
 export function changeWithoutPhrase(part: SchedulePart, present: ScheduleBody | null | undefined, nowMs: number): SchedulePart {
   if (typeof part.when !== "string") return part;
   const given = Object.fromEntries(Object.entries(part).filter(([, value]) => value !== null)) as ScheduleBody;

@@ -1,6 +1,5 @@
-// Owns: a job that comes back as an answer showed it: what GET, `pawl job get --json` and `pawl job ls --json` give is a new job again, and
-// with something changed in it a change of the same one.
-// (A16) Only what has the marks of an answer is read so; in any other body a field that only answers have is refused by name.
+// Lets the output of GET, `pawl job get --json` or `pawl job ls --json` be sent back as a new job or an update.
+// (A16) This applies only to bodies that look like a response. In any other body, response-only fields are rejected.
 
 import { PawlError } from "../../base/errors.ts";
 import { definitionOf, stateFields, unusedFields } from "../../client/definition.ts";
@@ -9,10 +8,10 @@ function isAnswer(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null && "revision" in value && "status" in value;
 }
 
-/** What no change has, or what is told beside the schedule of an answer. */
+/** Response fields that an update can't set. */
 const unchanging: ReadonlySet<string> = new Set([...stateFields, "namespace", "paused"]);
 
-/** The change in an answer that was edited, made from its revision; undefined when the value is none (A16). */
+/** Converts an edited response into an update based on its revision. Returns undefined for other values (A16). */
 export function changeIn(value: unknown): unknown {
   if (!isAnswer(value)) return undefined;
   const beside = unusedFields(value);
@@ -20,7 +19,7 @@ export function changeIn(value: unknown): unknown {
   return Object.fromEntries(named);
 }
 
-/** An older command line exports these, not knowing that they are state. Unlike people, it also names every default. */
+/** State fields that an older CLI exports by mistake. Its exports are recognizable because they spell out every default. */
 const laterStates = ["managed_by", "awaited_run", "skips", "warning", "copies", "copy_of"];
 
 function isOlderExport(value: unknown): value is Readonly<Record<string, unknown>> {
@@ -28,7 +27,7 @@ function isOlderExport(value: unknown): value is Readonly<Record<string, unknown
   return isWhole && laterStates.some((name) => name in value);
 }
 
-/** The new job in an answer; undefined when the value is none (A16). */
+/** Converts a response into a new job. Returns undefined for other values (A16). */
 export function submissionOf(value: unknown): unknown {
   if (!isAnswer(value) && !isOlderExport(value)) return undefined;
   const definition = definitionOf({ ...value });

@@ -1,6 +1,4 @@
-// Owns: the schedule of a job between the words of the API and its spec. Cron texts and zones are read by src/schedule; what makes a job
-// due besides time is dependencies.ts's.
-// - What is told of a schedule is taken back as the same one: also the numbers that stand where an H was written.
+// Converts schedules between API JSON and specs. The output parses back to the same schedule, including resolved cron H values.
 
 import { hashText } from "../../base/checksum.ts";
 import { PawlError } from "../../base/errors.ts";
@@ -17,7 +15,7 @@ import { checkAfterEnd, countedFromEnd } from "./after-end.ts";
 
 const DAY_MS = 86_400_000;
 
-/** Throws invalid or unprocessable with a field that starts with "schedule". `jobId`: of the job that is to have it, where there is one. */
+/** Throws "invalid" or "unprocessable" with a field under "schedule". Pass `jobId` if the schedule is for a specific job. */
 export function scheduleSpecOf(given: ScheduleBody, jobId?: string, nowMs?: number): ScheduleSpec {
   const body = withoutPhrase(given, { nowMs });
   const kinds = (["cron", "every", "at", "any_of"] as const).filter((name) => body[name] !== undefined);
@@ -33,7 +31,6 @@ export function scheduleSpecOf(given: ScheduleBody, jobId?: string, nowMs?: numb
   return spec;
 }
 
-/** Throws where a schedule has no time left. */
 export function checkFuture(spec: ScheduleSpec, jobId: string, nowMs: number): void {
   if (spec.kind === "at" || scheduleOfJob(spec, hashText(jobId)).nextAfter(nowMs) !== undefined) return;
   const endMs = spec.kind === "any" ? spec.endMs : undefined;
@@ -89,7 +86,7 @@ function ruleOf({ cron, every = "", timezone, dst, anchor }: RuleBody, idHash: n
   const everyMs = parseDuration(every, "schedule.every");
   if (timezone === undefined) {
     if (dst !== undefined) throw refused("schedule.dst", "only applies to a schedule with a time zone");
-    // Not the time of the request: a definition that is applied again and again must not move its own due times ahead.
+    // Default to the epoch rather than now, so reapplying a definition doesn't shift its due times.
     const rule = { kind: "every", everyMs, anchorMs: anchor === undefined ? 0 : parseInstant(anchor, "schedule.anchor") } as const;
     compileSchedule(rule);
     return rule;
@@ -108,7 +105,7 @@ function ruleOf({ cron, every = "", timezone, dst, anchor }: RuleBody, idHash: n
   return rule;
 }
 
-/** One schedule without anything around it stays what it is. */
+/** Wraps the rules with their shared options. A single rule without options is returned unwrapped. */
 function withBounds(of: readonly RuleSpec[], body: ScheduleBody): ScheduleSpec {
   const { start_at: start, end_at: end, jitter, max_executions: runsMax, calendar, timezone } = body;
   const [first] = of;
@@ -132,7 +129,7 @@ function jitterOf(text: string): number {
   throw refused("schedule.jitter", `must be ${range}, not ${text}; omit it for no jitter`, "unprocessable");
 }
 
-/** `firstMs`: the first due time from the start of the window on, if there is one. */
+/** Throws if the window contains no run. `firstMs` is its first due time, if any. */
 function checkWindow(spec: AnySpec, firstMs: number | undefined): void {
   const { startMs, endMs } = spec;
   if (endMs === undefined || firstMs !== undefined) return;
@@ -146,7 +143,6 @@ function checkWindow(spec: AnySpec, firstMs: number | undefined): void {
   throw refused("schedule.end_at", `no run is scheduled between ${from} and ${to}${next}`, "unprocessable");
 }
 
-/** The schedule as a caller would write it. */
 export function presentTimes(spec: Exclude<ScheduleSpec, { kind: "at" }>): ScheduleBody {
   if (spec.kind !== "any") return presentRule(spec);
   const { of, startMs, endMs, jitterMs, runsMax, calendar } = spec;

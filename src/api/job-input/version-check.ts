@@ -1,11 +1,10 @@
-// Owns: what becomes of a chunk while some members run an older Pawl: lines that use what only newer ones know are refused, each with its
-// reason, and the others are taken. What needs which version is src/jobs/versions.ts's.
+// During a rolling upgrade, rejects the batch lines that need a newer version, each with its reason, and keeps the rest.
 
 import { Bulk, BulkWriter } from "../../jobs/bulk.ts";
 import { neededBy, upgradePending } from "../../jobs/versions.ts";
 import type { ReadChunk } from "../bulkchunk.ts";
 
-/** The chunk without the lines that need the newest version of all; undefined when none needs any. */
+/** Removes the lines that need the highest version. Returns undefined if no line has a version requirement. */
 export function withoutNewest(read: ReadChunk): ReadChunk | undefined {
   if (read.batch === undefined) return undefined;
   const bulk = new Bulk(read.batch);

@@ -1,5 +1,5 @@
-// Turns a person whom the provider has confirmed into a user. A user is found by issuer and subject, never by name, so nobody can take
-// over an account by choosing a name. The row lists the mapped groups only, and is written only when they change.
+// Maps a verified OIDC identity to a user. Users are looked up by issuer and subject, never by name, so nobody can take over an account by
+// choosing a name. The user's row lists only mapped groups, and is written only when they change.
 
 import { PawlError } from "../../base/errors.ts";
 import { groupGrantsIn, rowNameOfGroup } from "../../jobs/companygroups.ts";
@@ -13,10 +13,10 @@ import type { CompanyPerson } from "./provider.ts";
 
 const GROUPS_SHOWN = 10;
 
-/** Throws forbidden if the person may not log in. A user who has lost all groups loses their grants first. */
+/** Throws "forbidden" if the person may not log in. If a user has left all mapped groups, their grants are removed first. */
 export async function userFor(rows: PrincipalRows, person: CompanyPerson, origin: ChangeOrigin, groupsClaim: string): Promise<Principal> {
   const { backend, people } = rows;
-  // This says nothing about which groups they are in, so their grants stay.
+  // The provider omitted the groups, so leave the user's grants unchanged.
   if (person.hasTooManyGroups) {
     const how = "An admin should have it send only the groups that are assigned to Pawl's application";
     throw new PawlError("forbidden", `${person.name} is in too many groups, so the provider sent none. ${how}`);
@@ -38,7 +38,7 @@ export async function userFor(rows: PrincipalRows, person: CompanyPerson, origin
     const value = { ...present, grants: groupGrantsIn(people.all())(groups), company: { subject, groups } };
     const change = { kind: "principal", name: value.name, number: row?.number ?? 0, from: row?.index ?? 0, value } as const;
     await backend.change(change, vouched(value.name, origin, "company login")).catch((error: unknown) => {
-      // Another login of the same person was faster.
+      // Retry if a concurrent login by the same person won the race.
       if (!(error instanceof PawlError) || (error.code !== "conflict" && error.code !== "exists")) throw error;
     });
   }

@@ -6,9 +6,9 @@ type Claims = Readonly<Record<string, unknown>>;
 
 const NAME_MAX_CHARS = 63;
 
-/** A claim's own name wins over a path, because some providers use URLs as names. */
+/** Tries an exact claim name before a dotted path, because some providers use URLs as names. */
 function claimAt(claims: Claims, path: string): unknown {
-  // Where people can enter any address, an unverified one could be somebody else's.
+  // Some providers let users enter any address, so an unverified one could be someone else's.
   if (path === "email" && String(claims["email_verified"]) === "false") return undefined;
   if (Object.hasOwn(claims, path)) return claims[path];
   let value: unknown = claims;
@@ -29,12 +29,12 @@ export function groupsIn(claims: Claims, { groupsClaim }: Pick<CompanySettings, 
     .map(([name]) => name);
 }
 
-/** Above 200 groups, Entra ID replaces the claim by a pointer to its own API. */
+/** With more than 200 groups, Entra ID replaces the claim with a link to its own API. */
 export function hasTooManyGroups(claims: Claims, { groupsClaim }: Pick<CompanySettings, "groupsClaim">): boolean {
   return claimAt(claims, `_claim_names.${groupsClaim}`) !== undefined || (groupsClaim === "groups" && claims["hasgroups"] === true);
 }
 
-/** The name in the characters that user names allow. It is only a label: a person is recognized by issuer and subject. */
+/** Returns a sanitized user name. It is only a label, since users are identified by issuer and subject. */
 export function nameIn(claims: Claims, { nameClaim }: Pick<CompanySettings, "nameClaim">): string | undefined {
   const paths = nameClaim === undefined ? ["preferred_username", "email"] : [nameClaim];
   return paths.map((path) => userNameOf(claimAt(claims, path))).find((name) => name !== "");

@@ -1,5 +1,5 @@
-// Explains why a step of a company login failed. Users see only identifiers from the provider: anything else in an error may be a token,
-// or text that a link's author chose. What the provider told this node directly goes to the log, without anything that looks secret.
+// Explains OIDC login failures. Users see only the provider's error codes, because other text may contain a token or come from a crafted
+// link. Descriptions received directly from the provider are logged, with likely secrets masked.
 
 import * as oidc from "openid-client";
 import { PawlError } from "../../base/errors.ts";
@@ -10,7 +10,7 @@ import { ProviderAway } from "./transport.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** `kind`: "device" for a login by code with the web application's client, "own_device" for one with login.device_client_id. */
+/** `kind` is "device" for a device flow that uses the web client, and "own_device" if it uses login.device_client_id. */
 export type UsedClient = { readonly kind: "web" | "device" | "own_device"; readonly clientSecret: string | undefined };
 
 export class NotLoggedIn extends HttpRefusal {
@@ -36,7 +36,7 @@ const ADVICE: ReadonlyMap<string, string> = new Map([
   ["unauthorized_client", "allow this kind of login for Pawl's client at the provider"],
 ]);
 
-/** Entra ID has one OAuth error for many causes, and tells them apart by a number. `client` starts the names of the client's settings. */
+/** Entra ID uses one OAuth error for many causes, each with its own number. `client` is the prefix of the client's settings. */
 function entraAdvice(number: string, client: string): string | undefined {
   return {
     AADSTS7000222: `the client secret has expired, so create a new one and set ${client}_secret`,
@@ -67,7 +67,6 @@ function awayIn(error: unknown): ProviderAway | undefined {
   return causesOf(error).find((cause) => cause instanceof ProviderAway) as ProviderAway | undefined;
 }
 
-/** Why the provider's OpenID configuration couldn't be read. */
 export function discoveryFailure(error: unknown): ProviderAway {
   const mismatch = causesOf(error).find((cause) => cause["attribute"] === "issuer");
   const stated = String((mismatch?.["body"] as Fields | undefined)?.["issuer"]);
@@ -108,7 +107,7 @@ export function refusalOf(error: unknown, client: UsedClient): PawlError {
   return new NotLoggedIn(`the provider's answer failed Pawl's checks (${what})`);
 }
 
-/** Some providers repeat the code or token that they refuse. */
+/** Masks secrets, because some providers echo the code or token that they reject. */
 function forLog(description: string, { clientSecret }: UsedClient): string {
   const masked = clientSecret === undefined ? description : new Mask(new Map([["client_secret", clientSecret]])).text(description);
   return masked.replaceAll(/[\w.~+/=-]{24,}/g, "***").slice(0, SAID_MAX_CHARS);

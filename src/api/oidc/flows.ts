@@ -1,5 +1,4 @@
-// The three ways through a company login: the dashboard, the command line with a browser, and the command line with a code.
-// Each ends in an ordinary login (access/login-tokens.ts) that lasts `session_max`. Nothing from the provider is kept.
+// The OIDC login flows. Each produces an ordinary login that lasts for `session_max`. The provider's tokens are never stored.
 
 import { randomBytes } from "node:crypto";
 import type { Static } from "typebox";
@@ -56,7 +55,7 @@ export class Flows {
     this.admit(call);
     if (flow === "device") return this.beginDevice(call);
     if (flow === "browser" && port === undefined) throw new PawlError("invalid", "port: the browser flow needs one", { field: "port" });
-    // The page that the provider returns to finds the command line's port in the state.
+    // The redirect page reads the CLI's port from the state parameter.
     const secrets = { verifier: random(), nonce: random(), state: flow === "browser" ? `${random()}.${port}` : random() };
     const url = await this.counted(call, () => this.provider.authorizationUrl(secrets, silent));
     const expiresAtMs = system.wallMs() + limits.companyPendingMs;
@@ -80,7 +79,7 @@ export class Flows {
     const { sessions } = this.parts.callers;
     this.admit(call);
     const pending = await this.counted(call, async () => this.pendingOf(call));
-    // A code works only once, so it is saved for a retry while the cluster has no majority.
+    // The code works only once, so check for a quorum before redeeming it. That leaves it usable for a retry.
     await fresh(rows.backend);
     const person = await this.counted(call, () => {
       if (pending.flow === "device") return this.provider.pollDevice(pending.deviceCode, pending.verifier);
@@ -107,7 +106,7 @@ export class Flows {
     this.rates.take({ name: `for company logins, ${from}`, number: from, rate: limits.companyStepsPerSecond });
   }
 
-  /** The dashboard's login counts only in its cookie, and the command line's only in the body. */
+  /** A pending dashboard login is accepted only from its cookie, and a CLI login only from the body. */
   private pendingOf({ body, header }: Finish): PendingLogin {
     const sealed = body.pending ?? this.cookies.find(new URLSearchParams(body.answer).get("state") ?? "", header("cookie"));
     const pending = openPending(this.parts.callers.signers, sealed ?? "", this.parts.system.wallMs());

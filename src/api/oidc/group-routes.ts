@@ -1,5 +1,4 @@
-// The routes that map the groups of a company login to grants. As with users, an admin of some namespaces sees only the grants there,
-// and can't change a group that has others.
+// Routes that map OIDC groups to grants. Namespace admins see only their namespaces' grants, and can't change a group that has others.
 
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
@@ -69,7 +68,7 @@ export function groupRoutes(rows: PrincipalRows): readonly Route[] {
   ];
 }
 
-/** The leader checks this too, but its refusal would name a grant that the caller may not see. */
+/** The leader checks this too, but its error could reveal a grant that the caller may not see. */
 function checkChangeable(row: Principal, { name, rights }: Requester): void {
   if (row.grants.every((grant) => rights.mayGrant(grant))) return;
   throw new PawlError("forbidden", `the group ${groupOfRow(row)} has grants that ${name} can't give; ask an admin of all namespaces`);

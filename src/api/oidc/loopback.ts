@@ -1,4 +1,4 @@
-// The listener on 127.0.0.1 to which the dashboard hands the provider's answer during `pawl login`. It runs in the command line's process.
+// The CLI's listener on 127.0.0.1. During `pawl login`, the dashboard forwards the provider's response to it.
 
 import { once } from "node:events";
 import { createServer } from "node:http";

@@ -1,5 +1,5 @@
-// Owns logins that have begun but not finished. No node stores them: each is encrypted with a key that all members have, and kept by the
-// browser in a cookie, or by the command line. A browser can only finish a login that it began itself, which prevents login CSRF.
+// Holds the state of logins in progress. Nodes don't store it: it is encrypted with a cluster-wide key and kept by the CLI or in a cookie.
+// A browser can finish only a login that it started, which prevents login CSRF.
 
 import { createCipheriv, createDecipheriv, randomBytes } from "node:crypto";
 import { limits } from "../../limits.ts";
@@ -24,7 +24,7 @@ export function sealPending(signers: Signers, pending: PendingLogin): string {
   return Buffer.concat([iv, cipher.getAuthTag(), content]).toString("base64url");
 }
 
-/** Undefined if no member made this text, or if it has expired. */
+/** Returns undefined if the text wasn't encrypted by this cluster or has expired. */
 export function openPending(signers: Signers, text: string, nowMs: number): PendingLogin | undefined {
   const bytes = Buffer.from(text, "base64url");
   const pending = signers
@@ -55,7 +55,7 @@ export class PendingCookies {
     this.attributes = `; Path=/; HttpOnly; SameSite=Strict${isSecure ? "; Secure" : ""}`;
   }
 
-  /** Set-Cookie values. They also drop the oldest abandoned logins, which would otherwise grow beyond the limit of headers. */
+  /** Returns Set-Cookie values. They also clear the oldest abandoned logins, to stay within the header size limit. */
   add(state: string, sealed: string, header: string | undefined): string[] {
     const names = this.in(header).map(([name]) => name);
     const dropped = names.slice(0, Math.max(0, names.length + 1 - limits.companyPendingCookiesMax));
@@ -78,7 +78,7 @@ export class PendingCookies {
     return `${name}=${value}; Max-Age=${validMs / 1_000}${this.attributes}`;
   }
 
-  /** Browsers send the oldest first. */
+  /** Returns the pending-login cookies in the order browsers send them: oldest first. */
   private in(header = ""): (readonly [name: string, value: string])[] {
     return header.split(/; ?/).flatMap((each) => {
       const [, name = "", value = ""] = /^([\w-]+)=([\w-]*)$/.exec(each) ?? [];

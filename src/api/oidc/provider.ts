@@ -1,5 +1,5 @@
-// Speaks OpenID Connect to the company's provider. Its tokens never leave this file, and neither do the library's errors, which hold them.
-// Metadata and keys are fetched anew for each step, so rotated keys work at once and a browser is never sent to a provider that is down.
+// The OIDC client. The provider's tokens never leave this file, nor do library errors, which may contain them. Metadata and keys are
+// refetched for each step, so rotated keys work immediately and a browser is never sent to a provider that is down.
 
 import * as oidc from "openid-client";
 import { COMPANY_RETURN_PATH, type CompanySettings } from "../../base/oidc.ts";
@@ -16,9 +16,8 @@ export type CompanyPerson = {
   readonly subject: string;
   readonly name: string;
   readonly groups: readonly string[] | undefined;
-  /** The provider left the groups out because of their number. */
   readonly hasTooManyGroups: boolean;
-  /** Google's `hd` claim: the domain of a Workspace account. */
+  /** Whether Google sent the `hd` claim, which marks a Workspace account. */
   readonly hasDomain: boolean;
 };
 type OidcClient = UsedClient & { readonly clientId: string };
@@ -75,7 +74,7 @@ export class Provider {
       } catch (error) {
         const code = error instanceof oidc.ResponseBodyError ? error.error : undefined;
         if (code === "authorization_pending") return "pending";
-        // Auth0 sends slow_down with status 429, and any other 429 asks for the same.
+        // Auth0 sends slow_down with status 429. Treat any other 429 the same way.
         if (code === "slow_down" || (error instanceof Error && error.cause instanceof ProviderBusy)) return "slow_down";
         throw error;
       }
@@ -109,7 +108,7 @@ export class Provider {
     };
   }
 
-  /** Anybody can start a step, so both their number and their time are bounded. */
+  /** Unauthenticated callers can start a step, so both concurrency and duration are limited. */
   private async step<T>(client: OidcClient, run: (config: oidc.Configuration) => Promise<T>): Promise<T> {
     if (this.running >= limits.companyStepsMax) throw new PawlError("overloaded", "too many company logins are in progress; try again");
     this.running++;

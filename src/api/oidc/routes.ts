@@ -1,4 +1,4 @@
-// The routes of company login, and its metric. Everything behind them is loaded at the first login (flows.ts).
+// The OIDC login routes and their metric. The implementation (flows.ts) is loaded on the first login.
 
 import type { CompanySettings } from "../../base/oidc.ts";
 import { PawlError } from "../../base/errors.ts";

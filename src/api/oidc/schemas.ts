@@ -1,4 +1,4 @@
-// The requests and answers of company login and of mapped groups.
+// Request and response schemas for OIDC login and group mappings.
 
 import Type from "typebox";
 import { limits } from "../../limits.ts";

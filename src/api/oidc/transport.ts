@@ -1,4 +1,4 @@
-// How requests reach the provider: through a proxy if one is set, trusting a private CA, with bounded answers and without redirects.
+// HTTP transport for the OIDC provider. Supports a proxy and a private CA, limits response size, and never follows redirects.
 
 import { createSecureContext } from "node:tls";
 import type { CustomFetch } from "openid-client";
@@ -8,17 +8,17 @@ import type { CompanySettings } from "../../base/oidc.ts";
 import { limits } from "../../limits.ts";
 import { allAuthorities } from "../../worker/http/trusted-cas.ts";
 
-/** The provider gave no usable answer. The message contains no code, token or secret. */
+/** The provider gave no usable response. The message contains no code, token or secret. */
 export class ProviderAway extends Error {}
 
-/** It answered with status 429. */
+/** The provider responded with status 429. */
 export class ProviderBusy extends ProviderAway {}
 
 export function transportTo({ proxy, ca }: Pick<CompanySettings, "proxy" | "ca">): (signal: AbortSignal) => CustomFetch {
   const tls = { secureContext: createSecureContext({ ca: allAuthorities(ca) }), timeout: limits.companyProviderMs };
   const dispatcher = proxy === undefined ? new Agent({ connect: tls }) : new ProxyAgent({ uri: proxy, requestTls: tls, proxyTls: tls });
   const exchange = async (...[url, { method, headers, body }, signal]: [...Parameters<CustomFetch>, AbortSignal]): Promise<Response> => {
-    // An issuer on loopback may use http:, and could name endpoints elsewhere.
+    // A loopback issuer may use http:, but could advertise endpoints on other hosts.
     if (!isProtected(new URL(url))) throw new ProviderAway("it doesn't use https");
     const form = body instanceof URLSearchParams ? body.toString() : null;
     // Logins are rare, so no connection is kept open.
@@ -33,13 +33,13 @@ export function transportTo({ proxy, ca }: Pick<CompanySettings, "proxy" | "ca">
     exchange(url, options, signal).catch((error: unknown) => {
       const why = signal.aborted ? `no answer within ${limits.companyProviderMs / 1_000} s` : reasonOf(error, proxy);
       const away = error instanceof ProviderAway ? error : new ProviderAway(why);
-      // A provider's endpoints can be on several hosts.
+      // Include the URL, because a provider's endpoints can be on different hosts.
       const { origin, pathname } = new URL(url);
       throw Object.assign(away, { message: `${away.message} (at ${origin}${pathname})` });
     });
 }
 
-/** Google's device authorization response says verification_url, where RFC 8628 says verification_uri. */
+/** Google's device authorization response uses verification_url instead of RFC 8628's verification_uri. */
 function withStandardNames(content: Buffer<ArrayBuffer>): Buffer<ArrayBuffer> | string {
   if (!content.includes('"verification_url"')) return content;
   try {

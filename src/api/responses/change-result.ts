@@ -1,4 +1,4 @@
-// Owns: a change on its way to the core and how its reply looks, and what is said of a job that has ended and takes no change any more.
+// Sends changes to the core and formats their responses, including the error for a job that is missing or has finished.
 
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
@@ -7,7 +7,6 @@ import type { Backend } from "../backend.ts";
 import { read } from "../reading.ts";
 import type { Result } from "../registry.ts";
 
-/** Sends a change and shows its reply as a status word and the ids it is about. */
 export async function changed(backend: Backend, change: Change, origin: ChangeOrigin): Promise<Result> {
   const reply = await backend.change(change, origin);
   return { body: replyBody(reply, change), headers: { "pawl-applied-index": String(reply.index) } };
@@ -26,7 +25,7 @@ function replyBody(reply: ChangeReply, change: Change): Readonly<Record<string, 
   };
 }
 
-/** As `changed`, for what only a job that is there can take: of one that has ended it is said that it has, and how to run it again. */
+/** Like `changed`, but if the job has already finished, the error says so and explains how to run it again. */
 export async function changedJob(backend: Backend, change: Change & { readonly jobId: string }, origin: ChangeOrigin): Promise<Result> {
   try {
     return await changed(backend, change, origin);
@@ -45,7 +44,6 @@ export function isNotFound(error: unknown): error is PawlError {
   return error instanceof PawlError && error.code === "not_found" && error.outcome === "rejected";
 }
 
-/** What is said of a job that takes no change, since there is none or it has ended. */
 export function notThere(jobId: string, job: JobView | undefined): PawlError {
   if (job?.endedAtMs === undefined) return new PawlError("not_found", `there is no job ${jobId}`, { field: "job_id" });
   const at = formatInstant(job.endedAtMs);

@@ -1,4 +1,4 @@
-// The shapes of what answers add to a job that runs on every node, and to its copies.
+// Schemas for the extra response fields of every-node jobs and their copies.
 
 import Type from "typebox";
 import { copyStatuses } from "../../jobs/views/statuses.ts";

@@ -1,5 +1,4 @@
-// Owns: a forecast as the bytes of its JSON. A week has ten thousand steps: as objects they held the loop for several milliseconds, so each
-// is written where it belongs, and a day of them in a turn.
+// Writes a forecast's JSON straight to a buffer, one day per event loop turn. Building 10,000 step objects would block the loop.
 
 import { formatInstant } from "../../base/time.ts";
 import type { ForecastView } from "../../jobs/views.ts";
@@ -39,10 +38,10 @@ export async function writeForecast(forecast: ForecastView, toMs: number, system
   return Buffer.concat([before, steps.bytes, Buffer.from(`],"busiest":${JSON.stringify(told)}}`)]);
 }
 
-/** Steps in ascending order; those of 0 are left out. */
+/** Writes steps in ascending order, omitting those with a count of 0. */
 class Steps {
   private readonly room: Buffer;
-  /** A step up to its count, as the last one had it. */
+  /** A reusable template for a step's JSON up to its count. It holds the previous step's timestamp. */
   private readonly step = Buffer.from(`${AT}${formatInstant(0)}"${COUNT}`);
   private readonly minuteAt = this.step.length - COUNT.length - 1 - BEHIND_MINUTES.length - 2;
   private hour = Number.NaN;
@@ -52,7 +51,7 @@ class Steps {
     this.room = Buffer.allocUnsafe(count * (this.step.length + DIGITS_MAX + 1));
   }
 
-  /** Without the comma before the first. */
+  /** The steps written so far, without the leading comma. */
   get bytes(): Buffer {
     return this.room.subarray(Math.min(1, this.end), this.end);
   }

@@ -1,4 +1,4 @@
-// Owns: long lists as the bytes of their JSON, some items in a turn: all of a page at once would hold the loop.
+// Serializes a long list to JSON a few items at a time, so a large page doesn't block the event loop.
 
 import type { System } from "../../system.ts";
 import type { Json } from "../present.ts";

@@ -1,12 +1,11 @@
-// Owns: what is new in a stream of output since it was looked at last. What is kept of a stream is its beginning and its end, with a line
-// between them that says how many bytes were left out (src/worker/outputs.ts).
-// - A character whose last bytes are still to come is told when they are there.
+// Extracts the new part of an output stream. A long stream is stored as its head and tail, with a "bytes left out" line between them. An
+// incomplete UTF-8 character is held back until its remaining bytes arrive.
 
 import type { OutputPart } from "../backend.ts";
 
 const LEFT_OUT = /\n\[\.\.\. (\d+) bytes left out \.\.\.\]\n/;
 
-/** `toldBytes`: how far the stream was told. `isWhole`: nothing more will come. */
+/** `toldBytes` is how much of the stream was already sent. `isWhole` means that the stream has ended. */
 export function outputSince(
   { text, truncated }: Pick<OutputPart, "text" | "truncated">,
   toldBytes: number,

@@ -1,5 +1,4 @@
-// Today's wording of refusals that are stored in the replicated state, with a batch's Idempotency-Key or with an operation.
-// Members of different versions must store the same bytes, so these texts are reworded only on their way out.
+// Rewords stored batch and operation errors. Only responses change, because members of different versions must store identical bytes.
 
 export const REWORDINGS: readonly (readonly [stored: RegExp, shown: string])[] = [
   [/^(depends_on: there is no job \S+); make it first$/, "$1; create it first"],

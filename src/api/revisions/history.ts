@@ -1,4 +1,4 @@
-// Rebuilds a job's earlier revisions from its present one and its past, and lists what each changed. Pure.
+// Rebuilds a job's earlier revisions from its current spec and change history, and lists what each one changed.
 
 import { utf8Bytes } from "../../base/bytes.ts";
 import { PawlError } from "../../base/errors.ts";
@@ -19,7 +19,7 @@ export type StorySight = { readonly seesPayload: boolean; readonly seesNames: bo
 
 const actions = { pause: "paused", resume: "resumed", reschedule: "changed", edit: "changed", delete: "deleted" } as const;
 
-/** Newest first. Revisions with the same fields in a row share one `spec`. */
+/** Returns revisions newest first. Consecutive revisions with the same fields share one `spec`. */
 export function keptRevisions(job: JobView): KeptRevision[] {
   const { turns = [], oldest = onlyRevision(job, job.revision) } = pastOf(job, job.revision) ?? {};
   const kept: KeptRevision[] = [];
@@ -35,7 +35,7 @@ export function keptRevisions(job: JobView): KeptRevision[] {
   return [...kept, { ...oldest, spec }];
 }
 
-/** A revision that isn't listed changed nothing, so it has the fields of the one before it. `field` names the number in a refusal. */
+/** An unlisted revision changed nothing, so it has the previous one's spec. `field` is the parameter to name in errors. */
 export function specOfRevision(job: JobView, wanted: number, field: string): JobSpec {
   const kept = keptRevisions(job);
   const found = wanted > job.revision ? undefined : kept.find(({ revision }) => revision <= wanted);
@@ -48,14 +48,14 @@ export function specOfRevision(job: JobView, wanted: number, field: string): Job
 
 export function changesBetween(from: JobSpec, to: JobSpec, seesPayload: boolean): RevisionChanges {
   const all: RevisionChange[] = from === to ? [] : fieldChanges(jobFields(from), jobFields(to), undefined);
-  // The names inside a payload are part of it too.
+  // Hide the payload's keys as well as its values.
   const others = seesPayload ? all : all.filter(({ field }) => !/^payload(?:\.|$)/.test(field));
   const changes = others.length === all.length ? all : [{ field: "payload", hidden: true }, ...others];
   const more = changes.length - limits.revisionChangesMax;
   return more > 0 ? { changes: changes.slice(0, limits.revisionChangesMax), more } : { changes };
 }
 
-/** Newest first: the revisions, and between them what was done to the job without making one. */
+/** Lists the revisions newest first, interleaved with actions that created no revision. */
 export function storyOf(job: JobView, { seesPayload, seesNames }: StorySight): JobRevision[] {
   const kept = keptRevisions(job);
   const texts = kept.map(({ spec }) => specText({ ...spec, paused: false }));

@@ -1,6 +1,4 @@
-// The routes of a job's revisions: their list, the difference between two, and the way back to one.
-// A rollback is an ordinary update, so the leader judges its rights and it makes a new revision.
-// As with `why`, only callers who may read the audit log learn who made a change.
+// Routes for a job's revisions. A rollback is an ordinary update. Only callers who can read the audit log see who made a change.
 
 import { PawlError } from "../../base/errors.ts";
 import type { JobRevision, JobRevisions } from "../../client/revisions.ts";
@@ -31,7 +29,7 @@ import { onlyCreator } from "./creators.ts";
 import { diffAnswer, diffQuery, revisionsAnswer, rollbackBody } from "./schemas.ts";
 import { changesBetween, specOfRevision, storyOf } from "./history.ts";
 
-/** Records of one instant among which a job's creation is looked for. */
+/** How many audit records with the same timestamp to search for a job's creation. */
 const RECORDS_SEARCHED = 128;
 
 export function revisionRoutes(backend: Backend, system: System): readonly Route[] {
@@ -89,7 +87,7 @@ async function readJob(backend: Backend, reader: Reader, jobId: string, consiste
   return { job, headers: { ...headers, etag: etagOf(job) } };
 }
 
-/** A new job stores no author, so this asks the audit log. The job was just read, so stale answers are new enough. */
+/** Jobs don't store their creator, so this checks the audit log. Stale reads are fine, because the job was just read. */
 async function creatorOf(backend: Backend, job: JobView): Promise<Pick<JobRevision, "by" | "apply">> {
   const { jobId, uid, createdAtMs, managedBy } = job;
   const asked = { kind: "audit", book: "work", atMs: createdAtMs, limit: RECORDS_SEARCHED } as const;
@@ -100,7 +98,7 @@ async function creatorOf(backend: Backend, job: JobView): Promise<Pick<JobRevisi
     return { by: record.principal, ...(name !== undefined && { apply: { name, commit } }) };
   }
   if (managedBy === undefined) return { by: await batchCreatorOf(backend, job) };
-  // The audit log only counts the jobs of a large apply. The name's own row knows its newest one.
+  // The audit log has only a job count for a large apply. Fall back on the managed set's row, which records its latest apply.
   const { row } = (await read(backend, "itself", { kind: "managed_set", set: managedBy, limit: 1 }, "stale")).answer;
   if (row === undefined || uid < row.apply) return { by: await batchCreatorOf(backend, job) };
   return { by: row.by, apply: { name: managedBy, commit: ownCommit(row) ?? null } };
@@ -121,12 +119,12 @@ async function driftOf(backend: Backend, { jobId, managedBy: name }: JobView, se
   if (typeof look !== "object" || look.row === undefined || look.text === undefined) return { name, changes: [] };
   const applied = specIn(look.row.text);
   const drift = changesBetween(applied, specIn(look.text), seesPayload);
-  // A pause by hand is no drift, unless the file says `paused: false`, which isn't stored.
+  // A manual pause isn't reported as drift, because an explicit `paused: false` in the file isn't stored.
   const isResumed = applied.paused && look.job?.isPaused === false && !look.job.hasEnded;
   return { name, ...drift, changes: isResumed ? [...drift.changes, { field: "paused", from: true, to: false }] : drift.changes };
 }
 
-/** The update names the revision that it was made from, so it never mixes with another change. */
+/** The update is conditional on the revision that was read, so it can't mix with a concurrent change. */
 async function rollBack(backend: Backend, system: System, call: Call<{ readonly to: number }, unknown>): Promise<Result> {
   const { param, header, body, origin, caller } = call;
   const jobId = param("job_id");
@@ -151,7 +149,7 @@ async function rollBack(backend: Backend, system: System, call: Call<{ readonly 
   throw new PawlError("conflict", `${jobId} keeps changing; retry the rollback`);
 }
 
-/** What was valid then may not be now: a job type can be off, a secret gone, a schedule over. */
+/** Revalidates the old revision, because its job type may now be disabled, a secret deleted, or its schedule over. */
 async function patchBack(backend: Backend, caller: Requester, job: JobView, to: number, nowMs: number): Promise<JobPatch> {
   const wanted = specOfRevision(job, to, "to");
   const { schedule, payload } = wanted;

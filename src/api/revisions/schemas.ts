@@ -1,4 +1,4 @@
-// The requests and answers of the revision routes as JSON Schema. Their types for callers are in client/revisions.ts.
+// Request and response schemas for the revision routes.
 
 import Type from "typebox";
 import { consistency } from "../schemas.ts";

@@ -1,4 +1,4 @@
-// Owns: the routes of alerts, beside those that they have as jobs: how they fare, silence for a while, and a message to try them.
+// Routes to list, mute and test alerts. Alerts are jobs, so the job routes handle everything else.
 
 import { PawlError } from "../../base/errors.ts";
 import { formatDuration, formatInstant, parseDuration } from "../../base/time.ts";

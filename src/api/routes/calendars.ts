@@ -1,4 +1,4 @@
-// Owns: the routes of calendars: which days are days off. What they do to schedules is src/schedule/holidays.ts's.
+// Routes for calendars, which define days off.
 
 import { nearest } from "../../base/didyoumean.ts";
 import { PawlError } from "../../base/errors.ts";
@@ -73,7 +73,7 @@ async function change(backend: Backend, name: string, value: CalendarFields | un
   await backend.change({ kind: "calendar", name, value }, origin);
 }
 
-/** Dates in their order; names of one date stand together. */
+/** Sorts the dates and merges duplicates, joining their names. */
 export function fieldsOf({ dates = [], weekend = [] }: NewCalendarBody): CalendarFields {
   const named = new Map<string, string[]>();
   for (const [at, { date, name = "" }] of dates.entries()) {
@@ -108,13 +108,13 @@ async function unknown(backend: Backend, name: string, reader: Reader): Promise<
   throw new PawlError("not_found", `there is no calendar ${name}; ${way}`, { field: "calendar" });
 }
 
-/** As it is once the due times of its jobs have followed, or after a while: with the jobs that it has left none. */
+/** Waits briefly for the calendar's jobs to be rescheduled, so the response can list those left without a next run. */
 async function refreshed(backend: Backend, name: string, reader: Reader, system: System): Promise<CalendarView> {
   const untilMs = system.monotonicMs() + limits.refreshToldMs;
   let calendar = await known(backend, name, reader);
   while (calendar.isRefreshing && system.monotonicMs() < untilMs) {
     await new Promise<void>((resolve) => void system.after(LOOK_EVERY_MS, resolve));
-    // This node has the change by now; others may have taken the calendar away.
+    // A stale read is enough, since this node has applied the change. It throws if the calendar was deleted meanwhile.
     calendar = await known(backend, name, reader, "stale");
   }
   return calendar;

@@ -1,6 +1,5 @@
-// Owns: the route that replaces the cluster's key. How the members agree on one is src/cluster/members/clusterkey.ts's.
-// (K1) Keys before the new one are forgotten only when every secret that can be read is encrypted with it. What was cut short is finished
-//      by asking again.
+// The route that rotates the cluster key.
+// (K1) Old keys are dropped only after every readable secret is re-encrypted. Repeating the request completes an interrupted rotation.
 
 import { PawlError } from "../../base/errors.ts";
 import type { ChangeOrigin, SecretView } from "../../jobs/views.ts";
@@ -46,7 +45,7 @@ async function reencrypt(backend: Backend, { namespace, name, sealed: from }: Se
     await backend.change({ kind: "secret", namespace, name, sealed, from }, origin);
     return true;
   } catch (error) {
-    // Whoever has set it meanwhile has used the new key, or the next look finds it.
+    // The secret was set concurrently. Either it already uses the new key, or the next check will find it.
     if (error instanceof PawlError && error.code === "conflict") return false;
     throw error;
   }

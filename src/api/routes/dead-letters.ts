@@ -1,6 +1,6 @@
-// Owns: the routes of dead letters: jobs whose newest execution failed for good, what is needed to decide about them, and the decision.
-// (D1) Of many that are redriven in one request each is decided once, also when the request comes again under its key. So when the cluster
-//      takes no changes the request fails as a whole: those that are left are not tried, and it can be sent again.
+// Routes to list, redrive and dismiss dead letters: jobs whose latest execution failed with no retries left.
+// (D1) A bulk redrive handles each job at most once, even if it is retried with the same Idempotency-Key. So if the cluster stops accepting
+//      changes, the whole request can fail early and be sent again safely.
 
 import { atOnce } from "../../base/concurrency.ts";
 import { PawlError } from "../../base/errors.ts";
@@ -123,7 +123,7 @@ function presentError({ error, count, newestAtMs, jobs }: FailureView): Json {
 
 type Refused = { readonly job_id: string; readonly code: string; readonly message: string };
 
-/** (D1) */
+/** Gives each job its own idempotency key, so the whole request is safe to retry (D1). */
 async function redriveAll(backend: Backend, { jobs }: RedrivesBody, origin: ChangeOrigin): Promise<Result> {
   const left = new Map(jobs.map((job) => [`${job.job_id}/${job.execution_id ?? ""}`, job]));
   const refused: Refused[] = [];
@@ -144,5 +144,5 @@ async function redriveAll(backend: Backend, { jobs }: RedrivesBody, origin: Chan
   return { body: { redriven, refused } };
 }
 
-/** Refusals that say nothing of the others. */
+/** Errors that affect only one job, and don't abort the request. */
 const ofOne: ReadonlySet<string> = new Set(["not_found", "conflict", "superseded", "gone", "unprocessable", "key_reused"]);

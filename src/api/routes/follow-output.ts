@@ -1,8 +1,8 @@
-// Owns: output of an execution as it comes, as server-sent events: `output` by piece, `end` with the status once it has ended.
-// Output lies on the node that runs the attempt, which is asked again and again for all that it keeps: any release answers that.
-// - Who reads slowly is asked for nothing new, and the more output there is the seldomer it is asked for.
-// - The status is read before the output: what an execution that has ended wrote is whole.
-// (F3) The node of the attempt before is asked too when another one goes on: its last words say why it failed.
+// Streams an execution's output as server-sent events: `output` for each chunk, then `end` with the final status. It polls the attempt's
+// node for all stored output, which every release supports.
+// - Polling pauses for a slow reader, and slows down as the output grows.
+// - The status is read before the output, so a finished execution's output is complete.
+// (F3) If a retry moves to another node, the previous node is polled too, because its last output explains the failure.
 
 import { Readable } from "node:stream";
 import { PawlError } from "../../base/errors.ts";
@@ -28,14 +28,13 @@ export class FollowedOutputs {
     this.system = system;
   }
 
-  /** `execution` as it was found at first. */
   follow(execution: ExecutionView): Readable {
     if (this.open.size >= limits.followersMax) {
       throw new PawlError("overloaded", `this node is already streaming the output of ${limits.followersMax} runs`);
     }
     const follower = new Follower(this.backend, this.system, execution);
     const frames = follower.frames();
-    // A generator that waits would not hear that nobody reads any more.
+    // Wrap the generator, because it can't notice that the reader has left while it is sleeping.
     const reading = {
       next: () => frames.next(),
       return: () => {
@@ -55,7 +54,7 @@ export class FollowedOutputs {
   }
 }
 
-/** A worker's stream has a part on each member that it has written to, and another each time it comes back there. */
+/** Gives each part a unique key. A worker starts a new part whenever it switches members, even to one it has used before. */
 function keyed(parts: readonly OutputPart[]): Map<string, OutputPart> {
   const byKey = new Map<string, OutputPart>();
   for (const part of parts) {
@@ -70,7 +69,7 @@ class Follower {
   private readonly backend: Backend;
   private readonly system: System;
   private execution: ExecutionView;
-  /** Bytes that were told, by the key of their part. */
+  /** Bytes sent so far, by part key. */
   private readonly told = new Map<string, number>();
   private lastNode: string | undefined;
   private isStopped = false;
@@ -83,7 +82,7 @@ class Follower {
   }
 
   async *frames(): AsyncGenerator<string, void, undefined> {
-    // Headers leave with the first bytes: whoever waits sees that it is connected.
+    // Send a comment to flush the headers, so the client sees that it is connected.
     yield ": following\n\n";
     let toldAtMs = this.system.monotonicMs();
     while (!this.isStopped) {
@@ -106,7 +105,7 @@ class Follower {
     }
   }
 
-  /** (F3) */
+  /** Fetches the output, including that of the previous attempt's node (F3). */
   private async parts(): Promise<readonly OutputPart[]> {
     const { executionId, nodeId } = this.execution;
     const parts = await unlessRefused(this.backend.logs(executionId, this.lastNode));
@@ -125,7 +124,7 @@ class Follower {
     }
   }
 
-  /** A node that cannot answer for a moment knows nothing new. */
+  /** Refreshes the execution. If the read fails, keeps the last known state. */
   private async look(): Promise<void> {
     if (this.isStopped) return;
     const { executionId } = this.execution;

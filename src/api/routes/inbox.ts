@@ -1,4 +1,4 @@
-// Owns: the routes of the inbox. Only a node that has an inbox loads this file. The routes read the folder and never ask the cluster.
+// The inbox routes, loaded only on a node that has an inbox. They read the local folder and never query the cluster.
 
 import Type from "typebox";
 import { PawlError } from "../../base/errors.ts";
@@ -23,7 +23,7 @@ export const wholeMail = Type.Object({ ...heading, text, truncated: Type.Boolean
 const listQuery = input({ after: Type.Optional(Type.Integer({ minimum: 0, description: "Only emails with a higher mail_id" })) });
 
 export function inboxRoutes(inbox: MailSource): readonly Route[] {
-  // A mail shows what its job sends, and the inbox mixes all namespaces.
+  // Requires jobs:payload everywhere, because emails reveal payloads and the inbox mixes all namespaces.
   return [
     route({
       ...reads("GET", `${PREFIX}/inbox`, "jobs:payload", "cluster"),

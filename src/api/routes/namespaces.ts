@@ -1,5 +1,4 @@
-// Owns: the routes of namespaces: which there are, how many jobs each has, and how many it may have. A namespace is there while a job is in
-// it, or something is set of it.
+// Routes to list namespaces and set their job limits. A namespace exists as long as it has a job or a setting.
 
 import type { NamespaceView } from "../../jobs/tables/groups.ts";
 import { settingNames } from "../../jobs/tables/settings.ts";

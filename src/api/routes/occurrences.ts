@@ -1,5 +1,4 @@
-// Owns: the due times of one job around now: past ones as the history has them, coming ones as its schedule says.
-// - Runs by hand are no due times. They take room on the pages that are looked through, of which there are a few at most.
+// Lists a job's past and upcoming due times. Manual runs are omitted, but still count toward the limit on how much history is scanned.
 
 import { hashText } from "../../base/checksum.ts";
 import { PawlError } from "../../base/errors.ts";

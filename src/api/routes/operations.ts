@@ -1,5 +1,4 @@
-// Owns: the routes of operations on many jobs: each is begun by one request, and goes on by itself until it has come by all jobs, whoever
-// leads the cluster meanwhile. What it does is src/jobs/apply/applyoperations.ts's.
+// Routes for bulk operations on jobs. Once started, an operation runs until it has visited every job, even across leader changes.
 
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
@@ -63,7 +62,6 @@ export function operationRoutes(backend: Backend): readonly Route[] {
   ];
 }
 
-/** Due times of the past, run after all. */
 export function backfillRoutes(backend: Backend, system: System): readonly Route[] {
   return [
     route({
@@ -134,7 +132,7 @@ async function begin(backend: Backend, { body, origin, caller }: Call<NewOperati
   return { status: 202, headers: { "pawl-applied-index": String(index) }, body: presentOperation(operation) };
 }
 
-/** No labels are no selection. */
+/** An empty object, such as `labels: {}`, counts as unset. */
 function isSaid(value: unknown): boolean {
   return value !== undefined && (typeof value !== "object" || Object.keys(value ?? {}).length > 0);
 }

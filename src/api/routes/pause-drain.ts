@@ -1,4 +1,4 @@
-// Owns: the routes that stop new starts at a node, or everywhere, and let them go on. What runs is left alone.
+// Routes to drain a node, pause the cluster, and resume either. Running attempts aren't affected.
 
 import { PawlError } from "../../base/errors.ts";
 import { settingNames } from "../../jobs/tables/settings.ts";

@@ -1,7 +1,6 @@
-// Owns: the routes by which work says how far it has got, and that it is alive: for targets of http jobs, and whatever else does the work
-// of an attempt elsewhere. What runs in a node's own process has context.save() and context.heartbeat().
-// - Only the newest attempt is heard: an older one is told so, and stops.
-// (P2) Nobody is told to stop by a node that is behind: what it does not know yet is asked of the leader.
+// Checkpoint and heartbeat routes for work that runs outside Pawl, such as the target of an http job.
+// - Only the latest attempt may report. An older one gets an error telling it to stop.
+// (P2) A lagging node never tells an attempt to stop: it checks with the leader first.
 
 import { PawlError } from "../../base/errors.ts";
 import { parseToken } from "../../base/token.ts";
@@ -33,13 +32,13 @@ export function progressRoutes(backend: Backend, system: System): readonly Route
         const executionId = call.param("execution_id");
         const text = checkpointText(call.body.checkpoint);
         const token = tokenOf(call);
-        // Of one that has ended the leader knows no namespace.
+        // Check access here, because the leader doesn't know the namespace of a finished execution.
         if (call.caller.rights.where("executions:report") !== undefined) {
           await checkMayReport(backend, executionId, await find(backend, executionId, "linearizable"), call.caller);
         }
         throttle.take(executionId, "an execution's checkpoint");
         const result = await changed(backend, { kind: "save", executionId, token, text }, call.origin);
-        // It is a sign of life, too; what is not heard of it is heard of the next one.
+        // A checkpoint also counts as a heartbeat. Ignore a failure, since the next one makes up for it.
         await beat(backend, await find(backend, executionId, "stale"), token).catch(ignoreRefusal);
         return result;
       },
@@ -73,7 +72,7 @@ async function find(backend: Backend, executionId: string, consistency: Consiste
   return (await read(backend, "itself", { kind: "execution", executionId }, consistency)).answer.execution;
 }
 
-/** Tells the node that runs an attempt. Returns what is to become of it. */
+/** Forwards a heartbeat to the attempt's node, and returns the execution's status. */
 async function beat(backend: Backend, execution: ExecutionView | undefined, token: number): Promise<"running" | "cancelling"> {
   const { status, nodeId, executionId = "", fencingToken = "0" } = execution ?? {};
   if (parseToken(fencingToken).counter !== token) {
@@ -90,7 +89,6 @@ function ignoreRefusal(error: unknown): void {
   if (!(error instanceof PawlError)) throw error;
 }
 
-/** Of the body, or of the header that came with the work. */
 function tokenOf({ body, header }: Call<{ readonly fencing_token?: string }, unknown>): number {
   const text = body.fencing_token ?? header("pawl-fencing-token");
   if (text !== undefined) return parseToken(text).counter;
@@ -98,7 +96,7 @@ function tokenOf({ body, header }: Call<{ readonly fencing_token?: string }, unk
   throw new PawlError("invalid", `fencing_token: ${how}`, { field: "fencing_token" });
 }
 
-/** Work that only reports needs to see nothing of its namespace. */
+/** Reporting needs only executions:report, not read access to the namespace. */
 async function checkMayReport(
   backend: Backend,
   executionId: string,

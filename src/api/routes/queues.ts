@@ -1,7 +1,5 @@
-// Owns: the routes of queues: what is set of them, and how many run and wait in them. What the settings do is decided by
-// src/jobs/apply/admission.ts.
-// (Q1) A queue is there when a job is in it or somebody has set something of it. To set something makes it; to pause one that is not there
-//      is refused, since its name is misspelt.
+// Routes to inspect, configure and pause queues.
+// (Q1) A queue exists if it has a job or a setting. Pausing a queue that doesn't exist is rejected as a likely typo.
 
 import { nearest } from "../../base/didyoumean.ts";
 import { PawlError } from "../../base/errors.ts";
@@ -101,7 +99,6 @@ function pauseRoutes(backend: Backend, system: System, one: string): readonly Ro
   ];
 }
 
-/** As often as others change it too. */
 async function changeQueue(backend: Backend, name: string, body: QueueChangeBody, origin: ChangeOrigin): Promise<void> {
   for (let left: number = limits.changeMergesMax; ; left--) {
     const present = (await found(backend, name, "itself"))?.settings;
@@ -122,7 +119,7 @@ async function found(backend: Backend, name: string, reader: Reader): Promise<Qu
   return (await read(backend, reader, { kind: "queues", name, limit: 1 })).answer.page.items[0];
 }
 
-/** (Q1) */
+/** Throws "not_found" if the queue doesn't exist (Q1). */
 async function known(backend: Backend, name: string, reader: Reader = "itself"): Promise<QueueView> {
   return (await found(backend, name, reader)) ?? unknown(backend, name, reader);
 }

@@ -1,5 +1,5 @@
-// Owns: the routes of secrets, and that a job refers to none that is not there. A value is encrypted as soon as it arrives.
-// (S1) No answer holds a value, nor does the log: also not the hash of a body by which an Idempotency-Key is compared.
+// Routes for secrets, and the check that a job's secrets exist. Values are encrypted on arrival.
+// (S1) No response or log entry reveals a value, not even through the body hash stored with an Idempotency-Key.
 
 import { hash } from "node:crypto";
 import { PawlError } from "../../base/errors.ts";
@@ -91,7 +91,7 @@ function checkValue(value: string): void {
   throw new PawlError("unprocessable", `value: ${why}; very short secrets can't be masked in output`, { field: "value" });
 }
 
-/** (S1) */
+/** Mixes the cluster key into the body hash, so the hash can't be used to guess the value (S1). */
 function keyed(backend: Backend, origin: ChangeOrigin): ChangeOrigin {
   if (origin.bodyHash === undefined) return origin;
   return { ...origin, bodyHash: hash("sha256", `${backend.clusterKeys()[0]} ${origin.bodyHash}`) };
@@ -110,10 +110,7 @@ function presentSecret(backend: Backend, { namespace, name, revision, atMs, by, 
   return { name, namespace, revision, readable, updated_at: formatInstant(atMs), updated_by: by };
 }
 
-/**
- * Throws for a payload that refers to a secret which its namespace has not. Who may not write there learns nothing of its secrets: the
- * leader refuses him.
- */
+/** Throws if a secret is missing. Skipped for callers without write access, so they can't probe. The leader rejects them anyway. */
 export async function checkSecrets(
   backend: Backend,
   rights: Rights,
@@ -128,7 +125,7 @@ export async function checkSecrets(
   }
 }
 
-/** A chunk of a list, of lines that the caller may make, without the lines that refer to secrets which are not there. */
+/** Rejects the lines of a batch that refer to missing secrets. The lines must already be authorized. */
 export async function withKnownSecrets(backend: Backend, read: ReadChunk, lines: Buffer): Promise<ReadChunk> {
   if (read.batch === undefined || !lines.includes('"$secret"')) return read;
   const bulk = new Bulk(read.batch);

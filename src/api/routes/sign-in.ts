@@ -1,5 +1,4 @@
-// Owns: the routes by which people log in and out, in a browser or on a command line, and learn who they are. Who gets in is decided by
-// access/login-route.ts.
+// Routes to log in, log out and identify the caller, for browsers and the CLI.
 
 import { formatInstant } from "../../base/time.ts";
 import { permissions } from "../../jobs/access.ts";
@@ -51,7 +50,7 @@ export function signInRoutes(parts: SignInParts): readonly Route[] {
         const { code, expiresAtMs } = codes.make(caller, credentialOf(call), (body.valid_minutes ?? limits.signInCodeMinutes) * MINUTE_MS);
         const action = "dashboard.code";
         const by = vouched(caller.name, origin, caller.via);
-        // People need the dashboard most when there is no majority, and a code gives them no new rights.
+        // Don't require the audit write to succeed: the dashboard matters most without a quorum, and a code grants no new rights.
         await unlessLate(backend.change({ kind: "record", action, permission: "cluster:read" }, by), { action, by }, system, warn);
         return { status: 201, body: { code, expires_at: formatInstant(expiresAtMs) } };
       },
@@ -132,7 +131,7 @@ async function logOut(parts: SignInParts, call: Call<unknown, unknown>): Promise
   return { body: { status: "signed_out" }, headers: setCookie(call, callers.sessions.ended()) };
 }
 
-/** It ends for whoever has a copy, too. */
+/** Revokes the login across the cluster, so any copy of it stops working too. */
 async function endLogin(
   { rows, system }: SignInParts,
   { name, number, via, login }: Requester,

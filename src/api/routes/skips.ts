@@ -1,4 +1,4 @@
-// The routes that skip an upcoming run of a job, and undo that. The leader works out which run is meant (planner/upcoming.ts).
+// Routes to skip a job's upcoming run, or undo a skip. The leader determines which run that is.
 
 import Type from "typebox";
 import { PawlError } from "../../base/errors.ts";

@@ -1,7 +1,5 @@
-// Owns: the routes that tell how things stand, what happened and what is coming: live figures, activity by minute, the forecast.
-// Each is of the namespaces that the caller may see.
-// (I1) However many look on, the core is asked for its figures once a second for all who may see the same, and not at all while nobody
-//      does.
+// Routes for live statistics, past activity and the forecast, limited to the namespaces that the caller can see.
+// (I1) Viewers of the same namespaces share one query to the core per second. Without viewers, nothing is polled.
 
 import { Readable } from "node:stream";
 import Type from "typebox";
@@ -22,7 +20,7 @@ import { activityQuery, forecastQuery } from "../schemas.ts";
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 3_600_000;
-/** A frame stays small; all of the reason is told by the cluster's route. */
+/** Reasons are truncated to keep frames small. The cluster route returns the full text. */
 const REASON_CHARS = 200;
 
 const ofSeen = "Counts cover the namespaces that the caller can see";
@@ -102,11 +100,11 @@ function presentHeldBack({ reasons, lateMs, stranded: { count, jobs } }: HeldBac
   return { waiting_by_reason: reasons ?? null, unheld_late_p99_ms: lateMs ?? null, ...(count > 0 && { no_node: { count, jobs: named } }) };
 }
 
-/** (I1) */
+/** Shares one poller among all viewers of the same namespaces (I1). */
 class Streams {
   private readonly backend: Backend;
   private readonly system: System;
-  /** By the namespaces that are in them. */
+  /** Keyed by the sorted list of visible namespaces. */
   private readonly bySpaces = new Map<string, LiveFigures>();
 
   constructor(backend: Backend, system: System) {
@@ -114,7 +112,7 @@ class Streams {
     this.system = system;
   }
 
-  /** `seen`: undefined for all namespaces. */
+  /** Pass undefined for all namespaces. */
   open(seen: ReadonlySet<string> | undefined): Readable {
     const open = [...this.bySpaces.values()].reduce((sum, { readers }) => sum + readers.size, 0);
     if (open >= limits.streamsMax) throw new PawlError("overloaded", `this node already has ${limits.streamsMax} open live streams`);
@@ -137,11 +135,11 @@ class LiveFigures {
   private readonly left: () => void;
   readonly readers = new Set<Readable>();
   private timer: Timer | undefined;
-  /** For who comes in between; a comment until there is a first one. */
+  /** Sent to readers that join between polls. It is an SSE comment until the first frame arrives. */
   private newest = ": soon\n\n";
   private last: { readonly started: number; readonly atMs: number } | undefined;
 
-  /** `left`: called when the last reader has left. */
+  /** `left` is called when the last reader disconnects. */
   constructor(backend: Backend, system: System, namespaces: readonly string[] | undefined, left: () => void) {
     this.backend = backend;
     this.system = system;
@@ -167,12 +165,12 @@ class LiveFigures {
     this.timer = this.system.after(limits.liveStepMs, () => this.look());
     read(this.backend, "itself", { kind: "cluster", namespaces: this.namespaces, withHeldBack: true }, "stale").then(
       ({ answer }) => this.tell(`event: live\ndata: ${JSON.stringify(this.frame(answer.cluster))}\n\n`),
-      // The connection stands, and shows that nothing is known: a page says so by the age of what it has.
+      // On error, send only a comment and stay connected. The page shows that its data is getting old.
       (error: unknown) => this.tell(`: ${messageOf(error).replaceAll("\n", " ")}\n\n`),
     );
   }
 
-  /** A reader that does not keep up misses frames: only the newest is worth anything. */
+  /** A slow reader skips frames, since only the latest one matters. */
   private tell(text: string): void {
     this.newest = text;
     for (const reader of this.readers) if (reader.readableLength < limits.streamBufferMaxBytes / 2) reader.push(text);

@@ -1,8 +1,7 @@
-// Owns: PUT /jobs/{job_id}: a change is completed with what the job has, and tells the leader what it was made from.
-// (U1) A change that was made from a job which has become another one since is not done. Without a condition of the caller's it is made
-//      again, a bounded number of times.
-// (U2) Before a refusal that comes from what the job is now, the log is asked for the Idempotency-Key: a request that was done once
-//      gets its first answer, whatever has become of the job (H11a).
+// Handles PUT /jobs/{job_id}: merges the update with the current job, and sends it with the revision it is based on.
+// (U1) The leader rejects the update if the job has changed since. Unless the caller set a precondition, it is retried a few times.
+// (U2) Before returning an error that depends on the job's current state, look up the Idempotency-Key. A request that already succeeded
+//      gets its original response, whatever has happened to the job since (H11a).
 
 import { PawlError } from "../../base/errors.ts";
 import type { ChangeOrigin, JobVersion, JobView } from "../../jobs/views.ts";
@@ -27,10 +26,10 @@ import { isWhole } from "../job-input/complete-patch.ts";
 import { refuseCopy } from "../job-input/every-node.ts";
 import { withoutPayloadDetails } from "../job-input/redacted-errors.ts";
 
-/** What the caller made the change from, by If-Match or the field `revision`: one of these versions. */
+/** The job versions that the caller accepts, from If-Match or the `revision` field. */
 type Condition = readonly { readonly uid: number | undefined; readonly revision: number }[];
 
-/** For If-Match: the version of the definition, which no later one has, also of a job that was made anew. */
+/** The ETag includes the uid, so it is never reused, even if the job is deleted and recreated. */
 export function etagOf({ uid, revision }: JobVersion): string {
   return `"${uid}.${revision}"`;
 }
@@ -67,19 +66,19 @@ export async function updateJob(backend: Backend, system: System, call: Call<Job
     } catch (error) {
       if (!isNotFound(error)) throw error;
     }
-    // It has become another one, or was deleted (U1): the next look tells.
+    // The job was changed or deleted concurrently (U1). The next read shows which.
     if (tries >= limits.changeMergesMax) throw new PawlError("conflict", `${jobId} keeps changing; retry the update`);
   }
 }
 
-/** Whether something that the change leaves out has a say in it. */
+/** True if the update depends on fields that it omits, so the job must be read first. */
 function needsJob(body: JobChangeBody): boolean {
   if (body.job_type === undefined && (body.exit_codes || body.status_codes)) return true;
   if (body.inputs != null) return true;
   return !isWhole(body) || typeof body.max_concurrent === "number" || (body.payload === undefined) !== (body.job_type === undefined);
 }
 
-/** The refusal is returned: another one may have to be said in its place (U2). Whether the job exists is not judged here. */
+/** Returns errors instead of throwing, since the caller may replace them (U2). Doesn't check that the job exists. */
 function madeFrom(
   backend: Backend,
   body: JobChangeBody,
@@ -101,7 +100,7 @@ function madeFrom(
   }
 }
 
-/** Its secrets are those of its namespace, which may not have been looked at. */
+/** Checks that the payload's secrets exist. Reads the job if needed, to find its namespace. */
 async function checkNamed(
   backend: Backend,
   caller: Requester,
@@ -114,7 +113,7 @@ async function checkNamed(
   if (spec !== undefined) await checkSecrets(backend, caller.rights, spec, payload);
 }
 
-/** A payload fits a type, so one of both alone is checked with the other as it is now. */
+/** Validates the payload against the job type. If the update sets only one of them, the other comes from the job. */
 function checkPayload(backend: Backend, { job_type, payload }: JobChangeBody, job: JobView | undefined): void {
   if (payload === undefined && job_type === undefined) return;
   const isWhole = payload !== undefined && job_type !== undefined;
@@ -124,18 +123,18 @@ function checkPayload(backend: Backend, { job_type, payload }: JobChangeBody, jo
   backend.validatePayload(jobType, (payload === undefined ? job?.spec.payload : payload) ?? null, isAlert);
 }
 
-/** The answer that a request with this key got before, or else the refusal (U2). */
+/** Replays the original response for this Idempotency-Key, or throws `refusal` if there is none (U2). */
 export async function firstAnswer(backend: Backend, origin: ChangeOrigin, refusal: unknown): Promise<Result> {
   if (origin.key === undefined) throw refusal;
   try {
-    // No job has this id: only the key can be found.
+    // No job has an empty id, so this succeeds only if the key is already known.
     return await changed(backend, { kind: "update", jobId: "", patch: {} }, origin);
   } catch (error) {
     throw isNotFound(error) ? refusal : error;
   }
 }
 
-/** Also as a bare revision, and as weak, which proxies that compress make of it. */
+/** Also accepts a bare revision, and the weak ETags that compressing proxies produce. */
 const TAG = /^(?:W\/)?"?(?:(\d{1,15})\.)?(\d{1,10})"?$/;
 
 export function conditionOf(header: string | undefined, told: number | undefined): Condition | undefined {

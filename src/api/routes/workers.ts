@@ -1,4 +1,4 @@
-// Owns: the routes of workers that are no members: how they come in, and how many of them are wanted.
+// Routes for remote workers: the WebSocket endpoint, and slot demand for autoscaling.
 
 import { formatDuration, parseDuration } from "../../base/time.ts";
 import { PawlError } from "../../base/errors.ts";
@@ -50,7 +50,7 @@ export function workerRoutes(backend: Backend): readonly Route[] {
   ];
 }
 
-/** In one order, so that those who mean the same have the same answer. */
+/** Sorts and deduplicates the names, so equivalent queries get the same response. */
 function namesIn(text = ""): string[] {
   return [...new Set(text.split(",").filter((name) => name !== ""))].sort();
 }

@@ -1,4 +1,4 @@
-// Owns: what an answer to "why?" says about a job's blockers: a paused cluster or queue, or the lack of a node that can run it.
+// Explains what blocks a job: a paused cluster or queue, or the lack of a node that can run it.
 
 import { DEFAULT_QUEUE } from "../../definition/spec.ts";
 import type { Blocker, JobView, WaitingFor } from "../../jobs/views.ts";
@@ -23,7 +23,7 @@ export function asWait({ kind, text }: Blocker): WaitingFor {
   return { reason: kind === "placement" ? kind : "paused", text };
 }
 
-/** Adds the blockers that a cause doesn't mention yet. `isAhead`: the cause is about a run that has yet to start. */
+/** Adds any blockers that the cause doesn't already mention. `isAhead` means that the run hasn't started yet. */
 export function withBlockers(job: JobView, cause: Cause, isAhead: boolean): Cause {
   const isTrigger = cause.next === runNow(job.jobId);
   const untold = (job.blockers ?? []).filter(({ text }) => !cause.text.includes(text));
@@ -33,7 +33,7 @@ export function withBlockers(job: JobView, cause: Cause, isAhead: boolean): Caus
     if (!isAhead) return `Right now, ${text}.`;
     return `It ${index > 0 || cause.code === "waiting" || cause.code === "paused" ? "also " : ""}can't start while ${text}.`;
   });
-  // A triggered run would only wait as well.
+  // Don't suggest a manual trigger, since that run would be blocked too.
   const steps = new Set([...(isTrigger ? [] : [cause.next]), ...untold.map((blocker) => stepFor(job, blocker))]);
   return { ...cause, text: [cause.text, ...sentences].join(" "), next: [...steps].join("; ") };
 }

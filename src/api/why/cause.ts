@@ -1,7 +1,6 @@
-// Owns: the answer to "why did it (not) run then?", and "why does it not run now?": the first cause that fits. Pure: what it is told of the
-// job is all that it knows.
-// (W1) What became of a due time, or what it waits for, is the answer wherever there is one. Else the job was not there, or was paused, or
-//      it was not due. Each due time that was none of that has a record, for as long as history is kept.
+// Pure functions that explain why a job did or didn't run at a given time, or isn't running now. The first matching cause wins.
+// (W1) If a due time has an outcome or is waiting for something, that is the explanation. Otherwise the job didn't exist, was paused or
+//      wasn't due. Every other due time has a record for as long as history is retained.
 
 import { hashText } from "../../base/checksum.ts";
 import { isTimed } from "../../definition/spec.ts";
@@ -19,7 +18,7 @@ import { ofEnded, ofUsedUp } from "./window.ts";
 import { afterEndOf } from "../../definition/afterend.ts";
 import { ofAfterEnd, ofSkipAhead, onlyAt } from "./skips.ts";
 
-/** Where to look for what became of it: at the due time itself where that is known, so that a run by hand beside it is not taken for it. */
+/** Returns the history range to search. Uses the exact due time if known, so a nearby manual run isn't mistaken for it. */
 export function soughtIn(facts: Omit<Facts, "runs">, { fromMs, toMs }: Moment): { readonly fromMs: number; readonly toMs: number } {
   const { schedule, isKnown } = thenOf(facts, fromMs);
   if (afterEndOf(schedule) !== undefined) return { fromMs, toMs };
@@ -43,7 +42,7 @@ function causeIn(facts: Facts, { fromMs, toMs }: Moment): Cause {
   const schedule = isTimed(then.schedule) ? scheduleOfJob(then.schedule, hashText(job.jobId)) : undefined;
   const dueAtMs = schedule && dueIn(afterEndOf(then.schedule) === undefined ? schedule : onlyAt(job.nextDueAtMs), fromMs, toMs);
   const run = bestOf(facts.runs, dueAtMs);
-  // One-shots that are resumed when their time has passed may be missed then; what kept them from running was the pause.
+  // A one-shot resumed after its due time may be recorded as missed, but the real cause is the pause.
   if (run?.status === "missed" && then.paused && then.schedule.kind === "at" && dueAtMs !== undefined) {
     return ofPause(facts, then, fromMs, dueAtMs);
   }
@@ -71,7 +70,7 @@ function causeIn(facts: Facts, { fromMs, toMs }: Moment): Cause {
   return ofUnrecorded(facts, then, dueAtMs);
 }
 
-/** The one that was due then, else what somebody started by hand. A range has due times and what lies between them. */
+/** Prefers the scheduled run to a manual one. A record that covers a range counts only if the job was due at that time. */
 function bestOf(runs: readonly ExecutionView[], dueAtMs: number | undefined): ExecutionView | undefined {
   const fits = runs.filter(({ rangeToMs, scheduledAtMs }) => (rangeToMs ?? scheduledAtMs) === scheduledAtMs || dueAtMs !== undefined);
   return fits.findLast(({ kind }) => kind === "scheduled") ?? fits.at(-1);
@@ -81,7 +80,7 @@ function thenOf({ job, past }: Pick<Facts, "job" | "past">, atMs: number): Then 
   return howItWas(presentOf(job, past), past, atMs);
 }
 
-/** Of a job that had ended by then. */
+/** Explains a job that had already ended or been deleted at `atMs`. */
 function endOf(facts: Facts, atMs: number): Cause | undefined {
   const { job, past, clock } = facts;
   const { jobId, endedAtMs, status } = job;
@@ -93,7 +92,7 @@ function endOf(facts: Facts, atMs: number): Cause | undefined {
   if (atMs < overMs) return undefined;
   const next = `\`pawl job history ${jobId}\` shows its runs; to run it again, create it again`;
   const by = deleted?.by === undefined ? "" : ` by ${deleted.by}`;
-  // A one-off job has the status of its run, and a deletion leaves a turn.
+  // A one-off job is also "cancelled" if its run was. Only a real deletion appears in the change history.
   const isRunCancelled = deleted === undefined && past !== undefined && schedule.kind === "at" && job.execution?.status === "cancelled";
   if (isRunCancelled) return ofRun(facts, job.execution, job.execution.scheduledAtMs);
   if (isDeleted) return { code: "deleted", text: `It was deleted at ${clock.at(overMs)}${by}.`, next };
@@ -153,7 +152,6 @@ function notDue(facts: Facts, { schedule: spec, isKnown }: Then, schedule: DueTi
   return { code: "not_due", text: `It ${moment.fromMs > nowMs ? "won't be" : "wasn't"} due then. ${nearest}`, next };
 }
 
-/** Why it does not run now. */
 export function causeNow(facts: Facts): Cause {
   const cause = ownCauseNow(facts);
   return withBlockers(facts.job, cause, cause.code !== "running");
@@ -186,7 +184,7 @@ function ownCauseNow(facts: Facts): Cause {
   return { code: "not_due", text: trouble ? `${trouble.text} ${text}` : text, next: trouble?.next ?? runNow(jobId), dueAtMs: nextDueAtMs };
 }
 
-/** After such a run, advising a trigger could repeat work. */
+/** Describes a failed, cancelled or unknown last run. Suggesting a trigger after one could repeat work. */
 function troubleOf({ status, executionId: id, jobId, error = "" }: ExecutionView): Pick<Cause, "text" | "next"> | undefined {
   if (status === "failed") return { text: `Its last run failed: ${error}.`, next: `\`pawl execution logs ${id}\` shows its output` };
   if (status !== "cancelled" && status !== "unknown") return undefined;

@@ -1,4 +1,4 @@
-// Owns: the codes of causes: what an answer to "why?" can be.
+// The cause codes that the "why" route can return.
 
 // oxfmt-ignore
 export const codes = [

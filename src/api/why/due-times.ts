@@ -1,16 +1,16 @@
-// Owns: the due times of a schedule around an instant.
+// Finds a schedule's due times near a given instant.
 
 import type { DueTimes } from "../../schedule/schedule.ts";
 
 const FARTHEST_MS = 10 * 366 * 86_400_000;
 
-/** The first one in [fromMs, toMs). */
+/** Returns the first due time in [fromMs, toMs). */
 export function dueIn(schedule: DueTimes, fromMs: number, toMs: number): number | undefined {
   const dueMs = schedule.nextAfter(fromMs - 1);
   return dueMs === undefined || dueMs >= toMs ? undefined : dueMs;
 }
 
-/** The last one before an instant. Schedules tell what comes: how far back one has to ask is found by halves. */
+/** Returns the last due time before `atMs`. Schedules can only look forward, so this uses binary search. */
 export function lastBefore(schedule: DueTimes, atMs: number): number | undefined {
   const isIn = (backMs: number): boolean => dueIn(schedule, atMs - backMs, atMs) !== undefined;
   let far = 1_000;

@@ -1,4 +1,4 @@
-// The answer to "why?" for a job that runs on every node. It has no runs of its own, so the answer sums up those of its copies.
+// Explains an every-node job. It has no runs of its own, so the explanation summarizes those of its copies.
 
 import { limits } from "../../limits.ts";
 import type { JobView } from "../../jobs/views.ts";
@@ -7,7 +7,7 @@ import { SEE_NODES } from "./blockers.ts";
 import type { Cause, Facts } from "./facts.ts";
 import type { Moment } from "./moment.ts";
 
-/** `own`: the cause as for any other job. */
+/** Adds a summary of the copies to `own`, the parent job's cause. */
 export function ofCopiesNow({ copies }: JobView, own: Cause): Cause {
   const { nodes = [], text } = copies ?? {};
   if (nodes.length === 0) return own;
@@ -17,7 +17,7 @@ export function ofCopiesNow({ copies }: JobView, own: Cause): Cause {
   return { ...own, text: sum, next: odd === undefined || own.code === "paused" ? own.next : nextFor(odd) };
 }
 
-/** `causes`: of each copy, for the time that was asked for. A run counts only if it completed. */
+/** Combines each copy's cause at the requested time. Only completed runs count as successful. */
 export function ofCopiesAt(causes: readonly (readonly [CopyView, Cause])[]): Cause | undefined {
   const [first] = causes;
   if (first === undefined) return undefined;
@@ -34,7 +34,7 @@ export function ofCopiesAt(causes: readonly (readonly [CopyView, Cause])[]): Cau
   return { code: odd[1].code, text: parts.join(" "), next: nextFor(odd[0]), dueAtMs: odd[1].dueAtMs };
 }
 
-/** Undefined where the answer is the same as for any job. */
+/** Explains a time at which the job had no copies. Returns undefined if the job didn't exist yet. */
 export function withoutCopies({ job }: Pick<Facts, "job">, { fromMs }: Moment): Cause | undefined {
   if (fromMs < job.createdAtMs) return undefined;
   return { code: "not_due", text: "It runs on every matching node, but none of the current nodes matched at that time.", next: SEE_NODES };

@@ -1,4 +1,4 @@
-// Owns: what an answer to "why?" is made of, and what it says.
+// The input and result types for explaining why a job did or didn't run.
 
 import type { Past } from "../../jobs/past.ts";
 import type { ExecutionView, JobView } from "../../jobs/views.ts";
@@ -7,11 +7,9 @@ import type { Clock } from "./moment.ts";
 
 export type Cause = {
   readonly code: (typeof codes)[number];
-  /** Whole sentences. */
   readonly text: string;
-  /** What to type, and what that does. */
+  /** A suggested command, and what it does. */
   readonly next: string;
-  /** The due time that it is about. */
   readonly dueAtMs?: number | undefined;
   readonly run?: ExecutionView | undefined;
 };
@@ -21,9 +19,9 @@ export type Facts = {
   readonly past: Past | undefined;
   readonly nowMs: number;
   readonly clock: Clock;
-  /** Executions and records of the time that `soughtIn` names, newest first; and of one that was skipped, what ran then. */
+  /** History in the `soughtIn` range, newest first. If a run was skipped for overlap, `beside` is the run that blocked it. */
   readonly runs: readonly ExecutionView[];
   readonly beside?: ExecutionView | undefined;
-  /** There may be more of them: not all of the history was looked through. */
+  /** True if the history search stopped early, so there may be more runs. */
   readonly isCut?: boolean | undefined;
 };

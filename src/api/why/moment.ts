@@ -1,4 +1,4 @@
-// Owns: which time somebody means: an instant, or what the clocks of a place show. And how instants are told to him: by those clocks.
+// Parses the time in a "why" query, and formats times and durations for the explanation in the requested time zone.
 
 import { PawlError } from "../../base/errors.ts";
 import { parseLocalTime } from "../../base/time.ts";
@@ -9,15 +9,15 @@ const SECOND_MS = 1_000;
 const MINUTE_MS = 60 * SECOND_MS;
 const FIELD = "at";
 
-/** The stretch of time that was meant: who names a minute asks for all of it. */
+/** The requested interval. A time without seconds covers the whole minute. */
 export type Moment = {
   readonly fromMs: number;
   readonly toMs: number;
-  /** What was asked for, where the clocks never showed that: it is the instant at which they were set. */
+  /** The requested local time, if DST skipped it. The interval then starts at the DST transition. */
   readonly skipped?: string | undefined;
 };
 
-/** "09:00" is today's, "2026-12-20T09:00" that of the zone, an instant with an offset is what it says. */
+/** Parses "09:00" (today) or "2026-12-20T09:00" in the given zone, or a timestamp with its own offset. */
 export function momentOf(text: string, timezone: string, nowMs: number): Moment {
   if (!/^\d+[-:]/.test(text)) throw unreadable(text);
   const localMs = localOf(text, timezone, nowMs);
@@ -46,13 +46,12 @@ function around(atMs: number): Moment {
   return { fromMs: atMs, toMs: atMs + length };
 }
 
-/** ["2026-12-20", "09:00"], with seconds where there are some. */
+/** Returns a pair like ["2026-12-20", "09:00"]. Includes seconds only if they aren't zero. */
 function dayAndTime(atMs: number, timezone: string): readonly [day: string, time: string] {
   const [, day = "", time = ""] = localText(atMs, timezone).split(" ");
   return [day, time];
 }
 
-/** Throws for a zone that there is not. */
 export function checkZone(timezone: string): void {
   try {
     zoneOf(timezone);
@@ -63,7 +62,7 @@ export function checkZone(timezone: string): void {
   }
 }
 
-/** Tells instants as people of a zone do: without the day where it is that of `aboutMs`. */
+/** Formats instants in local time, omitting the date if it is the same day as `aboutMs`. */
 export class Clock {
   private readonly timezone: string;
   private readonly day: string;
@@ -78,7 +77,7 @@ export class Clock {
     return day === this.day ? time : `${day} ${time}`;
   }
 
-  /** For a sentence about the present, where a bare time reads as today's even if the question was about another day. */
+  /** For sentences about the present, where a time without a date means today, even if the query was about another day. */
   seenFrom(nowMs: number, atMs: number): string {
     const [today] = dayAndTime(nowMs, this.timezone);
     return today === this.day ? this.at(atMs) : dayAndTime(atMs, this.timezone).join(" ");
@@ -91,7 +90,7 @@ const UNITS = [
   ["minute", MINUTE_MS],
 ] as const;
 
-/** "12 ms", "3.2 s", "5 minutes". */
+/** Formats a duration like "12 ms", "3.2 s" or "5 minutes". */
 export function lengthText(ms: number): string {
   if (ms < SECOND_MS) return `${Math.max(0, Math.round(ms))} ms`;
   if (ms < 2 * MINUTE_MS) return `${Number((ms / SECOND_MS).toFixed(ms < 10 * SECOND_MS ? 1 : 0))} s`;

@@ -1,5 +1,4 @@
-// Owns: why a job was not due at a time at which its schedule seems to have it: a change of the clocks, a day off, or the
-// schedule's beginning or end.
+// Explains why a job wasn't due at a time that seems to match its schedule: DST, a day off, or the schedule's start or end.
 
 import { hashText } from "../../base/checksum.ts";
 import { scheduleOfJob, timezoneOf, type ScheduleSpec } from "../../schedule/schedule.ts";
@@ -14,7 +13,7 @@ const DAY_MS = 86_400_000;
 
 type Clocks = { readonly gap?: "run_at_gap_end"; readonly overlap?: "both" };
 
-/** Undefined where the job was not due by any reading. */
+/** Returns undefined if the job wouldn't have been due even without DST, its calendar or its start and end. */
 export function nearlyDue(facts: Facts, spec: ScheduleSpec, { fromMs, toMs }: Moment): Cause | undefined {
   const { clock } = facts;
   const { jobId } = facts.job;

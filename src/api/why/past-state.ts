@@ -1,6 +1,6 @@
-// Owns: how a job was at some time, from how it is and what was changed since.
-// - Due times up to a change have their records before it counts: at its own instant a job still is what it was.
-// (B2) An operation on many jobs is no change of one that was paused, or not paused, already.
+// Reconstructs a job's state at a past time from its current state and change history.
+// - Due times are recorded before a change takes effect, so at the instant of a change the job still has its old state.
+// (B2) A bulk pause or resume doesn't count as a change to a job that was already in that state.
 
 import { pastOf, type Past, type Turn } from "../../jobs/past.ts";
 import type { WhenSpec } from "../../definition/spec.ts";
@@ -8,20 +8,20 @@ import type { JobView } from "../../jobs/views.ts";
 
 export type Present = { readonly schedule: WhenSpec; readonly paused: boolean };
 export type Then = Present & {
-  /** False where only the present is known, which may have been otherwise then. */
+  /** False if the change history doesn't go back that far, so the state may have been different. */
   readonly isKnown: boolean;
-  /** Who paused it, and what ended that. */
+  /** The changes that started and ended the pause. */
   readonly pause?: Turn | undefined;
   readonly resume?: Turn | undefined;
 };
 
-/** Its own changes, and those that were made to many at once. */
+/** Merges the job's own changes with those made by bulk operations. */
 export function wholePast(job: JobView): Past | undefined {
   const own = pastOf(job, job.revision);
   const { byMany = [] } = job;
   const [first] = byMany;
   if (first === undefined) return own;
-  // Since there are operations all other changes are written down: a job without any had none.
+  // Every version with bulk operations also records individual changes, so a job without a history had none.
   const { sinceMs, turns } = own ?? { sinceMs: first.atMs, turns: [] };
   const all = [...turns, ...byMany.filter(({ atMs }) => atMs >= sinceMs)].sort((a, b) => a.atMs - b.atMs);
   let paused = false;
@@ -35,7 +35,7 @@ export function wholePast(job: JobView): Past | undefined {
   return { sinceMs, turns: kept };
 }
 
-/** How it is, or was at its end: a pause is no word of the definition that is kept of it. */
+/** Returns the job's current or final state. An ended job's spec doesn't record a pause, so that comes from its history. */
 export function presentOf({ spec: { schedule, paused }, status, endedAtMs }: JobView, past: Past | undefined): Present {
   const last = past?.turns.findLast(({ did }) => did === "pause" || did === "resume");
   if (endedAtMs !== undefined && last !== undefined) return { schedule, paused: last.did === "pause" };
@@ -56,7 +56,7 @@ export function howItWas(present: Present, past: Past | undefined, atMs: number)
     resume = turn;
   }
   const isKnown = atMs > sinceMs;
-  // That it was resumed once says nothing of the time before all that is known.
+  // A later resume doesn't prove that the job was paused before its known history began.
   if (!paused || (!isKnown && resume !== undefined)) return { schedule, paused: false, isKnown };
   return { schedule, paused, isKnown, pause: turns.slice(0, left).findLast(({ did }) => did === "pause"), resume };
 }

@@ -1,5 +1,5 @@
-// Owns: the route that tells why a job did or did not run at some time, or does not run now. What the cause is, cause.ts says.
-// (Y1) Who changed a job is told to those who may read the audit log; others are told the cause without the name.
+// The route that explains why a job did or didn't run at a given time, or isn't running now.
+// (Y1) Only callers who can read the audit log see who changed a job.
 
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
@@ -27,7 +27,7 @@ import { hadStarted } from "./run-outcome.ts";
 import type { CopyView } from "../../jobs/views/copyviews.ts";
 
 const PAGES_MAX = 8;
-/** Of the runs before one that was skipped: one of them was not over. */
+/** How many earlier runs to search for the one that caused an overlap skip. */
 const BESIDE = 5;
 
 export function whyRoutes(backend: Backend, system: System): readonly Route[] {
@@ -68,7 +68,6 @@ function zoneIn({ spec: { schedule } }: JobView): string {
 
 type Remembered = { readonly job: JobView; readonly past: Past | undefined };
 
-/** Its schedules, of today and of then, with the days of the calendars that they name. */
 async function withDays(backend: Backend, job: JobView, past: Past | undefined): Promise<Remembered> {
   const { turns = [], sinceMs = 0 } = past ?? {};
   const [schedule = job.spec.schedule, ...before] = await calendaredAll(backend, [
@@ -79,14 +78,14 @@ async function withDays(backend: Backend, job: JobView, past: Past | undefined):
   return { job: { ...job, spec: { ...job.spec, schedule } }, past: past && { sinceMs, turns: dated } };
 }
 
-/** (Y1) */
+/** Removes the authors of changes, for callers who can't read the audit log (Y1). */
 function withoutNames(past: Past | undefined): Past | undefined {
   return past && { ...past, turns: past.turns.map((turn) => ({ ...turn, by: undefined })) };
 }
 
 type Span = ReturnType<typeof soughtIn>;
 
-/** Of a job that runs on every node; undefined if it had no copies then. This node has just read the parent, so it has them too. */
+/** Explains an every-node job through its copies. Stale reads are fine, because this node has just read the parent. */
 async function onNodes(backend: Backend, reader: Reader, parent: Omit<Facts, "runs">, moment: Moment): Promise<Cause | undefined> {
   const causes: [CopyView, Cause][] = [];
   for (const copy of parent.job.copies?.nodes ?? []) {

@@ -1,4 +1,4 @@
-// Owns: what the record of a due time says, or its execution that has not ended, in words.
+// Explains the outcome or current status of a run.
 
 import { wasNeverStarted } from "../../base/notstarted.ts";
 import type { ExecutionView, ExecutionViewStatus, WaitingFor } from "../../jobs/views.ts";
@@ -17,7 +17,7 @@ export function ofRun(facts: Facts, run: ExecutionView, dueAtMs: number): Cause 
   return { ...withRerun(told(facts, run), facts, run, dueAtMs), dueAtMs, run };
 }
 
-/** Advice to run it now would repeat what a backfill or a redrive has done since. */
+/** Mentions a later backfill or redrive, so the user isn't advised to repeat its work. */
 function withRerun(first: Told, { runs }: Facts, run: ExecutionView, dueAtMs: number): Told {
   const reruns = runs.filter((each) => each !== run && each.scheduledAtMs === dueAtMs && ["backfill", "redrive"].includes(each.kind));
   const rerun = reruns.find(({ status }) => status === "completed") ?? reruns[0];
@@ -65,7 +65,7 @@ function told(facts: Facts, run: ExecutionView): Told {
   }
 }
 
-/** Anyone who removes the obstacle must know that the run would repeat work. */
+/** Mentions any earlier attempt, so the user knows that unblocking the run may repeat work. */
 function ofWaitingRun(facts: Facts, run: ExecutionView, dueAtMs: number): Told {
   const { waitingFor, attempt } = run;
   const wait = ofWait(facts, waitingFor, dueAtMs);
@@ -85,7 +85,6 @@ function lengthOf({ startAtMs = 0, endAtMs = startAtMs }: ExecutionView): number
   return endAtMs - startAtMs;
 }
 
-/** What became no execution, and what nobody knows the end of. */
 function missedOrSkipped({ job, beside, clock }: Facts, run: ExecutionView): Told {
   const { status, reason = "", executionId, rangeCount = 1 } = run;
   const id = job.jobId;
@@ -132,7 +131,7 @@ function missedOrSkipped({ job, beside, clock }: Facts, run: ExecutionView): Tol
   return { code: "skipped", text, next: `\`pawl job graph ${id}\` shows the jobs it depends on` };
 }
 
-/** A run only has the start of its last attempt, so one that was retried counts as started. */
+/** A run records only its last attempt's start time, so a retried run counts as started. */
 export function hadStarted({ attempt, startAtMs }: ExecutionView, atMs: number): boolean {
   return startAtMs === undefined ? attempt > 0 : attempt > 1 || startAtMs <= atMs;
 }
@@ -147,7 +146,7 @@ const outcomes: Readonly<Partial<Record<ExecutionViewStatus, string>>> = {
   skipped: "was skipped",
 };
 
-/** Why a job that runs after others can never run. */
+/** Explains why a dependent job can never run. */
 function deadEnd(upstreams: readonly UpstreamView[]): string {
   const culprit = upstreams.find(({ on, status, isOver }) => isOver && !countingStatuses[on].includes(status ?? ""));
   if (culprit === undefined) return "the jobs it depends on will never finish with the required outcome";
@@ -175,10 +174,9 @@ function isOverdue({ nowMs }: Facts, dueAtMs: number): boolean {
   return nowMs - dueAtMs > limits.aboutToStartMs;
 }
 
-/** Of something that has been due since `dueAtMs` and has not started. */
 export function ofWait(facts: Facts, waitingFor: WaitingFor | undefined, dueAtMs: number): Told {
   const { job } = facts;
-  // The rows only know that it waits once the replicated clock has reached its due time.
+  // Fall back on the job's blockers, because a wait reason is known only once the replicated clock reaches the due time.
   const wait = waitingFor ?? job.blockers?.map(asWait)[0];
   if (wait === undefined && isOverdue(facts, dueAtMs)) {
     const text = "It is due and is waiting for its turn. An older run may have reserved its concurrency key, its queue or a node.";
@@ -194,7 +192,7 @@ export function ofWait(facts: Facts, waitingFor: WaitingFor | undefined, dueAtMs
   return { code: "waiting", text: `${begin}${afterWaiting(text)}.`, next };
 }
 
-/** A wait's text as it continues a sentence that ends in "waiting". */
+/** Rewrites a wait reason so it can follow the word "waiting". */
 function afterWaiting(text: string): string {
   return text.startsWith("waits ") ? text.slice("waits".length) : `: ${text}`;
 }

@@ -1,4 +1,4 @@
-// Answers to "why?" about runs that somebody asked to skip, and about intervals that count from the end of a run.
+// Explains manually skipped runs, and intervals that count from the end of the previous run.
 
 import { afterEndOf } from "../../definition/afterend.ts";
 import { isTimed } from "../../definition/spec.ts";
@@ -10,7 +10,6 @@ import type { Then } from "./past-state.ts";
 import { runNow } from "./blockers.ts";
 import type { Cause, Facts } from "./facts.ts";
 
-/** Undefined unless the run at `dueAtMs` is going to be skipped. */
 export function ofSkipAhead({ job, clock, nowMs }: Facts, dueAtMs: number): Cause | undefined {
   const { skips = [], nextRunAtMs } = job.skipping ?? {};
   const skip = skips.find(({ atMs }) => atMs === dueAtMs);
@@ -21,7 +20,7 @@ export function ofSkipAhead({ job, clock, nowMs }: Facts, dueAtMs: number): Caus
   return { code: "skipped", text, next: `\`pawl job skip ${job.jobId} --undo${which}\` lets it run`, dueAtMs };
 }
 
-/** `note` is the reason in the record. */
+/** `note` is the skip reason stored in the history record. */
 export function ofSkipped(jobId: string, note: string): Pick<Cause, "code" | "text" | "next"> {
   return { code: "skipped", text: `It was skipped, as requested ${sentence(note)}`, next: runNow(jobId) };
 }
@@ -30,12 +29,12 @@ function sentence(text: string): string {
   return /[.!?]$/.test(text) ? text : `${text}.`;
 }
 
-/** All that is known of an interval that counts from the end: its next due time, if it has one. */
+/** A schedule with at most one due time. For an after_end interval, only the next one is known. */
 export function onlyAt(dueAtMs: number | undefined): DueTimes {
   return { nextAfter: (afterMs) => (dueAtMs !== undefined && dueAtMs > afterMs ? dueAtMs : undefined) };
 }
 
-/** For a time at which the job has no record and isn't due. Undefined for another kind of schedule. */
+/** Explains why an after_end job isn't due at this time. Returns undefined for other schedules. */
 export function ofAfterEnd({ job, clock, nowMs }: Facts, { schedule }: Then, fromMs: number): Cause | undefined {
   if (!isTimed(schedule) || afterEndOf(schedule) === undefined) return undefined;
   const { nextDueAtMs, jobId, runningCount } = job;

@@ -1,4 +1,4 @@
-// Owns: what is said of a due time that has passed without a record, though the job was there, and not paused as far as is known.
+// Explains a past due time that has no record, even though the job existed and isn't known to have been paused.
 
 import type { Then } from "./past-state.ts";
 import type { Cause, Facts } from "./facts.ts";
@@ -18,7 +18,7 @@ export function ofUnrecorded({ job, clock, isCut = false }: Facts, { schedule, i
     const text = `Its calendar ${calendar.name} ${change}, so it is no longer known whether that was a day off.`;
     return { code: "aged_out", text, next: history, dueAtMs };
   }
-  // Nothing else leaves a due time without a record (W1).
+  // A bulk pause is the only remaining way for a due time to have no record (W1).
   const text = "It was paused then by a bulk operation. Who started it and how long the pause lasted are no longer known.";
   return { code: "paused", text, next: `\`pawl job trigger ${jobId}\` runs it now`, dueAtMs };
 }

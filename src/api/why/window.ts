@@ -1,5 +1,4 @@
-// Owns: what is said of times at which a schedule is not in force: before its start_at, after its end_at, or once it has made all the
-// executions that it may make.
+// Explains times when a schedule is inactive: before start_at, after end_at, or after reaching max_executions.
 
 import { countBetween, type DueTimes } from "../../schedule/schedule.ts";
 import type { AnySpec } from "../../definition/spec.ts";
@@ -7,7 +6,7 @@ import type { Cause, Facts } from "./facts.ts";
 
 const code = "outside_window";
 
-/** Of a time that would be a due time but for the beginning or the end. */
+/** Explains a time that matches the schedule but falls before its start or after its end. */
 export function ofOutside({ job, clock, nowMs }: Facts, spec: AnySpec, atMs: number): Cause {
   const { jobId } = job;
   const { schedule } = job.spec;
@@ -19,7 +18,7 @@ export function ofOutside({ job, clock, nowMs }: Facts, spec: AnySpec, atMs: num
   return { code, text, next: schedule === spec ? changes : `\`pawl job trigger ${jobId}\` runs it now` };
 }
 
-/** Of a job that has ended with its schedule; undefined where the schedule has no end. */
+/** Explains a job that finished because its schedule ended. Returns undefined if the schedule has no end. */
 export function ofEnded({ job, clock }: Facts, schedule: DueTimes | undefined): Cause | undefined {
   const { jobId, lastScheduledAtMs } = job;
   const { schedule: spec } = job.spec;
@@ -36,7 +35,7 @@ export function ofEnded({ job, clock }: Facts, schedule: DueTimes | undefined): 
   return { code, text: `It had reached its limit of ${timesOf(runsMax)}${last}.`, next: `${again} a higher \`--max-executions\`` };
 }
 
-/** Of a due time that comes when the schedule has made all executions that it may make; undefined where there are enough of them. */
+/** Explains a due time beyond max_executions. Returns undefined if it is within the limit. */
 export function ofUsedUp({ job, clock, nowMs }: Facts, schedule: DueTimes, dueAtMs: number): Cause | undefined {
   const { jobId, nextDueAtMs, lastScheduledAtMs = 0, runsMade = 0 } = job;
   const { schedule: spec } = job.spec;

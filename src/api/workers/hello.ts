@@ -1,4 +1,4 @@
-// Owns: what a worker may say of itself when it attaches itself.
+// Validates the hello message that a worker sends when it attaches.
 
 import { Type } from "typebox";
 import { limits } from "../../limits.ts";
@@ -43,7 +43,6 @@ const hello = Type.Object(
 
 const check = validator(hello, true);
 
-/** Throws invalid, which names the field. */
 export function checkedHello(value: unknown): WorkerHello {
   const checked = check(value);
   if ("error" in checked) throw checked.error;

@@ -1,5 +1,5 @@
-// The open calls of HTTP workers on the main thread: passes each to the core (cluster/httpworkers.ts) and waits for the verdict.
-// Output and checkpoints are stored before the results of the same call go on, and only for attempts that are the worker's own.
+// Handles the long polls of HTTP workers: forwards each call to the core and waits for its reply. Output and checkpoints are stored before
+// the call's results are forwarded, and only for the worker's own attempts.
 
 import { PawlError, assert, messageOf } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
@@ -24,10 +24,10 @@ export type TakeParts = {
 };
 
 type Progress = { readonly token: string; readonly output?: string; readonly checkpoint?: unknown; readonly result?: unknown };
-/** `ended`: why the request can't be answered any more. */
+/** `ended` is set to the reason once the request is aborted. */
 type Request = { readonly id: number; ended: CallVerdict | undefined };
 
-/** The attempt is over, so that its checkpoint is of no use. */
+/** Errors that mean the attempt is over, so its checkpoint is no longer needed. */
 const OBSOLETE: ReadonlySet<string> = new Set(["stale_token", "conflict", "not_found"]);
 const STOPPING = "this node is stopping; try another node";
 
@@ -36,7 +36,7 @@ export class TakeCalls {
   private readonly door: WorkerDoor;
   private readonly core: CallDoor;
   private readonly waiting = new Map<number, (verdict: CallVerdict) => void>();
-  /** By token, oldest first. A new sink would begin a new part of the output. */
+  /** Cached by token, least recently used first, because each new sink starts a new output part. */
   private readonly sinks = new Map<number, OutputSink>();
   private lastId = 0;
   private openCount = 0;
@@ -73,7 +73,7 @@ export class TakeCalls {
     }
   }
 
-  /** These workers get no secrets, so they don't wait for the cluster's key. */
+  /** HTTP workers get no secrets, so they don't need to wait for the cluster key. */
   private needReady(): void {
     try {
       this.door.needReady();
@@ -82,7 +82,7 @@ export class TakeCalls {
     }
   }
 
-  /** A request ends when its caller hangs up or its token stops counting. */
+  /** Aborts the request if the caller disconnects or its token becomes invalid. */
   private watched({ link, caller }: Call<TakeBody, unknown>): Request {
     const request: Request = { id: ++this.lastId, ended: undefined };
     if (link === undefined) return request;
@@ -93,12 +93,12 @@ export class TakeCalls {
     if (link.isClosed()) end("the caller disconnected");
     link.response.once("close", () => end("the caller disconnected"));
     this.parts.access.holdOpen(link.response, link.headers, caller, () => end("the token or its permissions changed; call again"));
-    // From now on the connection takes no other caller's place.
+    // Count this as a worker connection, so it doesn't use up the limit for other callers.
     this.parts.connections.attached(link.peer);
     return request;
   }
 
-  /** Throws the refusal. A token that this member doesn't know even once it has caught up was never issued here. */
+  /** Sends a message to the core, and throws if it is rejected. A token still unknown after catching up was never issued. */
   private async ask(request: Request, message: CallMessage): Promise<CallVerdict> {
     let verdict = await this.send(request, message);
     if (verdict.kind === "ahead") {
@@ -109,7 +109,7 @@ export class TakeCalls {
       throw new PawlError("conflict", "this call names a token that this cluster never issued; start again with a new instance");
     }
     if (verdict.kind !== "refused") return verdict;
-    // For a worker 409 means "exit", but the upgrade only needs waiting for.
+    // Workers exit on a 409, so report a pending upgrade as "unavailable" to make them wait.
     throw new PawlError(verdict.code === "upgrade_pending" ? "unavailable" : verdict.code, verdict.text);
   }
 
@@ -159,7 +159,7 @@ export class TakeCalls {
   private async store(worker: string, own: OwnAttempt, { output, checkpoint, result }: Progress): Promise<void> {
     const { executionId, token } = own;
     const write: OutputSink["write"] = (...written) => this.sinkOf(own).write(...written);
-    // The worker's next call may go to another member, which must not take the attempt for silent.
+    // Forward the heartbeat, so another member that gets the worker's next call doesn't think the attempt has stalled.
     if (own.needsHeartbeats) await this.parts.backend.heartbeat(worker, executionId, token);
     if (checkpoint !== undefined) {
       try {
@@ -171,7 +171,7 @@ export class TakeCalls {
       }
     }
     if (output) write("log", output);
-    // This writes the note about a result that is too large.
+    // Called for its side effect: it logs a note if the result is too large.
     if (own.keepsResult) succeededWith(result, { output: { write } });
   }
 

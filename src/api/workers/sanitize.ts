@@ -1,11 +1,11 @@
-// Mends what a job's own code put into a worker's call, so that one bad value can't refuse the call and end the worker.
-// Texts get U+FFFD for half a surrogate pair. A result or checkpoint that can't be stored unchanged is left out, and the run says so.
+// Sanitizes the values that job code puts into a worker's call, so one bad value can't fail the call and stop the worker. Lone surrogates
+// become U+FFFD. A result or checkpoint that can't be stored unchanged is dropped with a warning.
 
 import type { Mend } from "../json.ts";
 
 type Fields = Record<string, unknown>;
 
-/** The body has not been checked against its schema yet. */
+/** Runs before schema validation. */
 export const mendCall: Mend = (body, problemOf) => {
   if (!isFields(body)) return;
   for (const entry of [body["results"], body["running"]].flat().filter(isFields)) {

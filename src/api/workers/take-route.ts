@@ -1,4 +1,4 @@
-// The route by which a worker in any language takes work. The code behind it is loaded with the first call.
+// The HTTP route that lets a worker in any language fetch work. Its implementation is loaded on the first call.
 
 import { PawlError } from "../../base/errors.ts";
 import { PREFIX, route, type Route } from "../registry.ts";

@@ -1,4 +1,4 @@
-// The request and the answer of an HTTP worker's call, as JSON Schema. docs/http-workers.md explains each field.
+// Request and response schemas for HTTP workers.
 
 import Type from "typebox";
 import type { Static, TOptional, TString } from "typebox";

@@ -1,4 +1,4 @@
-// Translates between the JSON of an HTTP worker's call and what the core works with.
+// Converts between an HTTP worker's JSON and the core's message types.
 
 import { hash } from "node:crypto";
 import { PawlError, assert } from "../../base/errors.ts";
@@ -20,9 +20,9 @@ import type { TakeBody, TakeReply } from "./take-schemas.ts";
 type SentResult = NonNullable<TakeBody["results"]>[number];
 type SentAttempt = TakeReply["attempts"][number];
 
-/** Their payloads can refer to secrets, and their executors apply rules that a worker could not be held to. */
+/** HTTP workers can't run these types: their payloads may use secrets, and only Pawl's executors enforce their rules. */
 const BUILT_IN = ["http", "shell", "container", "email"];
-/** What `pawl node ls` shows in place of a version of Pawl. */
+/** Shown by `pawl node ls` instead of a Pawl version. */
 const VERSION = "http";
 const SHARD = 0;
 const DELAY_CUT = `(its retry delay was cut to the limit of ${limits.retryAfterMaxMs / 60_000} minutes)`;
@@ -31,7 +31,6 @@ export function counterOf(token: string): number {
   return parseToken(token).counter;
 }
 
-/** Throws invalid, naming the field. */
 export function callFrom(node: string, body: TakeBody): TakeCall {
   const { running = [], results = [] } = body;
   return {
@@ -75,7 +74,7 @@ function refuseAny(body: TakeBody, field: "types" | "tags", isWrong: (name: stri
   if (wrong !== undefined) throw new PawlError("invalid", `${field}: ${wrong.replaceAll(/\p{Cc}/gu, "?")} ${why}`, { field });
 }
 
-/** The least is also the default. */
+/** Defaults to the minimum. */
 function durationWithin(text: string | undefined, field: string, leastMs: number, mostMs: number): number {
   const valueMs = text === undefined ? leastMs : parseDuration(text, field);
   if (valueMs >= leastMs && valueMs <= mostMs) return valueMs;

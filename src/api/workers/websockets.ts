@@ -1,10 +1,8 @@
-// Owns: the connections of workers that are no members: who may open one, and that what is said on it goes on to the core and comes back.
-// What it means is cluster/attachedworkers.ts's, how it is written worker/remote/wire.ts's.
-// (S1) A connection is opened by whoever has worker:run for the whole cluster, by a program and not by a page of a browser; it ends when
-//      the credential does.
-// (S2) A worker says things only of what was given to it on this connection, or that it held when it came.
-// (S3) Who reads too slowly, or is silent for long, is cut off: another member, or this one anew, tells it all that it missed.
-// (S4) Signs of life go on together, some times a second; all else at the end of the turn.
+// Accepts WebSocket connections from remote workers, and relays their messages to and from the core.
+// (S1) Connecting requires cluster-wide worker:run, and browsers are rejected. The connection closes when its credential ends.
+// (S2) A worker may report only on attempts that it received on this connection or already held when it connected.
+// (S3) A slow or silent worker is disconnected. When it reconnects to any member, it gets everything it missed.
+// (S4) Heartbeats are forwarded in batches, a few times a second. Other messages go at the end of the event loop turn.
 
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
@@ -30,7 +28,7 @@ import { BOOT_ID_FORM } from "../../base/bootid.ts";
 
 export const WORKERS_PATH = `${PREFIX}/workers/connect`;
 const CONNECTIONS = 2 ** 48 - 1;
-/** As in RFC 6455: this node goes away, the worker may not come in. */
+/** RFC 6455 close codes: "going away" and "policy violation". */
 const code = { leaving: 1001, refused: 1008 } as const;
 
 type Server = { on(event: "upgrade", listener: (request: IncomingMessage, socket: Duplex, head: Buffer) => void): unknown };
@@ -39,7 +37,7 @@ type Attempt = { readonly token: number; readonly sinks: Map<number, OutputSink>
 class Line {
   readonly id: number;
   readonly socket: WebSocket;
-  /** By the number of its execution (S2). */
+  /** The attempts that this worker may report on, by execution sequence number (S2). */
   readonly attempts = new Map<number, Attempt>();
   isAttached = false;
   isOlder = false;
@@ -103,7 +101,7 @@ export class WorkerSockets {
     });
   }
 
-  /** (S1) */
+  /** Authorizes the worker and upgrades the connection (S1). */
   private admit(request: IncomingMessage, socket: Duplex, head: Buffer): void {
     const { url = "", headers } = request;
     const peer = request.socket;
@@ -133,7 +131,7 @@ export class WorkerSockets {
     socket.on("close", () => this.gone(line, false));
   }
 
-  /** (S3) */
+  /** Disconnects workers that have been silent for too long (S3). */
   private look(): void {
     this.looking = this.lines.size === 0 ? undefined : this.system.after(limits.workerBeatMs, () => this.look());
     const beforeMs = this.system.monotonicMs() - limits.leaseLeaderMs;
@@ -176,7 +174,7 @@ export class WorkerSockets {
     line.socket.close();
   }
 
-  /** (S2) Undefined for what was not given to it. */
+  /** Returns undefined if the execution wasn't assigned to this worker (S2). */
   private attemptOf({ attempts }: Line, executionId: string): Attempt | undefined {
     const [space = ""] = executionId.split("-");
     return attempts.get(parseExecutionId(space, executionId) ?? 0);
@@ -201,14 +199,14 @@ export class WorkerSockets {
     }
   }
 
-  /** (S2) The frame's fields are whatever the worker sent. */
+  /** The frame's fields come straight from the worker, so they must be validated (S2). */
   private async investigate(line: Line, { id, executionId, withinMs }: Extract<WorkerFrame, { kind: "investigate" }>): Promise<void> {
     const isGiven = typeof executionId === "string" && this.attemptOf(line, executionId) !== undefined;
     const boundedMs = typeof withinMs === "number" && withinMs > 0 ? Math.min(withinMs, limits.alertFetchMs) : 0;
     this.send(line, { kind: "findings", id, findings: isGiven ? await this.door.investigate(executionId, boundedMs) : undefined });
   }
 
-  /** (S4) */
+  /** Queues a heartbeat for the next batch (S4). */
   private beat(message: FromWorker): void {
     this.beats.set(message.connection, message);
     this.timer ??= this.system.after(limits.workerBeatsMs, () => this.leave());
@@ -228,7 +226,6 @@ export class WorkerSockets {
     if (messages.length > 0) this.door.tell(messages);
   }
 
-  // To the workers.
 
   private pass(message: ToWorker): void {
     const line = this.lines.get(message.connection);
@@ -267,7 +264,7 @@ export class WorkerSockets {
     }
   }
 
-  /** Asked once for many that come together, and before they are welcome: no start may overtake that. */
+  /** Prefetches member addresses, once per burst of connections. If the welcome waited for them, a start could overtake it. */
   private async learnServers(): Promise<void> {
     const nowMs = this.system.monotonicMs();
     if (nowMs - this.serversAtMs < limits.workerWelcomeMs) return;
@@ -283,11 +280,11 @@ export class WorkerSockets {
 
   private send({ socket }: Line, frame: MemberFrame): void {
     if (socket.readyState !== socket.OPEN) return;
-    if (socket.bufferedAmount > limits.memberWaitingMaxBytes) return socket.terminate(); // (S3)
+    if (socket.bufferedAmount > limits.memberWaitingMaxBytes) return socket.terminate(); // Slow reader (S3).
     for (const bytes of encodeMemberFrame(frame)) socket.send(bytes);
   }
 
-  /** The workers go to other members, and take along what they run. */
+  /** Workers reconnect to other members and keep their running attempts. */
   close(): void {
     this.isClosing = true;
     for (const { socket } of this.lines.values()) socket.close(code.leaving, "this node is stopping");

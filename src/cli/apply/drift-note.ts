@@ -1,4 +1,4 @@
-// What a command says after it has changed a job that `pawl apply` manages.
+// The note printed after a command changes a job that `pawl apply` manages.
 
 export function managedNote({ managed_by: name, status }: { readonly managed_by: unknown; readonly status?: unknown }): string {
   const isPause = status === "paused" || status === "resumed";

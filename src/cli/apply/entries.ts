@@ -1,5 +1,4 @@
-// Reads the files of an apply into entries: jobs, queues, calendars and namespaces, each with its place.
-// Whatever can't be read is a problem, and with any problem nothing is applied: a missing entry would look like a deleted one.
+// Parses an apply's files into entries. Any read error blocks the whole apply, because a missing entry would look like a deletion.
 
 import { readFileSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
@@ -30,13 +29,13 @@ export type FileEntry = Pick<ApplyItem, "kind" | "name"> & {
 };
 
 export type ReadFiles = {
-  /** By keyOf(). */
+  /** Keyed by `keyOf`. */
   readonly entries: ReadonlyMap<string, FileEntry>;
   readonly problems: readonly string[];
   readonly notes: readonly string[];
 };
 
-/** A longer file is not just comments. */
+/** Files larger than this are assumed to contain more than comments. */
 const LOOK_BYTES = 64 * 1024;
 const SKIPPED_SHOWN = 10;
 const TOO_LONG = `the entry is longer than ${limits.bodyMaxBytes} bytes`;
@@ -78,7 +77,7 @@ class EntryReader implements ReadFiles {
   readonly problems: string[] = [];
   readonly notes: string[] = [];
   private readonly flags: ReadingFlags;
-  /** Only import's readers know what these options do. */
+  /** The fast YAML path is used only without flags, because only the import readers support them. */
   private readonly hasNoFlags: boolean;
   private readonly client: Client;
   private readonly context: Context;
@@ -131,13 +130,13 @@ class EntryReader implements ReadFiles {
       const lines = (rest + decoder.decode(piece, { stream: true })).split("\n");
       rest = lines.pop() ?? "";
       for (const line of lines) take(line);
-      // Enough to refuse the line, without holding all of it.
+      // Keep just enough of an oversized line to reject it.
       rest = rest.slice(0, limits.bodyMaxBytes + 1);
     }
     take(rest);
   }
 
-  /** `isCompact`: the text comes from JSON.stringify. */
+  /** `isCompact` means that the text came from JSON.stringify. */
   private add(file: string, line: number, text: string, isCompact = true): void {
     try {
       const entry = this.entryOf(file, line, text, isCompact);
@@ -170,7 +169,7 @@ class EntryReader implements ReadFiles {
     return { kind, name, definition, text: JSON.stringify(definition), file, line };
   }
 
-  /** A date needs no name, and `ics` adds the holidays of an iCalendar file. */
+  /** Expands bare date strings, and adds the holidays from the iCalendar file named by `ics`. */
   private calendarOf({ ics, ...fields }: Fields, file: string): Fields {
     const { dates = [] } = fields;
     if (!Array.isArray(dates)) return fields;
@@ -200,7 +199,7 @@ function inFile<T>(file: string, read: () => T): T {
   }
 }
 
-/** Undefined for a pipe, or a longer file. */
+/** Returns undefined for a pipe, or a file larger than `maxBytes`. */
 function textUpTo(file: string, maxBytes: number): string | undefined {
   const found = file === "-" ? undefined : attempt(file, () => statSync(file));
   return found?.isFile() === true && found.size <= maxBytes

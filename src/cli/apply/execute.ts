@@ -1,5 +1,4 @@
-// Carries a plan out, in waves of steps that don't depend on each other. Nothing is kept on this machine:
-// after any step, the next plan finds exactly what is left to do.
+// Executes a plan in waves of independent steps. It keeps no local state: after an interruption, the next plan finds what is left.
 
 import type { ApplyStepItem, Client } from "../../client/index.ts";
 import type { ItemError } from "../../client/apply.ts";
@@ -9,7 +8,7 @@ import { inRequests, requestItem, wavesOf, type PlanEntry } from "./requests.ts"
 export type FailedStep = { readonly item: PlanEntry; readonly error: ItemError };
 type Wave = { readonly items: readonly PlanEntry[]; readonly stepOf: (item: PlanEntry) => ApplyStepItem };
 
-/** Settings come before the jobs that need them, and go after. Jobs go before new ones come, so a renamed job never runs twice. */
+/** Settings are created first and deleted last. Jobs are deleted before others are created, so a renamed job never runs twice. */
 function stepWaves({ wanted, left, atomic }: WholePlan, prunes: boolean): Wave[] {
   const isJob = ({ kind }: PlanEntry): boolean => kind === "job";
   const pruned = prunes ? left : [];
@@ -33,13 +32,12 @@ function stepWaves({ wanted, left, atomic }: WholePlan, prunes: boolean): Wave[]
 const endsAll: readonly string[] = ["superseded", "unauthorized", "no_quorum", "unavailable", "timeout", "disk_full"];
 
 export type StepWatch = {
-  /** Gets the number of steps so far. */
   advanced(steps: number): void;
-  /** Kept up to date: the jobs that may have been deleted in order to be replaced, and that aren't known to exist again. */
+  /** Tracks jobs that may have been deleted for replacement and aren't yet known to be recreated. */
   readonly missing: Set<string>;
 };
 
-/** Returns the steps that failed. After a wave with a failure, only the missing jobs are still created. */
+/** Returns the steps that failed. After a failure, later waves only recreate the missing jobs. */
 export async function carryOut(
   { apply }: Client,
   order: PlanOrder,

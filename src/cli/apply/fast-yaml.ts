@@ -1,5 +1,4 @@
-// Reads ordinary YAML files of entries with js-yaml, which is more than ten times as fast as the parser that import uses.
-// What the two might read differently, and every mistake, is left to import's reader and its messages.
+// Reads plain YAML with js-yaml, which is over ten times faster. Errors and anything it might read differently go to the import parser.
 
 import { EVENT_ID, SCALAR_STYLE, YAMLException, constructFromEvents, parseEvents, type Event } from "js-yaml";
 import { isObject } from "../../base/values.ts";
@@ -11,7 +10,7 @@ type Outline = { readonly starts: readonly number[]; readonly notes: readonly { 
 
 const RESPELLED_KEY = /^(?:(?:null|true|false|Infinity|NaN|<<)$|[-\d])/;
 
-/** Undefined unless each document is a set of fields or a list of them, without anchors, tags, directives or unusual numbers. */
+/** Returns undefined unless every document is a mapping or a list of them, with no anchors, tags, directives or unusual numbers. */
 export function plainEntries(text: string): { readonly entries: YamlEntry[]; readonly notes: string[] } | undefined {
   try {
     const events = parseEvents(text, {});
@@ -30,7 +29,7 @@ export function plainEntries(text: string): { readonly entries: YamlEntry[]; rea
   }
 }
 
-/** For offsets that only grow. */
+/** Maps offsets to line numbers. Offsets must be passed in increasing order. */
 function lineFinder(text: string): (offset: number) => number {
   let [line, next] = [1, text.indexOf("\n")];
   return (offset) => {
@@ -39,7 +38,7 @@ function lineFinder(text: string): (offset: number) => number {
   };
 }
 
-/** Where each outermost set of fields starts, and which values need a note. */
+/** Finds the offset of each top-level mapping, and the values that need a warning. */
 function outlineOf(events: readonly Event[], text: string): Outline | undefined {
   const starts: number[] = [];
   const notes: Outline["notes"][number][] = [];
@@ -53,7 +52,7 @@ function outlineOf(events: readonly Event[], text: string): Outline | undefined 
     else if (event.type === EVENT_ID.SEQUENCE && depth > 0) depth++;
     else if (event.type === EVENT_ID.SCALAR) {
       const { valueStart: start, valueEnd: end, style } = event;
-      // An empty value has no place of its own.
+      // An empty value has no offset, so check the text after the previous scalar.
       if (start < 0 && /^["']?[ \t]*(?::|\n\s*-)[ \t]+#[^\s#]/.test(text.slice(lastEnd, lastEnd + 256))) return undefined;
       if (start < 0 && isFree && !/^["']?[ \t]*:/.test(text.slice(lastEnd, lastEnd + 256))) return undefined;
       if (start < 0) continue;
@@ -69,7 +68,7 @@ function outlineOf(events: readonly Event[], text: string): Outline | undefined 
   return { starts, notes };
 }
 
-/** Whether no number has lost digits, and no key is one that the two parsers spell differently. */
+/** False if a number may have lost precision, or the two parsers might spell a key differently. */
 function isExact(value: unknown): boolean {
   if (typeof value === "number") return Math.abs(value) <= Number.MAX_SAFE_INTEGER;
   if (typeof value !== "object" || value === null) return true;

@@ -1,4 +1,4 @@
-// Finds the files of a folder that `pawl apply` reads. A file that is skipped looks like jobs that were deleted, so it is named.
+// Finds the files that `pawl apply` reads in a folder. Skipped files are reported, because their jobs would look deleted.
 
 import { readdirSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
@@ -8,7 +8,7 @@ import { limits } from "../../limits.ts";
 export type FoundFiles = { readonly files: readonly string[]; readonly skipped: readonly string[] };
 
 const READ = /\.(?:ya?ml|json|ndjson|jsonl|cron|crontab|timer|ini)$|^(?:ana)?crontab$/i;
-/** Notes, and files that other files refer to. */
+/** Skipped without a note: documentation, and files that other files refer to. */
 const EXPECTED = /\.(?:md|ics|service)$|^(?:README|LICENSE)/i;
 
 export function filesIn(path: string): FoundFiles {
@@ -18,7 +18,7 @@ export function filesIn(path: string): FoundFiles {
   const seen = new Set<string>();
   const folders = [path];
   for (const folder of folders) {
-    // Links may lead in a circle.
+    // Guard against symlink cycles.
     const real = attempt(folder, () => realpathSync(folder));
     if (seen.has(real)) continue;
     seen.add(real);
@@ -38,7 +38,7 @@ export function filesIn(path: string): FoundFiles {
   return { files, skipped };
 }
 
-/** Like cron, this skips names with a dot or a tilde in cron.d: they are leftovers of editors and package managers. */
+/** Like cron, skips names in cron.d that contain a dot or tilde, since editors and package managers leave those behind. */
 function isRead(file: string): boolean {
   const name = basename(file);
   return READ.test(name) || (basename(dirname(file)) === "cron.d" && /^[\w-]+$/.test(name) && !EXPECTED.test(name));

@@ -1,5 +1,4 @@
-// Finds the git commit that files come from, and tells whether it is older than the one that was applied last.
-// Without git, or outside a repository, there is no commit, and applies count in the order in which they begin.
+// Compares the git commit of the applied files with the last one applied. Without a commit, applies are ordered by start time.
 
 import { spawnSync } from "node:child_process";
 import { realpathSync, statSync } from "node:fs";
@@ -29,7 +28,7 @@ export function commitOf(git: RunGit): ApplyCommit | undefined {
   return id === undefined ? undefined : { id, committed_at: formatInstant(1_000 * Number(seconds)) };
 }
 
-/** `path`: what is applied. The address of the origin may hold a password, so only a digest of its host and path leaves the machine. */
+/** Checks `path` for uncommitted changes. The origin URL may contain a password, so only a hash of its host and path is sent. */
 export function detailsOf(git: RunGit, path: string): Pick<ApplyCommit, "dirty" | "repository"> {
   const dirty = (git("status", "--porcelain", "--", realpathSync(path)) ?? "") !== "";
   const origin = git("config", "--get", "remote.origin.url")?.trim().toLowerCase();
@@ -41,7 +40,7 @@ export function detailsOf(git: RunGit, path: string): Pick<ApplyCommit, "dirty" 
   return { ...(dirty && { dirty }), ...(place !== undefined && { repository: sourceDigest(place) }) };
 }
 
-/** Whether the last apply came from another repository. A clone that has its commit is related, whatever its origin. */
+/** True if the last apply came from another repository. A clone that contains that commit is related, whatever its origin. */
 export function isUnrelated(own: ApplyCommit | undefined, applied: ApplyCommit | null | undefined, git: RunGit): boolean {
   if (own === undefined || applied === undefined || applied === null) return false;
   if (git("cat-file", "-e", `${applied.id}^{commit}`) !== undefined) return false;
@@ -49,7 +48,7 @@ export function isUnrelated(own: ApplyCommit | undefined, applied: ApplyCommit |
   return git("rev-parse", "--is-shallow-repository")?.trim() === "false";
 }
 
-/** Ancestry decides where the clone knows it. A shallow or outdated clone doesn't, so then the commit times do. */
+/** Orders by ancestry if possible. In a shallow or outdated clone, falls back on commit times. */
 export function orderOf(own: ApplyCommit | undefined, applied: ApplyCommit | null | undefined, git: RunGit): CommitOrder {
   if (own === undefined || applied === undefined || applied === null) return "unknown";
   if (own.id === applied.id) return "same";

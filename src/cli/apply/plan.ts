@@ -1,6 +1,5 @@
-// Makes the plan of an apply. The server compares single items; this adds what only all the files together can tell:
-// what has left them, which jobs are replaced with an upstream job, and what refers to something that won't be there.
-// The name's version is read before anything is compared, so the cluster notices every apply that comes in between (H25a).
+// Builds an apply's plan. The server compares individual items, and this adds the checks that need all the files: removed items, dependents
+// of replaced jobs, and dangling references. The set's version is read first, so the cluster detects any concurrent apply (H25a).
 
 import { PawlError } from "../../base/errors.ts";
 import type { AppliedName, Client, PlannedItem } from "../../client/index.ts";
@@ -12,11 +11,11 @@ import { atomicReplacements, roomProblems } from "./replacements.ts";
 import { inRequests, requestItem, wavesOf, type NamedItem, type PlanEntry } from "./requests.ts";
 
 export type WholePlan = Pick<AppliedName, "name" | "version" | "features" | "last_apply"> & {
-  /** What the files have and the cluster lacks, in the order of the files. */
+  /** Items that are new or differ from the cluster, in file order. */
   readonly wanted: readonly PlanEntry[];
-  /** What has left the files. */
+  /** Managed items that are no longer in the files. */
   readonly left: readonly PlanEntry[];
-  /** The jobs that are replaced in one step. Other replaced jobs are missing for a moment. */
+  /** Jobs replaced in a single step. Other replaced jobs are briefly missing. */
   readonly atomic: ReadonlySet<PlanEntry>;
   readonly managedCount: number;
   readonly unchangedCount: number;
@@ -60,7 +59,7 @@ export async function makePlan(client: Client, order: PlanOrder): Promise<WholeP
   return { name, version, features, last_apply, wanted, left, atomic, managedCount, unchangedCount, problems };
 }
 
-/** What the cluster, if it answers, finds wrong with single entries. For files with unreadable parts, which can't be judged as a whole. */
+/** Validates entries individually if the cluster is reachable. Used when read errors make a full plan impossible. */
 export async function entryProblems(client: Client, order: PlanOrder): Promise<string[]> {
   const planner = new ItemPlanner(client, order);
   const items = itemsOf(order.entries);
@@ -78,12 +77,11 @@ function jobsMaxIn(entry: FileEntry | undefined): number {
   return Number((entry?.definition as { readonly jobs_max?: number } | undefined)?.jobs_max);
 }
 
-/** Whether the cluster and the files differ. */
 export function isChange({ action }: PlannedItem): boolean {
   return action !== "record" && action !== "none";
 }
 
-/** `same`: the entries that were applied just like this, and haven't been touched since. `gone`: what has left the files. */
+/** `same` has the entries unchanged since the last apply. `gone` has the items that are no longer in the files. */
 type Managed = { readonly managedCount: number; readonly same: ReadonlySet<FileEntry>; readonly gone: readonly NamedItem[] };
 
 async function managedBy({ apply }: Client, first: AppliedName, entries: PlanOrder["entries"]): Promise<Managed> {
@@ -129,7 +127,7 @@ class ItemPlanner {
   }
 }
 
-/** The jobs that have to be replaced because a job before them is. */
+/** Returns the jobs that must be replaced because one of their upstream jobs is being replaced. */
 function downstreamOf(items: readonly NamedItem[], plans: ReadonlyMap<NamedItem, PlanEntry>): NamedItem[] {
   const reached = new Set<NamedItem>();
   for (const [item, { plan }] of plans) if (plan.action === "replace") reached.add(item);
@@ -152,7 +150,7 @@ export function upstreamsInFiles({ entry }: NamedItem): readonly string[] {
   return entry === undefined ? [] : upstreamsOf(entry);
 }
 
-/** A change in place that has to wait until the jobs after it are deleted. */
+/** True for an update that must wait until the job's dependents are deleted. */
 export function isTied({ plan }: PlanEntry): boolean {
   return plan.action === "update" && plan.followers !== undefined;
 }
@@ -175,10 +173,7 @@ function tieProblems(wanted: readonly PlanEntry[], deleted: readonly PlanEntry[]
   return [...blocked, ...inCycles.map((item) => problemOf(item, "depends_on: it would depend on itself, directly or through other jobs"))];
 }
 
-/**
- * A job's calendar and upstream jobs must exist, and must not be pruned. The cluster would refuse the job anyway, but for a replacement
- * only after it has deleted the old one.
- */
+/** Checks that calendars and upstream jobs will exist. In a replacement, the cluster would check only after deleting the job. */
 async function missing(
   client: Client,
   order: PlanOrder,

@@ -1,4 +1,4 @@
-// How a plan looks: for people, one block for each item with its fields; for programs, JSON.
+// Formats a plan as text, with one block per item, or as JSON.
 
 import { isObject } from "../../base/values.ts";
 import type { ApplyCommit, FieldChange, PlannedItem } from "../../client/index.ts";
@@ -47,12 +47,11 @@ export function showPlan(plan: WholePlan, prunes: boolean, out: Output): void {
 
 function lossesOf(item: PlanEntry, { atomic, features }: WholePlan): string[] | undefined {
   const { action, loses, keeps = [] } = item.plan;
-  // A server of an earlier release doesn't say.
+  // Older servers don't report what a replacement loses.
   if (action === "replace" && features?.length === 0 && loses === undefined) return ["any skips, mute, run count and waiting run"];
   return loses === undefined || atomic.has(item) ? loses : [...keeps, ...loses];
 }
 
-/** The replaced jobs that are deleted first, and created again in a later step. */
 export function deletedFirst({ wanted, atomic }: WholePlan): string[] {
   return wanted.filter((item) => item.plan.action === "replace" && !atomic.has(item)).map(({ name }) => name);
 }

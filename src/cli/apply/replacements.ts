@@ -1,4 +1,4 @@
-// Decides which jobs of a plan are replaced in one step, and whether the plan fits into the limits of its namespaces and the cluster.
+// Decides which jobs can be replaced in one step, and checks the plan against namespace and cluster limits.
 
 import type { RoomUse } from "../../client/apply.ts";
 import type { PlanEntry } from "./requests.ts";
@@ -22,17 +22,13 @@ function freeIn({ plan: { needs } }: PlanEntry, limits: NewLimits): number {
   return needs === undefined || most === undefined || most === null ? Number.POSITIVE_INFINITY : most - needs.room.namespace_jobs;
 }
 
-/** By namespace. */
 function jobsIn(uses: readonly (RoomUse | undefined)[]): Map<string, number> {
   const sums = new Map<string, number>();
   for (const use of uses) if (use !== undefined) sums.set(use.namespace, (sums.get(use.namespace) ?? 0) + use.jobs);
   return sums;
 }
 
-/**
- * A job has to be deleted first, and created later, if a job that it runs after is deleted or converted meanwhile, or if the room that it
- * frees is needed by others. `deleted`: the replaced and pruned jobs.
- */
+/** A job takes two steps if an upstream job is replaced, pruned or converted, or if other jobs need the capacity it frees. */
 export function atomicReplacements(wanted: readonly PlanEntry[], deleted: readonly PlanEntry[], limits: NewLimits): Set<PlanEntry> {
   const changing = new Set([...deleted, ...wanted.filter(({ plan }) => plan.followers !== undefined)].map(({ name }) => name));
   const needed = jobsIn(wanted.map(({ plan }) => plan.needs));
@@ -50,7 +46,7 @@ export function atomicReplacements(wanted: readonly PlanEntry[], deleted: readon
   );
 }
 
-/** One problem for each limit, on the last job that needs the room. */
+/** Reports one problem per exceeded limit, attached to the last job that needs the capacity. */
 export function roomProblems(wanted: readonly PlanEntry[], deleted: readonly PlanEntry[], limits: NewLimits): [PlanEntry, string][] {
   const growing = wanted.filter(({ plan }) => plan.needs !== undefined);
   const [needs, frees] = [growing.map(({ plan }) => plan.needs), deleted.map(({ plan }) => plan.frees)];

@@ -1,4 +1,4 @@
-// Splits the items of an apply into requests that a server takes, and orders jobs so that each finds its upstream jobs.
+// Batches apply items into requests within the server's limits, and sorts jobs into dependency order.
 
 import { atOnce } from "../../base/concurrency.ts";
 import type { ApplyItem, PlannedItem } from "../../client/index.ts";
@@ -6,12 +6,12 @@ import { upstreamsFirst } from "../../client/dependency-order.ts";
 import { limits } from "../../limits.ts";
 import type { FileEntry } from "./entries.ts";
 
-/** `entry` is undefined for what is no longer in the files. */
+/** `entry` is undefined if the item is no longer in the files. */
 export type NamedItem = Pick<ApplyItem, "kind" | "name"> & { readonly entry: FileEntry | undefined };
 
 export type PlanEntry = NamedItem & { readonly plan: PlannedItem };
 
-/** An item has this many keys besides those of its definition, and so has the request itself. */
+/** The number of JSON keys that wrap each definition, and the request as a whole. */
 const OWN_KEYS = 6;
 
 export function requestItem({ kind, name, entry }: NamedItem, replace: boolean): ApplyItem {
@@ -40,7 +40,7 @@ function* partsOf<Item extends NamedItem>(items: Iterable<Item>): Generator<read
   if (part.length > 0) yield part;
 }
 
-/** At least as many as the JSON has keys. */
+/** An upper bound on the number of keys in the JSON. */
 function colonsIn(text: string): number {
   let count = 0;
   for (let at = text.indexOf(":"); at >= 0; at = text.indexOf(":", at + 1)) count++;
@@ -49,7 +49,7 @@ function colonsIn(text: string): number {
 
 export type JobWaves<Job> = { readonly waves: readonly (readonly Job[])[]; readonly inCycles: readonly Job[] };
 
-/** Each job is in a later wave than those of the jobs that it runs after. */
+/** Groups jobs into waves, placing each job after all of its upstream jobs. */
 export function wavesOf<Job extends NamedItem>(jobs: readonly Job[], upstreamsOf: (job: Job) => readonly string[]): JobWaves<Job> {
   if (jobs.every((job) => upstreamsOf(job).length === 0)) return { waves: [jobs], inCycles: [] };
   const depths = new Map<string, number | undefined>(jobs.map(({ name }) => [name, undefined]));

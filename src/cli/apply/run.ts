@@ -1,5 +1,4 @@
-// `pawl apply` from start to finish: read the files, plan, check the guards, ask, carry it out.
-// If the cluster says that the plan is out of date, it plans again, and shows and asks again.
+// Runs `pawl apply`. If the cluster reports that the plan is out of date, it replans and asks for confirmation again.
 
 import { basename, resolve } from "node:path";
 import { PawlError } from "../../base/errors.ts";
@@ -33,11 +32,11 @@ export type ApplyFlags = GlobalOptions &
 const NOTHING = "nothing was changed";
 const PARTLY = "part of the plan may be applied";
 const AGAIN = "apply again to finish";
-/** A step that fails like this was planned on something that has changed since. */
+/** Step errors that mean the cluster has changed since the plan was made. */
 const outdated: readonly string[] = ["superseded", "conflict", "not_found"];
 
 export async function runApply(typed: string | undefined, given: ApplyFlags, context: Context): Promise<void> {
-  // In `--prune jobs/`, the option has taken the path.
+  // In `--prune jobs/`, the path was parsed as the option's value.
   const tookPath = typed === undefined && typeof given.prune === "string" && !/^\d+$/.test(given.prune);
   const [path, flags] = tookPath ? [given.prune as string, { ...given, prune: true }] : [typed, given];
   if (path === undefined) throw new PawlError("invalid", "specify what to apply, for example: pawl apply jobs/");
@@ -45,7 +44,7 @@ export async function runApply(typed: string | undefined, given: ApplyFlags, con
     throw new PawlError("invalid", `--prune: expected a number, like --prune=120, got ${JSON.stringify(flags.prune)}`);
   }
   const name = nameOf(path, flags);
-  // Otherwise `pawl apply --yes | head` would end with 0 in the middle of the plan.
+  // Otherwise `pawl apply --yes | head` would exit with 0 partway through the plan.
   if (flags.check || !flags.dryRun) context.outliveOutput?.();
   const client = context.connect(flags);
   const { entries, problems, notes } = await readFiles(path, flags, client, context);
@@ -78,7 +77,7 @@ class Applying {
   private readonly commit: ApplyCommit | undefined;
   private readonly flags: ApplyFlags;
   private readonly context: Context;
-  /** The last apply that this command knows to be no newer than itself: the one that it found at first, then its own. */
+  /** The latest apply known not to supersede this command: initially the one found at startup, later its own. */
   private knownApply: number | undefined;
   private hasBegun = false;
   private readonly missing = new Set<string>();
@@ -124,7 +123,7 @@ class Applying {
     return this.hasBegun ? `${PARTLY}; ${AGAIN}` : NOTHING;
   }
 
-  /** Returns why it has to plan again, if it does. */
+  /** Plans and applies once. Returns the reason if a new plan is needed. */
   private async once(): Promise<string | undefined> {
     const { flags, context, order } = this;
     const plan = await makePlan(this.client, order).catch(ifTooOld);
@@ -155,7 +154,7 @@ class Applying {
     else if (applied > 0) out.line(`Applied ${applied} ${applied === 1 ? "change" : "changes"}.`);
   }
 
-  /** Even without changes, the cluster has to learn of a newer commit, or it would take an older one later. */
+  /** A newer commit must be recorded even without changes, or an older commit could be applied after it. */
   private hasToRecord({ wanted, last_apply: last }: WholePlan, age: CommitOrder): boolean {
     if ((age === "older" && !this.flags.rollback) || wanted.some(({ plan }) => plan.denied !== undefined)) return false;
     const isCleanAgain = last?.commit?.dirty === true && this.commit?.dirty !== true;
@@ -163,7 +162,7 @@ class Applying {
     return isNewCommit || wanted.some(({ plan }) => plan.action === "record");
   }
 
-  /** The default name is the folder's, and many repositories have a folder called jobs. */
+  /** Guards against name clashes: the default name is the folder's, and many repositories have a folder called jobs. */
   private checkRepository({ name, left, last_apply: last }: WholePlan): void {
     if (this.flags.name !== undefined || left.length === 0 || !isUnrelated(this.commit, last?.commit, this.git)) return;
     const other = `${name} was last applied from a commit that this repository doesn't have, and manages items that these files lack`;
@@ -171,7 +170,7 @@ class Applying {
     throw new PawlError("conflict", `${other}; ${this.soFar}. ${way}`);
   }
 
-  /** A cluster that isn't fully upgraded can't store the details, and files with uncommitted changes aren't that commit. */
+  /** A cluster that isn't fully upgraded can't store commit details, so a dirty commit is omitted rather than recorded as clean. */
   private commitFor({ features }: WholePlan): ApplyCommit | undefined {
     const { commit } = this;
     if (commit === undefined || features?.includes("commit_details") === true) return commit;
@@ -196,7 +195,7 @@ class Applying {
     if (denied.length > 0) throw refusal("forbidden", denied, this.soFar, this.flags, this.context);
   }
 
-  /** The number is an upper bound, so that the same command also finishes an apply that was interrupted. */
+  /** --prune=N is an upper bound, so the same command can finish an interrupted apply. */
   private checkPruning({ name, left: { length: count }, managedCount }: WholePlan): void {
     const { prune } = this.flags;
     if (prune === undefined || count <= (typeof prune === "string" ? Number(prune) : managedCount / 2)) return;
@@ -212,7 +211,7 @@ class Applying {
     if (!/^y(?:es)?$/i.test(answer.trim())) throw new PawlError("conflict", this.soFar);
   }
 
-  /** `isMeant`: somebody said yes, so the commit counts as deployed. */
+  /** If `isMeant` is set, the user confirmed the apply, so the commit is recorded as deployed. */
   private async carryOut(plan: WholePlan, isMeant: boolean): Promise<string | undefined> {
     const { client, order, context } = this;
     try {
@@ -223,7 +222,7 @@ class Applying {
       throw error;
     }
     this.hasBegun = true;
-    // Said in advance, because nothing can be said after a kill. A kill also loses what still waits for a full pipe.
+    // Warn in advance and wait for the write, so the note survives even if the process is killed.
     const atRisk = deletedFirst(plan)
       .map((name) => plain(name))
       .join(", ");

@@ -1,5 +1,5 @@
-// Owns: the logins of `pawl login`: ~/.pawl/login.json, for its owner alone.
-// (L1) The token of a login goes to the servers that it was made for, and to no other.
+// Stores the logins of `pawl login` in ~/.pawl/login.json, readable only by its owner.
+// (L1) A login's token is sent only to the servers that it was issued for.
 
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
@@ -13,7 +13,6 @@ export type StoredLogin = {
   readonly name: string;
   readonly token: string;
   readonly expiresAt: string;
-  /** The authority that was trusted for it. */
   readonly caFile?: string | undefined;
 };
 
@@ -21,7 +20,7 @@ function fileOf(env: Env): string {
   return join(env["HOME"] || homedir(), ".pawl", "login.json");
 }
 
-/** The newest first. */
+/** Returns the logins newest first. */
 function readLogins(env: Env): readonly StoredLogin[] {
   const file = fileOf(env);
   let value: unknown;
@@ -49,12 +48,12 @@ function write(env: Env, logins: readonly StoredLogin[]): void {
   renameSync(fresh, file);
 }
 
-/** That for all of these servers (L1); without any the newest of all. */
+/** Returns the login that covers all of these servers (L1), or the newest login if none are given. */
 export function findLogin(env: Env, servers: readonly string[] | undefined): StoredLogin | undefined {
   return readLogins(env).find((login) => servers?.every((server) => login.servers.includes(server)) ?? true);
 }
 
-/** In place of those for any of its servers. */
+/** Saves a login, replacing any that shares a server with it. */
 export function keepLogin(env: Env, login: StoredLogin): void {
   const others = tolerant(env).filter(({ servers }) => !servers.some((server) => login.servers.includes(server)));
   write(env, [login, ...others]);
@@ -67,7 +66,7 @@ export function forgetLogin(env: Env, { token }: StoredLogin): void {
   );
 }
 
-/** Who logs in anew is not held up by a file that cannot be read. */
+/** Treats an unreadable file as empty, so it can't block a new login. */
 function tolerant(env: Env): readonly StoredLogin[] {
   try {
     return readLogins(env);

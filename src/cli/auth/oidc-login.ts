@@ -1,5 +1,4 @@
-// `pawl login` with a company account: in this machine's browser, or with a code that you enter on another device.
-// The command line talks to Pawl only, never to the provider.
+// `pawl login` with a company account, using a browser or a device code. The CLI talks only to Pawl, never to the provider.
 
 import { spawn } from "node:child_process";
 import { listenForLogin } from "../../api/oidc/loopback.ts";
@@ -32,7 +31,7 @@ async function withBrowser(calls: Calls, io: Io, opener: string): Promise<Logged
   try {
     const { url, pending } = await calls.begin({ flow: "browser", port: listener.port });
     const page = URL.parse(url);
-    // An opener would also start programs and open files.
+    // Allow only web URLs, because the opener could also launch programs or open files.
     if (page === null || !/^https?:$/.test(page.protocol)) throw new PawlError("unavailable", "the server didn't return a login URL");
     const answered = listener.answer(page.searchParams.get("state") ?? "");
     io.stderr.write(`Log in and confirm in your browser. If it doesn't open, go to this address, or use --no-browser:\n  ${page.href}\n`);

@@ -1,4 +1,4 @@
-// Owns: a line that somebody types, without it being shown when it is a password. From a terminal only: a pipe is read by whoever needs it.
+// Prompts for a line of input on a terminal, with or without echo. Callers handle piped input themselves.
 
 import { PawlError } from "../../base/errors.ts";
 import type { Io } from "../output.ts";
@@ -7,7 +7,7 @@ type Terminal = AsyncIterable<Uint8Array> & {
   readonly isTTY?: boolean;
   setRawMode?(isRaw: boolean): unknown;
   pause?(): unknown;
-  /** Of Node's streams: one that can be read on afterwards. */
+  /** Node streams provide this iterator, which can leave the stream open for later reads. */
   iterator?(options: { readonly destroyOnReturn: boolean }): AsyncIterable<Uint8Array>;
 };
 
@@ -15,12 +15,11 @@ const ENDS = new Set(["\r", "\n", "\u0004"]);
 const BREAK = "\u0003";
 const ERASES = new Set(["\u007f", "\b"]);
 
-/** The line that is typed; undefined where standard input is no terminal. */
+/** Prompts without echo. Returns undefined if standard input isn't a terminal. */
 export function typedHidden(io: Pick<Io, "input" | "stderr">, question: string): Promise<string | undefined> {
   return typed(io, question, () => undefined);
 }
 
-/** The same, shown. */
 export function typedShown(io: Pick<Io, "input" | "stderr">, question: string): Promise<string | undefined> {
   return typed(io, question, (text) => void io.stderr.write(text));
 }
@@ -32,7 +31,7 @@ async function typed(
 ): Promise<string | undefined> {
   const terminal = input() as Terminal;
   if (terminal.isTTY !== true || terminal.setRawMode === undefined) return undefined;
-  // Before the question: the terminal would show what is typed at once.
+  // Turn off echo before printing the prompt, so early keystrokes aren't shown.
   terminal.setRawMode(true);
   stderr.write(question);
   try {

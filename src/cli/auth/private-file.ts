@@ -1,4 +1,4 @@
-// Owns: files with secrets that commands write. Only their owner can read them, and they are whole or not there.
+// Atomically writes files that contain secrets, readable only by their owner.
 
 import { closeSync, fstatSync, fsyncSync, openSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { PawlError, messageOf } from "../../base/errors.ts";
@@ -6,7 +6,7 @@ import type { Io } from "../output.ts";
 
 const OTHERS_READ = 0o004;
 
-/** Replaces `file` with what `fill` writes. `fill` only runs once the file could be made. */
+/** Replaces `file` with the output of `fill`, which runs only after the temporary file has been created. */
 export async function writePrivately<T>(file: string, fill: (write: (text: string) => void) => Promise<T>, flag = "--out"): Promise<T> {
   const part = `${file}.part`;
   try {
@@ -14,7 +14,7 @@ export async function writePrivately<T>(file: string, fill: (write: (text: strin
       const next = `give a file name${flag === "--out" ? ", or - for standard output" : ""}`;
       throw new PawlError("config", `${flag}: ${JSON.stringify(file)} is not a regular file; ${next}`);
     }
-    // A file that is there already would keep its owner and mode.
+    // Remove any leftover file, because it would keep its old owner and mode.
     rmSync(part, { force: true });
     const fd = openSync(part, "wx", 0o600);
     try {
@@ -32,7 +32,7 @@ export async function writePrivately<T>(file: string, fill: (write: (text: strin
   }
 }
 
-/** For a secret on standard output, which a shell's `>` usually sends to a world-readable file. */
+/** Call when printing a secret, because a shell's `>` usually creates a world-readable file. */
 export function warnIfOutputIsPublic({ stdout, stderr }: Io): void {
   const stat = stdout.fd === undefined ? undefined : fstatSync(stdout.fd);
   if (stat?.isFile() !== true || (stat.mode & OTHERS_READ) === 0) return;

@@ -1,4 +1,4 @@
-// `pawl access`: which groups of the company login have which grants.
+// `pawl access`: maps OIDC groups to grants.
 
 import type { Command } from "commander";
 import type { Context, GlobalOptions } from "../context.ts";

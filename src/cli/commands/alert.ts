@@ -1,4 +1,4 @@
-// Owns: `pawl alert`: jobs that tell of others. What is sent where is src/client/alert-channels.ts's business.
+// `pawl alert`: manages alerts, which are jobs that send notifications about other jobs.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
@@ -103,7 +103,7 @@ function addAdd(alert: Command, context: Context): void {
     .action((name: string | undefined, options: AddOptions) => submit(name, options, context));
 }
 
-/** `--on failed --on missed` says the same as `--on failed,missed`. */
+/** Makes `--on failed --on missed` equivalent to `--on failed,missed`. */
 function joined(value: string, before?: string): string {
   return before === undefined ? value : `${before},${value}`;
 }
@@ -121,7 +121,7 @@ async function submit(name: string | undefined, options: AddOptions, context: Co
   if (!options.json) context.io.stderr.write(`\`pawl alert test ${plain(done.job_id)}\` sends a test message\n`);
 }
 
-/** One without a name is called after its way, with a number when there is one already. */
+/** An unnamed alert is named after its channel, with a number added if that name is taken. */
 async function submitted(
   client: Client,
   name: string | undefined,
@@ -154,7 +154,7 @@ function alertOf({ on = "failed", after, match, namespace, label, every }: AddOp
     ...(label === undefined ? {} : { labels: pairs(label, "=", "--label") }),
   };
   return {
-    // Which words there are is known to the server, which refuses others by name.
+    // The server validates the event names.
     on: on.split(",").map((event) => event.trim() as AlertEvent),
     ...(after === undefined ? {} : { after: isoOfTyped(after, "--after") }),
     ...(Object.keys(matched).length === 0 ? {} : { match: matched }),
@@ -171,7 +171,7 @@ async function silence(id: string, time: string | null, options: GlobalOptions, 
 
 const live: ReadonlySet<string> = new Set(["queued", "running"]);
 
-/** By job type. A receiver may accept a message and drop it later: PagerDuty and Teams answer 202 before they look at it. */
+/** Success messages by job type. They are cautious because PagerDuty and Teams return 202 before validating a message. */
 const verdicts: ReadonlyMap<string, string> = new Map([
   ["http", "the receiver accepted the message; check that it shows up there"],
   ["email", "the mail server accepted the message; check that it arrives"],
@@ -191,7 +191,7 @@ async function tryOut(id: string, options: GlobalOptions & { readonly wait: stri
   context.out.line(`not delivered after ${options.wait}: ${why}; check on it with \`pawl execution get ${executionId}\``);
 }
 
-/** A test goes out even when real events wouldn't, and an inbox takes mail without sending it. */
+/** Adds caveats to a successful test: it bypasses pauses and mutes, and an inbox catches mail without sending it. */
 async function verdictOn(run: Execution, client: Client, { out }: Context): Promise<string> {
   const [alerts, mails] = await Promise.all([orNone(client.alerts.list()), run.job_type === "email" ? orNone(client.inbox.list()) : []]);
   const { paused = false, muted_until: until = null } = alerts.find(({ job_id: id }) => id === run.job_id) ?? {};
@@ -202,7 +202,7 @@ async function verdictOn(run: Execution, client: Client, { out }: Context): Prom
   return `${state}: ${result ?? "the message was delivered"}`;
 }
 
-/** Most clusters have no inbox, and not everybody may read it. */
+/** Ignores API errors, because most clusters have no inbox and the caller may lack access. */
 function orNone<T>(list: Promise<readonly T[]>): Promise<readonly T[]> {
   return list.catch((error: unknown) => {
     if (error instanceof PawlError) return [];
@@ -210,7 +210,7 @@ function orNone<T>(list: Promise<readonly T[]>): Promise<readonly T[]> {
   });
 }
 
-/** As it is in the end, or after so long. Why an attempt failed is told at once. */
+/** Polls until the run finishes or the time is up, and prints failed attempts as they happen. */
 async function endOf(executionId: string, client: Client, mostMs: number, { io }: Context): Promise<Execution> {
   let told = 0;
   for (let waitedMs = 0; ; waitedMs += limits.alertPollMs) {

@@ -1,4 +1,4 @@
-// The words of `pawl apply`. What it does is in src/cli/apply, which is only loaded for it.
+// Defines the options of `pawl apply`. The implementation is loaded on demand.
 
 import type { Command } from "commander";
 import type { ApplyFlags } from "../apply/run.ts";

@@ -1,5 +1,4 @@
-// Owns: `pawl audit`: who changed what, and whether all that was written down is still there. How records hang together is
-// jobs/tables/audit.ts's.
+// `pawl audit`: lists audit records and verifies their hash chain.
 
 import { createReadStream } from "node:fs";
 import { createInterface } from "node:readline";
@@ -77,7 +76,7 @@ function headOf(text: string | undefined): Head | undefined {
   throw new PawlError("invalid", "--head: expected number:hash, as printed by `pawl audit verify`");
 }
 
-/** `partial`: only the records of some namespaces were checked. */
+/** `partial` means that only some namespaces' records were checked. */
 type Verdict = {
   readonly whole: boolean;
   readonly text: string;
@@ -93,10 +92,7 @@ async function verifiedAt({ auth, audit }: Client, book: Book, head: Head | unde
   return seesAll ? found : { ...found, partial: true };
 }
 
-/**
- * Newest first: each must be as its hash says, and be the one that the next newer one names. `hasGaps`: the records of other namespaces
- * are left out, so only neighbours can be compared.
- */
+/** Verifies the hash chain, newest first. With `hasGaps` (other namespaces omitted), only consecutive records are compared. */
 export async function verified(
   records: AsyncIterable<AuditRecord> | Iterable<AuditRecord>,
   head: Head | undefined,
@@ -135,7 +131,7 @@ function partVerdict(newest: AuditRecord | undefined, lostHead: Head | undefined
   return { whole: true, text: `the records in your namespaces match their hashes, head ${head}; ${limit}`, book: newest.book, head };
 }
 
-/** A list, as `ls --json` writes it. */
+/** Reads the JSON array that `pawl audit ls --json` prints. */
 async function* recordsIn(file: string): AsyncGenerator<AuditRecord, void, undefined> {
   let text = "";
   try {
@@ -150,7 +146,7 @@ function tableOf(records: readonly AuditRecord[], { time }: Display): TableView 
   const rows = records.map(({ at, book, principal, via, from, action, target, count, until, namespace, change }) => {
     const what = count === undefined ? (target ?? "") : `${count}, ${target ?? ""} to ${until ?? ""}`;
     const changed = Object.entries(change ?? {}).flatMap(([name, [before, after]]) => changeTexts(action, name, before, after));
-    // The actions of the other book are named like the commands.
+    // Actions in the "work" log are named after commands, so they need no description.
     const words = book === "access" && Object.hasOwn(auditWords, action) ? `${auditWords[action]} ${what}`.trim() : "";
     return [
       time(at),
@@ -166,7 +162,7 @@ function tableOf(records: readonly AuditRecord[], { time }: Display): TableView 
   return { head: ["TIME", "BY", "VIA", "FROM", "ACTION", "TARGET", "NAMESPACE", "CHANGE"], rows };
 }
 
-/** A setting's record has no earlier value, which must not read as if there had been none. */
+/** Audit records for settings don't store the old value, so omit it rather than print "none". */
 function changeTexts(action: string, name: string, before: unknown, after: unknown): string[] {
   if (before !== null || !/\.(?:set|delete)$/.test(action)) return [`${name} ${textOf(before)} -> ${textOf(after)}`];
   if (after === null) return [];

@@ -1,4 +1,4 @@
-// Owns: `pawl job backfill`, for one job or for many. The cluster backfills one job per operation, so many are begun from here.
+// `pawl job backfill`. The cluster backfills one job per operation, so the CLI starts an operation for each selected job.
 
 import type { Command } from "commander";
 import { atOnce } from "../../base/concurrency.ts";
@@ -70,7 +70,7 @@ async function backfill(id: string | undefined, options: Options, context: Conte
   await follow(begun, client, options, context);
 }
 
-/** "7d" is seven days ago. The server refuses anything else that isn't a time. */
+/** Reads a duration like "7d" as "7 days ago". Other values are left for the server to validate. */
 function instantOf(text: string, what: string, nowMs: number): string {
   return /^\d+(\.\d+)?[a-z]/.test(text) ? formatInstant(nowMs - typedDuration(text, what)) : text;
 }

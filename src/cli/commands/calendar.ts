@@ -1,4 +1,4 @@
-// Owns: `pawl calendar`.
+// `pawl calendar`: imports, lists and deletes holiday calendars.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
@@ -84,7 +84,7 @@ async function importDays(context: Context, name: string, file: string, options:
   if (untilYear !== undefined) io.stderr.write(`recurring holidays are included up to ${untilYear}; import the file again before then\n`);
 }
 
-/** A new file of holidays says nothing about weekends. */
+/** Returns the calendar's current weekend days, which an import keeps because holiday files don't include them. */
 async function weekendBefore(get: () => Promise<Calendar>): Promise<readonly Weekday[]> {
   try {
     return (await get()).weekend;

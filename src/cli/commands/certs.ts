@@ -1,5 +1,5 @@
-// Owns: `pawl cluster certs`: an authority and the certificates of the members, more of them later, and all of them anew.
-// (T1) Certificates are made into a new folder only: nothing that may be in use is written over.
+// `pawl cluster certs`: creates a CA and member certificates, and adds or renews certificates later.
+// (T1) Certificates are written only to a new folder, so keys that may be in use are never overwritten.
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -83,7 +83,7 @@ async function addOne(folder: string, id: string, { host, days }: Options, conte
   writeNode(newFolder("--add", join(folder, id)), made.authority.cert, nodes[id], context);
 }
 
-/** What an authority signs is valid no longer than itself. */
+/** Loads the CA and checks its expiry, because a certificate can't outlive the CA that signed it. */
 function usable(folder: string, days: number, { io, out }: Context): MadeBefore {
   const made = madeBefore(folder);
   const nowMs = io.system.wallMs();
@@ -100,7 +100,7 @@ export function daysOf(text: string): number {
   return Number(text);
 }
 
-/** (T1) */
+/** Throws if the folder already exists (T1). */
 function newFolder(flag: string, folder: string | undefined): string {
   if (folder === undefined) throw new PawlError("config", `${flag} is required: a new folder for the certificates`);
   if (!existsSync(folder)) return folder;
@@ -128,7 +128,7 @@ function writeAll(
 ): void {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   for (const { id } of members) writeNode(join(folder, id), ca.cert + trusted, nodes[id], context);
-  if (trusted !== "") writeFileSync(join(folder, "ca.pem"), ca.cert); // for the day when the other one is believed no more
+  if (trusted !== "") writeFileSync(join(folder, "ca.pem"), ca.cert); // Needed once the old CA is retired.
   writeFileSync(join(folder, "ca-key.pem"), ca.key, { mode: 0o600 });
   context.out.line(`keep ${join(folder, "ca-key.pem")} off the nodes: anyone who has it can join the cluster`);
 }

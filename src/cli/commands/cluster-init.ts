@@ -1,5 +1,5 @@
-// Owns: `pawl cluster init`: reads its arguments, decides whether they mean a new cluster or one that exists, and says what to do next.
-// (I1) A name, an address or a folder that belongs to a known cluster never leads to a second one, from whichever directory this runs.
+// `pawl cluster init`: creates or updates a cluster's folders, and prints the next steps.
+// (I1) A known cluster's name, address or folder never creates a second cluster, whatever the working directory.
 
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { isIPv6 } from "node:net";
@@ -146,7 +146,7 @@ function machineOf(word: string): PlannedMachine {
   const refused = (why: string): PawlError => new PawlError("invalid", `${JSON.stringify(word)}: ${why}`);
   if (id === undefined) throw refused("expected NAME=ADDRESS, like web1=10.0.0.1");
   if (!isName(id)) throw refused(`a name must have ${nameExpected}`);
-  // A machine's folder lies next to these files.
+  // Machine folders sit next to files with these extensions, so the names could collide.
   if (/\.(pem|json|token)$/.test(id)) throw refused("a name can't end in .pem, .json or .token");
   if (parseAddress(address, 0) !== undefined) throw refused("leave out the port; to change the ports, use --api-port and --peer-port");
   const url = parseAddress(formatAddress({ host: address, port: 1 })) && URL.parse(`https://${isIPv6(address) ? `[${address}]` : address}`);
@@ -154,7 +154,7 @@ function machineOf(word: string): PlannedMachine {
   return { id, host: url.hostname.replaceAll(/^\[|\]$/g, "") };
 }
 
-/** Without --out, that of the known cluster that is meant (I1). */
+/** Without --out, uses the folder of the known cluster that matches the name or machines (I1). */
 function folderOf({ out, name }: Options, machines: readonly PlannedMachine[], { env }: Io): string {
   if (out !== undefined) return pathFrom(".", out);
   const notes = readClusterNotes(env);
@@ -184,7 +184,7 @@ async function planOf(options: Options, given: readonly PlannedMachine[], before
   return { name: options.name ?? base.name, machines, apiPort, peerPort, ...rightsOf(options, before), emailUrl, emailFrom, settings };
 }
 
-/** What jobs may do. Only flags count: the environment of this shell is meant for this machine. */
+/** Reads what jobs are allowed to do from flags only, because environment variables configure the local machine. */
 function rightsOf(options: Options, before: ClusterPlan | undefined): Pick<ClusterPlan, "shell" | "shellUser" | "allowAddresses"> {
   const flags = { "shell-user": options.shellUser, "http-allow-addresses": options.httpAllowAddresses };
   const sources = { toml: undefined, env: {}, flags };
@@ -196,14 +196,14 @@ function rightsOf(options: Options, before: ClusterPlan | undefined): Pick<Clust
   };
 }
 
-/** The service's user can't listen below 1024. */
+/** The service runs unprivileged, so it can't listen on ports below 1024. */
 function portOf(text: string | undefined, flag: string): number | undefined {
   if (text === undefined) return undefined;
   if (/^\d+$/.test(text) && Number(text) >= 1024 && Number(text) <= 65_535) return Number(text);
   throw new PawlError("invalid", `${flag}: expected a port from 1024 to 65535, got ${JSON.stringify(text)}`);
 }
 
-/** Asking keeps the password out of the shell's history, and spares the user from escaping it. */
+/** Prompting keeps the password out of the shell history, and saves the user from escaping it. */
 async function withPassword(url: URL, io: Io): Promise<string> {
   if (url.username === "" || url.password !== "") return url.href;
   const password = await typedHidden(io, `Password for ${url.hostname}: `);
@@ -212,7 +212,7 @@ async function withPassword(url: URL, io: Io): Promise<string> {
   return url.href;
 }
 
-/** (I1) */
+/** Throws if the new cluster would duplicate a known one, or its folder isn't empty (I1). */
 function refuseSecond(folder: string, plan: ClusterPlan, { env }: Io): void {
   const servers = serversOf(plan);
   const hostsOf = (urls: readonly string[]): readonly string[] => urls.map((url) => URL.parse(url)?.hostname ?? "");
@@ -252,7 +252,7 @@ function remember(folder: string, plan: ClusterPlan, { env, stderr }: Io): void 
 
 function tell({ status, folder, plan, changed, isChanged }: Written, options: Options, { out }: Context): void {
   const { name } = plan;
-  // If no folder changed, an earlier run's may still have to be installed.
+  // If nothing changed, list all machines, because the folders from an earlier run may not be installed yet.
   const machines = changed.length === 0 && options.remove === undefined ? plan.machines : changed;
   const near = relative(".", folder);
   const shown = near === "" || near.startsWith("..") ? folder : near;

@@ -77,7 +77,7 @@ async function pause({ reason, wait, save, ...options }: PauseOptions, context: 
   context.out.line(`paused; saved ${counted(jobs.length, "job")} and ${counted(waiting.length, "waiting run")} in ${plain(save)}`);
 }
 
-/** What an operation has left to do can't be saved, and a backfill can't finish during a pause. */
+/** Throws if an operation is running: its remaining work can't be saved, and a backfill can't finish during a pause. */
 async function refuseOperations({ operations }: Client): Promise<void> {
   const found = (await operations.list()).find(({ status }) => status === "running");
   if (found === undefined) return;

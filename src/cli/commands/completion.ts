@@ -1,5 +1,5 @@
-// Owns: `pawl completion`, which prints what a shell needs to complete command lines, and `pawl _complete`, which it then asks.
-// (P1) Who presses a key waits a moment at most, and sees no complaint: without an answer there is nothing to choose.
+// `pawl completion` prints a shell's completion script, which then calls `pawl _complete`.
+// (P1) Completion waits only briefly and never prints errors. If the server doesn't respond, there are no suggestions.
 
 import { Argument, type Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
@@ -7,10 +7,10 @@ import { limits } from "../../limits.ts";
 import { fitting, nextWords } from "../parser/completion.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 
-/** Stands in the answer for the names of files, which a shell knows best. */
+/** A marker that tells the shell to use its own file name completion. */
 const FILES = ":files";
 
-/** Bash parts words also at : and =, which ids of jobs may have: what is before them is taken off the answers. */
+/** Bash also splits words at : and =, which may appear in job ids, so the script strips that prefix from each suggestion. */
 const bash = `_pawl() {
   local -a words
   read -ra words <<< "\${COMP_LINE:0:COMP_POINT}"
@@ -71,7 +71,7 @@ export function addCompletion(root: Command, context: Context): void {
     });
 }
 
-/** (P1) */
+/** Fetches job ids with a short timeout, and returns none on failure (P1). */
 async function jobsOf(words: readonly string[], context: Context): Promise<readonly string[]> {
   const { system } = context.io;
   const patience = new AbortController();
@@ -81,7 +81,7 @@ async function jobsOf(words: readonly string[], context: Context): Promise<reado
   try {
     const { request } = context.connect(connectionIn(words));
     const ask = (more: string): ReturnType<typeof request> => request({ method: "GET", path: path + more, signal: patience.signal });
-    // An older server knows no prefix.
+    // Older servers don't support `prefix`, so retry without it.
     const { text } = await (begun === "" ? ask("") : ask(`&prefix=${encodeURIComponent(begun)}`).catch(() => ask("")));
     return (JSON.parse(text) as { readonly job_id: string }[]).map((job) => job.job_id);
   } catch (error) {
@@ -92,7 +92,6 @@ async function jobsOf(words: readonly string[], context: Context): Promise<reado
   }
 }
 
-/** The cluster that the line itself will speak to. */
 function connectionIn(words: readonly string[]): GlobalOptions {
   const valueOf = (name: string): string | undefined => {
     const at = words.indexOf(name);

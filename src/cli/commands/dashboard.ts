@@ -1,5 +1,4 @@
-// Owns: `pawl dashboard`: a link that opens the dashboard signed in.
-// - The code in it is behind the `#`: browsers send that part to no server, and no log has it.
+// `pawl dashboard`: prints a sign-in link. The code is in the URL fragment, which browsers don't send, so it stays out of logs.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
@@ -18,7 +17,7 @@ export function addDashboard(program: Command, context: Context): void {
     });
 }
 
-/** A code is good at the server that made it: the first one that answers. */
+/** Links to the first server that responds, because a code works only on the server that issued it. */
 export async function linkTo(servers: readonly string[], connect: (server: string) => Client, validMinutes?: number): Promise<string> {
   let failure: unknown;
   for (const server of servers) {

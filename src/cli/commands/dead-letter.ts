@@ -1,5 +1,5 @@
-// Owns: `pawl dead-letter`: jobs whose newest execution failed for good, and what somebody decides about them.
-// (D1) `redrive --all` asks for each failure by its execution: what fails anew meanwhile is left alone, however often this is begun.
+// `pawl dead-letter`: lists, redrives and sets aside jobs whose latest run failed with no retries left.
+// (D1) `redrive --all` identifies each failure by execution id, so it skips jobs that have failed again since they were listed.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
@@ -109,7 +109,7 @@ async function showLetter(id: string, options: GlobalOptions, context: Context):
 }
 
 async function detailsOf(id: string, client: Client): Promise<Details> {
-  // By id: the job itself is the first of those that begin like it.
+  // Results are sorted by id, so an exact match comes first.
   const [letter] = (await client.deadLetters.page({ prefix: id, limit: 1 })).items;
   const job = await client.jobs.get(id);
   if (letter?.job_id !== id) throw new PawlError("not_found", nothingToRedrive(id));
@@ -123,7 +123,7 @@ async function detailsOf(id: string, client: Client): Promise<Details> {
   };
 }
 
-/** Page by page, since one may be empty though there are more. */
+/** Iterates over all pages, because a page can be empty even when more follow. */
 async function lastCompleted(id: string, { executions }: Client): Promise<Execution | null> {
   for await (const run of executions.list({ job_id: id, status: "completed", limit: 1 })) return run;
   return null;
@@ -170,7 +170,7 @@ async function redriveAll(
   const refused: AllRedriven["refused"][number][] = [];
   let redriven = 0;
   for await (const jobs of inGroups(found, limits.redrivesMax)) {
-    // (D1)
+    // Pass the execution id, so a newer failure isn't redriven by mistake (D1).
     const named = jobs.map(({ job_id, execution_id: id }) => ({ job_id, ...(id ? { execution_id: id } : {}) }));
     const done = await deadLetters.redriveAll(named).catch((error: unknown) => brokenOff(error, redriven));
     redriven += done.redriven;

@@ -1,5 +1,4 @@
-// Owns: `pawl job export`: the definitions of all jobs, one on each line, as `pawl job import` takes them.
-// - A file has all jobs or is not there: it is written beside its place and moved there when it is whole.
+// `pawl job export`: writes one job definition per line, for `pawl job import`. An output file is written atomically.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";

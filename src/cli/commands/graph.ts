@@ -1,4 +1,4 @@
-// Owns: `pawl job graph`. How a graph looks in a terminal is src/cli/format/graph.ts's business.
+// `pawl job graph`: shows a job's dependency chain.
 
 import type { Command } from "commander";
 import type { Context, GlobalOptions } from "../context.ts";

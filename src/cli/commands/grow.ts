@@ -1,4 +1,4 @@
-// Owns: `pawl cluster grow`, and the line of `pawl cluster status` that shows how many jobs fit.
+// `pawl cluster grow`, and the job capacity line of `pawl cluster status`.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
@@ -20,7 +20,7 @@ export function addGrow(cluster: Command, context: Context): void {
     });
 }
 
-/** "50M", "12.5m" or "50000000". */
+/** Parses a count like "50M", "12.5m" or "50000000". */
 export function jobCountOf(text: string): number {
   const [, millions, whole] = /^(?:(\d+(?:\.\d{1,6})?)M|(\d+))$/i.exec(text.replaceAll("_", "")) ?? [];
   const jobs = millions === undefined ? Number(whole) : Math.round(Number(millions) * 1e6);
@@ -29,7 +29,7 @@ export function jobCountOf(text: string): number {
   throw new PawlError("invalid", `--jobs: expected a number of jobs ${range}, like 50M or 50000000, not ${JSON.stringify(text)}`);
 }
 
-/** Undefined for an older server. Members' room is shown only where it differs from the limit, as it does on the way to growing. */
+/** Returns undefined for an older server. Lists each member's capacity only if one of them differs from the cluster's limit. */
 export function jobsLine({ jobs, jobs_max: most, members }: Cluster): string | undefined {
   if (jobs === undefined || most === undefined) return undefined;
   const rooms = members.flatMap(({ id, job_capacity: room }) => (typeof room === "number" ? [{ id, room }] : []));

@@ -1,4 +1,4 @@
-// Owns: `pawl health`: what /readyz and /livez of servers say, for scripts and containers. It needs no token.
+// `pawl health`: checks /readyz or /livez on each server, for scripts and containers. It needs no token.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
@@ -41,7 +41,6 @@ async function health(options: Options, { io, out }: Context): Promise<void> {
   else for (const server of servers) out.line(`${server} is ${word}`);
 }
 
-/** Undefined when all is well. */
 async function troubleOf(transport: Transport, server: string, path: string): Promise<string | undefined> {
   try {
     const { status, body } = await transport.send({ server, method: "GET", path, headers: {} });

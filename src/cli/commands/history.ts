@@ -1,6 +1,6 @@
-// Owns: `pawl job history`: the executions of a job, and behind them those of jobs that had its id before it.
-// (H1) Nothing but the whole history tells whose id it was. A part of it is looked through unasked; if that is not all of it, the way to
-//      the rest is named.
+// `pawl job history`: lists a job's runs, followed by those of deleted jobs with the same id.
+// (H1) Finding the runs of deleted jobs requires scanning the whole history. By default only part of it is scanned, and the output suggests
+//      --earlier for the rest.
 
 import type { Command } from "commander";
 import type { Client, Execution, ExecutionFilter } from "../../client/index.ts";
@@ -40,7 +40,7 @@ async function history(id: string, options: Options, context: Context): Promise<
   context.io.stderr.write(`there may be more runs, from deleted jobs with this id: ${way}\n`);
 }
 
-/** They all lie before those of the job that has the id now. */
+/** Appends the runs of deleted jobs with this id, which are all older than the current job's. */
 async function* withEarlier(
   own: AsyncIterable<Execution>,
   id: string,

@@ -1,4 +1,4 @@
-// Owns: `pawl inbox`: lists and shows the mails that `pawl dev` has caught.
+// `pawl inbox`: lists and shows the emails that `pawl dev` has caught.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";

@@ -1,5 +1,4 @@
-// Owns: `pawl install --from`: installs a machine's folder, starts the service and reports on the cluster. It asks no question, so that it
-// can run over ssh.
+// `pawl install --from`: installs a machine's folder and starts the service. It never prompts, so it works over ssh.
 
 import { PawlError } from "../../base/errors.ts";
 import { readAdminToken } from "../../config/admin-token.ts";
@@ -54,7 +53,7 @@ async function refuseEmptyStart(kind: ManagerKind, folder: MachineFolder): Promi
     const how = `To fetch it from the others, run \`sudo pawl resync --discard --config ${places.settings}${server}\`, then run this again`;
     throw new PawlError("conflict", `${id} has been part of this cluster, but its data is gone. ${how}`);
   }
-  // A sole founder is its own majority. Once machines were added, only the user can tell a lost disk from a first install.
+  // A sole founder could start a new cluster by itself. If machines were added later, only the user knows if this is a lost disk.
   if (cluster.members.length > 1 || servers.length <= 1) return;
   const sentences = [
     `${id} wasn't started: it has no data, and no other machine confirms that it's a member`,
@@ -75,7 +74,7 @@ export function start(kind: ManagerKind, how: "start" | "restart", machine: Mach
   }
 }
 
-/** The node's last refusal, warning or error since systemd last started it. */
+/** Returns the last warning or error that the node logged since systemd started it. */
 export function lastComplaint(kind: ManagerKind, machine: Machine): string | undefined {
   const log =
     machine

@@ -1,5 +1,4 @@
-// Owns: `pawl install --for grafana` and `--for prometheus`: which files they write into the current folder. The files' texts are in
-// src/cli/monitoring. It is loaded only for these two, asks no question, and never overwrites a file.
+// `pawl install --for grafana` and `--for prometheus`: writes monitoring files to the current folder. Never prompts or overwrites.
 
 import { PawlError } from "../../base/errors.ts";
 import { findPlace } from "../connection.ts";
@@ -55,7 +54,7 @@ function forPrometheus(found: ScrapedCluster | undefined): Bundle {
   };
 }
 
-/** Undefined if no cluster is named or known here. One that is named and doesn't answer is an error. */
+/** Returns undefined if no cluster is specified or known on this machine. Throws if there is one but it doesn't respond. */
 async function clusterOf(options: Options, context: Parts): Promise<ScrapedCluster | undefined> {
   const { env } = context.io;
   const isKnown = options.server !== undefined || Boolean(env["PAWL_SERVER"]) || allNearby(env).length > 0 || findLogin(env, undefined);
@@ -71,7 +70,7 @@ async function clusterOf(options: Options, context: Parts): Promise<ScrapedClust
   return { members: members.map(({ id, api }) => ({ id, address: addressOf(api) })), hasTls, ca: hasTls ? certificatesIn(ca) : undefined };
 }
 
-/** The copy is readable by everyone, and a CA file may also hold a private key. */
+/** Extracts only the certificates, because the copy is world-readable and a CA file may also hold a private key. */
 function certificatesIn(pem: string | undefined): string | undefined {
   return pem
     ?.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)

@@ -1,5 +1,4 @@
-// Owns: `pawl worker install`: installs a worker as the service, starts it and waits until it has attached. It asks no question, so that
-// it can run over ssh. install/worker-plan.ts decides what changes.
+// `pawl worker install`: installs and starts a worker service, and waits for it to attach. It never prompts, so it works over ssh.
 
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
@@ -29,7 +28,7 @@ export async function installWorker(
     throw new PawlError("config", "this machine runs neither systemd nor OpenRC; run `pawl worker` with your own supervisor");
   }
   refuseNode(machine);
-  // A token that is merely found, such as a login or the admin token, must not become the service's.
+  // Require an explicit token, so the service never picks up a user's login or the admin token.
   if (options.tokenFile === undefined && tokenVariable(io.env) === undefined) {
     const create = "create one with `pawl token add pool --grant 'worker:run@*' --out worker.token`";
     const hint = machine.has(places.workerToken) ? `the installed token is in ${places.workerToken}` : create;

@@ -1,6 +1,5 @@
-// Owns: `pawl install`: shows by what this machine would run a node from now on, asks, and writes it. What that is: src/cli/install.
-// Also `pawl uninstall`; `pawl install --from` is install-from.ts.
-// (S1) Nothing is changed before a yes, typed or given as --yes.
+// `pawl install` and `pawl uninstall`: shows the plan for this machine's service, asks for confirmation and applies it.
+// (S1) Nothing changes until the user confirms or passes --yes.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
@@ -92,7 +91,7 @@ function tell({ form, steps, left }: Plan, { out }: Pick<Context, "out">): void 
   for (const { what } of steps) out.line(`  - ${what}`);
 }
 
-/** (S1) */
+/** Throws unless the user confirms, and is root if the plan needs it (S1). */
 async function allowed(
   { needsRoot }: Pick<Plan, "needsRoot">,
   { yes }: InstallOptions,

@@ -1,5 +1,4 @@
-// `pawl job trigger`, `pause`, `resume`, `redrive` and `rm`, for the jobs that are named or for all that match a filter.
-// Named jobs are handled in order. A refusal that concerns one job doesn't stop the rest; any other failure does.
+// Commands that act on named or filtered jobs. Named jobs are handled in order, and only an error that isn't job-specific stops the rest.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
@@ -84,7 +83,7 @@ async function changeNamed(action: BulkAction, named: readonly string[], options
   if (!options.json) context.io.stderr.write(`${plain(summary(action, ids, results.length, failures))}\n`);
 }
 
-/** "triggered 1 of 4 jobs; failed: b; unknown: c; not attempted: d". */
+/** Returns a line like "triggered 1 of 4 jobs; failed: b; unknown: c; not attempted: d". */
 function summary(action: BulkAction, ids: readonly string[], tried: number, failures: readonly Failure[]): string {
   const idsOf = (outcome: string): string[] => failures.filter(({ error }) => error.outcome === outcome).map(({ id }) => id);
   const lists = Object.entries({ failed: idsOf("rejected"), unknown: idsOf("unknown"), "not attempted": ids.slice(tried) });

@@ -1,5 +1,6 @@
-// Owns: `pawl job add` and `pawl job update`. What a body is made from is src/cli/jobbody.ts.
-// (D1) A change is made from the job as it is. Was somebody quicker, it is made anew from that; who brought a revision in --file is told.
+// `pawl job add` and `pawl job update`.
+// (D1) An update is based on the current job, and is rebuilt after a conflict. If --file specifies a revision, the conflict is reported
+//      instead.
 
 import type { Command } from "commander";
 import { typeable } from "../../base/values.ts";
@@ -88,7 +89,7 @@ async function update(id: string, words: readonly string[], flags: Flags, contex
 
 function checkWork({ type }: Flags, body: Partial<NewJob>): void {
   const needsPayload = type === undefined || ["shell", "http", "container"].includes(type);
-  // The same codes as the server's, so the exit codes are the same too.
+  // Use the server's error codes, so the exit codes match.
   if (body.payload === undefined && needsPayload) throw new PawlError(type === undefined ? "invalid" : "unprocessable", NO_WORK);
   if (body.job_type === undefined) throw new PawlError("invalid", "--payload needs --type, which says what kind of job it is for");
 }
@@ -100,7 +101,7 @@ function warnOfShellSyntax(id: string, [first = "", ...others]: readonly string[
   io.stderr.write(`${plain(`warning: no shell runs this command, so all of it is taken as a program's name. To use a shell: ${fix}`)}\n`);
 }
 
-/** (D1) */
+/** Sends the update, rereading the job and retrying on conflict (D1). */
 async function changed(client: Client, id: string, typed: Typed): Promise<object> {
   for (let tries = 1; ; tries++) {
     const job = needsJob(typed) ? await client.jobs.get(id) : undefined;
@@ -125,7 +126,6 @@ async function whole(input: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   return Buffer.concat(pieces);
 }
 
-/** The flags that submitting and changing share. */
 function withBody(command: Command, isNewJob: boolean): Command {
   command
     .option("--file <file>", "read the job from JSON, as `pawl job get --json` prints it; - for standard input")

@@ -1,4 +1,4 @@
-// Owns: `pawl licenses`: whose work is in this program, and on what terms.
+// `pawl licenses`: prints the licenses of Pawl and its bundled dependencies.
 
 import type { Command } from "commander";
 import { packed, readOwn } from "../../base/packed.ts";

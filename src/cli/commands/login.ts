@@ -1,4 +1,4 @@
-// Owns: `pawl login`, `pawl logout`, `pawl whoami` and `pawl password`. A password is never an argument: others would see it.
+// `pawl login`, `logout`, `whoami` and `password`. Passwords are never passed as arguments, where other users could see them.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
@@ -70,7 +70,7 @@ export function addLogin(program: Command, context: Context): void {
     });
 }
 
-/** An older server doesn't know this route, and asks for a token. */
+/** An older server lacks this route and responds with "unauthorized", which counts as no. */
 async function offersCompany(calls: Client["companyLogin"]): Promise<boolean> {
   try {
     return (await calls.offer()).enabled;
@@ -126,7 +126,7 @@ async function secretLine(context: Context, question: string): Promise<string> {
   return (await typedHidden(context.io, question)) ?? (await pipedLines(context))[0] ?? "";
 }
 
-/** A pipe can be read only once. */
+/** Reads all lines at once, because a pipe can be read only once. */
 async function pipedLines({ io }: Context): Promise<string[]> {
   const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
   let text = "";

@@ -1,4 +1,4 @@
-// `pawl job logs` and `pawl execution logs`: the output of a run, each stream to where the job wrote it.
+// `pawl job logs` and `pawl execution logs`: prints a run's output, keeping stdout and stderr separate.
 
 import type { Command } from "commander";
 import { typeable } from "../../base/values.ts";
@@ -13,7 +13,7 @@ type Options = GlobalOptions & { readonly follow?: boolean };
 type Run = Execution & { readonly execution_id: string };
 
 const ESCAPE = "\u001b";
-/** Ends any colour that the output turned on. */
+/** Resets any color that the job's output left on. */
 const NO_COLOUR = `${ESCAPE}[0m`;
 const FOLLOW = ["-f, --follow", "keep printing until the run ends"] as const;
 
@@ -65,7 +65,7 @@ async function jobLogs(id: string, options: Options, context: Context): Promise<
   });
 }
 
-/** `pawl job trigger` prints a run's id, so people paste that one too. If there is no such run either, the job's error stands. */
+/** Tries the id as a run id, since people paste the one that `pawl job trigger` prints. Rethrows the job's error if that fails. */
 async function runNamed(id: string, { executions }: Client, error: unknown): Promise<Run> {
   if (!(error instanceof PawlError) || error.code !== "not_found") throw error;
   const run = await executions.get(id).catch(() => Promise.reject(error));
@@ -93,7 +93,7 @@ function canRun({ status }: Job): boolean {
   return ["scheduled", "waiting", "queued", "running"].includes(status);
 }
 
-/** Missed and skipped runs have no output. Neither has a queued one yet, so it's only followed if nothing is running. */
+/** Ignores missed and skipped runs, which have no output. A queued run is followed only if nothing is running. */
 async function newestRun(id: string, { executions }: Client, isFollowed: boolean): Promise<Run | undefined> {
   let queued: Run | undefined;
   let looked = 0;

@@ -1,4 +1,4 @@
-// Owns: `pawl namespace`.
+// `pawl namespace`: lists namespaces and sets their job limits.
 
 import type { Command } from "commander";
 import type { Context, GlobalOptions } from "../context.ts";

@@ -1,6 +1,5 @@
-// Owns: what is done to many jobs at once: `pawl job pause --select team=a` and its like, which show how far it is until it is over, and
-// `pawl operation`, for who comes back to one later.
-// (B1) The cluster goes on by itself: who presses Ctrl-C ends the showing, not the work, and is told how to do either.
+// Bulk commands such as `pawl job pause --select team=a`, which show their progress, and `pawl operation`, which checks on them later.
+// (B1) Operations run on the cluster. Ctrl-C stops only the progress display, and prints how to check on or cancel the operation.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
@@ -34,7 +33,7 @@ export type ManyOptions = GlobalOptions & {
   readonly dependants?: boolean;
 };
 
-/** A backfill ends when its last run is created. */
+/** A backfill ends when its last run is created, so the results must be checked separately. */
 export const BACKFILL_RESULTS =
   "check the results with `pawl job history`. A regular run that is due while one of these is in progress may be skipped";
 
@@ -47,7 +46,6 @@ export const pastTense: Readonly<Record<Operation["action"], string>> = {
   backfill: "added",
 };
 
-/** A command for one job, or for all that are selected. */
 export function takesMany(command: Command): Command {
   const found = command.name() === "rm" ? "contain this as one text; check with --dry-run" : "`pawl job ls --search` finds";
   return command
@@ -72,7 +70,7 @@ function selectionOf({ select, namespace, prefix, search, status, queue, type, l
   return Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
 }
 
-/** Whether many are meant; refuses what says neither, or both. */
+/** True if the command selects jobs by filter rather than by name. Throws if it does neither or both. */
 export function isOfMany([jobId]: readonly string[], options: ManyOptions): boolean {
   const isSelected = options.all === true || Object.keys(selectionOf(options)).length > 0;
   if (jobId === undefined && !isSelected) throw new PawlError("invalid", "name the jobs, or use --select label=value or --all");
@@ -96,7 +94,7 @@ export async function changeMany(action: BulkAction, options: ManyOptions, conte
   await follow(await client.operations.begin(asked), client, options, context);
 }
 
-/** Shows how far it is until it is over (B1). */
+/** Shows the operation's progress until it ends or the user presses Ctrl-C (B1). */
 export async function follow(begun: Operation, client: Client, options: GlobalOptions, context: Context): Promise<void> {
   const { io, onSignal, exitNow } = context;
   const { operation_id: id, action } = begun;

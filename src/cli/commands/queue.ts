@@ -1,4 +1,4 @@
-// Owns: `pawl queue`.
+// `pawl queue`: lists, configures and pauses queues.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
@@ -96,6 +96,6 @@ function rateOf(rate: string | undefined, burst: string | undefined): QueueChang
   if (count === undefined || time === undefined) {
     throw new PawlError("invalid", `--rate: expected a count and a duration, like 100/1m, got ${JSON.stringify(rate)}`);
   }
-  // "100/m" is one minute.
+  // "100/m" is short for "100/1m".
   return { count: Number(count), per: isoOfTyped(/^\d|^[Pp]/.test(time) ? time : `1${time}`, "--rate"), ...more };
 }

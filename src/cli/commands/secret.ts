@@ -1,4 +1,4 @@
-// Owns: `pawl secret`. A value is never an argument: those are in the shell's history, and every user of the machine sees them.
+// `pawl secret`. Values are never passed as arguments, which end up in the shell history and are visible to other users.
 
 import { randomBytes } from "node:crypto";
 import type { Command } from "commander";
@@ -29,7 +29,7 @@ export function addSecret(program: Command, context: Context): void {
     .option("--namespace <name>", `the namespace whose jobs can use it; ${USUAL}`)
     .option("--generate", "generate a secret for signing requests, and print it once")
     .addHelpText("after", examples)
-    // Refused here, since a refusal of the parser would show it.
+    // Reject extra arguments ourselves, because the parser's error would print the secret.
     .allowExcessArguments()
     .action(async (name: string, _: unknown, command: Command) => {
       if (command.args.length > 1) {

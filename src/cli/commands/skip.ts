@@ -1,4 +1,4 @@
-// `pawl job skip`: leaves out one upcoming run of a job, or undoes that.
+// `pawl job skip`: skips one upcoming run of a job, or undoes a skip.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";

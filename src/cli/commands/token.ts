@@ -1,4 +1,4 @@
-// Owns: `pawl token`: tokens of programs, and one's own. A new one goes into a private file, or alone to stdout.
+// `pawl token`: manages service and personal tokens. A new token is written to a private file, or by itself to stdout.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
@@ -76,7 +76,7 @@ async function add(name: string, options: Making, context: Context): Promise<voi
   out.line(made.token ?? "");
 }
 
-/** A token that could not be saved is deleted again. */
+/** Revokes the token if it can't be saved. */
 async function makeInto(file: string, client: Client, wanted: NewAccessToken): Promise<MadeToken> {
   let made: MadeToken | undefined;
   try {
@@ -91,7 +91,7 @@ async function makeInto(file: string, client: Client, wanted: NewAccessToken): P
   }
 }
 
-/** One whose answer was lost is of no use to anybody: it goes, and another one is made. */
+/** If the response with the token was lost, the token is unusable, so this revokes it and creates another. */
 async function make({ tokens }: Client, wanted: NewAccessToken): Promise<MadeToken> {
   const made = await tokens.add(wanted);
   if (made.token !== null) return made;

@@ -1,4 +1,4 @@
-// Owns: `pawl top` and `pawl forecast`: how things stand, and what is coming.
+// `pawl top` and `pawl forecast`: live cluster statistics and upcoming load.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
@@ -88,7 +88,7 @@ function toldOf({ job_id, count }: Forecast["busiest"][number]["jobs"][number]):
   return count === 1 ? plain(job_id) : `${plain(job_id)} and ${count - 1} with the same schedule`;
 }
 
-/** Sums by hour, like "2026-12-24 09". */
+/** Sums the counts by hour, with keys like "2026-12-24 09". */
 function hourly({ steps }: Forecast): Map<string, number> {
   const sums = new Map<string, number>();
   for (const { at, count } of steps) {

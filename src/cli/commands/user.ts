@@ -1,4 +1,4 @@
-// Owns: `pawl user`: who may log in, and what each may do.
+// `pawl user`: manages users and their grants.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
@@ -11,12 +11,11 @@ type Granting = GlobalOptions & { readonly grant?: readonly string[]; readonly r
 
 export const GRANT = "a role (viewer, submitter, operator, admin) or permission, like viewer@* or jobs:write@shop; repeatable";
 
-/** An option that may be given again. */
 export function collected(value: string, before: readonly string[] = []): readonly string[] {
   return [...before, ...value.split(",").map((each) => each.trim())];
 }
 
-/** `none` takes it back. */
+/** Returns null for `none`, which removes the limit. */
 export function rateOf(text: string | undefined): number | null | undefined {
   if (text === undefined || text === "none") return text === undefined ? undefined : null;
   if (/^[1-9]\d{0,5}$/.test(text)) return Number(text);

@@ -1,4 +1,4 @@
-// Owns: `pawl job why`: why a job did or did not run. What the cause is, the server says.
+// `pawl job why`: prints the server's explanation of why a job did or didn't run.
 
 import type { Command } from "commander";
 import type { Context, GlobalOptions } from "../context.ts";

@@ -1,7 +1,7 @@
-// Owns: `pawl worker`: a worker that is no member, for as long as its process lives. What it does is src/workernode.ts's.
-// (W1) The first SIGTERM or SIGINT leaves in order; the second ends at once.
-// (W2) A worker that joins your own `pawl dev` (dev/attached.ts) may do what its nodes may, and stops with it: whatever listens on those
-//      ports next must not get that trust.
+// `pawl worker`: runs a remote worker in the foreground.
+// (W1) The first SIGTERM or SIGINT shuts down gracefully, and the second exits immediately.
+// (W2) A worker that joins your own `pawl dev` gets the same permissions as its nodes. It stops when `pawl dev` does, so the next process
+//      on those ports doesn't inherit that trust.
 
 import { writeFileSync } from "node:fs";
 import type { Command } from "commander";
@@ -118,7 +118,7 @@ async function work(given: Given, context: Context): Promise<void> {
   const logger = pino({ base: null }, log.stream);
   context.outliveOutput?.();
   const { servers, token, ca } = connection;
-  // Next to a `pawl dev` the token is never read again, since the file could then hold that of another cluster (W2).
+  // With `pawl dev`, never reread the token file, because it could later hold another cluster's token (W2).
   const worker = await startWorker({ ...own, ...(nodes ? likeNodes(nodes, given) : { tokenFile }), servers, token, ca, logger });
   // `pawl worker install` waits for this file. A worker that never attaches reports why in `ended`.
   if (io.env["RUNTIME_DIRECTORY"] === places.runtime) worker.attached.then(() => writeFileSync(places.attached, "")).catch(() => undefined);
@@ -128,7 +128,7 @@ async function work(given: Given, context: Context): Promise<void> {
       dev &&
       whenGone(dev, io.system, () => {
         logger.info("`pawl dev` has stopped");
-        // There is nobody left to report to.
+        // Skip the graceful shutdown, since there is no cluster left to report to.
         worker.abandon();
         resolve({ unsettled: 0 });
       }),
@@ -145,7 +145,7 @@ async function work(given: Given, context: Context): Promise<void> {
   else context.exit(code);
 }
 
-/** What the nodes may do, wherever no flag or environment variable says otherwise (W2). */
+/** Copies the dev nodes' permissions, unless a flag or environment variable overrides them (W2). */
 function likeNodes({ shell, container, http, inbox }: Config, given: Given): Partial<WorkerOptions> & Pick<Config, "inbox"> {
   const mounts = given.containerMounts === undefined ? container?.mounts : listed(given.containerMounts);
   return {
@@ -167,7 +167,7 @@ function codeOf({ error, unsettled }: WorkerEnd, context: Context): (typeof exit
   return exitCodeOf(failure);
 }
 
-/** A flag comes before its variable. */
+/** Fills in options from environment variables. Flags take precedence. */
 function withVariables(given: Given, { env, stderr }: Context["io"]): Given {
   const names = [
     "name",

@@ -1,5 +1,4 @@
-// Lets commands find an imported cron job by the id that an earlier release gave it: `cron-6edcc5` for today's `backup-6edcc5`.
-// A job that really has the given id always wins, and an id that fits several jobs finds none.
+// Resolves the legacy ids of imported cron jobs (`cron-6edcc5` for `backup-6edcc5`). Exact matches win, and ambiguous ids match nothing.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
@@ -46,13 +45,13 @@ async function jobFormerlyNamed(id: string, hash: string, { jobs }: Client): Pro
     }
     return found.length === 1 ? found[0] : undefined;
   } catch (error) {
-    // The command itself reports a missing permission or an outage, in its own words.
+    // Leave it to the command itself to report a missing permission or an outage.
     if (error instanceof PawlError) return undefined;
     throw error;
   }
 }
 
-/** With a SHELL of its own, a crontab's command is the shell's last argument. */
+/** If the crontab sets SHELL, the command is the shell's last argument. */
 function commandOf(job: Fields): string {
   const payload = recordIn(job, "payload");
   const command = payload["command"] ?? listIn(payload, "argv").at(-1);

@@ -1,5 +1,4 @@
-// Owns: the clusters that this machine knows without being told: `pawl dev`, those of `pawl cluster init`, nodes of `pawl start`, and the
-// installed service. connection.ts weighs them against flags and logins.
+// Discovers local clusters: those from `pawl dev`, `pawl cluster init` and `pawl start`, and the installed service.
 
 import { accessSync, constants, existsSync, lstatSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -15,10 +14,8 @@ const RUNNING = ["/run/systemd/units/invocation:pawl.service", "/run/openrc/star
 
 export type Nearby = {
   readonly kind: "dev" | "cluster" | "node" | "service";
-  /** How messages name it. */
   readonly title: string;
   readonly servers: readonly string[];
-  /** The URLs of other members, where they are known. */
   readonly members?: readonly string[];
   readonly tokenFile: string;
   readonly caFile?: string | undefined;
@@ -35,7 +32,6 @@ export function allNearby(env: Env): readonly Nearby[] {
   ];
 }
 
-/** One entry for each cluster: the first. */
 export function distinct<T extends Pick<Nearby, "servers" | "members">>(all: readonly T[]): readonly T[] {
   const urlsOf = ({ servers, members = [] }: T): readonly string[] => [...servers, ...members];
   return all.filter((each, at) => !all.slice(0, at).some((before) => urlsOf(before).some((url) => urlsOf(each).includes(url))));
@@ -50,7 +46,7 @@ export function isReadable(file: string): boolean {
   }
 }
 
-/** Found by its settings, so it doesn't matter which version installed it. Settings that a node would refuse count as no service. */
+/** Finds the service through its config file, so any installed version works. An invalid config counts as no service. */
 function service(root: string): readonly Nearby[] {
   const at = (path: string): string => join(root, path);
   if (![places.unit, places.initScript].some((path) => existsSync(at(path)))) return [];

@@ -1,6 +1,6 @@
-// Owns: what reading commands do when the cluster has no majority, and their flag --stale.
-// A script must not take a stale answer for a fresh one. So only --stale makes one end with exit code 0, and without the flag only a
-// terminal gets one. `pawl cluster status` always does: it's the command that explains the outage.
+// Implements --stale, and the fallback to stale reads when the cluster has no majority. Scripts must not mistake stale data for fresh, so
+// without --stale it goes only to a terminal, and the exit code is nonzero. `pawl cluster status` always falls back, because it explains
+// the outage.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
@@ -19,14 +19,14 @@ const readingCommands: ReadonlySet<string> = new Set([
 const NO_MAJORITY = "the cluster has no majority";
 const WHO = "`pawl cluster status` shows the missing nodes";
 
-/** Like "what node-a knew 12 s ago". */
+/** Returns text like "what node-a knew 12 s ago". */
 export function knowledgeText({ node, ageMs }: StaleAnswer): string {
   if (ageMs === null) return `what ${plain(node)} has stored; it hasn't heard from a leader since it started`;
   return `what ${plain(node)} knew ${roughDuration(ageMs)} ago`;
 }
 
 export class StaleAnswers implements StaleReads {
-  /** The oldest that the command has received. */
+  /** The stalest response that the command has received. */
   oldest: StaleAnswer | undefined;
   hasNoMajority = false;
   private readonly io: Io;
@@ -37,7 +37,7 @@ export class StaleAnswers implements StaleReads {
     this.io = io;
   }
 
-  /** Gives the reading commands of a program their flag. */
+  /** Adds --stale to the program's read-only commands. */
   offerIn(program: Command): void {
     for (const group of program.commands) {
       for (const command of group.commands) {
@@ -67,12 +67,12 @@ export class StaleAnswers implements StaleReads {
     if (this.oldest === undefined || (answer.ageMs ?? Infinity) > (this.oldest.ageMs ?? Infinity)) this.oldest = answer;
   }
 
-  /** For a command whose own output and exit code report the outage. */
+  /** Call this if the command's own output and exit code already report the outage. */
   markReported(): void {
     this.isReported = true;
   }
 
-  /** Ends a command that succeeded. Throws no_quorum if it printed a stale answer that nobody asked for. */
+  /** Called after a command succeeds. Throws "no_quorum" if it printed stale data without --stale. */
   finish(): void {
     if (this.isReported || !this.isWanted()) return;
     const known = this.oldest === undefined ? "what one node knows" : knowledgeText(this.oldest);
@@ -80,7 +80,7 @@ export class StaleAnswers implements StaleReads {
     this.io.stderr.write(`warning: this may be out of date: it is ${known}\n`);
   }
 
-  /** A failure in the words of the command line. Without a majority, "not found" is only what one node believes. */
+  /** Rewords an error for the CLI. Without a majority, "not found" reflects only one node's view. */
   explain(error: unknown): unknown {
     if (!(error instanceof PawlError)) return error;
     if (this.isWanted() && error.code === "not_found") {
@@ -90,7 +90,7 @@ export class StaleAnswers implements StaleReads {
     }
     if (error.code !== "no_quorum" || !error.message.startsWith("no majority confirmed")) return error;
     const flag = this.mode === "with_flag" ? ", and --stale shows what one node knows" : "";
-    // A command adds what it has done so far to the end of the message.
+    // Keep any progress note that the command appended to the message.
     const added = error.message.replace(/^no majority confirmed[^;]*(?:; (?:try|ask) again)?/, "");
     return new PawlError(error.code, `${NO_MAJORITY}${added}; ${WHO}${flag}`, { cause: error, outcome: error.outcome });
   }

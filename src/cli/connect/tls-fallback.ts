@@ -1,14 +1,13 @@
-// Owns: servers beyond this machine that were named without a scheme: they are asked over TLS first, and without it only when they speak
-// none, as older versions asked all of them. A wrong certificate is no such case: it is told, and nothing is sent.
-// Also owns the advice for a server that was asked with the wrong scheme, port or certificate authority.
+// For remote servers given without a scheme, tries TLS first, and falls back to plain HTTP (the old default) only if they don't speak TLS.
+// A bad certificate is an error, and nothing is sent. Also explains scheme, port and CA mistakes.
 
 import { TransportError, type Transport } from "../../client/transport.ts";
 
-/** Node's words for an answer that is no TLS. */
+/** Matches Node's errors for a response that isn't TLS. */
 const NO_TLS = /wrong version number|packet length too long|EPROTO|http request/i;
 
 const API_PORT = "use the API port (`api.listen`, usually 7500), not the peer port";
-/** What Node reports after "URL: ", and what to say instead. The first match counts. */
+/** Node's connection errors, each with the advice to show instead. The first match wins. */
 const ADVICE: readonly (readonly [RegExp, string])[] = [
   [/no application protocol|certificate required|does not match the HTTP\/1\.1 protocol/i, `this is not Pawl's API; ${API_PORT}`],
   [
@@ -27,7 +26,7 @@ export function withAdvice(message: string): string {
   });
 }
 
-/** `guessed`: origins whose https was not written by anybody. `warn` is called once for each that speaks no TLS. */
+/** `guessed` lists the origins where https was assumed. `warn` is called once for each that falls back to HTTP. */
 export function clearTextToo(transport: Transport, guessed: readonly string[], warn: (server: string) => void): Transport {
   const clear = new Set<string>();
   const inClear = (server: string): string => server.replace(/^https:/, "http:");
@@ -38,7 +37,7 @@ export function clearTextToo(transport: Transport, guessed: readonly string[], w
       try {
         return await transport.send(request);
       } catch (error) {
-        // There was no connection yet, so nothing was sent.
+        // Retrying is safe, because nothing is sent until the TLS handshake succeeds.
         if (!guessed.includes(server) || !(error instanceof TransportError) || !NO_TLS.test(error.message)) throw error;
         clear.add(server);
         warn(inClear(server));

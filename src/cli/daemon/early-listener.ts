@@ -1,5 +1,5 @@
-// Owns: that a node answers before most of the program is loaded. Only where the API will listen is needed for it.
-// (E1) The command line is read here as far as settings go. What is wrong with it, start.ts says: then there is no door yet.
+// Starts a placeholder server on the API address, so a node responds before most of the program has loaded.
+// (E1) Only the settings flags are parsed here. If they are invalid, no server starts, and start.ts reports the error.
 
 import { openDoor, type Door } from "../../api/http/startup-server.ts";
 import { isLoopback } from "../../base/address.ts";
@@ -7,20 +7,20 @@ import type { PawlError } from "../../base/errors.ts";
 import { loadConfig, type Config } from "../../config/config.ts";
 import type { System } from "../../system.ts";
 
-/** One to take the connection, one to read from it. */
+/** One event loop turn to accept a connection, and one to read from it. */
 const TURNS_OF_AN_ANSWER = 2;
 
-/** Between two parts of what is loaded: those are answered who ask meanwhile. */
+/** Yields to the event loop between loading steps, so pending requests get a response. */
 export async function answerMeanwhile(system: System): Promise<void> {
   for (let turn = 0; turn < TURNS_OF_AN_ANSWER; turn++) await new Promise<void>((resolve) => system.soon(resolve));
 }
 
-/** Only where the API may surely listen as it is set. */
+/** Listens only where it is known to be allowed: on a fixed loopback port without TLS. */
 export async function doorOf({ node, api, tls }: Config, refusal?: PawlError): Promise<Door | undefined> {
   return isLoopback(api.host) && tls === undefined && api.port !== 0 ? openDoor(node.id, api, refusal) : undefined;
 }
 
-/** `args`: of `pawl start` (E1). */
+/** `args` are the arguments of `pawl start`. Errors in them are ignored here (E1). */
 export async function openEarly(args: readonly string[], env: NodeJS.ProcessEnv): Promise<Door | undefined> {
   const { config: file, ...flags } = flagsIn(args);
   if (["check", "help"].some((name) => Object.hasOwn(flags, name))) return undefined;

@@ -1,6 +1,5 @@
-// Owns: what `pawl start` does when the disk fills up completely. LevelDB can't go on after a failed write, so the node fails as it does
-// for any disk error. But this cause can be watched: the process waits for space, and starts the node again from what is on disk.
-// (F1) Nothing of the failed node is used again.
+// LevelDB can't continue after a failed write, so when the disk fills up, `pawl start` waits for free space and restarts the node.
+// (F1) No in-memory state of the failed node is reused.
 
 import type { Door } from "../../api/http/startup-server.ts";
 import { PawlError, messageOf } from "../../base/errors.ts";
@@ -15,23 +14,23 @@ export type RestartParts = {
   readonly system: System;
   readonly freeSpace: () => Promise<FreeSpace>;
   readonly start: (door: Door | undefined) => Promise<Life>;
-  /** Answers callers while there is no node. */
+  /** Starts a placeholder server that responds while the node is down. */
   readonly openDoor: (refusal: PawlError) => Promise<Door | undefined>;
   readonly complain: (error: PawlError) => void;
 };
 
-/** Of the disk's reserve: what must be free for the first start. It doubles with each start that runs out of space. */
+/** The share of the disk reserve that must be free before restarting. It doubles each time a restart runs out of space. */
 const FIRST_SHARE = 1 / 8;
 
-/** Undefined for other failures, and for a disk that shows free space, as under a quota: then there is nothing to wait for. */
+/** Returns undefined for other errors, or if the disk reports free space (as with a quota), since waiting wouldn't help. */
 export async function fullDiskError(error: unknown, freeSpace: RestartParts["freeSpace"]): Promise<PawlError | undefined> {
-  // LevelDB reports only the system's text.
+  // Match on the message, because LevelDB doesn't report the error code.
   if (!/ENOSPC|No space left on device/.test(messageOf(error))) return undefined;
   const shortage = shortageOf(await freeSpace().catch(() => unlimitedSpace), diskReserve);
   return shortage === undefined ? undefined : new PawlError("io", `the data directory's disk is full (${shortage})`, { cause: error });
 }
 
-/** The node, over all the lives that a full disk gives it. */
+/** Wraps the node so that it restarts after each full-disk failure. */
 export function outlastingFullDisks(first: Life, parts: RestartParts): Omit<Life, "discard"> {
   const lives = new Lives(first, parts);
   return {
@@ -56,7 +55,7 @@ class Lives {
     this.parts = parts;
   }
 
-  /** Settles only with a failure that no restart can mend. */
+  /** Settles only on a failure that a restart can't fix. */
   async lastFailure(): Promise<unknown> {
     while (this.current !== undefined) {
       const error = await this.current.failed;
@@ -77,7 +76,7 @@ class Lives {
     const { complain, openDoor, start, freeSpace } = this.parts;
     const refusal = new PawlError("unavailable", `${full.message}. This node restarts automatically when you free some space`);
     complain(refusal);
-    // Callers whose outcome is unknown must hear that.
+    // Give in-flight requests time to report that their outcome is unknown.
     await this.pause(limits.lastAnswersMs);
     failed.abandon();
     await this.discard(failed, full);
@@ -93,7 +92,7 @@ class Lives {
     }
   }
 
-  /** (F1) A node that doesn't let go ends the process after all. */
+  /** Releases the failed node (F1). If that times out, the process exits. */
   private async discard(failed: Life, full: PawlError): Promise<void> {
     await new Promise<void>((resolve, reject) => {
       const timer = this.parts.system.after(limits.stopMaxMs, () => reject(full));

@@ -1,6 +1,4 @@
-// Owns: what process 1 owes to all others, when this program is that, as in a container: taking note of the end of processes whose parent
-// has gone. Node does so only for its own children, and each other one would keep its number for ever. So a shell becomes process 1
-// instead and starts the program again.
+// PID 1 must reap orphans, but Node reaps only its own children. So as PID 1, Pawl replaces itself with a shell that starts it again.
 // (I1) Signals, standard input and the exit code pass through.
 
 import { existsSync } from "node:fs";
@@ -8,7 +6,7 @@ import { ownArguments } from "../../base/packed.ts";
 
 const SHELL = "/bin/sh";
 
-/** The program is "$@". What a shell starts in the background reads nothing unless it is told what. */
+/** Runs "$@" in the background. Stdin is passed through descriptor 3, because background commands otherwise get /dev/null. */
 const SCRIPT = `exec 3<&0
 early=
 for name in TERM INT HUP; do trap "early=$name" $name; done
@@ -27,7 +25,7 @@ export function underShell(program: readonly string[]): readonly string[] {
   return [SHELL, "-c", SCRIPT, "pawl", ...program];
 }
 
-/** Does not return where this is process 1, unless there is no shell, or a Node that cannot be replaced. */
+/** If this process is PID 1, execs a shell and never returns. Does nothing without /bin/sh or process.execve. */
 export function leaveFirstProcess(): void {
   if (process.pid !== 1 || process.execve === undefined || !existsSync(SHELL)) return;
   process.execve(SHELL, underShell([process.execPath, ...ownArguments()]), process.env);

@@ -1,4 +1,4 @@
-// Owns: which signals stop a command that runs until it is told to: `pawl start`, `pawl worker` and `pawl dev`.
+// Signal handling for the long-running commands: `pawl start`, `pawl worker` and `pawl dev`.
 
 import type { Context } from "../context.ts";
 
@@ -14,6 +14,6 @@ export function onStopSignal(context: Context, stop: () => void): void {
   };
   context.onSignal(["SIGTERM", "SIGINT"], ask);
   context.onSignal(harmlessSignals, () => undefined);
-  // A closing terminal sends several, and none of them means "stop at once".
+  // A closing terminal sends several SIGHUPs. Ignore the repeats, which would force an immediate exit.
   if (context.io.stdout.isTTY === true) context.onSignal(["SIGHUP"], () => isStopping || ask());
 }

@@ -1,7 +1,7 @@
-// Owns: what systemd is told of a node that runs as its service: that it serves, that it lives, that it stops. Node has no datagram
-// sockets, so that `systemd-notify` sends it, which comes with each systemd: 15 ms of processor time, every 40 s with our unit.
-// (D1) Nothing is done unless systemd asks for it, by NOTIFY_SOCKET.
-// (D2) The node lives only while its core thread answers, and this thread has turns: else systemd starts it anew.
+// Sends ready, watchdog and stopping notifications to systemd. Node has no Unix datagram sockets, so this runs `systemd-notify`, which
+// costs 15 ms of CPU time every 40 s with our unit.
+// (D1) Does nothing unless NOTIFY_SOCKET is set.
+// (D2) Watchdog pings are sent only while both the core and main threads are responsive. Otherwise systemd restarts the node.
 
 import { execFile } from "node:child_process";
 import { PawlError } from "../../base/errors.ts";
@@ -10,13 +10,12 @@ import { serviceLimits } from "../../limits/services.ts";
 import type { Timer } from "../../system.ts";
 import type { Context } from "../context.ts";
 
-/** What is used of a node. */
 type Served = { readonly apiAddress: string; isAnswering(): boolean; stop(): Promise<void> };
 
-/** WATCHDOG=1 is said three times before systemd loses patience. */
+/** Number of WATCHDOG=1 pings per watchdog timeout. */
 const BEATS = 3;
 
-/** The node, which tells systemd from now on how it is. */
+/** Reports the node as ready, and wraps it to keep systemd informed of its status. */
 export function toldToSystemd<T extends Served>(node: T, { io: { env, system }, complain }: Pick<Context, "io" | "complain">): T {
   const { NOTIFY_SOCKET: socket, PATH: path, WATCHDOG_USEC: patience } = env;
   if (!socket) return node;

@@ -1,6 +1,6 @@
-// Owns: recognizing that a command is connected to your own `pawl dev`, and noticing when that ends.
-// (B1) A connection counts only if it has both the servers and the admin token of a running `pawl dev`. Any cluster can end up on one of
-//      its ports, but no other cluster accepts its token.
+// Detects whether a command is connected to the user's own `pawl dev`, and when that process exits.
+// (B1) Both the servers and the admin token must match a running `pawl dev`. Another cluster could be using its ports, but wouldn't accept
+//      its token.
 
 import { dirname } from "node:path";
 import { PawlError } from "../../base/errors.ts";
@@ -14,14 +14,14 @@ type Env = Readonly<Record<string, string | undefined>>;
 
 export type RunningDev = { readonly pid: number; readonly folder: string };
 
-/** (B1) */
+/** Returns the running `pawl dev` that matches these servers and this token (B1). */
 export function devBehind({ servers, token }: Pick<Connection, "servers" | "token">, env: Env): RunningDev | undefined {
   const note = readDevNotes(env).find((each) => servers.every((server) => each.servers.includes(server)));
   if (note === undefined) return undefined;
   try {
     return tokenInFile(note.tokenFile) === token ? { pid: note.pid, folder: dirname(note.tokenFile) } : undefined;
   } catch (error) {
-    // Its folder was just removed.
+    // The dev cluster's folder was just removed.
     if (error instanceof PawlError) return undefined;
     throw error;
   }

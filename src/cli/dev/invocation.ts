@@ -1,4 +1,4 @@
-// Owns: what to type in another terminal to run this program, and how to get `pawl` onto the PATH if it isn't there.
+// Works out the command that runs Pawl from another terminal, and how to put `pawl` on the PATH if it isn't there.
 
 import { accessSync, constants, existsSync, statSync } from "node:fs";
 import { delimiter, join, relative, resolve } from "node:path";
@@ -9,7 +9,7 @@ import { packed } from "../../base/packed.ts";
 export type OwnCommand = {
   /** "pawl", or a path such as "bin/pawl". */
   readonly command: string;
-  /** The command that installs it. Undefined if it is installed, or is a dependency of some project. */
+  /** The command that installs Pawl. Undefined if it is already installed, or is a project dependency. */
   readonly install: string | undefined;
 };
 

@@ -1,5 +1,4 @@
-// Owns: commands that name a file in the current folder, like `./hello.sh`. A node starts commands in its temporary folder, where that
-// file isn't. `pawl dev` shares this machine, so its job gets the current folder; for any other cluster there is only a warning.
+// Nodes can't find `./hello.sh` from their temporary folder. `pawl dev` runs such jobs in the current folder; otherwise the CLI warns.
 
 import { statSync } from "node:fs";
 import { isAbsolute } from "node:path";
@@ -10,7 +9,7 @@ import { recordOf } from "../flags/payload.ts";
 import { plain } from "../output.ts";
 import { devBehind } from "./attached.ts";
 
-/** `words` is the command as it was typed after `--`. `note` is for the user, once the job was accepted. */
+/** `words` is the command typed after `--`. Show the returned `note` once the job is accepted. */
 export function withLocalFiles(
   job: NewJob,
   words: readonly string[],

@@ -1,6 +1,6 @@
-// Owns: which ports the nodes of `pawl dev` get: 7500 and up if they are free, else 7510 and up, and so on, else any.
-// (P1) Nodes take a moment to bind their ports. So that two `pawl dev` never pick the same range meanwhile, each holds the last port of
-//      its range for as long as it runs.
+// Picks ports for `pawl dev`: 7500 and up if they are free, then 7510 and up, and so on, and finally any free ports.
+// (P1) Nodes take a moment to bind their ports. To keep two instances from picking the same range, each holds the last port of its range
+//      for as long as it runs.
 
 import { createServer, type AddressInfo, type Server } from "node:net";
 import { PawlError, messageOf } from "../../base/errors.ts";
@@ -8,14 +8,14 @@ import { PawlError, messageOf } from "../../base/errors.ts";
 export type Ports = { readonly api: number; readonly peer: number };
 export type ChosenPorts = {
   readonly ports: readonly Ports[];
-  /** The API ports that it would have used, if one of them was taken. */
+  /** The preferred API ports. Set only if one of them was in use. */
   readonly taken: readonly number[] | undefined;
-  /** Lets another `pawl dev` have the range (P1). */
+  /** Frees the range for another `pawl dev` (P1). */
   release(): Promise<void>;
 };
 export type PortWishes = {
   readonly nodes: number;
-  /** The first API port; no other will do. */
+  /** Requires this as the first API port, with no fallback. */
   readonly port?: number | undefined;
   /** The ports of the last run on the same data. */
   readonly before?: readonly Ports[] | undefined;
@@ -27,17 +27,17 @@ const RANGE_SIZE = 10;
 const RANGES = Array.from({ length: 10 }, (_, at) => 7_500 + RANGE_SIZE * at);
 const ANY = 0;
 
-/** Throws PawlError("config") if a port that can't be replaced is taken. */
+/** Throws a "config" error if a required port is in use. */
 export async function choosePorts({ nodes, port, before, ranges = RANGES }: PortWishes): Promise<ChosenPorts> {
   const from = (first: number): number[] => Array.from({ length: nodes }, (_, at) => (first === ANY ? ANY : first + at));
-  // Data that was moved to a later range comes back to the first one. Ports outside the ranges may be known to somebody's scripts.
+  // Reuse previous ports only if they were custom, since scripts may rely on them. Otherwise start from the first range.
   const kept = before === undefined || ranges.includes(before[0]?.api ?? ANY) ? [] : [before.map(({ api }) => api)];
   const usual = [...kept, ...ranges.map(from), from(ANY)];
   const candidates = port === undefined ? usual : [from(port)];
   let failure: unknown;
   for (const wanted of candidates) {
     const [first = ANY] = wanted;
-    // The claim comes first: to probe a range that is claimed could take a port just when its node wants it.
+    // Claim the range before probing it, or the probe could hold a port just as another instance's node tries to bind it.
     const claims = port === undefined && ranges.includes(first) ? [first + RANGE_SIZE - 1] : [];
     const held = await listenOnAll([...claims, ...wanted]).catch((error: unknown) => {
       failure = error;
@@ -56,7 +56,7 @@ export async function choosePorts({ nodes, port, before, ranges = RANGES }: Port
   throw new PawlError("config", `--port: ${messageOf(failure)}; choose another one`, { cause: failure });
 }
 
-/** All or none. They are held together so that no two are the same. */
+/** Binds all the ports or none. Holding them at the same time guarantees that they are distinct. */
 async function listenOnAll(ports: readonly number[]): Promise<Server[]> {
   const servers: Server[] = [];
   try {

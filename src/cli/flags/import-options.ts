@@ -1,4 +1,4 @@
-// The options that say how files of other tools are read. `pawl job import` and `pawl apply` share them.
+// The options for reading other tools' files, shared by `pawl job import` and `pawl apply`.
 
 import { Command, Option } from "commander";
 import { collect, labelList } from "./job-fields.ts";
@@ -41,7 +41,7 @@ export function addReadingOptions(command: Command): Command {
     .option("--prefix <text>", "prefix for job ids, to keep several machines' crontabs apart");
 }
 
-/** The options as they were typed. */
+/** Converts the options back to command-line arguments. */
 export function readingWords(flags: ReadingFlags): string[] {
   return addReadingOptions(new Command()).options.flatMap((option) => {
     const value = flags[option.attributeName() as keyof ReadingFlags];

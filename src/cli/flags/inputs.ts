@@ -1,4 +1,4 @@
-// The values of --input and --set. Unlike a label's, an input's value keeps its spaces.
+// Parses --input and --set. Unlike label values, input values aren't trimmed.
 
 import { PawlError } from "../../base/errors.ts";
 import type { InputValues } from "../../definition/inputs.ts";

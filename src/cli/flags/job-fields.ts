@@ -1,4 +1,4 @@
-// The flags of a job's fields, made from the rows of definition/fields.ts: their help, and their values as the API takes them.
+// Generates job flags and their help from the table in definition/fields.ts, and converts their values for the API.
 
 import { Option } from "commander";
 import { PawlError } from "../../base/errors.ts";
@@ -16,12 +16,11 @@ const hints: Readonly<Partial<Record<FieldKind, string>>> = {
   inputs: "; can be repeated",
 };
 
-/** For an option that may be given several times. */
 export function collect(value: string, before: readonly string[] = []): readonly string[] {
   return [...before, value];
 }
 
-/** Splits "a=1,b=2", but not a comma within a value. */
+/** Splits "a=1,b=2" into pairs, but keeps commas inside a value. */
 export function labelList(value: string, before: readonly string[] = []): readonly string[] {
   return [...before, ...value.split(/,(?=[^,=]+=)/)];
 }
@@ -68,7 +67,7 @@ export function numberOf(text: string | undefined, flag: string, form = /^\d{1,9
   throw new PawlError("invalid", `${flag}: expected a number, got ${JSON.stringify(text)}`);
 }
 
-/** MiB, or like 2g, as containers take it. */
+/** Parses a number of MiB, or a Docker-style size like 2g. */
 function mebibytesOf(text: string, flag: string): number {
   const [, count, unit = "m"] = /^(\d{1,9})([mg])?(?:i?b)?$/i.exec(text) ?? [];
   if (count === undefined) throw new PawlError("invalid", `${flag}: expected MiB like 512, or 2g, got ${JSON.stringify(text)}`);

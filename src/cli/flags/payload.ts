@@ -1,6 +1,5 @@
-// Owns: what a job runs, as typed: a payload, the parts of an http call, or those of a command, be it in a container. What a payload may
-// hold is checked by the server.
-// (W1) A part changes only itself: the rest of a call or of a command is as in --file, or as the job has it.
+// Builds a job's type and payload from --payload, the HTTP flags, or a shell or container command. The server validates the result.
+// (W1) Each flag changes only its own field. The rest of the payload comes from --file or the existing job.
 
 import { isObject } from "../../base/values.ts";
 import { parseText } from "../../api/json.ts";
@@ -8,7 +7,7 @@ import { PawlError } from "../../base/errors.ts";
 import { NAMESPACE } from "../../definition/fields.ts";
 
 export type JobBody = Readonly<Record<string, unknown>>;
-/** The text of a file, "-" for standard input. */
+/** Reads a file, or standard input for "-". */
 export type ReadText = (file: string) => Promise<string>;
 
 export type WorkFlags = {
@@ -25,9 +24,9 @@ export type WorkFlags = {
 export type Work = {
   readonly type: string | undefined;
   readonly payload: unknown;
-  /** Undefined when no part of a call was named. */
+  /** Undefined if no HTTP flag was given. */
   readonly call: JobBody | undefined;
-  /** The same of a command. */
+  /** Undefined if no command, --image or --stdin was given. */
   readonly command: JobBody | undefined;
 };
 
@@ -53,12 +52,12 @@ export async function workOf(flags: WorkFlags, argv: readonly string[], read: Re
   return { type, payload: value, call: isCall ? call : undefined, command: isCommand ? command : undefined };
 }
 
-/** "@name" is what the file has, as curl takes it; "@-" is standard input. */
+/** As in curl, "@name" reads a file and "@-" reads standard input. */
 async function textOrFile(text: string, read: ReadText): Promise<string> {
   return text.startsWith("@") ? read(text.slice(1)) : text;
 }
 
-/** Type and payload of the job, where they were named; `present`: what the job or the file has (W1). */
+/** Merges the type and payload flags over `present`, which is the existing job or the --file contents (W1). */
 export function workOver({ type, payload, call, command }: Work, present: JobBody): JobBody {
   if (payload !== undefined) return defined({ job_type: type, payload });
   const own = type === undefined || type === present["job_type"] ? recordOf(present["payload"]) : {};
@@ -90,18 +89,18 @@ function callOver(type: string | undefined, call: JobBody, own: JobBody, present
   return defined({ job_type: typeOf(type, isCall, presentType, "http"), payload });
 }
 
-/** Undefined where the job keeps the type that it has. */
+/** Returns undefined if the job keeps its current type. */
 function typeOf(named: string | undefined, isKept: boolean, present: unknown, usual: string): string | undefined {
   return named ?? (isKept && present !== undefined ? undefined : usual);
 }
 
-/** Names of headers are the same in capitals and small letters. */
+/** Merges headers, matching their names case-insensitively. */
 function headersOver(named: JobBody, present: JobBody): JobBody {
   const names = new Set(Object.keys(named).map((name) => name.toLowerCase()));
   return { ...Object.fromEntries(Object.entries(present).filter(([name]) => !names.has(name.toLowerCase()))), ...named };
 }
 
-/** {"a": "b"} of ["a=b"]. */
+/** Parses ["a=b"] into {"a": "b"}. */
 export function pairs(texts: readonly string[], separator: string, what: string): Record<string, string> {
   return Object.fromEntries(
     texts.map((text) => {
@@ -112,7 +111,6 @@ export function pairs(texts: readonly string[], separator: string, what: string)
   );
 }
 
-/** The fields of an object; none of anything else. */
 export function recordOf(value: unknown): JobBody {
   return isObject(value) ? { ...value } : {};
 }

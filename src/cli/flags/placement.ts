@@ -1,4 +1,4 @@
-// Where a job runs, at the command line: `--node` as the tag node:NAME, and what is shown of a job that runs on every node.
+// Converts `--node` to the tag node:NAME, and formats the CLI's output for jobs that run on every node.
 
 import { PawlError } from "../../base/errors.ts";
 import type { JobCopies } from "../../client/copies.ts";
@@ -8,7 +8,7 @@ import { nodeTag } from "../../definition/copies.ts";
 import { recordOf, type JobBody } from "./payload.ts";
 import { plain } from "../output.ts";
 
-/** Adds the nodes that were typed to the fields that other flags made. Several nodes mean any of them. */
+/** Adds the --node values to the job's placement. With several nodes, the job can run on any of them. */
 export function withNodes(fields: JobBody, typed: readonly string[] | undefined): JobBody {
   if (typed === undefined) return fields;
   const nodes = [...new Set(typed.flatMap((text) => text.split(",")).map((name) => name.trim()))];
@@ -19,7 +19,7 @@ export function withNodes(fields: JobBody, typed: readonly string[] | undefined)
   return { ...fields, placement: { tags: [...tags, ...nodes.map(nodeTag)], mode: nodes.length > 1 ? "any" : "all" } };
 }
 
-/** For `pawl job get`: the sum, then a row for each node. */
+/** Rows for `pawl job get`: a summary, then one row per node. */
 export function copyRows({ text, nodes = [] }: JobCopies): string[][] {
   const each = nodes.map(({ job_id: id, status, reason, warning }) => {
     return ["", plain(`${id} ${reason ? `has no room: ${reason}` : status}${warning ? ` with a warning: ${warning}` : ""}`)];
@@ -27,7 +27,7 @@ export function copyRows({ text, nodes = [] }: JobCopies): string[][] {
   return [["copies", plain(text)], ...each];
 }
 
-/** Where the runs of a job that runs on every node are; undefined for other jobs. */
+/** Returns a hint that an every-node job's runs belong to its copies, or undefined for other jobs. */
 export function runsAreOnNodes({ job_id: id, copies }: Job, verb: "history" | "logs"): string | undefined {
   if (copies === undefined) return undefined;
   const copy = copies.nodes?.find(({ status }) => status === "failed") ?? copies.nodes?.[0];
@@ -35,13 +35,13 @@ export function runsAreOnNodes({ job_id: id, copies }: Job, verb: "history" | "l
   return plain(`${id} runs on every node: ${copies.text}.${example}`);
 }
 
-/** For a new job with jitter that runs on every node, which has no one next time. Undefined for other jobs. */
+/** Returns a note for an every-node job with jitter, since each node has a different next run time. */
 export function ownTimesNote(jobId: string, { every_node: isEveryNode, schedule }: JobBody): string | undefined {
   if (isEveryNode !== true || recordOf(schedule)["jitter"] === undefined) return undefined;
   return plain(`each node has its own delay; to see the times: pawl job ls --prefix ${jobId}@`);
 }
 
-/** After a change of the schedule. A job that ran at boot is on every node without anybody having asked for that. */
+/** Shown after a schedule change, because a former at-boot job stays on every node even though the user never asked for that. */
 export function stillEveryNodeNote({ job_id: id, every_node: isEveryNode, schedule }: Job): string | undefined {
   if (isEveryNode !== true || schedule?.at_boot === true) return undefined;
   return plain(`note: ${id} still runs on every node that matches it. To run it on one: pawl job update ${id} --unset every_node`);

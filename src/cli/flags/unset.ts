@@ -1,9 +1,9 @@
-// Owns: --unset: a field of a job, named by its path, goes back to what it is in a new job.
+// Implements --unset, which resets a job's field to its default.
 
 import { PawlError } from "../../base/errors.ts";
 import { recordOf, type JobBody } from "./payload.ts";
 
-/** The body with that field taken back. Labels and payload are sent whole, without it; elsewhere null says so to the server. */
+/** Resets the field at `path`. Labels, inputs and payload are resent without it, and other fields are set to null. */
 export function takenBack(body: JobBody, present: JobBody, path: string): JobBody {
   const [name = ""] = path.split(".", 1);
   const inner = path.slice(name.length + 1);
@@ -13,7 +13,7 @@ export function takenBack(body: JobBody, present: JobBody, path: string): JobBod
   return { ...body, [name]: isOwn ? without(value, inner, path) : nulled(value, inner) };
 }
 
-/** Names may have dots in them, as labels do. */
+/** Finds the key that `path` starts with. Keys such as label names may contain dots. */
 function nameIn(value: JobBody, path: string): string | undefined {
   return path in value ? path : Object.keys(value).find((name) => path.startsWith(`${name}.`));
 }

@@ -1,12 +1,10 @@
-// The server's refusals in the terms of the command line: flags instead of field names, commands instead of HTTP methods.
-// Only the message changes. The code, the field and the outcome stay, and so does whatever the message quotes.
+// Rewords server errors in terms of the CLI's flags and commands. The code, field, outcome and any quoted text are unchanged.
 
 import type { Command } from "commander";
 import { typeable } from "../../base/values.ts";
 import { PawlError, type ErrorCode } from "../../base/errors.ts";
 import { allFields, leavesOf } from "../../definition/table.ts";
 
-/** The command that is running, and its line. */
 export type Invocation = { readonly command: Command; readonly argv: readonly string[] };
 
 type Rewrite = readonly [code: ErrorCode, said: RegExp, meant: string | ((found: string, id: string) => string)];
@@ -30,7 +28,7 @@ export function nothingToRedrive(id: string): string {
 }
 
 // oxfmt-ignore
-/** Fields whose flag isn't simply their last name with dashes. */
+/** Fields whose flag isn't just the last path segment with dashes. */
 const flagsByField: ReadonlyMap<string, readonly string[]> = new Map([
   ...leavesOf(allFields).map(({ path, flag }) => [path, flag?.split(" ", 1) ?? []] as const),
   ...Object.entries({
@@ -44,7 +42,7 @@ const flagsByField: ReadonlyMap<string, readonly string[]> = new Map([
   }),
 ]);
 
-/** For "payload.headers.X-A", those of the whole path, of "X-A", of "payload.headers", of "headers", and so on. */
+/** Lists candidate flags. For "payload.headers.X-A", tries the full path, "X-A", "payload.headers", "headers", and so on. */
 function flagsOf(field: string): readonly string[] {
   const parts = field.replaceAll(/\[\d+\]/g, "").split(".");
   return parts.flatMap((_, dropped) => {
@@ -54,10 +52,10 @@ function flagsOf(field: string): readonly string[] {
   });
 }
 
-/** A quoted text, the field that a sentence is about, or a field inside a sentence. */
+/** Matches a quoted string, a leading "field:" prefix, or a field name within a sentence. */
 const QUOTED_OR_FIELD = /"(?:[^"\\]|\\.)*"|(?<=^|; )([a-z_]+(?:[.[][^:;"]*)?)(?=: )|(?<= )([a-z]+(?:_[a-z]+)+|timezone)(?=[ ,;]|$)/g;
 
-/** With --file or --unset, a field keeps its name unless its flag was typed. */
+/** Replaces field names with flags. With --file or --unset, only flags that the user typed are substituted. */
 function withFlags(message: string, { command, argv }: Invocation): string {
   const typed = argv.slice(0, argv.includes("--") ? argv.indexOf("--") : undefined).map((word) => word.split("=", 1)[0]);
   const has = (flag: string): boolean => command.options.some(({ long }) => long === flag);
@@ -78,7 +76,6 @@ function withFlags(message: string, { command, argv }: Invocation): string {
   });
 }
 
-/** For the refusals that an answer lists, one for each job. */
 export function refusalText({ code, message }: { readonly code: string; readonly message: string }): string {
   return rewrites.reduce((text, [own, said, meant]) => {
     return own === code ? text.replace(said, typeof meant === "string" ? () => meant : meant) : text;

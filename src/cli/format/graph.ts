@@ -1,8 +1,6 @@
-// Owns: how the jobs around one look in a terminal: those that it runs after above it, those that run after it below, each indented under
-// the one that it is tied to.
-// (G1) The nearest are shown first, and of those side by side what somebody may have to do something about; what is left out is counted
-//      where it would stand.
-// (G2) A job that several lines lead to is shown whole at the first, and named at the others.
+// Renders a job's dependency graph as indented trees: first its upstream jobs, then its dependents.
+// (G1) The nearest jobs are shown first, and among siblings, those that may need attention. Omitted jobs are counted in place.
+// (G2) A job reachable by several paths is shown in full once, and only by name after that.
 
 import type { JobGraph } from "../../client/index.ts";
 import { plain, statusText, type Paint } from "../output.ts";
@@ -12,7 +10,7 @@ type Node = JobGraph["nodes"][number];
 type Edge = JobGraph["edges"][number];
 type Side = "from" | "to";
 
-/** `left`: how many jobs are not shown. */
+/** The returned `left` is the number of jobs not shown. */
 export function graphTable(graph: JobGraph, jobId: string, limit: number, paint: Paint): TableView & { readonly left: number } {
   const view = new GraphRows(graph, jobId, limit, paint);
   const own = view.rowOf(jobId, 0, "");
@@ -43,7 +41,7 @@ class GraphRows {
     this.left = nodes.length - this.chosen.size + more;
   }
 
-  /** (G1) */
+  /** Sorts failed dependencies first, then pending ones, then those that are met (G1). */
   private rank({ from, met }: Edge): number {
     const failed = this.nodes.get(from)?.last_status === "failed" || this.nodes.get(from)?.last_status === "unknown";
     return met ? 2 : failed ? 0 : 1;
@@ -84,7 +82,7 @@ class GraphRows {
     const run = this.nodes.get(edge.to)?.awaited_run;
     const awaited = run === undefined ? "" : ` for run ${plain(runText(run))}`;
     const needs = `${edge.on} of ${plain(edge.from)}${edge.met ? ", done" : awaited}`;
-    // (G2)
+    // Expand each job only once (G2).
     if (this.shown.has(jobId)) return [["  ".repeat(depth) + plain(jobId), this.paint("gray", "see above"), "", needs]];
     this.shown.add(jobId);
     return [this.rowOf(jobId, depth, needs), ...this.rowsFrom(jobId, side, depth + 1)];

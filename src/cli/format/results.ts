@@ -1,5 +1,4 @@
-// Owns: how the answer of a command is shown, and what else is to be said of a job: when it runs next, and what keeps it from it. That
-// goes to stderr, so that stdout stays what was asked for.
+// Prints command results. Extra notes, such as a job's next run and its blockers, go to stderr to keep stdout clean.
 
 import { PawlError } from "../../base/errors.ts";
 import type { Client, Placement, Submitted, Why } from "../../client/index.ts";
@@ -11,7 +10,6 @@ import { upcomingText } from "./timestamps.ts";
 import { fieldTable } from "../views.ts";
 import { nodeTag } from "../../definition/copies.ts";
 
-/** A thing with all its fields. */
 export function showOne(value: object, options: GlobalOptions, { out }: Context): void {
   if (options.json) return out.json(value);
   const { head, rows } = fieldTable(value, out);
@@ -20,7 +18,7 @@ export function showOne(value: object, options: GlobalOptions, { out }: Context)
 
 const doneFields: ReadonlySet<string> = new Set(["status", "job_id", "execution_id", "queue", "node_id"]);
 
-/** What a change did: "submitted report-1". */
+/** Prints the result of a change, like "submitted report-1". */
 export function showDone(value: object, options: GlobalOptions, { out, io }: Context): void {
   if (options.json) return out.json(value);
   const words = Object.entries(value)
@@ -35,7 +33,7 @@ export function showDeleted(value: object, options: GlobalOptions, context: Cont
   showDone(options.json ? value : { ...value, status: "deleted" }, options, context);
 }
 
-/** Below that it runs by the time that this is read. */
+/** A run due sooner than this is reported as running now. */
 const NOW_MS = 1_000;
 
 export function tellNextRun({ next_run: at, timezone }: Submitted, why: Why | undefined, { io }: Context): void {
@@ -49,7 +47,7 @@ export function tellNextRun({ next_run: at, timezone }: Submitted, why: Why | un
 
 const TIMES_SHOWN = 3;
 
-/** How a schedule in words was understood: Pawl's own words for it, and its next times. */
+/** Shows how a --when phrase was understood: Pawl's description of the schedule, and its next times. */
 export async function tellSchedule(jobId: string, client: Client, { io }: Context): Promise<void> {
   const job = await ifAnswered(client.jobs.get(jobId));
   if (job === undefined) return;
@@ -76,7 +74,7 @@ export function whyNow(jobId: string, client: Client): Promise<Why | undefined> 
   return ifAnswered(client.jobs.why(jobId));
 }
 
-/** Undefined where the server doesn't tell: it is older, or the caller may not ask. */
+/** Undefined if the server is too old or the caller lacks permission. */
 type Blockers = Why["blocked_by"];
 
 export async function blockersOf(jobId: string, client: Client): Promise<Blockers> {
@@ -89,18 +87,18 @@ export function tellBlockers(blockers: Blockers, { io }: Context): void {
   }
 }
 
-/** Shows what a command did that is meant to make a job run, and what keeps the job from running. */
+/** Prints the result of a command that should start a job, followed by anything that blocks the job. */
 export async function showStarted(done: { readonly job_id: string }, options: GlobalOptions, context: Context): Promise<void> {
   showDone(done, options, context);
   if (!options.json) tellBlockers(await blockersOf(done.job_id, context.connect(options)), context);
 }
 
-/** The command has done its work, whatever becomes of this request. */
+/** Ignores API errors in a follow-up request, because the command itself has already succeeded. */
 function ifAnswered<T>(request: Promise<T>): Promise<T | undefined> {
   return request.catch((error: unknown) => (error instanceof PawlError ? undefined : Promise.reject(error)));
 }
 
-/** That no node has the tags is no mistake: one may join. But until then nothing else tells why the job does not run. */
+/** Warns if no node has the job's tags. It isn't an error, since a matching node may join later. */
 export async function tellPlaces({ tags = [], mode = "all" }: Placement = {}, client: Client, { io }: Context): Promise<void> {
   if (tags.length === 0) return;
   const nodes = await ifAnswered(client.nodes.list());

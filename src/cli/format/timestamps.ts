@@ -1,9 +1,8 @@
-// How commands show a time. A terminal gets local time with the zone. A pipe or a file gets UTC in the form that scripts already parse,
-// whatever the machine's zone is. `--json` doesn't come through here.
+// Formats times for the CLI, except with --json. A terminal gets local time. Pipes and files get UTC in a stable format for scripts.
 
 import { roughDuration } from "../durations.ts";
 
-/** `piped` is the text for a pipe, where it isn't the usual "2026-11-21 09:30:00Z". */
+/** `piped` overrides the default text for a pipe, which looks like "2026-11-21 09:30:00Z". */
 export type ShowTime = (instant: string | null | undefined, piped?: string) => string;
 
 type Env = Readonly<Record<string, string | undefined>>;
@@ -34,7 +33,7 @@ function partsOf(atMs: number, timeZone: string | undefined, locale: string): Pa
   return Object.fromEntries(format.formatToParts(atMs).map(({ type, value }) => [type, value]));
 }
 
-/** Undefined if this machine doesn't know the zone. Without a zone, it's the system's. */
+/** Returns undefined if this machine doesn't know the zone. Defaults to the system's zone. */
 function localTime(instant: string, zone: string | undefined): LocalTime | undefined {
   const atMs = Date.parse(instant);
   try {
@@ -49,7 +48,7 @@ function localTime(instant: string, zone: string | undefined): LocalTime | undef
   }
 }
 
-/** TZ can also hold a POSIX rule or a path, which only the system can read. */
+/** Falls back on the system's zone, because TZ can also hold a POSIX rule or a path. */
 function ownTime(instant: string, env: Env): LocalTime | undefined {
   return localTime(instant, env["TZ"]) ?? localTime(instant, undefined);
 }
@@ -63,13 +62,13 @@ export function timesFor(isTerminal: boolean, env: Env): ShowTime {
   };
 }
 
-/** The instant behind a time that was copied from a terminal, like "2026-11-21 10:30:00 CET". Undefined for any other text. */
+/** Parses a time copied from terminal output, like "2026-11-21 10:30:00 CET". Returns undefined for any other text. */
 export function instantOfShown(text: string, env: Env): string | undefined {
   const asUtc = ({ day, time }: Pick<LocalTime, "day" | "time">): number => Date.parse(`${day}T${time}Z`);
   const [, day = "", time = ""] = /^(\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d) \S+$/.exec(text) ?? [];
   const localMs = asUtc({ day, time });
   if (Number.isNaN(localMs)) return undefined;
-  // Around a change of daylight saving time, either offset can be the right one.
+  // Near a DST transition, either offset could be the right one.
   const candidates = [localMs - DAY_MS, localMs + DAY_MS].flatMap((nearMs) => {
     const near = ownTime(new Date(nearMs).toISOString(), env);
     return near === undefined ? [] : new Date(localMs - (asUtc(near) - nearMs)).toISOString();
@@ -77,10 +76,7 @@ export function instantOfShown(text: string, env: Env): string | undefined {
   return candidates.find((instant) => timesFor(true, env)(instant) === text);
 }
 
-/**
- * When a schedule fires, in the schedule's own zone: "Mon 2026-11-23 09:00:00 Europe/Berlin, in 1 d 22 h". If `env` is given and the
- * reader's clock differs, their time follows in parentheses.
- */
+/** Returns text like "Mon 2026-11-23 09:00:00 Europe/Berlin, in 1 d 22 h". With `env`, adds the local time if it differs. */
 export function upcomingText(instant: string, zone: string, nowMs: number, env: Env | undefined): string {
   const inMs = Date.parse(instant) - nowMs;
   const distance = inMs < 0 ? `${roughDuration(-inMs)} ago` : `in ${roughDuration(inMs)}`;
@@ -92,7 +88,7 @@ export function upcomingText(instant: string, zone: string, nowMs: number, env: 
   return `${there.weekday} ${there.day} ${there.time} ${zone}${own}, ${distance}`;
 }
 
-/** Shows the times in one of the server's sentences. Times that it quotes or gives as examples stay as they are. */
+/** Reformats the timestamps in a server message, except for quoted ones and examples. */
 export function withTimes(text: string, time: ShowTime): string {
   return text.replace(/(?<=\b(?:at|since|until) )\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z/g, (instant) => time(instant, instant));
 }

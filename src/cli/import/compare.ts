@@ -1,4 +1,4 @@
-// Owns: whether a job that somebody brings is the one that exists: both as definitions with every default filled in, field by field.
+// Compares an imported job with the existing one field by field, with all defaults filled in.
 
 import { isDeepStrictEqual } from "node:util";
 import { isObject } from "../../base/values.ts";
@@ -14,17 +14,14 @@ import type { Job, NewJob } from "../../client/index.ts";
 import { allFields, groupNames, type FieldValues } from "../../definition/table.ts";
 import { everything, type Rights } from "../../jobs/access.ts";
 
-/** One of these replaces the other. */
+/** Mutually exclusive schedule kinds: setting one replaces the others. */
 const kindNames: ReadonlySet<string> = new Set(["cron", "every", "any_of", "at_boot"]);
 const checked = bodyCheck(newJob, "the job", submissionOf);
 
-/**
- * The whole definition that the server would make of this text. Throws what it would refuse, but for what only a cluster knows.
- * `rights` decide the namespace of a job that names none.
- */
+/** Parses and validates a job offline, filling in the server's defaults. `rights` determines the default namespace. */
 export function wholeJob(text: string, nowMs: number, rights: Rights = everything): NewJob {
   const value = parseText(text, "the job");
-  // Only asked once job_type has passed the check.
+  // The cast is safe, because jobTypes is called only after job_type has been validated.
   const known = { jobTypes: () => [(value as NewJob).job_type], validatePayload: () => undefined };
   const given = placed(checkedJobBody(value, checked, known, nowMs), { rights });
   const asked = jobSpecOf(given, known, nowMs);
@@ -32,17 +29,17 @@ export function wholeJob(text: string, nowMs: number, rights: Rights = everythin
   const view = { jobId: given.job_id ?? "", spec, status: "scheduled", uid: 0, createdAtMs: 0, revision: 0, runningCount: 0 } as const;
   const whole = JSON.parse(JSON.stringify({ ...emptied(given), ...definitionOf(presentJob(view)) })) as NewJob;
   if (given.job_id === undefined) delete whole.job_id;
-  // A job that was paused by hand stays so unless the file says otherwise.
+  // A manually paused job stays paused unless the file says otherwise.
   return given.paused === undefined ? whole : { ...whole, paused: given.paused };
 }
 
-/** Optional fields that are named with an empty value. Answers leave these out. */
+/** Returns the optional fields that are explicitly set to empty. Responses omit these. */
 function emptied(body: FieldValues): FieldValues {
   const fields = allFields.filter(({ name, optional, omitted }) => optional && body[name] === omitted);
   return Object.fromEntries(fields.map(({ name, omitted }) => [name, omitted]));
 }
 
-/** The names of the fields in which the job that exists is another one, including those that only it has. */
+/** Returns the names of the fields that differ, including those that only the existing job has. */
 export function differences(wanted: NewJob, existing: Job): (keyof NewJob)[] {
   const present: Readonly<Record<string, unknown>> = {
     ...emptied(wanted),
@@ -56,7 +53,7 @@ export function differences(wanted: NewJob, existing: Job): (keyof NewJob)[] {
   return names.filter((name) => !isDeepStrictEqual(wanted[name], present[name]));
 }
 
-/** What sets a field to exactly this value. The server keeps the parts that a change doesn't name, so those are named as null. */
+/** Builds an update value that replaces the field exactly. The server merges objects, so removed parts are set to null. */
 export function replacing(name: keyof NewJob, wanted: NewJob, existing: Job): unknown {
   const isMerged = name === "schedule" || name === "alert" || (groupNames as readonly string[]).includes(name);
   return isMerged ? withNulls(wanted[name], (existing as FieldValues)[name]) : (wanted[name] ?? null);
@@ -65,6 +62,6 @@ export function replacing(name: keyof NewJob, wanted: NewJob, existing: Job): un
 function withNulls(wanted: unknown, present: unknown): unknown {
   if (!isObject(wanted) || !isObject(present)) return wanted ?? null;
   const names = Object.keys({ ...present, ...wanted }).filter((name) => name in wanted || !kindNames.has(name));
-  // Further down, only an alert's `match` is merged.
+  // At deeper levels, the server merges only an alert's `match`.
   return Object.fromEntries(names.map((name) => [name, withNulls(wanted[name], name === "match" ? present[name] : undefined)]));
 }

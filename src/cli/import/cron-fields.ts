@@ -1,5 +1,4 @@
-// What the readers of crontabs and timers share to write a schedule: cron fields from lists of values, a window from years, and the
-// hours that daylight saving time affects in a zone.
+// Schedule helpers for the crontab and timer readers: cron lists, year ranges, and the hours affected by DST.
 
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
@@ -7,17 +6,15 @@ import { instantOfLocal, zoneOf } from "../../schedule/zone.ts";
 
 export type YearWindow = { readonly start_at?: string; readonly end_at?: string };
 
-/** Fixed years, so that a file reads the same whenever it is imported. */
+/** DST is sampled over fixed years, so the result doesn't depend on when a file is imported. */
 const SAMPLED_FROM_SECOND = Date.UTC(2026, 0) / 1000;
 const SAMPLED_UNTIL_SECOND = Date.UTC(2030, 0) / 1000;
 const HOUR_SECONDS = 3_600;
 
-/** What a reader throws for one line or unit. */
 export function unreadable(reason: string): PawlError {
   return new PawlError("unprocessable", reason);
 }
 
-/** The reason in what a reader caught. Anything but a refusal is thrown on. */
 export function reasonIn(error: unknown): string {
   if (error instanceof PawlError) return error.message;
   throw error;
@@ -31,7 +28,7 @@ export function ascending(values: readonly number[]): number[] {
   return [...new Set(values)].sort((a, b) => a - b);
 }
 
-/** "0,10,20-23". It has no star and no step, so Pawl takes such minutes and hours for fixed times of the day. */
+/** Formats values like "0,10,20-23". Without a star or step, Pawl treats minutes and hours as fixed times of day. */
 export function cronListOf(values: readonly number[], nameOf: (value: number) => string = String): string {
   const runs: number[][] = [];
   for (const value of ascending(values)) {
@@ -57,7 +54,7 @@ export function meetsClockChange(hours: readonly number[], timezone: string): bo
   return false;
 }
 
-/** A schedule has one window, so the years must follow each other. */
+/** A schedule has only one window, so the years must be consecutive. */
 export function windowOf(years: readonly number[], timezone: string): YearWindow {
   const all = ascending(years);
   const [first = 0, last = 0] = [all[0], all.at(-1)];
@@ -66,7 +63,7 @@ export function windowOf(years: readonly number[], timezone: string): YearWindow
   return { start_at: formatInstant(startOf(first)), end_at: formatInstant(startOf(last + 1) - 1000) };
 }
 
-/** UTC is the default, and is left out. */
+/** UTC is omitted because it is the default. */
 export function zoneField(timezone: string): { readonly timezone?: string } {
   return timezone === "UTC" ? {} : { timezone };
 }

@@ -1,12 +1,11 @@
-// Owns: ids for jobs that have none where they come from: the same for the same command, whatever stands around it and whenever it runs, so
-// that a second import finds each job again.
+// Derives ids for imported jobs. An id depends on the command, not its position or schedule, so a second import finds the same jobs.
 
 import { hash } from "node:crypto";
 
 const NAME_CHARS = 40;
 const HASH_CHARS = 6;
 // oxfmt-ignore
-/** Words that say how something runs, not what. */
+/** Wrappers and interpreters, which are skipped when naming a job. */
 const wrappers: ReadonlySet<string> = new Set([
   "sudo", "nice", "ionice", "flock", "timeout", "env", "exec", "test", "command", "sleep", "chronic", "bash", "sh", "zsh",
   "python", "python2", "python3", "php", "perl", "ruby", "node", "java", "root",
@@ -22,7 +21,7 @@ export class UniqueNames {
     this.nameOf = nameOf;
   }
 
-  /** Of the command and of all that makes it another one. The same twice is told apart by its order. */
+  /** Builds an id from the command's name and a hash of `whole`. Duplicates get a numeric suffix. */
   of(command: string, whole: string): string {
     const name = `${this.prefix}${this.nameOf(command)}-${hash("sha256", whole).slice(0, HASH_CHARS)}`;
     const count = (this.taken.get(name) ?? 0) + 1;
@@ -31,7 +30,7 @@ export class UniqueNames {
   }
 }
 
-/** The end of a derived id, such as "-6edcc5" or "-6edcc5-2". */
+/** Returns the suffix of a derived id, such as "-6edcc5" or "-6edcc5-2". */
 export function hashIn(id: string): string | undefined {
   return /-[0-9a-f]{6}(?:-\d{1,4})?$/.exec(id)?.[0];
 }
@@ -44,7 +43,7 @@ export function formerIdOf(id: string, command: string): string | undefined {
   return id.endsWith(own) ? id.slice(0, -own.length) + firstWordOf(command) + end : undefined;
 }
 
-/** "backup" of ". ~/.profile; $HOME/bin/backup.sh >> log 2>&1". */
+/** Extracts the program's name, such as "backup" from ". ~/.profile; $HOME/bin/backup.sh >> log 2>&1". */
 function programOf(command: string): string {
   const bare = command
     .replace(/(^|[;&|]\s*)(?:\.|source)\s+[^\s;&|]+/g, "$1")
@@ -54,7 +53,7 @@ function programOf(command: string): string {
   return firstWordOf(bare);
 }
 
-/** "report" of "cd /srv && nice -n 5 /usr/local/bin/report.sh --all". import/crontab/legacy-ids.ts relies on it never changing. */
+/** Extracts "report" from "cd /srv && nice -n 5 /usr/local/bin/report.sh --all". Legacy ids depend on this never changing. */
 export function firstWordOf(command: string): string {
   for (const word of command.replace(/\bcd\s+\S+/g, "").split(/[\s;&|()]+/)) {
     if (/^-|=|^\W|^\d+$/.test(word) && !word.startsWith("/")) continue;
@@ -65,7 +64,6 @@ export function firstWordOf(command: string): string {
   return "cron";
 }
 
-/** A name that another tool gave, with "-" for what an id can't contain. */
 export function idOfName(name: string): string {
   return name.replace(/[^A-Za-z0-9._:-]+/g, "-");
 }

@@ -1,7 +1,5 @@
-// Owns: what becomes of a line whose job exists: nothing when it is the same job, else what the person who imports has asked for; and many
-// lines with the jobs that there are of them.
-// - Without --update nothing that exists is changed.
-// (E2) Of a job that several lines name the last one wins, as if they had been sent one by one.
+// Handles imported lines whose job already exists. An identical job is skipped, and a different one changes only with --update.
+// (E2) If several lines have the same job id, the last one wins, as if they had been sent one by one.
 
 import { checkNotWidened } from "../../api/access/new-jobs.ts";
 import { atOnce } from "../../base/concurrency.ts";
@@ -14,7 +12,7 @@ import { differences, replacing, wholeJob } from "./compare.ts";
 export type OnExisting = "refuse" | "update" | "keep";
 export type Settled = "unchanged" | "updated" | "kept";
 
-/** What is not settled is an error still. */
+/** Returns each line's outcome, or its error if the conflict remains. */
 export async function settle(
   lines: readonly RefusedLine[],
   onExisting: OnExisting,
@@ -25,13 +23,12 @@ export async function settle(
   return lookAtEach(lines, client, nowMs, (line, job, existing) => settleOne(line, job, existing, onExisting === "update", client));
 }
 
-/** A line with the job that it makes, or why it makes none. */
 type ReadLine<Line> = { readonly at: number; readonly line: Line; readonly job: NewJob | PawlError };
 
-/** `existing`: the job of that id, if there is one. */
+/** `existing` is the cluster's job with the same id, if any. */
 type Look<Line, Result> = (line: Line, job: NewJob | PawlError, existing: Job | undefined) => Promise<Result>;
 
-/** Looks at all lines, many at once; the results are in their order. Without a client nothing exists. */
+/** Calls `look` concurrently with each line and its existing job, and returns the results in line order. */
 export async function lookAtEach<Line extends { readonly text: string }, Result>(
   lines: readonly Line[],
   client: Client | undefined,
@@ -47,17 +44,17 @@ export async function lookAtEach<Line extends { readonly text: string }, Result>
     await atOnce(group, limits.importLooksAtOnce / limits.findRequestsAtOnce, async ({ at, line, job }) => {
       const there = existing?.get(idOf(job) ?? "");
       const isElsewhere = client !== undefined && there !== undefined && there.namespace !== (job as NewJob).namespace;
-      // A line without a namespace means another one to each caller.
+      // The default namespace depends on the caller, so reparse the line with their rights.
       const rights = isElsewhere ? await (asking ??= client.auth.me().then(({ grants }) => new Rights(grants))) : undefined;
       results[at] = await look(line, rights === undefined ? job : jobOf(line.text, nowMs, rights), there);
     });
   };
   await atOnce(groupsOf(lines, nowMs, repeated), limits.findRequestsAtOnce, lookAt);
-  for (const each of repeated) await lookAt([each]); // (E2)
+  for (const each of repeated) await lookAt([each]); // In order, so the last one wins (E2).
   return results;
 }
 
-/** So many as one request asks for. What names a job that an earlier line has goes to `repeated`. */
+/** Yields one batch per lookup request. Lines that repeat an earlier job id go to `repeated`. */
 function* groupsOf<Line extends { readonly text: string }>(
   lines: readonly Line[],
   nowMs: number,

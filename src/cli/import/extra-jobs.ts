@@ -1,5 +1,5 @@
-// The jobs that the cluster has and a file doesn't, which --update leaves running. An import doesn't mark its jobs, so this looks at
-// those that could have come from the file: the same namespaces, and for a machine's file the same prefix, type and place.
+// Reports jobs that are in the cluster but not in the file, since --update leaves them running. Imports don't mark their jobs, so this
+// guesses by namespace, and for a crontab or timer also by prefix, type and placement.
 
 import { typeable } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";
@@ -15,7 +15,7 @@ const CRONTAB_ID = /-[0-9a-f]{6}(?:-\d+)?$/;
 const alive: ReadonlySet<string> = new Set(["scheduled", "waiting", "paused", "queued", "running"]);
 
 export class JobsOfFile {
-  /** Send this one instead of the original: it notes the jobs that pass. */
+  /** Use this instead of the original source. It records job ids as they stream past. */
   readonly source: Source;
   private readonly ids = new Set<string>();
   private readonly namespaces = new Set<string>();
@@ -38,7 +38,7 @@ export class JobsOfFile {
     else this.ids.add(id);
   }
 
-  /** The import is done by now, so a cluster that doesn't answer only costs the note. */
+  /** The import has already finished, so a cluster error only produces a note. */
   async notes(file: string, prefix: string, client: Client): Promise<string[]> {
     if (!this.isKnown || this.ids.size === 0) return [];
     try {
@@ -63,7 +63,7 @@ export class JobsOfFile {
     for await (const job of client.jobs.list({ ...ofMachine, limit: limits.pageMax })) {
       if (++looked > limits.importJobsListedMax) break;
       if (this.ids.has(job.job_id)) this.namespaces.add(job.namespace);
-      // The copies of an every-node job, like logrotate@web1, belong to it.
+      // Skip the copies of every-node jobs, like logrotate@web1.
       else if (alive.has(job.status) && !job.job_id.includes("@") && isLikeFile(job)) listed.push(job);
     }
     const others = listed.filter(({ namespace }) => this.namespaces.size === 0 || this.namespaces.has(namespace));
@@ -74,7 +74,7 @@ export class JobsOfFile {
     const { source } = this;
     if ("listed" in source || !source.isCrontab) return () => true;
     const tags = tagsOf(source.brought.jobs[0]?.job ?? {}).join();
-    // The names of timers and anacron jobs look like any other.
+    // Only crontab ids end in a hash. Timer and anacron ids have no recognizable form.
     const isHashed = [...this.ids].every((id) => CRONTAB_ID.test(id));
     return (job) => tagsOf(job).join() === tags && CRONTAB_ID.test(job.job_id) === isHashed && !("alert" in job);
   }

@@ -1,29 +1,28 @@
-// Owns: what a file of another tool becomes: jobs with the place that each came from, and what could not be taken over, with its reason.
+// The result of reading another tool's file: jobs with their source lines, rejected entries and notes.
 
 import { PawlError } from "../../base/errors.ts";
 import type { NewJob } from "../../client/index.ts";
 
-/** Where something stands in a file, with the text that people know it by. */
+/** A line number, and the text that identifies the entry in messages. */
 export type SourceLine = { readonly line: number; readonly text: string };
 
 export type BroughtJob = SourceLine & {
   readonly job: NewJob;
-  /** Its line names no time zone, so it got the one of `--tz` or of this machine. */
+  /** True if the line has no time zone, so it got the one from `--tz` or this machine. */
   readonly hasDefaultZone?: boolean;
 };
 export type RefusedEntry = SourceLine & { readonly reason: string };
 
 export type Brought = {
   readonly jobs: readonly BroughtJob[];
-  /** What was to run and does not. */
   readonly refused: readonly RefusedEntry[];
-  /** What works otherwise than before: told once, no failure. */
+  /** Differences in behavior to report to the user. These aren't errors. */
   readonly notes: readonly string[];
   /** The ids under which an earlier release may have imported a line. */
   readonly formerIdsAt?: (line: number) => readonly string[];
 };
 
-/** Nothing of this file may be used. `readable` only serves to find its other problems. */
+/** Rejects a whole file. `readable` holds the parts that did parse, only so their problems can be reported too. */
 export class RefusedFile extends PawlError {
   readonly readable: Brought;
 

@@ -1,11 +1,11 @@
-// Passes a text through line by line, without holding more of it than one line.
+// Transforms a stream line by line, buffering at most one line.
 
 import { lenientText, utf8Bytes } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
 
 const NEWLINE = 0x0a;
 
-/** A line that is too long for a job may pass without being looked at. */
+/** A line too long to be a job may pass through unchanged. */
 export async function* withEachLine(
   pieces: AsyncIterable<Uint8Array>,
   change: (line: string) => string,

@@ -1,15 +1,11 @@
-// What an import asks the cluster before it sends anything: under which ids the lines of a machine's file are already there, and whether
-// any node fits the place that was named.
+// Cluster checks before an import: which lines already exist and under which ids, and whether any node matches their placement.
 
 import { PawlError } from "../../base/errors.ts";
 import type { Client } from "../../client/index.ts";
 import type { Brought, BroughtJob, RefusedEntry } from "./imported-jobs.ts";
 import { nodeIn, tagsOf, type ImportPlace } from "./placement.ts";
 
-/**
- * A line keeps the id that an earlier release gave it. Two machines often have the same line, and so the same id: the second one is
- * refused, because updating the job would take it away from the first.
- */
+/** Reuses legacy ids. Rejects a line already imported from another machine, because an update would move the job off it. */
 export async function matchedWithCluster(brought: Brought, client: Client): Promise<Brought> {
   const idsOf = ({ job, line }: BroughtJob): string[] => [job.job_id ?? "", ...(brought.formerIdsAt?.(line) ?? [])];
   const existing = await ifPermitted(client.jobs.find(brought.jobs.flatMap(idsOf).filter((id) => /^[\w.:-]{1,128}$/.test(id))));
@@ -31,7 +27,7 @@ export async function matchedWithCluster(brought: Brought, client: Client): Prom
   return { ...brought, jobs, refused };
 }
 
-/** A note for each place that no node fits: that of the flags, and those that a translated file names. */
+/** Returns a note for each placement, from the flags or the file, that no node matches. */
 export async function placeNotes(place: ImportPlace | undefined, jobs: readonly BroughtJob[], client: Client): Promise<string[]> {
   const inFile = jobs.filter(({ job }) => job.placement?.mode !== "any").map(({ job }) => tagsOf(job));
   const given = place?.tags ?? [];
@@ -50,7 +46,7 @@ export async function placeNotes(place: ImportPlace | undefined, jobs: readonly 
     });
 }
 
-/** Someone who may only submit jobs can still import. */
+/** Ignores "forbidden", so a user who may only submit jobs can still import. */
 async function ifPermitted<Answer>(asking: Promise<Answer>): Promise<Answer | undefined> {
   try {
     return await asking;

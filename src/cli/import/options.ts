@@ -1,4 +1,4 @@
-// What the reading options of `pawl job import` and `pawl apply` mean to the readers.
+// Validates the import flags of `pawl job import` and `pawl apply`, and converts them to reader options.
 
 import { PawlError } from "../../base/errors.ts";
 import { checkNamespace, pairs } from "../flags/payload.ts";

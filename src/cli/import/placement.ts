@@ -1,4 +1,4 @@
-// Where imported jobs run: what --node, --every-node and --tag add to a job, and how a dry run words it.
+// Applies --node, --every-node and --tag to imported jobs, and describes their placement for a dry run.
 
 import { isObject } from "../../base/values.ts";
 import { parseText } from "../../api/json.ts";
@@ -9,14 +9,13 @@ import { listIn, recordIn, type Fields } from "./unknown-values.ts";
 export type ImportPlace = { readonly tags: readonly string[]; readonly isEveryNode: boolean };
 
 export const NEEDS_A_PLACE = "it runs at boot, so choose where: --node NAME, --every-node or --tag TAG";
-/** Notes that are left out once a flag names the place. */
+/** Notes that are omitted if a placement flag is given. */
 export const placeAdvice = {
   ofelia: "it needs the machine that ofelia ran on; on a cluster, import with --node NAME",
   dkron: "it runs on every member, because its tags have no count; for one node, add --one-node",
 } as const;
 const NODE_TAG = "node:";
 
-/** Undefined if no flag names a place. */
 export function importPlaceOf({ node, everyNode = false, tag }: ReadingFlags): ImportPlace | undefined {
   if (node !== undefined && everyNode) throw new PawlError("invalid", "give only one of --node and --every-node");
   if (node !== undefined && !/^[\w.-]+$/.test(node)) {
@@ -29,7 +28,7 @@ export function importPlaceOf({ node, everyNode = false, tag }: ReadingFlags): I
   return tags.length === 0 && !everyNode ? undefined : { tags, isEveryNode: everyNode };
 }
 
-/** A job with tags of its own keeps its place, and queues or calendars have none. An alert is sent once, so never from every node. */
+/** Applies the placement, except to non-job entries and jobs with their own tags. Alerts never run on every node. */
 export function placedJob<Job extends Fields>(job: Job, { tags, isEveryNode }: ImportPlace): Job {
   if (!("job_type" in job) || tagsOf(job).length > 0) return job;
   return { ...job, ...(tags.length === 0 ? {} : { placement: { tags } }), ...(isEveryNode && !job["alert"] ? { every_node: true } : {}) };
@@ -49,7 +48,6 @@ export function tagsOf(job: Fields): string[] {
   return listIn(recordIn(job, "placement"), "tags").map(String).sort();
 }
 
-/** The node that these tags pin a job to. */
 export function nodeIn(tags: readonly string[]): string | undefined {
   return tags.find((tag) => tag.startsWith(NODE_TAG))?.slice(NODE_TAG.length);
 }
@@ -63,7 +61,7 @@ export function recursWithOverlap(job: Fields): boolean {
   return job["overlap"] === "allow" && (isRecurring || job["depends_on"] !== undefined);
 }
 
-/** Cron runs nothing while its machine is down, but a run that waits for a node is never missed (H9). Copies are (H26c). */
+/** Unlike in cron, runs pile up while their node is down (H9). Every-node copies miss those runs instead (H26c). */
 export function pileUpNotes(jobs: readonly Fields[]): string[] {
   const count = jobs.filter((job) => recursWithOverlap(job) && tagsOf(job).length > 0 && !runsOnEveryNode(job)).length;
   if (count === 0) return [];
@@ -73,7 +71,7 @@ export function pileUpNotes(jobs: readonly Fields[]): string[] {
   return [`${which} overlapping runs. ${effect}. ${cure}`];
 }
 
-/** "on web1", "on every node with the tag web". */
+/** Describes a placement, like "on web1" or "on every node with the tag web". */
 export function whereOf(job: Fields): string {
   const tags = tagsOf(job);
   const isEveryNode = runsOnEveryNode(job);

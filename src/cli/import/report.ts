@@ -1,4 +1,4 @@
-// Owns: what has become of the jobs that were brought, and how it is told: each line that is not there by its number, text and reason.
+// Counts an import's results and prints the report, listing each rejected line with its number, text and reason.
 
 import type { ImportProgress, RefusedLine } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
@@ -8,18 +8,18 @@ import { plain } from "../output.ts";
 import type { Settled } from "./existing.ts";
 import type { Source } from "./source.ts";
 
-/** `text` is what people know the line by: the line of a crontab, the id of a job. */
+/** `text` identifies the entry for the user, such as a crontab line or a job id. */
 type Told = Pick<RefusedLine, "line" | "code" | "message" | "field" | "text">;
 
 const TEXT_CHARS = 120;
 const REPEATS_MAX = 10;
 
-/** A job's name if the line has one, because a file can have all its jobs on one line. */
+/** Prefers the job's name to its line number, because a file can have all its jobs on one line. */
 function nameOf({ line, text }: Told): string {
   return /^\S{1,63}$/.test(text) ? text : `line ${line}`;
 }
 
-/** A reason that many lines share is given once, so that it doesn't bury the others. */
+/** Groups lines by reason, so a common reason doesn't bury the others. */
 function refusalLines(errors: readonly Told[]): string[] {
   const byReason = Map.groupBy(errors, ({ message }) => message);
   return errors.flatMap((error) => {
@@ -32,7 +32,7 @@ function refusalLines(errors: readonly Told[]): string[] {
 }
 
 export class ImportTally {
-  /** Everything up to this line is done or refused, with so many bytes. */
+  /** The last line processed. `bytes` is the size of the input up to that line. */
   cursor: number;
   bytes = 0;
   submitted = 0;
@@ -61,7 +61,7 @@ export class ImportTally {
     this.submitted += step.submitted;
     for (const each of [...errors, ...settled]) {
       if (typeof each === "string") this.settled[each]++;
-      // As an answer showed it, and over: it is not made again.
+      // The line is an export of a finished job, so it isn't created again.
       else if (each.code === "unprocessable" && each.field === "status") this.ended++;
       else this.refuse({ ...each, ...this.originOf(each) });
     }
@@ -83,7 +83,6 @@ export class ImportTally {
     return refusalLines(this.errors.toSorted((a, b) => a.line - b.line));
   }
 
-  /** What an import has done. */
   tell(flags: GlobalOptions, context: Context): void {
     const { submitted, refused, ended } = this;
     const others = Object.entries({ ...this.settled, ended }).filter(([, count]) => count > 0);
@@ -92,7 +91,7 @@ export class ImportTally {
     this.say(sum, { submitted, refused }, Object.fromEntries(others), flags, context);
   }
 
-  /** What one would do. */
+  /** Prints the result of a dry run. */
   tellTrial(sum: string, jobs: readonly object[], flags: GlobalOptions, context: Context): void {
     this.say(`${sum === "" ? "no jobs" : sum}; nothing was changed`, { refused: this.refused }, { jobs }, flags, context);
   }

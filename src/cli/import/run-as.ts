@@ -1,14 +1,14 @@
-// --run-as: wraps an imported command in sudo, so that it runs as the user that the old scheduler ran it as.
+// --run-as: wraps an imported command in sudo, so it runs as the same user as under the old scheduler.
 
 import { typeable } from "../../base/values.ts";
 import { recordIn, textIn, type Fields } from "./unknown-values.ts";
 
-/** Ends the notes that are left out once the flag is given. */
+/** Notes that end with this text are omitted if --run-as is given. */
 export const RUN_AS_ADVICE = "commands run as the node's user, unless you add --run-as root";
 
 /** Never ask for a password; keep the job's environment variables and secrets; use the user's own HOME. */
 const SUDO = ["sudo", "-nEH"] as const;
-/** What sudo resets or drops even with -E. Only these go on its command line, which `ps` and the system log show. */
+/** Variables that sudo drops even with -E. Only these go on the command line, which is visible in `ps` and the system log. */
 const DROPPED = new RegExp(
   "^(?:PATH|HOME|SHELL|IFS|CDPATH|ENV|BASH_ENV|ZDOTDIR|TMPDIR|TMPPREFIX|NLSPATH|TERMINFO(?:_DIRS)?|JAVA_TOOL_OPTIONS|LD_\\w+" +
     "|PERL5?LIB|PERL5OPT|PYTHON(?:HOME|PATH|USERBASE)|RUBY(?:LIB|OPT)|NODE_(?:OPTIONS|PATH))$",
@@ -24,7 +24,7 @@ export function jobAsUser<Job extends Fields>(job: Job, user: string): Job {
   const variables = Object.entries(recordIn(env));
   const kept = variables.filter(([name]) => !DROPPED.test(name));
   const exports = variables.filter(([name]) => DROPPED.test(name)).map(([name, value]) => `export ${name}=${typeable([String(value)])}`);
-  // Like cron, go on without a home folder: many system users have none.
+  // Like cron, continue without a home directory, since many system users have none.
   const change = cwd === "~" ? "cd 2>/dev/null" : `cd ${typeable([typeof cwd === "string" ? cwd : "/"])} || exit`;
   const work = typeof command === "string" ? command : typeable(["exec", ...(Array.isArray(words) ? words.map(String) : [])]);
   const argv = [...SUDO, ...userFlags(user), "/bin/sh", "-c", `${[...exports, change].join("; ")}\n${work}`];
@@ -38,7 +38,7 @@ function userFlags(named: string): string[] {
   return ["-u", /^\d+$/.test(user) ? `#${user}` : user, ...(group === undefined ? [] : ["-g", group])];
 }
 
-/** "as www-data: php export.php", if `jobAsUser` wrote these words. */
+/** Returns text like "as www-data: php export.php" if `jobAsUser` built this command. */
 export function runAsText(argv: readonly unknown[]): string | undefined {
   const script = String(argv.at(-1));
   if (!SUDO.every((word, at) => argv[at] === word) || !script.includes("\n")) return undefined;

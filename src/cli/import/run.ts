@@ -1,5 +1,4 @@
-// Owns: `pawl job import` from first to last: what a file is (source.ts), sending it (src/client/import.ts), what becomes of jobs that
-// exist (existing.ts), what is told (report.ts), and how to go on when it stops.
+// Runs `pawl job import`: reads the file, sends its jobs, handles those that already exist, and reports the result or how to resume.
 
 import { randomUUID } from "node:crypto";
 import { statSync } from "node:fs";
@@ -60,7 +59,7 @@ export async function runImport(file: string, flags: ImportFlags, context: Conte
   else tally.tellTrial(trial.sum, trial.jobs, flags, context);
 }
 
-/** Adds the problems of a refused file's jobs, so that one try shows them all. */
+/** Also validates the jobs in a rejected file, so the user sees all problems at once. */
 async function refuseFile(error: unknown, flags: ImportFlags, context: Context): Promise<never> {
   if (!(error instanceof RefusedFile)) throw error;
   const source = { brought: error.readable, isCrontab: false };
@@ -121,7 +120,7 @@ function stepsOf(source: Source, { jobs }: Client, options: ImportOptions): Asyn
   );
 }
 
-/** Jobs that exist are looked at before a step counts as done. */
+/** Resolves conflicts with existing jobs before counting the step as done. */
 async function take(step: ImportProgress, tally: ImportTally, flags: ImportFlags, client: Client, { io }: Context): Promise<void> {
   const existing = step.errors.filter(({ code }) => code === "exists");
   const settled = existing.length === 0 ? [] : await settleAll(existing, flags, client, io.system.wallMs());
@@ -132,7 +131,7 @@ async function take(step: ImportProgress, tally: ImportTally, flags: ImportFlags
   );
 }
 
-/** Comparing needs the checks of the API, which take a while to load. */
+/** Imports the comparison code lazily, because it needs the API's validators, which are slow to load. */
 async function settleAll(
   lines: readonly RefusedLine[],
   { update, keep }: ImportFlags,
@@ -144,7 +143,7 @@ async function settleAll(
   return settle(lines, onExisting, client, nowMs);
 }
 
-/** A bar and what is left where the size is known, else what is done. */
+/** Formats the progress line. Includes a bar and the time remaining if the input size is known. */
 function wordsOf(tally: ImportTally, source: Source): Words {
   const bytes = "listed" in source ? source.listed.bytes : undefined;
   return (lines, perSecond) => {
@@ -157,7 +156,7 @@ function wordsOf(tally: ImportTally, source: Source): Words {
   };
 }
 
-/** Whatever stopped it, with the command that goes on. */
+/** Adds the progress so far, and the command that resumes the import, to the error. */
 function brokenOff(error: unknown, file: string, flags: ImportFlags, { cursor, submitted, refused }: ImportTally): unknown {
   if (!(error instanceof PawlError)) return error;
   const own = [...(flags.key ? ["--key", flags.key] : []), ...(flags.update ? ["--update"] : []), ...(flags.keep ? ["--keep"] : [])];

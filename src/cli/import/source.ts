@@ -1,7 +1,5 @@
-// Owns: what a file is that somebody brings, and its way to a text with a job on each line, which is what a cluster is sent.
-// (I1) Nothing is sent of a file that is not whole text, or whose lists and objects do not end: it is read once before. What comes through
-//      a pipe is looked at as it comes.
-// - Long lists pass through piece by piece; only what has to be translated is held whole.
+// Detects the format of an import file and reads its jobs. JSON lists are streamed as NDJSON; other formats are converted in memory.
+// (I1) A file is checked for invalid text and unterminated JSON before any of it is sent. Piped input is checked as it arrives.
 
 import { createReadStream, statSync } from "node:fs";
 import { isObject } from "../../base/values.ts";
@@ -28,17 +26,17 @@ import { isUnitText, unitsOf } from "./systemd/unit-files.ts";
 type Pieces = AsyncIterable<Uint8Array>;
 type Form = "lines" | "values" | "crontab" | "anacrontab" | "units" | "document" | "unknown";
 
-/** Jobs in the words of the API, on lines of which `lineOf` knows where they stood. `bytes`: of the whole text, where that is known. */
+/** Jobs in API format, one per line. `lineOf` maps a line back to the input file. `bytes` is the total size, if known. */
 export type ListedSource = { readonly text: Pieces; readonly bytes: number | undefined; readonly lineOf: (line: number) => number };
 
-/** `isCrontab`: it is one machine's own file, also an anacrontab or a timer. `isEmpty`: it has only blank lines and comments. */
+/** `isCrontab` also covers anacrontabs and systemd timers. `isEmpty` means only blank lines and comments. */
 export type Source =
   | { readonly listed: ListedSource }
   | { readonly brought: Brought; readonly isCrontab: boolean; readonly isEmpty?: boolean };
 
 /**
- * `isOneNode`: Dkron jobs without a count run on one node. `labels` go to every job, `namespace` to those without one, and `overlap`
- * to those that allow overlapping runs.
+ * With `isOneNode`, Dkron jobs without a node count run on one node. `labels` applies to every job, `namespace` to jobs that have none, and
+ * `overlap` to jobs that allow overlapping runs.
  */
 export type SourceOptions = CrontabOptions & {
   readonly isOneNode?: boolean;
@@ -51,7 +49,7 @@ export type SourceOptions = CrontabOptions & {
 const PIECE_BYTES = 1024 * 1024;
 const LOOK_BYTES = 64 * 1024;
 
-/** `crontab`: somebody said that it is one. */
+/** Set `crontab` to skip format detection and read the file as a crontab. */
 export async function sourceOf(file: string, crontab: boolean, options: SourceOptions, context: Context): Promise<Source> {
   const { place, prefix, labels, namespace, overlap, isAtMostOnce, runAs } = options;
   const adjusted = <Job extends Fields>(job: Job): Job => markedJob(place === undefined ? job : placedJob(job, place), options);
@@ -69,7 +67,7 @@ export async function sourceOf(file: string, crontab: boolean, options: SourceOp
   if ("listed" in source) {
     if (!isAtMostOnce && [place, labels, namespace, overlap].every((option) => option === undefined)) return source;
     const text = withEachLine(source.listed.text, (line) => {
-      // What isn't a job stays as it is, for the server to refuse.
+      // Pass invalid lines through for the server to reject.
       const job = jobInLine(line);
       return job === undefined ? line : JSON.stringify(adjusted(job));
     });
@@ -82,7 +80,7 @@ export async function sourceOf(file: string, crontab: boolean, options: SourceOp
   return { ...source, brought: { ...source.brought, jobs, notes: [...notes, ...pileUpNotes(jobs.map(({ job }) => job))] } };
 }
 
-/** Dkron's reader has wrapped its commands already. */
+/** Whether --run-as applies to this source. The Dkron reader has already wrapped its commands by this point. */
 function takesRunAs(source: Source): boolean {
   if ("listed" in source) return false;
   const {
@@ -92,7 +90,7 @@ function takesRunAs(source: Source): boolean {
   return isOfMachine || jobs.length === 0 || jobs.some(({ job }) => runAsText(listIn(recordIn(job, "payload"), "argv")) !== undefined);
 }
 
-/** Queues and calendars stay as they are. So do malformed labels, for the server to refuse. */
+/** Skips queues and calendars. Malformed labels are left for the server to reject. */
 function markedJob<Job extends Fields>(job: Job, { labels, namespace, overlap, isAtMostOnce }: SourceOptions): Job {
   if (!("job_type" in job)) return job;
   const own = job["labels"] ?? {};
@@ -118,7 +116,7 @@ async function unplaced(file: string, crontab: boolean, options: SourceOptions, 
   if (form === "lines" || form === "values") {
     if (bytes === undefined) return { listed: listedOf(form, whole, name, bytes) };
     const again = bytes > limits.importHeldMaxBytes ? open : heldOf(whole);
-    for await (const _ of listedOf(form, again(), name, bytes).text) continue; // (I1)
+    for await (const _ of listedOf(form, again(), name, bytes).text) continue; // Validate before sending (I1).
     return { listed: listedOf(form, again(), name, bytes) };
   }
   const text = textOfFile(await collected(whole, name), name);
@@ -134,7 +132,7 @@ async function unplaced(file: string, crontab: boolean, options: SourceOptions, 
   return { brought: readDocuments(text, name, asked), isCrontab: false };
 }
 
-/** What a text is by its beginning; the end of its name only decides where that says nothing. */
+/** Detects the format from the start of the content, falling back to the file name. */
 function formOf(start: string, file: string): Form {
   const text = start.trimStart();
   if (isUnitText(text)) return "units";
@@ -163,7 +161,7 @@ async function* valuesOf(text: Pieces, values: JsonValues): AsyncGenerator<Uint8
   yield values.end();
 }
 
-/** The first part as text, and all of it once more. */
+/** Returns the start of the stream as text, plus a stream that still yields every byte. */
 async function begun(pieces: Pieces): Promise<{ start: string; whole: Pieces; isAll: boolean }> {
   const iterator = pieces[Symbol.asyncIterator]();
   const first: Uint8Array[] = [];
@@ -181,7 +179,7 @@ async function begun(pieces: Pieces): Promise<{ start: string; whole: Pieces; is
   return { start: lenientText(Buffer.concat(first).subarray(0, LOOK_BYTES)), whole: whole(), isAll: length < LOOK_BYTES };
 }
 
-/** What is not too long is kept from the first reading on. */
+/** Caches the stream on the first read, so it can be replayed. */
 function heldOf(pieces: Pieces): () => Pieces {
   const held: Uint8Array[] = [];
   let isRead = false;
@@ -195,7 +193,7 @@ function heldOf(pieces: Pieces): () => Pieces {
   };
 }
 
-/** All of a file that is no list of jobs; "-" for standard input. */
+/** "-" means standard input. */
 export async function wholeText(file: string, io: Context["io"], mend = (bytes: Uint8Array): Uint8Array => bytes): Promise<string> {
   const name = file === "-" ? "standard input" : file;
   return textOfFile(mend(await collected(file === "-" ? io.input() : piecesOf(file), name, "")), name);
@@ -223,7 +221,7 @@ async function* piecesOf(file: string): AsyncGenerator<Uint8Array, void, undefin
   }
 }
 
-/** Undefined for what is no file that can be read twice. */
+/** Returns undefined unless this is a regular file, which can be read twice. */
 function sizeOf(file: string): number | undefined {
   const found = statSync(file, { throwIfNoEntry: false });
   return found?.isFile() === true ? found.size : undefined;

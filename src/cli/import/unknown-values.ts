@@ -1,4 +1,4 @@
-// Owns: looking into values whose form nobody has checked: what is not of the expected kind is absent.
+// Accessors for unvalidated data. A value of the wrong type is treated as missing.
 
 import { isObject } from "../../base/values.ts";
 
@@ -9,7 +9,7 @@ export function recordIn(value: unknown, ...names: readonly string[]): Fields {
   return isObject(found) ? found : {};
 }
 
-/** A text, or a number or a word that stands for one. */
+/** Numbers and booleans are converted to strings. */
 export function textIn(fields: Fields, name: string): string | undefined {
   const value = fields[name];
   return typeof value === "string" || typeof value === "number" || typeof value === "boolean" ? String(value) : undefined;
@@ -20,7 +20,6 @@ export function listIn(fields: Fields, name: string): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }
 
-/** The fields that are there. */
 export function present(fields: Fields): Fields {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
 }

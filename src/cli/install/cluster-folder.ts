@@ -1,6 +1,5 @@
-// Owns: the folder that `pawl cluster init` writes: the CA, the admin token, and one subfolder per machine, which from-folder.ts installs.
-// `pawl cluster certs --ca` can read it too.
-// (F1) The CA and the token are created once, with the folder. Nothing replaces them, so a folder always stands for the same cluster.
+// The folder that `pawl cluster init` writes and `pawl cluster certs --ca` reads: the CA, the admin token and a subfolder per machine.
+// (F1) The CA and the token are created with the folder and never replaced, so a folder always belongs to the same cluster.
 
 import { chmodSync, constants, copyFileSync, existsSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -27,7 +26,7 @@ export function planIn(folder: string): ClusterPlan | undefined {
   }
 }
 
-/** The folder appears whole or not at all (F1). */
+/** Creates the folder atomically (F1). */
 export async function createFolder(folder: string, plan: ClusterPlan, writing: Writing): Promise<void> {
   const { ca, nodes } = await makeCertificates(plan.name, plan.machines.map(memberOf), writing);
   const part = `${folder}.${process.pid}.part`;
@@ -47,7 +46,7 @@ export async function createFolder(folder: string, plan: ClusterPlan, writing: W
   });
 }
 
-/** Writes what is missing, what differs between the two plans, and with `renew` all certificates. Returns the machines to reinstall. */
+/** Writes missing and changed files, plus all certificates if `renew` is set. Returns the machines to reinstall. */
 export async function updateFolder(
   folder: string,
   before: ClusterPlan,
@@ -122,7 +121,7 @@ function writeMachines(
   const isPlanned = (name: string, { machines }: ClusterPlan): boolean => machines.some(({ id }) => id === name);
   for (const name of readdirSync(folder).filter((each) => !isPlanned(each, plan))) {
     if (isPlanned(name, before)) rmSync(join(folder, name), { recursive: true });
-    // A folder that was put together by hand must not bring an old token back.
+    // Update hand-made folders too, so installing one doesn't restore an old token.
     else if (existsSync(join(folder, name, "pawl.toml"))) writeDurably(join(folder, name, "admin.token"), shared("admin.token"));
   }
   writeDurably(join(folder, PLAN), `${JSON.stringify(plan, undefined, 2)}\n`);

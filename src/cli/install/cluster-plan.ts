@@ -1,5 +1,5 @@
-// Owns: the plan of a cluster from `pawl cluster init`, its changes, and the settings files that follow from it.
-// (P1) Adding, moving or removing a machine leaves the other machines' files as they are, so reinstalling those restarts nothing.
+// Edits the cluster plan of `pawl cluster init` and generates settings files from it.
+// (P1) Adding, moving or removing a machine doesn't change the other machines' files, so reinstalling them causes no restart.
 
 import { isIP } from "node:net";
 import { formatAddress } from "../../base/address.ts";
@@ -12,19 +12,19 @@ import { places } from "./service.ts";
 export type MachineAddress = { readonly id: string; readonly host: string };
 
 export type PlannedMachine = MachineAddress & {
-  /** It joins a running cluster, and never forms one. */
+  /** The machine joins a running cluster and never bootstraps a new one. */
   readonly join?: true;
-  /** The members in its settings, if they aren't the plan's machines (P1). */
+  /** The members listed in this machine's settings, if they differ from the plan's machines (P1). */
   readonly members?: readonly MachineAddress[];
-  /** These override the plan's. */
+  /** Overrides the plan's settings. */
   readonly settings?: PlannedSettings | undefined;
 };
 
 export type SettingValue = string | number | boolean | readonly string[];
-/** By their path. */
+/** Keyed by setting path. */
 export type PlannedSettings = Readonly<Record<string, SettingValue>>;
 
-/** What the user asked for. It is kept in the folder, so that a later run needs only what changes. */
+/** The user's choices. They are saved in the folder, so a later run only needs the options that change. */
 export type ClusterPlan = {
   readonly name: string;
   readonly machines: readonly PlannedMachine[];
@@ -35,14 +35,13 @@ export type ClusterPlan = {
   readonly allowAddresses?: readonly string[] | undefined;
   readonly emailUrl?: string | undefined;
   readonly emailFrom?: string | undefined;
-  /** Further settings for every machine. */
   readonly settings?: PlannedSettings | undefined;
 };
 
-/** What `pawl install --from` takes from a machine's folder. */
+/** The files that `pawl install --from` copies from a machine's folder. */
 export const INSTALLED_FILES = ["pawl.toml", "environment", "admin.token", "ca.pem", "node.pem", "node-key.pem"];
 
-/** In a machine's folder once the machines have changed: all their URLs, one per line. It's never installed (P1). */
+/** Lists every machine's URL, one per line. Written to a machine's folder after a membership change, but never installed (P1). */
 export const SERVERS_FILE = "servers";
 
 export function serversOf({ machines, apiPort }: ClusterPlan): readonly string[] {
@@ -85,7 +84,7 @@ export function machineNamed(id: string, machines: readonly PlannedMachine[]): P
   throw new PawlError("not_found", `there is no machine ${id}; the machines are ${machines.map((each) => each.id).join(", ")}`);
 }
 
-/** (P1) */
+/** Returns the other machines with their member lists pinned, so their files don't change (P1). */
 function othersThan({ id, host }: MachineAddress, machines: readonly PlannedMachine[]): readonly PlannedMachine[] {
   const others = machines.filter((each) => each.id !== id);
   const neighbor = others.find((each) => each.host === host);
@@ -97,7 +96,7 @@ function addressOf({ id, host }: MachineAddress): MachineAddress {
   return { id, host };
 }
 
-/** By their names in the machine's folder. */
+/** Returns the file contents, keyed by file name. */
 export function settingsFiles(plan: ClusterPlan, machine: PlannedMachine): ReadonlyMap<string, string> {
   const url = plan.emailUrl === undefined ? "" : `PAWL_EMAIL_URL='${new URL(plan.emailUrl).href.replaceAll("'", "%27")}'\n`;
   const secrets = furtherSettings(plan, machine, true).map(([path, value]) => `${variableOf(path)}='${String(value)}'\n`);

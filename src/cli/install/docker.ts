@@ -1,4 +1,4 @@
-// Owns: the Dockerfile of an image that holds the single executable and what it loads, and nothing else. docs/install/Dockerfile shows it.
+// The Dockerfile for an image with only the single executable and its libraries. docs/install/Dockerfile is a copy.
 
 import { places, type Form } from "./service.ts";
 

@@ -1,7 +1,7 @@
-// Owns: what `pawl install --from` changes on a machine, given a folder of `pawl cluster init`.
-// (R1) Everything that can be refused is refused before the first change.
-// (R2) A file is replaced only if it still is what was last installed, so edits on the machine survive. The receipt has the hashes.
-// (R3) The receipt is marked as pending until the service has started, so the next run completes one that broke off.
+// Plans the changes that `pawl install --from` makes to a machine, given a folder from `pawl cluster init`.
+// (R1) All checks run before the first change.
+// (R2) A file is only replaced if it still matches its hash in the install receipt, so local edits survive.
+// (R3) The receipt is marked as pending until the service has started, so the next run completes an interrupted install.
 
 import { X509Certificate, createHash } from "node:crypto";
 import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
@@ -19,14 +19,13 @@ import type { Machine } from "./machine.ts";
 import { managers, type ManagerKind } from "./service-managers.ts";
 import { commandStep, formOf, programSteps, refuseWorker, userSteps, type InstallStep } from "./plan.ts";
 
-/** A machine's folder, read and checked. */
 export type MachineFolder = {
   readonly path: string;
   readonly config: Config;
   readonly tls: TlsMaterial;
   readonly token: string;
   readonly server: string;
-  /** The current machines, if the members in the settings may be outdated. */
+  /** URLs of the current machines. Set when the member list in the settings may be outdated. */
   readonly servers: readonly string[];
   readonly jobsUser: string | undefined;
 };
@@ -34,7 +33,7 @@ export type MachineFolder = {
 export type FolderPlan = {
   readonly steps: readonly InstallStep[];
   readonly left: readonly string[];
-  /** Starts the service, or restarts it if what it reads at startup has changed. Undefined if it runs as it should. */
+  /** "restart" if the files that the service reads at startup have changed. Undefined if it is running and up to date. */
   readonly start: "start" | "restart" | undefined;
   readonly hasNewCertificates: boolean;
   /** Whether the service has never started here. */
@@ -67,7 +66,7 @@ export function readFolder(path: string, nowMs: number): MachineFolder {
         .split("\n")
         .filter((line) => URL.canParse(line))
     : [];
-  // The settings are checked as a node would, before there is a data directory or a user for jobs.
+  // Validate the settings as a node would, although the data directory and the jobs user don't exist yet.
   const dataDir = mkdtempSync(join(tmpdir(), "pawl-install-"));
   try {
     symlinkSync(path, join(dataDir, "tls"));
@@ -84,7 +83,7 @@ export function formFor(kind: ManagerKind, { jobsUser }: MachineFolder, { progra
   return formOf(kind, { ...program, ...(program.isPacked && { argv: [places.program] }), jobsUser });
 }
 
-/** (R1) */
+/** Runs all checks and returns the steps, without changing anything (R1). */
 export async function planFrom(kind: ManagerKind, folder: MachineFolder, machine: Machine): Promise<FolderPlan> {
   refuseWorker(machine);
   const receipt = receiptOf(machine, places.receipt);
@@ -114,14 +113,14 @@ export async function planFrom(kind: ManagerKind, folder: MachineFolder, machine
   return { steps, left, start, hasNewCertificates: certificates.length > 0, isFirst, finish: () => record() };
 }
 
-/** Whatever else the folder brings stays out, so a running node is never restarted. */
+/** Installs only the certificates, so a running node is never restarted. */
 export async function planCertificates(kind: ManagerKind, folder: MachineFolder, machine: Machine): Promise<FolderPlan> {
   refuseWorker(machine);
   if (!machine.has(managers[kind].file)) throw new PawlError("conflict", "no node is installed here; run this without --certificates");
   await refuseStrangers(folder, machine, false);
   const left: string[] = [];
   const steps = certificateSteps(folder, machine, left);
-  // An expired certificate may have kept it from starting.
+  // An expired certificate may have prevented the service from starting.
   const start = machine.ask(managers[kind].isRunning) === undefined ? "start" : undefined;
   return { steps, left, start, hasNewCertificates: steps.length > 0, isFirst: false, finish: () => undefined };
 }
@@ -166,7 +165,7 @@ export function writeStep(machine: Machine, { file, text, mode }: WantedFile): I
   return { what: `write ${file}`, run };
 }
 
-/** (R2) */
+/** Never overwrites local edits (R2). */
 export function fileSteps(wanted: WantedFile, receipt: Receipt | undefined, machine: Machine, left: string[]): readonly InstallStep[] {
   const { file, text } = wanted;
   const present = machine.read(file);
@@ -179,7 +178,7 @@ export function fileSteps(wanted: WantedFile, receipt: Receipt | undefined, mach
   return [];
 }
 
-/** An old folder must not bring back certificates that have been renewed since. */
+/** Installing from an old folder must not overwrite certificates that have since been renewed. */
 function certificateSteps({ tls }: MachineFolder, machine: Machine, left: string[]): readonly InstallStep[] {
   const present = machine.read(`${TLS}/node.pem`);
   const issuedAtMs = (text: string): number => Date.parse(new X509Certificate(text).validFrom);
@@ -187,11 +186,11 @@ function certificateSteps({ tls }: MachineFolder, machine: Machine, left: string
     left.push(`Kept the certificate in ${TLS}, which is newer than the folder's.`);
     return [];
   }
-  // During a change of CA, the machine's file has both.
+  // Keep the machine's CA file: during a CA rotation it contains both the old and the new CA.
   const ca = machine.read(`${TLS}/ca.pem`) ?? tls.ca;
   const files = [
     { file: `${TLS}/ca.pem`, text: ca, mode: 0o644 },
-    // The node's user can make its ca.pem a link to any file.
+    // Copy only the certificates, because the node's user could have linked ca.pem to any file.
     { file: places.authority, text: ca.match(CERTIFICATE)?.join("") ?? "", mode: 0o644 },
     { file: `${TLS}/node-key.pem`, text: tls.key, mode: 0o600 },
     { file: `${TLS}/node.pem`, text: tls.cert, mode: 0o644 },
@@ -211,7 +210,7 @@ export function executableSteps(machine: Machine, receipt: Receipt | undefined, 
   return [];
 }
 
-/** `setting`: what named the user. */
+/** `setting` is the option that specified the user, for the error message. */
 export function accountSteps(jobsUser: string | undefined, machine: Machine, setting: string): readonly InstallStep[] {
   const { user, data, jobsHome } = places;
   if (jobsUser !== places.jobsUser) {

@@ -1,5 +1,4 @@
-// Owns: what `pawl install --from` learns from the cluster: whether it knows this node, whether it is up, and who is missing.
-// It waits only for machines that answer, so the first one returns although the others aren't installed yet.
+// Checks that a new node has joined. Waits only for machines that respond, so the first install can finish before the others exist.
 
 import { PawlError } from "../../base/errors.ts";
 import { textOf } from "../../client/caller.ts";
@@ -10,7 +9,7 @@ import { serviceLimits } from "../../limits/services.ts";
 import type { Context } from "../context.ts";
 import type { MachineFolder } from "./from-folder.ts";
 
-/** `stuck`: enough machines answer, or this one doesn't, and still the node isn't part of a working cluster. */
+/** `stuck` means the wait timed out: this node doesn't respond, or it hasn't joined even though a majority responds. */
 export type Arrival = { readonly state: "up" | "waiting" | "stuck"; readonly members: number; readonly missing: readonly string[] };
 
 type Known = { readonly node_id: string; readonly kind: string };
@@ -60,12 +59,11 @@ function unanswered(error: unknown): undefined {
   throw error;
 }
 
-/** The URLs of the other members in the node's settings. */
 export function listedServers({ config: { node, cluster } }: MachineFolder): readonly string[] {
   return cluster.members.filter(({ id }) => id !== node.id).map(({ api }) => `https://${api}`);
 }
 
-/** The URL of another member that has seen this node at work. Such a node must not vote again with an empty data directory. */
+/** Returns the URL of a peer that has seen this node running. If there is one, the node must not vote with an empty data directory. */
 export async function witnessOf(folder: MachineFolder): Promise<string | undefined> {
   const {
     config: { node },
@@ -83,7 +81,7 @@ export async function witnessOf(folder: MachineFolder): Promise<string | undefin
   return others.find((_, at) => lists[at]?.some(({ node_id: id, kind }) => id === node.id && kind === "member"));
 }
 
-/** Undefined if nobody answers. */
+/** Returns undefined if the server doesn't respond. */
 async function readiness(transport: Transport, server: string): Promise<boolean | undefined> {
   const answer = await answerOf(transport, server, "/readyz", {});
   return answer && answer.status === 200;

@@ -1,4 +1,4 @@
-// Owns: three nodes on Kubernetes, in one file. docs/install/kubernetes.yaml shows it.
+// The Kubernetes manifest for a three-node cluster. docs/install/kubernetes.yaml is a copy.
 
 import { places, type Form } from "./service.ts";
 

@@ -1,5 +1,5 @@
-// Owns: what `pawl install` sees of the machine, and changes on it.
-// (M1) Only `replace` and `remove` touch a file that is there.
+// Access to the local machine's files, users and commands for `pawl install`.
+// (M1) Only `replace` and `remove` modify an existing file.
 
 import { spawnSync } from "node:child_process";
 import { lookup } from "node:dns/promises";
@@ -37,7 +37,7 @@ type Owner = { readonly uid: number; readonly gid: number };
 export class Machine {
   readonly program: Program;
   readonly isRoot: boolean;
-  /** Stands for "/"; elsewhere in tests. */
+  /** The file system root. Tests override it. */
   private readonly root: string;
 
   constructor(program = ownProgram(), isRoot = process.geteuid?.() === 0, root = "/") {
@@ -46,12 +46,11 @@ export class Machine {
     this.root = root;
   }
 
-  /** The name of this machine, as a node may have it. */
+  /** The host name, reduced to a valid node id. */
   get nodeId(): string {
     return /[a-z0-9][a-z0-9._-]{0,62}/i.exec(hostname().split(".")[0] ?? "")?.[0] ?? "node-a";
   }
 
-  /** A relative path begins in the present folder. */
   at(path: string): string {
     return path.startsWith("/") ? join(this.root, path) : path;
   }
@@ -68,11 +67,10 @@ export class Machine {
     attempt(path, "written", () => {
       mkdirSync(dirname(this.at(path)), { recursive: true, mode: 0o755 });
       writeFileSync(this.at(path), text, { flag: "wx" });
-      chmodSync(this.at(path), mode); // whatever the umask is
+      chmodSync(this.at(path), mode); // Override the umask.
     });
   }
 
-  /** Creates the folder if there is none. */
   makeFolder(path: string, mode: number): void {
     if (this.has(path)) return;
     attempt(path, "created", () => {
@@ -81,13 +79,13 @@ export class Machine {
     });
   }
 
-  /** A running node sees the old text or the new one. By default, the file gets the owner of its folder. */
+  /** Replaces a file atomically. By default, the file gets the same owner as its folder. */
   replace(path: string, content: string | Uint8Array, mode: number, owner?: Owner): void {
     const fresh = `${this.at(path)}.new`;
     attempt(path, "written", () => {
       mkdirSync(dirname(fresh), { recursive: true });
       rmSync(fresh, { force: true });
-      // By descriptor: the folder's owner could put a link in the file's place meanwhile.
+      // Use a descriptor, because the folder's owner could swap the file for a symlink in the meantime.
       const fd = openSync(fresh, "wx", 0o600);
       try {
         const { uid, gid } = owner ?? statSync(dirname(fresh));
@@ -113,12 +111,11 @@ export class Machine {
     });
   }
 
-  /** Where a link leads; undefined for anything else. */
   targetOf(path: string): string | undefined {
     return this.has(path) && lstatSync(this.at(path)).isSymbolicLink() ? realpathSync(this.at(path)) : undefined;
   }
 
-  /** A link, as npm makes them, is no file. */
+  /** False for symlinks, such as the ones npm creates. */
   hasFile(path: string): boolean {
     return lstatSync(this.at(path), { throwIfNoEntry: false })?.isFile() === true;
   }
@@ -127,7 +124,7 @@ export class Machine {
     return attempt(path, "read", () => readFileSync(this.at(path)).equals(readFileSync(this.program.argv[0] as string)));
   }
 
-  /** Not by copyFile, which keeps the owner: whoever uploaded the program could then change what root runs. */
+  /** Avoids copyFile, which preserves the owner: the user who uploaded the program could then change what root runs. */
   copyProgram(path: string): void {
     const source = this.program.argv[0] as string;
     const self = { uid: process.geteuid?.() ?? 0, gid: process.getegid?.() ?? 0 };
@@ -139,13 +136,13 @@ export class Machine {
     );
   }
 
-  /** Without loopback and link-local addresses. */
+  /** Excludes loopback and link-local addresses. */
   get addresses(): readonly string[] {
     const all = Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address));
     return all.filter((address) => !isLoopback(address) && !address.startsWith("fe80:"));
   }
 
-  /** Whether an address or host name leads to this machine. */
+  /** Whether an address or host name resolves to this machine. */
   async isAt(host: string): Promise<boolean> {
     const found = await lookup(host, { all: true }).catch(() => []);
     return found.some(({ address }) => isLoopback(address) || this.addresses.includes(address));
@@ -159,7 +156,7 @@ export class Machine {
     return spawnSync("id", ["-u", name]).status === 0;
   }
 
-  /** What a command prints, or undefined if it fails. */
+  /** Returns a command's stdout, or undefined if it fails. */
   ask([command = "", ...args]: readonly string[]): string | undefined {
     const { status, stdout } = spawnSync(command, args, { encoding: "utf8", timeout: serviceLimits.installCommandMs });
     return status === 0 ? stdout : undefined;

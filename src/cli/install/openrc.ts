@@ -1,4 +1,4 @@
-// Owns: the script by which OpenRC runs a node or a worker. docs/install/pawl.initd shows a node's.
+// The OpenRC init script for a node or worker. docs/install/pawl.initd shows the node version.
 
 import { places, type Form, type ServiceSetup } from "./service.ts";
 
@@ -11,12 +11,12 @@ export function openrcForm(program: ServiceSetup): Form {
   };
 }
 
-/** bin/pawl sets it by itself, with more. */
+/** Only needed for the single executable; bin/pawl sets this itself. */
 const ARENAS = `# Stop glibc from holding on to unused memory.
 export MALLOC_ARENA_MAX=2
 `;
 
-/** Not every build of OpenRC can pass on capabilities. */
+/** Falls back to root, because not every OpenRC build can grant capabilities. */
 function userLines({ jobsUser, worker }: ServiceSetup, role: string): string {
   if (jobsUser === undefined && worker?.socketGroup === undefined) return `: "\${command_user:=${places.user}:${places.user}}"`;
   const purpose = jobsUser === undefined ? "use the Docker or Podman socket" : `start shell jobs as ${jobsUser}`;

@@ -1,5 +1,4 @@
-// Owns: what must be done so that a service manager runs a node here: what is missing of program, user, settings, token and unit.
-// - What is there is left as it is, and what differs from what would be written is named.
+// Plans a service install, creating whatever is missing. Existing files are never overwritten; a service file that differs is reported.
 
 import { PawlError } from "../../base/errors.ts";
 import { dockerForm } from "./docker.ts";
@@ -22,10 +21,9 @@ export type Plan = {
 };
 
 const USUAL = places.program;
-/** Where a service of another user cannot look, or what is gone with the next start of the machine. */
+/** Paths that a service running as another user can't read, or that don't survive a reboot. */
 export const HIDDEN = /^\/(home|root|run|tmp|var\/tmp)\//;
 
-/** What runs services on this machine. */
 export function managerOf(machine: Machine): ManagerKind | undefined {
   if (machine.has("/run/systemd/system")) return "systemd";
   return machine.has("/sbin/openrc-run") ? "openrc" : undefined;
@@ -37,7 +35,6 @@ export function kindOf(machine: Machine): Kind {
   throw new PawlError("config", `this machine runs neither systemd nor OpenRC; choose one of --for ${kinds.join(", --for ")}`);
 }
 
-/** What the installed service runs, if there is one. */
 export function serviceOn(machine: Machine): "node" | "worker" | undefined {
   const text = machine.read(places.unit) ?? machine.read(places.initScript);
   if (text === undefined) return undefined;
@@ -95,7 +92,7 @@ export function commandStep(machine: Machine, argv: readonly string[], extraMs =
   return { what: `run ${argv.join(" ")}`, run: () => machine.run(argv, extraMs) };
 }
 
-/** A system user with a group of the same name. BusyBox has other commands. */
+/** Creates a system user and a group of the same name, using BusyBox's commands if there is no useradd. */
 export function userSteps(machine: Machine, user: string, home: string): InstallStep[] {
   if (machine.hasUser(user)) return [];
   // Some systems keep the group when its user is deleted.

@@ -1,4 +1,4 @@
-// Owns: the commands by which systemd and OpenRC enable, start and stop the service.
+// The systemd and OpenRC commands that enable, start and stop the service.
 
 import { places } from "./service.ts";
 
@@ -14,7 +14,7 @@ type Manager = {
   readonly restart: Argv;
   readonly stop: Argv;
   readonly disable: readonly Argv[];
-  /** After the file is removed. */
+  /** Run after the service file has been removed. */
   readonly forget: readonly Argv[];
   /** Prints the end of the node's log. */
   readonly log: Argv;
@@ -41,7 +41,7 @@ export const managers: Readonly<Record<ManagerKind, Manager>> = {
     start: ["rc-service", "pawl", "start"],
     restart: ["rc-service", "pawl", "restart"],
     stop: ["rc-service", "pawl", "stop"],
-    // Adding first lets the removal succeed for a service that was never enabled.
+    // Add the service first, so that `del` succeeds even if it was never enabled.
     disable: [
       ["rc-service", "pawl", "stop"],
       ["rc-update", "add", "pawl", "default"],

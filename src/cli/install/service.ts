@@ -1,20 +1,20 @@
-// Owns: what a way to run Pawl as a service is made of. The ways are beside this file, what is done with them is install.ts.
+// Types and paths shared by all the ways of installing Pawl as a service.
 
-/** How this program is started: the single executable, or a Node and its script. */
+/** The command that starts Pawl: the single executable, or Node.js and a script. */
 export type Program = { readonly argv: readonly string[]; readonly isPacked: boolean };
 
-/** How the service is set up: `jobsUser` is the user that shell jobs run as, if they have their own. */
+/** `jobsUser` is the dedicated user for shell jobs, if there is one. */
 export type ServiceSetup = Program & { readonly jobsUser?: string | undefined; readonly worker?: WorkerSetup | undefined };
 
-/** Of a service that runs a worker instead of a node. `socketGroup`: the id of the group that may use Docker or Podman. */
+/** Options for a worker service. `socketGroup` is the id of the group with access to Docker or Podman. */
 export type WorkerSetup = { readonly stopSeconds: number; readonly socketGroup: number | undefined };
 
 export type Form = {
-  /** Where the text goes: an absolute path, or a name in the present folder. */
+  /** The output path: absolute, or relative to the working directory. */
   readonly file: string;
   readonly mode: number;
   readonly text: string;
-  /** What to type once it is there. */
+  /** Commands for the user to run once the file is written. */
   readonly next: readonly string[];
 };
 
@@ -24,15 +24,15 @@ export const places = {
   environment: "/etc/pawl/environment",
   /** A copy of the cluster's ca.pem that every user can read. */
   authority: "/etc/pawl/ca.pem",
-  /** What `pawl install --from` last installed. */
+  /** Records what `pawl install --from` last installed. */
   receipt: "/etc/pawl/installed.json",
   /** A worker's flags, as environment variables. */
   workerOptions: "/etc/pawl/worker.env",
   workerToken: "/etc/pawl/worker.token",
-  /** What `pawl worker install` last installed. */
+  /** Records what `pawl worker install` last installed. */
   workerReceipt: "/etc/pawl/worker-installed.json",
   runtime: "/run/pawl",
-  /** Exists once the worker service has attached, until it stops. */
+  /** Created when the worker service attaches to the cluster, and removed when it stops. */
   attached: "/run/pawl/attached",
   unit: "/etc/systemd/system/pawl.service",
   initScript: "/etc/init.d/pawl",

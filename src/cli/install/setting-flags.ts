@@ -1,4 +1,4 @@
-// Owns: `--set`, `--unset` and `--only` of `pawl cluster init`. Each value is checked as a node would check it.
+// Handles `--set`, `--unset` and `--only` for `pawl cluster init`. Values are validated the same way as on a node.
 
 import { isAbsolute } from "node:path";
 import { PawlError } from "../../base/errors.ts";
@@ -13,7 +13,7 @@ import { machineNamed, type ClusterPlan, type SettingValue, type PlannedSettings
 export type SettingFlags = { readonly set?: readonly string[]; readonly unset?: readonly string[]; readonly only?: string };
 
 // oxfmt-ignore
-/** The flags that set these instead. */
+/** Settings that must be changed with a dedicated flag instead of --set. */
 const OWN_FLAGS: ReadonlyMap<KeySpec, string> = new Map([
   [keys.clusterName, "--name"], [keys.apiListen, "--api-port"], [keys.peerListen, "--peer-port"], [keys.join, "--add"],
   [keys.members, "--add"], [keys.shellEnabled, "--shell or --no-shell"], [keys.shellUser, "--shell-user"],
@@ -21,7 +21,7 @@ const OWN_FLAGS: ReadonlyMap<KeySpec, string> = new Map([
 ]);
 const FIXED: readonly KeySpec[] = [keys.nodeId, keys.dataDir, keys.adminTokenFile, keys.shards, keys.plugins];
 
-/** Without `--only`, a change also replaces the machines' own values, so that it holds everywhere. */
+/** Without `--only`, a change also clears per-machine overrides, so it applies everywhere. */
 export async function withSettings(plan: ClusterPlan, { set = [], unset = [], only }: SettingFlags, io: Io): Promise<ClusterPlan> {
   const chosen = only?.split(",").map((id) => machineNamed(id.trim(), plan.machines));
   if (chosen !== undefined && set.length + unset.length === 0) throw new PawlError("invalid", "--only needs --set or --unset");
@@ -53,7 +53,7 @@ export async function withSettings(plan: ClusterPlan, { set = [], unset = [], on
   return checkedLogin({ ...plan, machines }, paths);
 }
 
-/** These settings only work together. */
+/** The OIDC settings depend on each other, so they are validated together. */
 function checkedLogin(plan: ClusterPlan, changed: readonly string[]): ClusterPlan {
   const together = [keys.loginIssuer, keys.loginClientId, keys.loginDashboardUrl, keys.alertsDashboardUrl].map(({ path }) => path);
   if (!together.some((path) => changed.includes(path))) return plan;
@@ -73,7 +73,7 @@ function checkedLogin(plan: ClusterPlan, changed: readonly string[]): ClusterPla
 function keyAt(path: string, flag: string): KeySpec {
   const key = allKeys.find((each) => each.path === path);
   if (key === undefined) {
-    // What follows the name may be a password that lacks its equals sign.
+    // Print only the name: if the equals sign was forgotten, the rest may be a password.
     const name = shown(/^[\w.-]*/.exec(path)?.[0]);
     throw new PawlError("invalid", `${flag}: expected a setting like worker.slots, got ${name}; docs/settings.md lists them`);
   }
@@ -84,7 +84,7 @@ function keyAt(path: string, flag: string): KeySpec {
 
 function valueOf(key: KeySpec, text: string): SettingValue {
   const refused = (why: string): PawlError => new PawlError("invalid", `--set ${key.path}: ${why}`);
-  // Neither TOML as it is written here nor the environment file can hold these.
+  // Neither our TOML writer nor the environment file supports these characters.
   if (/\p{Cc}/u.test(text)) throw refused("the value contains a control character");
   if (key.isSecret === true && text.includes("'")) throw refused("the value can't contain a single quote");
   if (key.expected === "a path" && !isAbsolute(text)) throw refused(`expected an absolute path on the machines, got ${shown(text)}`);

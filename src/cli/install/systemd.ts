@@ -1,4 +1,4 @@
-// Owns: the unit by which systemd runs a node or a worker. docs/install/pawl.service shows a node's.
+// The systemd unit for a node or worker. docs/install/pawl.service shows the node version.
 
 import { places, type Form, type ServiceSetup, type WorkerSetup } from "./service.ts";
 
@@ -11,7 +11,7 @@ export function systemdForm(program: ServiceSetup): Form {
   };
 }
 
-/** bin/pawl sets it by itself, with more. */
+/** Only needed for the single executable; bin/pawl sets this itself. */
 const ARENAS = `# Stop glibc from holding on to unused memory.
 Environment=MALLOC_ARENA_MAX=2
 `;
@@ -45,7 +45,7 @@ SystemCallErrorNumber=EPERM
 UMask=0077
 `;
 
-/** A sandbox would also confine the jobs, and a process that may change its user can leave it anyway. */
+/** No sandbox here: it would confine the jobs too, and a process that can switch users could escape it anyway. */
 function forJobs(user: string, role: string): string {
   return `# Shell jobs run as ${user}, with that user's permissions, as in cron. They can't read the ${role}'s token, keys or data.
 # Pawl needs these capabilities to start and stop them. The jobs inherit none of them.

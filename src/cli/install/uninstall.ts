@@ -1,4 +1,4 @@
-// Owns: what `pawl uninstall` removes from a machine. The user of shell jobs and its files always stay: they are the results of jobs.
+// Plans what `pawl uninstall` removes. The shell jobs' user and its files are always kept, because they hold job results.
 
 import { limits } from "../../limits.ts";
 import { places } from "./service.ts";
@@ -8,7 +8,7 @@ import { commandStep, serviceOn, type InstallStep } from "./plan.ts";
 
 const OWN = ["/etc/pawl", places.data, "/var/log/pawl", `${places.unit}.d`, "/etc/conf.d/pawl"];
 
-/** `purge`: also settings, keys, data, the node's user and the executable. `kept` lists what stays. */
+/** `purge` also removes the settings, keys, data, node user and executable. `kept` lists the paths that remain. */
 export function removalOf(machine: Machine, purge: boolean): { readonly steps: readonly InstallStep[]; readonly kept: readonly string[] } {
   const deletion = (path: string): InstallStep => ({ what: `delete ${path}`, run: () => machine.remove(path) });
   const graceMs = serviceOn(machine) === "worker" ? limits.workerGraceMaxMs : 0;
@@ -19,7 +19,7 @@ export function removalOf(machine: Machine, purge: boolean): { readonly steps: r
   const ofJobs = machine.has(places.jobsHome) ? [places.jobsHome] : [];
   if (!purge) return { steps: service, kept: [...files, ...ofJobs] };
   const user = machine.hasUser(places.user) ? [[machine.has("/usr/sbin/userdel") ? "userdel" : "deluser", places.user]] : [];
-  // What a link leads to may hold more than Pawl's files.
+  // Keep symlink targets, which may contain files that aren't Pawl's.
   const linked = files.flatMap((path) => machine.targetOf(path) ?? []);
   return { steps: [...service, ...commands(user), ...files.map(deletion)], kept: [...linked, ...ofJobs] };
 }

@@ -1,6 +1,6 @@
-// Owns: what `pawl worker install` changes on a machine. R1 and R2 of from-folder.ts hold here too, but the options are always replaced.
-// (K1) The service is stopped before its files change: its runs get the grace they started with, and an installation that broke off
-//      leaves a stopped service, which the next one starts.
+// Plans `pawl worker install`. R1 and R2 in from-folder.ts apply here too, except that the options are always replaced.
+// (K1) The service is stopped before its files change. Its runs keep the grace period they started with, and an interrupted install leaves
+//      a stopped service for the next install to start.
 
 import { statSync } from "node:fs";
 import { dirname } from "node:path";
@@ -23,7 +23,6 @@ export type WorkerPlan = {
   readonly left: readonly string[];
   readonly jobsUser: string | undefined;
   readonly isFirst: boolean;
-  /** Whether the service must be started after the steps. */
   readonly starts: boolean;
 };
 
@@ -61,7 +60,7 @@ export function planWorker(kind: ManagerKind, worker: ServiceWorker, machine: Ma
   ];
   const isFirst = !machine.has(form.file);
   const starts = changes.length > 0 || machine.ask(managers[kind].isRunning) === undefined;
-  const stop = starts && !isFirst ? [commandStep(machine, managers[kind].stop, limits.workerGraceMaxMs)] : []; // (K1)
+  const stop = starts && !isFirst ? [commandStep(machine, managers[kind].stop, limits.workerGraceMaxMs)] : []; // Stop first (K1).
   return { steps: [...stop, ...changes], left, jobsUser, isFirst, starts };
 }
 
@@ -72,7 +71,7 @@ function jobsUserOf({ shell, shellUser: user = places.jobsUser }: ServiceWorker,
   throw new PawlError("config", `--shell-user: ${user} can read the worker's token; use a dedicated user like ${places.jobsUser}`);
 }
 
-/** The group through which the service reaches the socket. Under OpenRC, it runs as root instead. */
+/** Returns the group that gives the service access to the socket. Under OpenRC, the service runs as root instead. */
 function groupOf(socket: string, kind: ManagerKind, machine: Machine): number {
   const stats = machine.has(socket) ? statSync(machine.at(socket)) : undefined;
   if (stats?.isSocket() !== true) {
@@ -89,7 +88,7 @@ function groupOf(socket: string, kind: ManagerKind, machine: Machine): number {
   throw new PawlError("config", `--container: the service can't use ${socket}. ${how}`);
 }
 
-/** A service has another working directory, and can't see home folders. */
+/** A service runs in a different working directory and can't read home folders. */
 function lastingModule(module: string, machine: Machine): string {
   if (!/^[./]/.test(module)) return module;
   const path = pathFrom(".", module);

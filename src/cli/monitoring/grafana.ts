@@ -1,5 +1,4 @@
-// Owns: the Grafana dashboard: a table of panels, and the JSON that Grafana imports or provisions.
-// The data source is a variable, so the same file works with both ways of loading it.
+// Generates the Grafana dashboard JSON. The data source is a variable, so the same file can be imported or provisioned.
 
 import { acrossReplicas, fromLeader, percentile } from "./queries.ts";
 
@@ -10,7 +9,7 @@ type Panel = {
   readonly description: string;
   readonly unit?: string;
   readonly series: readonly Series[];
-  /** A panel with colors shows one current number; any other shows a graph. */
+  /** If set, the panel shows a single current value instead of a graph. */
   readonly colors?: readonly Step[];
   readonly words?: readonly [zero: string, one: string];
   readonly noValue?: string;

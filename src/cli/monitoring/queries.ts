@@ -1,15 +1,15 @@
-// Owns: the PromQL that the alert rules and the Grafana dashboard share. One Prometheus job is one cluster.
-// Every node reports the replicated state, so a sum over nodes would count it once per node.
+// PromQL shared by the alert rules and the Grafana dashboard. Each cluster is one Prometheus job. Every node reports the replicated state,
+// so summing over nodes would overcount it.
 
-/** The Prometheus jobs that scrape Pawl. Only `up` needs it: no other exporter has Pawl's metric names. */
+/** Selects the Prometheus jobs that scrape Pawl. Only `up` needs this, since the other metric names are unique to Pawl. */
 export const PAWL_JOBS = 'job=~"pawl.*"';
 
-/** A replicated gauge, as the leader reports it. A node that is cut off keeps reporting old values. */
+/** Reads a replicated gauge from the leader, because a partitioned node keeps reporting stale values. */
 export function fromLeader(series: string, by = "job"): string {
   return `max by (${by}) (${series} and on (job, instance) pawl_leader == 1)`;
 }
 
-/** A rate or increase of a replicated counter. The median ignores a node that stands still, and one that replays its log. */
+/** Aggregates the rate or increase of a replicated counter. The median ignores a node that is stalled or replaying its log. */
 export function acrossReplicas(change: string, by = "job"): string {
   return `quantile by (${by}) (0.5, ${change})`;
 }

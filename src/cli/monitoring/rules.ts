@@ -1,4 +1,4 @@
-// Owns: the Prometheus alert rules. docs/monitoring.md says what to do about each; test/monitoring/ makes each one fire.
+// The Prometheus alert rules. docs/monitoring.md has the runbook, and test/monitoring/ makes each rule fire.
 
 import { stringify } from "yaml";
 import { PAWL_JOBS, acrossReplicas, fromLeader, percentile } from "./queries.ts";

@@ -1,4 +1,4 @@
-// Owns: a Prometheus configuration that scrapes every member of a cluster and loads the alert rules.
+// Generates a Prometheus configuration that scrapes every cluster member and loads the alert rules.
 
 import { stringify } from "yaml";
 
@@ -12,7 +12,7 @@ export const prometheusFiles = {
 export type ScrapedCluster = {
   readonly members: readonly { readonly id: string; readonly address: string }[];
   readonly hasTls: boolean;
-  /** PEM text. Undefined without TLS, and where the system's certificate authorities do. */
+  /** PEM text. Undefined if TLS is off or the system's CAs are sufficient. */
   readonly ca: string | undefined;
 };
 

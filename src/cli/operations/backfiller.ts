@@ -1,4 +1,4 @@
-// One job's backfill, from start to end, for the commands that backfill many jobs.
+// Runs one job's backfill to completion, for the commands that backfill many jobs.
 
 import { PawlError } from "../../base/errors.ts";
 import type { Client, ListedJob, Operation } from "../../client/index.ts";
@@ -13,12 +13,12 @@ export type BackfillPeriod = Parameters<Client["jobs"]["backfill"]>[1];
 export type BackfillResult = { readonly done: number | null; readonly beganAt?: string; readonly error?: string };
 export type Backfiller = (id: string, period: BackfillPeriod, idempotencyKey?: string) => Promise<BackfillResult>;
 
-/** Any other refusal would repeat for every job. */
+/** Whether the error is specific to one job. Any other error would recur for every job. */
 export function isAboutOneJob(error: unknown): error is PawlError {
   return error instanceof PawlError && ["not_found", "conflict", "unprocessable", "forbidden"].includes(error.code);
 }
 
-/** A job on every node runs as its copies. */
+/** An every-node job is excluded, because only its per-node copies run. */
 export function isBackfillable({ schedule, copies }: ListedJob): boolean {
   return schedule !== null && schedule.at_boot !== true && schedule.after_end !== true && copies === undefined;
 }
@@ -27,7 +27,7 @@ export function nextPoll({ io }: Context): Promise<void> {
   return new Promise((resolve) => void io.system.after(limits.operationPollMs, resolve));
 }
 
-/** Waits for room among the cluster's operations, and mentions that once. */
+/** If the cluster has too many operations running, the backfiller waits and prints a single notice. */
 export function backfillerOf(client: Client, context: Context): Backfiller {
   const { io } = context;
   let hasWaited = false;
@@ -58,7 +58,7 @@ export function backfillerOf(client: Client, context: Context): Backfiller {
       return { done, beganAt, ...(error !== undefined && { error }) };
     } catch (error) {
       if (!isAboutOneJob(error)) throw error;
-      // A request that is repeated under its key may also name an operation that is no longer kept.
+      // An idempotent retry can also refer to an operation whose record has expired.
       const isForgotten = error.code === "not_found" && (begun !== undefined || error.field === "operation_id");
       return isForgotten ? { done: null } : { done: 0, error: refusalText(error) };
     }

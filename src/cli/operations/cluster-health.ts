@@ -1,5 +1,4 @@
-// Owns: the verdict of `pawl cluster status`: which problems a cluster has, how serious they are, and the exit code of --check.
-// Classes and exit codes are those of Nagios plugins. docs/monitoring.md lists them.
+// Classifies a cluster's problems for `pawl cluster status`. Severities and --check exit codes follow the Nagios plugin convention.
 
 import type { PawlError } from "../../base/errors.ts";
 import type { AlertState, Cluster, ClusterMember } from "../../client/index.ts";
@@ -33,14 +32,14 @@ export function healthOf({ cluster, alerts, hasNoMajority, nowMs }: Observed): C
   return { class: sorted[0]?.class ?? "ok", problems: sorted };
 }
 
-/** When no status came back. An outage is critical; a mistake in the check itself says nothing about the cluster. */
+/** For a failed status request. An outage is critical; any other error leaves the cluster's health unknown. */
 export function healthWithout(error: PawlError): ClusterHealth {
   const isOutage = error.code === "unavailable" || error.code === "no_quorum" || error.code === "timeout";
   const problem = isOutage ? ({ class: "critical", code: "no_answer" } as const) : ({ class: "unknown", code: "check_failed" } as const);
   return { class: problem.class, problems: [{ ...problem, text: error.message }] };
 }
 
-/** The one line of a check. Nagios reads what follows a `|` as performance data. */
+/** Formats the --check output. `|` is replaced because Nagios treats the text after it as performance data. */
 export function checkLine(health: ClusterHealth, cluster: Cluster | undefined): string {
   const count = cluster?.members.length ?? 0;
   const fine = `${counted(count, "member")} up, leader ${cluster?.leader_id ?? "none"}`;

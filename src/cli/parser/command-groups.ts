@@ -1,4 +1,4 @@
-// Owns: the groups of commands, and which of them a command line needs: to load all takes longer than most commands do.
+// Lazily loads the command group that a command line needs, because loading them all takes longer than most commands.
 
 import type { Command } from "commander";
 import type { Context } from "../context.ts";

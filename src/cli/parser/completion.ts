@@ -1,5 +1,4 @@
-// Owns: what can come next on a command line that is not finished. What the cluster knows of it, the names of jobs, is asked for by
-// commands/completion.ts.
+// Computes shell completions for a partial command line.
 
 import type { Command, Option } from "commander";
 import { globalOptionsOf } from "./help.ts";
@@ -7,13 +6,13 @@ import { subcommand, withGroup } from "./rewrite-args.ts";
 
 export type Next = {
   readonly words: readonly string[];
-  /** What else can stand there. */
+  /** Set if job names or file names should be offered too. */
   readonly kind?: "job" | "file" | undefined;
 };
 
 const fileOptions: ReadonlySet<string> = new Set(["file", "folder"]);
 
-/** `typed`: the words after the program's name; the last one is not finished, perhaps not begun. */
+/** `typed` holds the words after the program name. The last word is incomplete and may be empty. */
 export function nextWords(root: Command, typed: readonly string[]): Next {
   const last = typed.at(-1) ?? "";
   let command = root;
@@ -57,7 +56,7 @@ function optionsOf(command: Command): readonly Option[] {
   return [...command.options, ...globalOptionsOf(command)];
 }
 
-/** The option, when the next word is its value. */
+/** Returns the option named by `word` if it requires a value. */
 function valueOf(command: Command, word: string): Option | undefined {
   const option = optionsOf(command).find(({ long, short }) => word === long || word === short);
   return option?.required === true ? option : undefined;

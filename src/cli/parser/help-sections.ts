@@ -1,7 +1,6 @@
-// How long lists in --help are grouped, common things first, and the examples for the commands that people start with.
-// A command or option that isn't named here still shows up, in the last section.
+// Section headings and examples for --help. Commands and options that aren't listed here appear in the last section.
 
-/** Each heading with its commands or options. A name that ends in "-" stands for every option that starts with it. */
+/** Maps a heading to its commands or options. A name that ends in "-" matches by prefix. */
 type Sections = Readonly<Record<string, string>>;
 
 const ofDefinition: Sections = {
@@ -14,7 +13,7 @@ const ofDefinition: Sections = {
   "Organizing jobs:": "--description --owner --label --namespace",
 };
 
-/** By command; "" is `pawl` itself. */
+/** Keyed by command path; "" is `pawl` itself. */
 export const commandSections: Readonly<Record<string, Sections>> = {
   "": {
     "Common commands:": "dev job apply alert dashboard schedule inbox",

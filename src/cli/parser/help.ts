@@ -1,17 +1,16 @@
-// Owns: the help of commands: all options that hold for one are in its own help, and `pawl help job ls` finds it however deep it is.
+// Formats help. Each command lists every option that applies to it, and `pawl help job ls` works at any depth.
 
 import { Help, Option, type Command, type HelpConfiguration } from "commander";
 import { commandSections, examples, optionSections } from "./help-sections.ts";
 
 // oxfmt-ignore
-/** Commands that ask no server, so that who it is does not matter to them. */
+/** Commands that don't contact a server, so the connection options don't apply. */
 const alone: ReadonlySet<string> = new Set([
   "dev", "start", "install", "schedule next", "cluster certs", "backup verify", "restore", "recover", "licenses", "completion", "help",
   "cluster init", "uninstall",
 ]);
 const ofConnection: ReadonlySet<string | undefined> = new Set(["--server", "--token-file", "--ca-file"]);
 
-/** Of all options of the program, those that hold for a command. */
 export function globalOptionsOf(command: Command): readonly Option[] {
   const path = pathOf(command);
   const root = rootOf(command);
@@ -19,7 +18,7 @@ export function globalOptionsOf(command: Command): readonly Option[] {
   return root.options.filter(({ long }) => long !== "--version" && !(alone.has(path) && ofConnection.has(long ?? undefined)));
 }
 
-/** "job ls"; "" for the program itself. */
+/** Returns a path like "job ls", or "" for the root command. */
 export function pathOf(command: Command): string {
   return command.parent === null ? "" : `${pathOf(command.parent)} ${command.name()}`.trim();
 }
@@ -28,7 +27,7 @@ function rootOf(command: Command): Command {
   return command.parent === null ? command : rootOf(command.parent);
 }
 
-/** Settings of the root's help, which every command inherits. */
+/** Set on the root command and inherited by all others. */
 export const helpSettings: HelpConfiguration = {
   showGlobalOptions: true,
   visibleGlobalOptions: (command) => [...globalOptionsOf(command)],
@@ -64,7 +63,6 @@ function inSections<Item extends Command | Option>(
   return new Map([...named, [last, [...left]]]);
 }
 
-/** `find`: the command that some words name. */
 export function addHelp(root: Command, find: (names: readonly string[]) => Command): void {
   for (const command of [root, ...root.commands]) {
     const text = examples[pathOf(command)];

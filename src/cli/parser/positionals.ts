@@ -1,13 +1,10 @@
-// Owns: the words of a command line that stand for themselves: which of them are a job's command, and a line as it can be typed.
+// Extracts a job's name and command from positional arguments, and suggests a corrected command line for mistakes.
 
 import { typeable } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";
 import { crontabLine } from "./unquoted-cron.ts";
 
-/**
- * The command behind --. Words that stand before it are refused, with the line that was meant: nobody can tell them from an option that was
- * misspelt.
- */
+/** Returns the command after `--`. Words before `--` could be a misspelled option, so they are rejected with a suggested fix. */
 export function commandOf(words: readonly string[], argv: readonly string[]): readonly string[] {
   const dashes = argv.indexOf("--");
   const [line, behind] = dashes < 0 ? [argv, []] : [argv.slice(0, dashes), argv.slice(dashes + 1)];
@@ -32,13 +29,13 @@ export function commandOf(words: readonly string[], argv: readonly string[]): re
   throw refused(`${shown}: give the URL with --url`, meant);
 }
 
-/** The name in `pawl job add NAME --cron ... -- COMMAND`. Something else must say what to run, or the word may be the command. */
+/** Returns NAME from `pawl job add NAME ...`, but only if the work is specified elsewhere. Otherwise it may be the command. */
 export function nameOf(words: readonly string[], argv: readonly string[], hasWork: boolean): string | undefined {
   const behind = argv.includes("--") ? argv.length - argv.indexOf("--") - 1 : 0;
   return words.length === behind + 1 && (hasWork || behind > 0) ? leadingName(argv) : undefined;
 }
 
-/** An option must follow the word: in `pawl job add echo -- rm x`, it's part of the command. */
+/** The first word is only a name if an option follows it. In `pawl job add echo -- rm x`, it's part of the command. */
 function leadingName(argv: readonly string[]): string | undefined {
   let at = 2;
   // Options that were typed before `job add` have been moved here.

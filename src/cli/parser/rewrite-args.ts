@@ -1,5 +1,5 @@
-// Rewrites a command line into Pawl's own words, using the tables in synonyms.ts.
-// Everything after `--` and the value of every option stay as typed. `withGroup` needs no commands, so it can decide which ones to load.
+// Replaces synonyms (synonyms.ts) in a command line with Pawl's own names. Option values and everything after `--` stay as typed.
+// `withGroup` runs before any commands are loaded, so its result can decide which ones to load.
 
 import type { Command, Option } from "commander";
 import { typeable } from "../../base/values.ts";
@@ -24,11 +24,11 @@ export type TypedLine = {
 
 const globalsWithValue: Words = ["--server", "--token-file", "--ca-file", "-n", "--namespace", ...formatOptions];
 const READING_VERBS: Words = ["get", "describe", "show"];
-/** In `pawl logs audit`, "audit" is a job rather than the group of commands. */
+/** In `pawl logs audit`, "audit" is a job name, not the command group. */
 const JOB_VERBS: Words = ["logs", "log", "run", "trigger", "why", "history", "pause", "resume"];
 const COMMAND_WORDS = 2;
 
-/** `groups`: the names of the root's real commands. */
+/** Moves the command group to the front. `groups` lists the real top-level commands. */
 export function withGroup(argv: Words, groups: Words): TypedLine {
   const { words: typed, globals } = withoutGlobals(argv);
   const [first = "", second = "", ...rest] = typed;
@@ -74,7 +74,6 @@ function flagOf(word: string): readonly [flag: string, value: string | undefined
   return [flag, value];
 }
 
-/** The subcommand that `word` names, by its own name or by a synonym. */
 export function subcommand(group: Command, word: string): Command | undefined {
   const named = (name: string): Command | undefined => group.commands.find((each) => [each.name(), ...each.aliases()].includes(name));
   const hasSynonyms = isGroup(group) && !hints.has(`${pathOf(group)} ${word}`);
@@ -86,7 +85,7 @@ function isGroup(command: Command): boolean {
   return command.parent !== null && command.commands.length > 0 && command.registeredArguments.length === 0;
 }
 
-/** The command that the line runs, and the line for it. Refuses, with a hint, what is a known mistake. */
+/** Resolves the command and rewrites its arguments. Known mistakes are rejected with a hint. */
 export function reworded(root: Command, line: TypedLine): { readonly command: Command; readonly argv: Words } {
   const { command, rest } = commandOf(root, line);
   const name = pathOf(command);
@@ -100,7 +99,7 @@ export function reworded(root: Command, line: TypedLine): { readonly command: Co
   return { command, argv };
 }
 
-/** Other tools refuse `delete jobs --namespace a`, and take `run -- date` as a command to run. */
+/** Guards against habits from other tools, where `delete jobs --namespace a` is an error and `run -- date` runs a command. */
 function checkUnnamed(command: Command, argv: Words, literal: Words): void {
   const path = pathOf(command);
   if (path === "job trigger" && literal.length > 1) {
@@ -128,12 +127,11 @@ function commandOf(root: Command, { words, listsByDefault }: TypedLine): { reado
   if (list !== undefined && READING_VERBS.includes(second) && isAbsent(third)) return { command: list, rest };
   const command = subcommand(group, second);
   if (command !== undefined) return { command, rest };
-  // Like the parser's other refusals, this one is plain text even with --json.
+  // Like other parse errors, this is printed as plain text even with --json.
   if (isGroup(group) && second !== "help") group.error(`pawl: ${plain(noSuchCommand(group, second).message)}`);
   return { command: group, rest: words.slice(1) };
 }
 
-/** The command that the words after `pawl help` name. */
 export function commandAt(root: Command, names: Words): Command {
   return withGroup(
     names,

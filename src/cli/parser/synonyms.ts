@@ -1,10 +1,9 @@
-// What people type out of habit from kubectl, gh and docker, and what it means in Pawl. rewrite-args.ts applies these tables.
-// A synonym never hides a real command or option. If a word could mean two things, or could destroy more than the person expects,
-// it gets a hint instead of a meaning.
+// Maps commands and options familiar from kubectl, gh and docker to Pawl's. A synonym never shadows a real name. A word that is ambiguous,
+// or could be more destructive than the user expects, gets a hint instead.
 
 type Table<Value> = ReadonlyMap<string, Value>;
 
-/** Turns `{ meant: "typed, typed" }` into a lookup from each typed text to everything it can mean, in order. */
+/** Inverts `{ name: "synonym, synonym" }` into a map from each synonym to its possible names, in order. */
 function byTyped(rows: Readonly<Record<string, string>>): Table<readonly string[]> {
   const table = new Map<string, readonly string[]>();
   for (const [meant, texts] of Object.entries(rows)) {
@@ -13,7 +12,7 @@ function byTyped(rows: Readonly<Record<string, string>>): Table<readonly string[
   return table;
 }
 
-/** Groups of commands. A name that ends in "s" lists its things if no verb follows. */
+/** Command groups. A plural without a verb defaults to `ls`. */
 export const nouns = byTyped({
   job: "job, jobs, cronjob, cronjobs, cj",
   execution: "execution, executions, runs",
@@ -32,7 +31,7 @@ export const nouns = byTyped({
   audit: "audit",
 });
 
-/** Commands inside any group. The first meaning that the group has wins. */
+/** Subcommands. If a synonym has several meanings, the first one that exists in the group wins. */
 export const verbs = byTyped({
   get: "describe, inspect, view, show, info, status",
   show: "get, describe, inspect, view, info",
@@ -51,7 +50,7 @@ export const verbs = byTyped({
   history: "runs, executions",
 });
 
-/** Whole commands, for the start of a line. */
+/** Synonyms for whole commands, matched at the start of the line. */
 export const phrases = byTyped({
   "--version": "version, -v",
   "cluster status": "status, info, cluster-info, members",
@@ -82,7 +81,7 @@ export const phrases = byTyped({
   whoami: "auth status, auth whoami",
 });
 
-/** The first meaning that the command has wins. */
+/** If a synonym has several meanings, the first one that the command supports wins. */
 export const options = byTyped({
   "--id": "--name",
   "--cron": "--schedule",
@@ -100,15 +99,11 @@ export const options = byTyped({
   "--yes": "-y, --auto-approve",
 });
 
-/** They name a format: `-o json`. */
 export const formatOptions: readonly string[] = ["-o", "--output", "--format"];
-/** They ask `ls` for everything, which it lists anyway. */
+/** `ls` ignores these options, because it already lists everything. */
 export const everythingOptions: readonly string[] = ["-a", "-A", "--all", "--all-namespaces"];
 
-/**
- * For commands and options that Pawl doesn't have. An option comes after its command, or after the group for all its commands.
- * NAME stands for an argument that the command doesn't take. A hint wins over a synonym.
- */
+/** Hints override synonyms. An option is keyed by its command or a whole group. NAME stands for an unexpected argument. */
 export const hints = byTyped({
   "To stop a run: pawl execution cancel ID. To stop scheduling a job: pawl job pause JOB. To delete it: pawl job rm JOB":
     "stop, kill, cancel, job stop, job kill, job cancel, execution stop, execution kill, execution rm, execution delete",

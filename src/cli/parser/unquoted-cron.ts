@@ -12,7 +12,7 @@ const ALIAS = /^@(?:yearly|annually|monthly|weekly|daily|midnight|hourly)(?:\s|$
 const FIELDS_MIN = 5;
 const FIELDS_MAX = 6;
 
-/** `words` start where an expression belongs. `flag` is what the corrected example starts with. */
+/** Throws if `words` starts with a badly quoted cron expression. `flag` prefixes the suggested fix. */
 export function checkQuoted(words: Words, flag: string): void {
   const [first = "", second = ""] = words;
   if (first === "@every" && /^\d/.test(second)) throw unquoted(flag, `${first} ${second}`);
@@ -29,7 +29,7 @@ export function checkQuoted(words: Words, flag: string): void {
   if (fields.length > 1) throw new PawlError("invalid", `put the expression in quotes, with all 5 fields, as in: ${flag}"0 3 * * *"`);
 }
 
-/** The expression and the command of a crontab line, quoted or not. Undefined if `words` don't start with an expression. */
+/** Splits a crontab line, quoted or not, into its expression and command. */
 export function crontabLine(words: Words): { readonly expression: string; readonly command: Words } | undefined {
   const [first = "", ...others] = words;
   const parts = first.trim().split(/\s+/);
@@ -52,7 +52,7 @@ function fieldsIn(words: Words): Words {
   return words.slice(0, Math.min(end < 0 ? words.length : end, FIELDS_MAX));
 }
 
-/** Puts a * back wherever the words list the whole working directory. Shells sort by locale, so the order is ignored. */
+/** Undoes the shell's expansion of `*` to all files in the working directory. Order is ignored, as shells sort by locale. */
 function withStars(words: Words): Words {
   const names = new Set(visibleFiles());
   const restored: string[] = [];

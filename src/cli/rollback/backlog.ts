@@ -1,5 +1,5 @@
-// The file of `pawl cluster pause --save`: the work that a paused cluster had not yet done.
-// A paused job stays due at its first time that didn't become a run, so the file splits done from undone without comparing clocks.
+// The backlog file that `pawl cluster pause --save` writes: the work a paused cluster had yet to do. During a pause, a job's next run stays
+// at the first time that didn't run, so pending work is identified without comparing clocks.
 
 import { readFileSync } from "node:fs";
 import { isObject } from "../../base/values.ts";
@@ -8,10 +8,10 @@ import type { Client, Execution, ListedJob } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 
 export type WaitingRun = Pick<Execution, "job_id" | "scheduled_at" | "kind"> & { readonly execution_id: string };
-/** A job that was neither finished nor paused. `met`: which of its several upstream jobs had finished. */
+/** An active job. If it has several upstream jobs, `met` lists the ones that had finished. */
 export type SavedJob = Pick<ListedJob, "job_id" | "next_run" | "executions_made"> & { readonly met?: string };
 export type Backlog = {
-  /** Of the paused cluster. Absent if the backlog was derived from a time. */
+  /** The paused cluster's id. Absent if the backlog was derived from a timestamp. */
   readonly cluster_id?: string;
   readonly jobs: readonly SavedJob[];
   readonly waiting: readonly WaitingRun[];
@@ -37,7 +37,7 @@ export async function backlogOf(client: Client): Promise<Backlog> {
   return { cluster_id, jobs, waiting: await waitingRuns(client) };
 }
 
-/** For a cluster that failed: everything before `since` counts as done. */
+/** Derives a backlog for a failed cluster, treating everything before `since` as done. */
 export async function backlogSince(since: string, client: Client): Promise<Backlog> {
   const isUndone = (job: ListedJob): boolean =>
     isOneOff(job) ? (job.schedule_time ?? "") >= since && (job.next_run !== null || job.status === "unknown") : job.next_run !== null;

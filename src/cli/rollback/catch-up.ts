@@ -1,4 +1,4 @@
-// Follows the jobs of a restored cluster until they have caught up, and makes up for the regular runs that they skip meanwhile.
+// Polls a restored cluster's jobs until they have caught up, and backfills the regular runs they skip in the meantime.
 
 import { atOnce } from "../../base/concurrency.ts";
 import type { Execution, ListedJob } from "../../client/index.ts";
@@ -13,7 +13,7 @@ const STILL_BEHIND =
 const TOO_SLOW = "its runs are too slow to catch up, so the ones that it skipped meanwhile stay skipped; see `pawl job history`";
 const SKIPPED_IN_CHAIN = "it was busy when an upstream job finished, and skipped that run; see `pawl job history`";
 
-/** `jobs`: those whose gap has been filled. */
+/** `jobs` are the jobs whose gap has been filled. */
 export async function catchUp(jobs: readonly ListedJob[], adder: RunAdder, takeover: Takeover): Promise<void> {
   const { client, context, report } = takeover;
   const { system } = context.io;
@@ -21,7 +21,7 @@ export async function catchUp(jobs: readonly ListedJob[], adder: RunAdder, takeo
   const chained = await jobsWhere(({ depends_on: upstreams, overlap }) => upstreams !== undefined && overlap === "skip", client);
   const upstreamIds = new Set(chained.flatMap(({ depends_on: upstreams = [] }) => upstreams.map(({ job_id: id }) => id)));
   const causesSkips = ({ job_id: id, overlap }: ListedJob): boolean => overlap !== "allow" || upstreamIds.has(id);
-  // A job with a limit makes up for lost runs by running longer.
+  // A job with max_executions needs no backfill: it keeps running until it reaches its limit.
   const behind = new Set(jobs.filter((job) => isBackfillable(job) && causesSkips(job) && job.executions_made === undefined));
   const hadNodeAtMs = new Map<ListedJob, number>();
   for (let polls = 0; behind.size > 0; polls++) {
@@ -47,7 +47,7 @@ async function historyOf({ job_id: id }: ListedJob, { client }: Takeover): Promi
   return history;
 }
 
-/** Returns whether the job is still behind. It is while a backfill runs, because that can displace more. */
+/** Returns whether the job is still behind. A new backfill counts as behind, because it can displace more runs. */
 async function fillDisplaced(job: ListedJob, history: readonly Execution[], adder: RunAdder, takeover: Takeover): Promise<boolean> {
   const { client, report } = takeover;
   const { job_id: id, max_concurrent: runsAtOnce } = job;

@@ -1,18 +1,18 @@
-// Unless a job allows overlapping runs, it can skip the regular runs that are due while it catches up. This finds them in its history.
+// Finds displaced runs: regular runs that a job skipped because they overlapped with its catch-up runs.
 
 import type { Execution } from "../../client/index.ts";
 
 export type RunPeriod = { readonly from: string; readonly to: string };
 export type DisplacedRuns = {
-  /** Those that no backfill has made up for, oldest first. */
+  /** The skipped periods that haven't been backfilled, oldest first. */
   readonly periods: readonly RunPeriod[];
-  /** Its runs outlast its interval, so making up for these would displace even more. */
+  /** The job's runs take longer than its interval, so backfilling would displace even more runs. */
   readonly isTooSlow: boolean;
 };
 
 const LATE_MS = 1_000;
 
-/** Undefined while a late run is unfinished, because it can displace more. `atOnce`: how many runs the job allows at a time. */
+/** Returns undefined while a late run is unfinished, as it may displace more runs. `atOnce` is the job's concurrency limit. */
 export function displacedIn(history: readonly Execution[], atOnce: number): DisplacedRuns | undefined {
   const late = [...history.filter(({ kind }) => kind === "backfill"), ...overdueIn(history)];
   if (late.some(({ status }) => status === "queued" || status === "running")) return undefined;
@@ -32,7 +32,7 @@ function hasRun({ status }: Execution): boolean {
   return status === "running" || status === "completed" || status === "failed";
 }
 
-/** The regular runs that were waiting when the job first started after the restore, except those that wait for a retry. */
+/** The regular runs that were waiting when the job first started after the restore, excluding retries. */
 function overdueIn(history: readonly Execution[]): Execution[] {
   const regular = history.filter(({ kind }) => kind === undefined);
   const [firstStart] = regular
@@ -46,7 +46,7 @@ function overdueIn(history: readonly Execution[]): Execution[] {
   });
 }
 
-/** The average. Every scheduled time has exactly one regular record. */
+/** Returns the job's average interval. Every scheduled time is covered by exactly one regular record. */
 function intervalMsOf(history: readonly Execution[]): number {
   let [firstMs, lastMs, count] = [Infinity, -Infinity, 0];
   for (const { kind, scheduled_at: from, range_to: to = from, range_count: times = 1 } of history) {

@@ -8,7 +8,7 @@ import { isActiveJob, isOneOff, type WaitingRun } from "./backlog.ts";
 import type { RunPeriod } from "./displaced.ts";
 import type { ReportProblem, RunAdder, Takeover } from "./run-adder.ts";
 
-/** What one job still has to run: everything scheduled from `from` on, and waiting runs that the backup lacks. */
+/** A job's pending work: everything scheduled at or after `from`, plus queued runs that are missing from the backup. */
 export type UndoneWork = { readonly from: string | null; readonly runs: WaitingRun[] };
 
 const GONE = "it isn't in the backup, so add it again";
@@ -25,7 +25,7 @@ export class GapFiller {
     this.report = takeover.report;
   }
 
-  /** Returns the jobs that it got to. A job's gap is known only once the job has got past the pause. */
+  /** Returns the jobs that were processed. A job's gap is only known once its schedule has advanced past the pause. */
   async fillAll(undone: ReadonlyMap<string, UndoneWork>): Promise<ListedJob[]> {
     const {
       adder,
@@ -63,10 +63,10 @@ export class GapFiller {
     if (job.depends_on !== undefined && from !== null) this.lost(id, from);
     if (!isBackfillable(job)) return;
     for (const at of times) {
-      // These were all queued before, so one needn't finish before the next is added.
+      // These runs were all queued together originally, so they needn't wait for each other.
       if ((await adder.backfill(id, { from: at, to: at, max_concurrent: limits.backfillTimesMax })) === 0) this.lost(id, at);
     }
-    // A job with a limit makes up for lost runs by running longer.
+    // A job with max_executions needs no backfill: it keeps running until it reaches its limit.
     if (from === null || from > adder.startedAt || job.executions_made !== undefined) return;
     if (status === "paused") return this.report(id, `it is paused; if it should run, resume it, and backfill from ${from}`);
     const gap = await this.gapOf(id, from);
@@ -82,7 +82,7 @@ export class GapFiller {
     this.report(id, `it was moved from ${at} to ${from} after the backup; add it again`);
   }
 
-  /** The unknown and missed times before the job's first new run. Earlier times ran before the backup, and later ones since. */
+  /** Returns the range of unknown and missed runs before the job's first run since the restore. Times outside it have run. */
   private async gapOf(id: string, from: string): Promise<(RunPeriod & { readonly isBackfilled: boolean }) | undefined> {
     const bounds: string[] = [];
     const backfilled: string[] = [];

@@ -1,21 +1,21 @@
-// Which jobs of a restored cluster would run wrongly once it resumes, judged against the backlog of the cluster that it replaces.
+// Finds jobs that would run incorrectly when a restored cluster resumes, by comparing them with the old cluster's backlog.
 
 import type { ListedJob } from "../../client/index.ts";
 import { isOneOff, type Backlog, type SavedJob } from "./backlog.ts";
 
 export type RestoredJob = ListedJob & { readonly met: string };
 export type RestoredState = {
-  /** Those that are neither finished nor paused. */
+  /** Jobs that are neither finished nor paused. */
   readonly jobs: readonly RestoredJob[];
   readonly restoredAt: string;
-  /** The jobs with a run that the restore ended as unknown, or that is about to be cancelled. */
+  /** Jobs with a run that the restore marked as unknown, or that is about to be cancelled. */
   readonly interrupted: ReadonlySet<string>;
 };
 export type JobHazard = { readonly job_id: string; readonly text: string; readonly mustPause: boolean };
 
 export function hazardsOf(backlog: Backlog, { jobs, restoredAt, interrupted }: RestoredState): JobHazard[] {
   const saved = new Map(backlog.jobs.map((job) => [job.job_id, job]));
-  // The restore itself keeps these from running.
+  // The restore already prevents past one-off jobs from running.
   const isPast = (job: ListedJob): boolean => isOneOff(job) && (job.next_run ?? "") <= restoredAt;
   const isFromFile = backlog.cluster_id !== undefined;
   const changed = (job: ListedJob): string | undefined => (isFromFile ? changeOf(job, saved.get(job.job_id)) : undefined);

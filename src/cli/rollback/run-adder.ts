@@ -1,4 +1,4 @@
-// Adds runs to a restored cluster, and counts them. Each is added under an idempotency key, so repeating the command adds none twice.
+// Adds runs to a restored cluster and counts them. Each has an idempotency key, so repeating the command creates no duplicates.
 
 import { hash } from "node:crypto";
 import type { Client } from "../../client/index.ts";
@@ -25,17 +25,17 @@ export class RunAdder {
     this.backfiller = backfillerOf(takeover.client, takeover.context);
   }
 
-  /** By the cluster's clock, just after it resumed. A backfill that began earlier belongs to an earlier command. */
+  /** The cluster's time just after it resumed. Backfills that began earlier belong to a previous run of this command. */
   get startedAt(): string {
     return this.clockAt;
   }
 
-  /** Only the first call counts. Older releases show their clock only in an answer about a job, so this needs one that exists. */
+  /** Reads the cluster's clock once. It needs an existing job, because older releases only report the time in job responses. */
   async readClock(id: string): Promise<void> {
     this.clockAt ||= (await this.takeover.client.jobs.why(id)).at;
   }
 
-  /** How many runs the backfill has, or undefined if that isn't known. */
+  /** Returns the backfill's run count, if known. */
   async backfill(id: string, period: BackfillPeriod): Promise<number | undefined> {
     this.announce();
     const { done, error, beganAt = "" } = await this.backfiller(id, period, this.keyOf(id, period));
@@ -54,7 +54,6 @@ export class RunAdder {
     }
   }
 
-  /** Says, once, why the command is taking a while. */
   announce(): void {
     if (!this.hasBegun) this.takeover.context.io.stderr.write(CATCHING_UP);
     this.hasBegun = true;

@@ -29,7 +29,7 @@ export async function takeOver(backlog: Backlog, client: Client, context: Contex
   const cluster = await client.cluster.status();
   await refuseUnrestored(cluster, backlog, client);
   const problems: TakeoverProblem[] = [];
-  // At once, because an interrupted command wouldn't find all of them again.
+  // Print each problem immediately, because a rerun after an interruption might not find it again.
   const report: ReportProblem = (id, text) => {
     problems.push({ job_id: id, text });
     context.io.stderr.write(`${plain(id)}: ${plain(text)}\n`);
@@ -53,21 +53,21 @@ async function refuseUnrestored({ cluster_id: id, paused }: Cluster, backlog: Ba
     throw new PawlError("conflict", `the cluster was paused by ${paused.by}, not by \`pawl restore --paused\`; ${next}`);
   }
   if (paused || backlog.cluster_id !== undefined) return;
-  // Otherwise a time would redrive jobs that must run at most once, on any running cluster.
+  // Require evidence of a restore, or `--from TIME` could redrive at-most-once jobs on any running cluster.
   for await (const { reason } of executions.list({ status: "unknown" })) if (reason === "restore") return;
   throw new PawlError("conflict", "the cluster is running, and its history shows no restore; to run missed runs, use `pawl job backfill`");
 }
 
-/** (T1) Returns how many runs it cancelled. */
+/** Cancels or pauses anything that would repeat work (T1). Returns the number of cancelled runs. */
 async function stopRepeats(backlog: Backlog, restoredAt: string, client: Client, report: ReportProblem): Promise<number> {
   for (const { operation_id: id, status, began_at: at } of await client.operations.list()) {
     if (status === "running" && at < restoredAt) await client.operations.cancel(id);
   }
-  // What was unfinished in the backup, and no longer waiting at the pause, finished in between.
+  // A run that is unfinished in the backup, but wasn't waiting at the pause, must have finished in between.
   const kept = new Set(backlog.waiting.map(({ execution_id: id }) => id));
   const isFinished = ({ execution_id: id, scheduled_at: at }: WaitingRun): boolean => !kept.has(id) && at < restoredAt;
   const interrupted = new Set((await waitingRuns(client)).filter(isFinished).map(({ job_id: id }) => id));
-  // A backup has no history, so the restore wrote all of these.
+  // A backup has no history, so every unknown run was recorded by the restore.
   for await (const { job_id: id, execution_id: run } of client.executions.list({ status: "unknown" })) if (run) interrupted.add(id);
   const jobs: RestoredJob[] = [];
   for (const job of await jobsWhere(isActiveJob, client)) jobs.push({ ...job, met: await metOf(job, client) });
@@ -78,11 +78,11 @@ async function stopRepeats(backlog: Backlog, restoredAt: string, client: Client,
       report(id, text);
     } catch (error) {
       if (!isAboutOneJob(error)) throw error;
-      // Pausing a job first records what is overdue, which can finish it.
+      // Pausing a job first records its overdue runs, which may finish the job.
       if (isActiveJob(await client.jobs.get(id))) throw error;
     }
   }
-  // It can also queue runs.
+  // Pausing a job can also queue runs.
   const isQueuedByPause = ({ execution_id: id, job_id: job }: WaitingRun): boolean => !kept.has(id) && paused.has(job.split("@")[0] ?? job);
   const finished = (await waitingRuns(client)).filter((run) => isFinished(run) || isQueuedByPause(run));
   await atOnce(finished, limits.backfillJobsAtOnce, async ({ execution_id: id }) => void (await client.executions.cancel(id)));
@@ -100,7 +100,7 @@ async function undoneByJob({ jobs, waiting }: Backlog, client: Client): Promise<
   return undone;
 }
 
-/** A restore ends a waiting run as unknown if its job runs at most once. */
+/** A restore marks the waiting runs of at-most-once jobs as unknown. */
 async function isRestored({ execution_id: id }: WaitingRun, { executions }: Client): Promise<boolean> {
   try {
     const { status, reason } = await executions.get(id);

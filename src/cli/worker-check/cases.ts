@@ -1,4 +1,4 @@
-// The cases of `pawl worker check`, in the order in which its help lists them. A case throws what the worker did wrong.
+// The test cases of `pawl worker check`, in help order. A failing case throws an error that describes the worker's mistake.
 
 import { expect, type Stage, type WorkerUnderTest } from "./harness.ts";
 
@@ -6,7 +6,7 @@ export type WorkerCase = (stage: Stage, worker: WorkerUnderTest) => Promise<void
 
 /** Longer than any case waits. */
 const LONG = { sleep_ms: 120_000 };
-/** More calls than this in that time are a flood. */
+/** A worker that exceeds this call rate is flooding the cluster. */
 const FLOOD = { calls: 60, withinMs: 3_000 };
 
 async function jobsComplete(stage: Stage, count: number): Promise<void> {
@@ -190,5 +190,5 @@ export const workerCases: Readonly<Record<string, WorkerCase>> = {
   },
 };
 
-/** It would disturb the others, so it runs after them. */
+/** This case runs last, because it would disrupt the others. */
 export const LAST_CASE = "killed-member";

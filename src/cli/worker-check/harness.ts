@@ -1,5 +1,5 @@
-// What one case of `pawl worker check` works with: the user's worker processes, a relay that spreads their calls over the members and
-// can lose them, and jobs. The relay adds a tag to each call, so that the cases share a cluster but never a job.
+// The harness for one `pawl worker check` case. It runs the user's worker behind a relay that spreads calls across the members and can drop
+// them. The relay tags each call, so cases share a cluster but never a job.
 
 import { spawn } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
@@ -23,10 +23,10 @@ export type CheckSetting = {
 };
 
 export type WorkerUnderTest = { ended: string | undefined; mayEnd: boolean; kill(signal: NodeJS.Signals): void };
-/** `answer`: of the cluster, if it was 200. */
+/** `answer` is the cluster's parsed response, if the status was 200. */
 export type PassedCall = RelayedAnswer & { readonly answer?: TakeAnswer };
 export type PassOn = (changes?: Partial<TakeRequest>) => Promise<PassedCall>;
-/** Decides what becomes of a call. Undefined breaks the connection. */
+/** Intercepts a call. Returning undefined drops the connection. */
 export type CallFault = (call: Partial<TakeRequest>, passOn: PassOn) => Promise<PassedCall | undefined>;
 export type CheckPayload = { readonly sleep_ms?: number; readonly error?: string; readonly checkpoint?: unknown };
 
@@ -41,10 +41,10 @@ export class Stage {
   fault: CallFault | undefined;
   callCount = 0;
   hasWaited = false;
-  /** The tokens whose results the worker was told are stored. */
+  /** Tokens of the results that have been acknowledged to the worker. */
   readonly confirmed = new Set<string>();
   wasToldToLeave = false;
-  /** The end of what the worker printed, and the last call that the cluster refused. */
+  /** The tail of the worker's output, and the last call that the cluster rejected. */
   output = "";
   refusal: string | undefined;
   private readonly workers: WorkerUnderTest[] = [];
@@ -56,7 +56,7 @@ export class Stage {
     this.setting = setting;
   }
 
-  /** Resolves once the cluster knows the worker. */
+  /** Resolves once the worker has registered with the cluster. */
   async open(): Promise<WorkerUnderTest> {
     this.relay = await openRelay((request) => this.relayed(request));
     const worker = this.startWorker();
@@ -83,7 +83,7 @@ export class Stage {
     } = this.setting;
     const inherited = Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith("PAWL_")));
     const own = { PAWL_SERVER: this.relay?.url, PAWL_TOKEN: workerToken, PAWL_WORKER_NAME: this.name };
-    // In a process group of its own, so that a signal also reaches what a wrapper script has started.
+    // Use a separate process group, so signals also reach the children of a wrapper script.
     const child = spawn(program, args, { env: { ...inherited, ...own }, stdio: ["ignore", "pipe", "pipe"], detached: true });
     const worker: WorkerUnderTest = {
       ended: undefined,
@@ -146,7 +146,7 @@ export class Stage {
     return join(this.setting.folder, `${jobId}.starts`);
   }
 
-  /** The tokens that the worker has written down. */
+  /** Returns the tokens that the worker recorded, one per start. */
   startsOf(jobId: string): string[] {
     const file = this.fileOf(jobId);
     return existsSync(file)
@@ -167,7 +167,7 @@ export class Stage {
     return id ? executions.get(id) : undefined;
   }
 
-  /** Throws unless the run ends with this status, after so many starts. */
+  /** Throws unless the run ends with the given status and number of starts. */
   async ended(jobId: string, status: string, starts: number): Promise<Execution> {
     const run = await this.until(`the job ends as ${status}`, async () => {
       const found = await this.runOf(jobId);
@@ -212,7 +212,7 @@ function whileElecting(error: unknown): undefined {
   if (!(error instanceof PawlError) || !["no_quorum", "not_leader", "unavailable", "timeout"].includes(error.code)) throw error;
 }
 
-/** Anything else goes to the cluster as it is, to be refused there. */
+/** Returns undefined unless the body is a JSON object. Invalid bodies are forwarded for the cluster to reject. */
 function objectIn(text: string): Partial<TakeRequest> | undefined {
   try {
     const value: unknown = JSON.parse(text);

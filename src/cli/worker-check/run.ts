@@ -1,4 +1,4 @@
-// `pawl worker check`: starts a temporary cluster, runs the cases against a user's HTTP worker side by side, and prints the verdicts.
+// `pawl worker check`: starts a temporary cluster, runs the cases concurrently against a user's HTTP worker, and prints the results.
 
 import { rmSync } from "node:fs";
 import { PawlError } from "../../base/errors.ts";
@@ -20,7 +20,7 @@ type CaseVerdict = {
   readonly output?: string;
 };
 
-/** Leaves the usual ports to a `pawl dev`. */
+/** Keeps the default ports free for `pawl dev`. */
 const ANY_PORT = 0;
 
 export async function checkWorker(command: readonly string[], options: WorkerCheckOptions, context: Context): Promise<void> {

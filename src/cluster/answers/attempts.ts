@@ -1,6 +1,5 @@
-// Owns: the attempts of one execution, put together from the events that this node remembers.
-// - Events are a ring: of what is older, or was before this node started, some attempts or all are missing.
-// - The state keeps one error for an execution: it is shown with the attempt that it is known to be of. Others come with the events.
+// Rebuilds an execution's attempts from this node's event ring buffer, so old attempts and those from before a restart may be missing. The
+// state stores only one error, which is shown if it is known to be the last attempt's. Other errors come from events.
 
 import { parseExecutionId, tokenText } from "../../base/token.ts";
 import type { StoredEvent } from "../../jobs/tables/eventlog.ts";
@@ -8,7 +7,6 @@ import type { State } from "../../jobs/state.ts";
 import type { AttemptView, ExecutionView } from "../../jobs/views.ts";
 import type { Read } from "./slices.ts";
 
-/** Events that one step looks at. */
 const STEP_EVENTS = 32_768;
 
 const endings: Readonly<Partial<Record<StoredEvent["type"], AttemptView["status"]>>> = {
@@ -19,7 +17,7 @@ const endings: Readonly<Partial<Record<StoredEvent["type"], AttemptView["status"
   "execution.unknown": "unknown",
 };
 
-/** Events have the times of log entries. The record has the last attempt's times as its node measured them, which lists show too. */
+/** Events carry log entry times. For the last attempt, use the times measured by its node instead, to match list responses. */
 function asRecorded(attempt: AttemptView, { attempt: last, startAtMs, endAtMs }: ExecutionView): AttemptView {
   const isRecorded = attempt.attempt === last && attempt.status !== "retried" && attempt.status !== "running";
   return isRecorded && startAtMs !== undefined && endAtMs !== undefined ? { ...attempt, startAtMs, endAtMs } : attempt;

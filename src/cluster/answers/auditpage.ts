@@ -1,4 +1,4 @@
-// Owns: a page of the audit log, newest first. Records are rows by their numbers (jobs/tables/audit.ts).
+// Reads a page of the audit log, newest first. Records are keyed by sequence number.
 
 import { utf8Text } from "../../base/bytes.ts";
 import type { Book, StoredAuditRecord } from "../../jobs/auditrecord.ts";
@@ -11,7 +11,7 @@ type Asked = Extract<Query, { kind: "audit" }>;
 
 const MINUTE_MS = 60_000;
 
-/** A page may be short, even empty, before the end: its cursor goes on. */
+/** A page can be short or even empty and still have a cursor. */
 export async function auditPage(cold: ColdPages, lastOf: (book: Book) => number, asked: Asked): Promise<Page<StoredAuditRecord>> {
   const { book, limit, cursor, principal, atMs: exactlyMs, fromMs = 0, toMs = Infinity, namespaces } = asked;
   if (exactlyMs !== undefined) return { items: await recordsAt(cold, book, lastOf(book), exactlyMs, limit) };
@@ -45,7 +45,7 @@ async function minuteUpTo(cold: ColdPages, book: Book, last: number, atMs: numbe
   return hasStart && hasEnd ? records.filter(({ at }) => Date.parse(at) <= atMs).reverse() : [];
 }
 
-/** Bisects by number. Records are nearly in the order of time; where they aren't, this may miss some. */
+/** Binary search by record number. Records are only roughly in time order, so out-of-order ones may be missed. */
 async function firstSince(cold: ColdPages, book: Book, last: number, sinceMs: number): Promise<number> {
   let [low, high] = [Math.max(1, last - limits.auditRecordsMax), last + 1];
   while (low < high) {

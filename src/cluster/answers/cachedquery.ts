@@ -1,5 +1,4 @@
-// Owns: an answer that takes long to find, found once for all who ask.
-// - It is kept so many times as long as it took, so that finding it anew never takes more than a small share of the core.
+// Caches an expensive query for a multiple of the time it took, so recomputing it uses only a small share of the core thread.
 
 import type { System } from "../../system.ts";
 

@@ -1,5 +1,4 @@
-// Owns: calendars as they are answered: a list has the next days off of each, one alone has all of them; both have the jobs that it leaves
-// without due times.
+// Builds calendar responses, including the jobs that a calendar leaves with no future runs. Lists show only the next few days off.
 
 import { calendarIn, isStopped } from "../../jobs/refresh.ts";
 import type { State } from "../../jobs/state.ts";

@@ -1,6 +1,5 @@
-// Owns: which due times of a job a backfill would run: those of its present schedule in a range of the past, less those that have been run.
-// - What has a completed execution, or a live one, is not missing. What is due now the job runs by itself.
-// - Of what is older than the history nobody knows whether it ran: that is refused, not taken for missing.
+// Finds the times that a backfill would run: the job's current schedule over a past range, minus times that have a completed or live
+// execution or are currently due. A range older than the retained history is rejected, since it's unknown which times ran.
 
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
@@ -71,7 +70,7 @@ async function whatRan(
   let ordinal = jobs.history(job);
   await slices.whole(() => {
     const record = ordinal === 0 ? undefined : history.record(ordinal);
-    // Nothing ends before it is due: who ended before the range was due before it, and so were all before him.
+    // A run can't end before it is due, so once a record ends before the range, it and all older records are out of range.
     if (record === undefined || record.endAtMs < fromMs) return true;
     if (record.ending === COMPLETED) ran.add(record.scheduledAtMs);
     if (record.ending === SKIPPED && isSkipNote(record.note)) ran.add(record.scheduledAtMs);
@@ -81,7 +80,7 @@ async function whatRan(
   return ran;
 }
 
-/** The oldest ones, and how many there are, as far as they are counted. */
+/** Returns the oldest missing times, and a capped total count. */
 async function missing(
   schedule: DueTimes,
   slices: Slices,

@@ -1,5 +1,5 @@
-// Owns: answers about what follows executions: dead letters, by job and by error, and alerts. Which jobs run after which is jobgraph.ts's.
-// (F1) Dead letters are rows by job id (jobs/tables/deadletters.ts), which are paged; what their jobs are is read of those that fit alone.
+// Queries for dead letters (by job or grouped by error) and alerts.
+// (F1) Dead letters are paged by job id, and a job's definition is only read if its dead letter matches.
 
 import { executionId } from "../../base/token.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
@@ -23,7 +23,7 @@ import type { ColdPages } from "./stores.ts";
 
 const PREFIX = coldKeys.deadLetters;
 
-/** `namespaces`: those that the reader may see, if not all. */
+/** `namespaces` is set if the caller can only see some namespaces. */
 type SeenFilter = DeadLetterQuery & { readonly namespaces?: readonly string[] | undefined };
 type Group = { readonly error: string; count: number; newestAtMs: number; readonly jobs: string[] };
 
@@ -40,14 +40,13 @@ export class FollowUps {
     this.counted = new Rested(system, limits.countsRest, () => this.count());
   }
 
-  /** How many dead letters there are, in these namespaces or in all. */
   async lettersIn(namespaces: readonly string[] | undefined): Promise<number> {
     if (namespaces === undefined || this.state.deadLetters === 0) return this.state.deadLetters;
     const counted = await this.counted.newest();
     return namespaces.reduce((sum, name) => sum + (counted.get(name) ?? 0), 0);
   }
 
-  /** By namespace: one look at all of them serves all who ask. */
+  /** Counts per namespace, so one scan serves every caller. */
   private async count(): Promise<TimedValue<ReadonlyMap<string, number>>> {
     const counts = new Map<string, number>();
     const read = this.slices.begin();
@@ -64,7 +63,6 @@ export class FollowUps {
     return after === undefined ? { items } : { items, cursor: after };
   }
 
-  /** The most frequent errors of all dead letters that fit. */
   async failures(read: Read, filter: SeenFilter): Promise<FailureView[]> {
     const groups = new Map<string, Group>();
     const count = ({ error, endedAtMs, jobId }: DeadLetterView): boolean => {
@@ -80,7 +78,7 @@ export class FollowUps {
     return [...groups.values()].sort((a, b) => b.count - a.count).slice(0, limits.errorGroupsMax);
   }
 
-  /** Calls `take` for those that fit behind an id, until it returns false. Returns where to go on; undefined at the end. */
+  /** Calls `take` for each match after the given id, until it returns false. Returns the next cursor, or undefined at the end. */
   private async each(
     read: Read,
     filter: SeenFilter,
@@ -98,7 +96,7 @@ export class FollowUps {
       if (letter !== undefined) goesOn = take(letter);
       return !goesOn || looked === rows.length;
     };
-    // Its share of a turn is all that a page is held to: who asks for the errors of all wants them all.
+    // Finish the page even if the read budget runs out, because error summaries need every row.
     while (rows.length > 0 && !(await read.run(step)));
     if (looked === rows.length && rows.length < limits.pageMax) return undefined;
     return (rows[looked - 1] as [string, Uint8Array])[0].slice(PREFIX.length);
@@ -150,7 +148,7 @@ export class FollowUps {
   }
 }
 
-/** Errors that differ in numbers or ids alone are one kind; statuses and exit codes tell causes apart. */
+/** Masks numbers and ids so that similar errors group together. HTTP statuses and exit codes are kept. */
 export function kindOf(error: string): string {
   return error.replace(/\b((?:HTTP|exit code) \d+)|[0-9a-f]{8,}|\d+/gi, (_, cause?: string) => cause ?? "#");
 }

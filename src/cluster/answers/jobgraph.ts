@@ -1,5 +1,4 @@
-// Owns: the picture of a job among those that it runs after and that run after it, both ways as far as there is room.
-// - Who is nearer to the job that was asked for comes first; of a wide fan the first are shown, and the others counted.
+// Builds the dependency graph around a job, breadth-first in both directions. Jobs beyond the size limit are only counted.
 
 import { findJob } from "../../jobs/apply/applychanges.ts";
 import { decodeDefinition, specOf } from "../../jobs/definition.ts";
@@ -50,7 +49,7 @@ class JobGraph {
     this.seen = new Set(this.waiting);
   }
 
-  /** Looks at one more job; true when there is none. */
+  /** Visits one job. Returns true when none are left. */
   step(): boolean {
     const jobId = this.waiting.shift();
     if (jobId === undefined) return true;

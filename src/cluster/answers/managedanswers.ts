@@ -1,5 +1,4 @@
-// Answers what `pawl apply` asks: what a name manages, and how the items of its files stand.
-// Comparing a definition reveals its payload, so that takes `jobs:payload`.
+// Queries the items that `pawl apply` manages. Comparing a definition reveals its payload, so it requires `jobs:payload`.
 
 import { utf8Bytes } from "../../base/bytes.ts";
 import { PawlError } from "../../base/errors.ts";

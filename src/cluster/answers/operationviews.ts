@@ -1,4 +1,4 @@
-// Owns: operations on many jobs as they are shown, newest first, and how much is left of each.
+// Lists bulk operations, newest first, with an estimate of the work left in each.
 
 import type { State } from "../../jobs/state.ts";
 import type { OperationRow } from "../../jobs/tables/operations.ts";

@@ -1,9 +1,7 @@
-// Owns: the newest executions of each job on a page: the live ones, then its records along their chain.
-// (R1) A job's live ones and the beginning of its chain are read in one step: what ends meanwhile is told once.
-// - A page has few jobs, of which each has few: so all are told, however often the read has to go on in another turn.
-// (R3) What lies behind a record in its chain never changes. So who looks again reads what is new, and no more.
-// - All chains are followed side by side, record by record: jobs that run equally often have theirs in the same blocks of the history,
-//   of which each is then read once.
+// Adds the most recent executions to each job on a page: live ones first, then its chain of history records.
+// (R1) A job's live executions and chain head are read in one step, so a run that ends meanwhile appears only once.
+// (R3) The older part of a chain never changes, so it is cached and later reads only fetch new records.
+// Chains are walked in lockstep, so history blocks shared by several jobs are read once. Pages are small, so the walk always completes.
 
 import { Kept } from "../../base/kept.ts";
 import { RUN_NUMBERS, pushEnded, pushLive } from "../../jobs/views/runrows.ts";
@@ -13,20 +11,19 @@ import { limits } from "../../limits.ts";
 import type { Read } from "./slices.ts";
 import type { HistoryReader } from "./stores.ts";
 
-/** Chains that one step goes on with. */
 const STEP_CHAINS = 16;
 
-/** The number of a job in the table, 0 of one that ended, and its newest record. */
+/** Returns a job's row number (0 if the job has ended) and its newest record. */
 export type ChainOf = (jobId: string) => { readonly job: number; readonly newest: number } | undefined;
 
-/** Of one job: executions that go on, records as far as they were followed, and the ordinal of the next one, 0 at the end. */
+/** One job's live executions, the records read so far, and the next record's ordinal (0 at the end). */
 type Chain = { readonly live: readonly number[]; readonly ended: number[]; readonly newest: number; next: number };
 
 export class RecentRuns {
   private readonly state: State;
   private readonly history: HistoryReader;
   private readonly chainOf: ChainOf;
-  /** (R3) By the newest of them, and how many there were to be. */
+  /** Cached chains, keyed by newest ordinal and requested count (R3). */
   private readonly kept = new Kept<number, readonly number[]>(limits.recentKeptMax);
 
   constructor(state: State, history: HistoryReader, chainOf: ChainOf) {
@@ -35,7 +32,7 @@ export class RecentRuns {
     this.chainOf = chainOf;
   }
 
-  /** The same jobs with up to `count` executions each, newest first. */
+  /** Returns the jobs with up to `count` executions each, newest first. */
   async add(read: Read, jobs: readonly JobView[], count: number): Promise<JobView[]> {
     const chains: Chain[] = [];
     let left: Chain[] = [];
@@ -64,13 +61,13 @@ export class RecentRuns {
     });
   }
 
-  /** (R1) */
+  /** Reads the live executions and the chain head together (R1). */
   private begin(jobId: string, count: number): Chain {
     const { job, newest } = this.chainOf(jobId) ?? { job: 0, newest: 0 };
     return { live: this.live(job, count), ended: [], newest, next: newest };
   }
 
-  /** Reads one record, or takes what is kept of all from there on (R3). */
+  /** Reads one record, or takes the rest of the chain from the cache (R3). */
   private follow(chain: Chain, count: number): void {
     const { ended, next, newest } = chain;
     const room = count * RUN_NUMBERS - ended.length;
@@ -81,7 +78,7 @@ export class RecentRuns {
     } else {
       const row = this.history.record(next);
       chain.next = row === undefined || room === RUN_NUMBERS ? 0 : row.previous;
-      // Too old, or not fetched yet: it may be there later.
+      // The record has expired or hasn't been fetched yet. It may arrive later, so don't cache this chain.
       if (row === undefined) return;
       pushEnded(ended, row);
     }

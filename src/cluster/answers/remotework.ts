@@ -1,7 +1,7 @@
-// What concerns an execution on another node: asking for its output, and passing on its heartbeats.
-// Each question for output has one answer: the node's, or that it is away because its link is lost or it is too busy. A node gets only a
-// few questions at a time. It refuses too many at once, and an older Pawl ends instead.
-// Nobody waits for the answer to a heartbeat: either a link carries it, or the sender is told to ask another node.
+// Fetches output from, and forwards heartbeats to, executions on other nodes.
+// Every output request gets exactly one response: the output, or `isAway` if the node is disconnected or busy. In-flight requests per node
+// are limited, because a node rejects too many and older versions exit.
+// Heartbeats aren't acknowledged. If there is no link, the sender is told to try another node.
 
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
@@ -12,7 +12,7 @@ type Io = { readonly post: (message: CoreToFace) => void; readonly send: (to: st
 
 type Question = Extract<FaceToCore, { kind: "logs" }>;
 
-/** Both can have a fourth element, which an older Pawl ignores: the only attempt that is wanted, and that the node is too busy. */
+/** Each message has an optional fourth element that older versions ignore: the attempt in a request, a busy flag in a response. */
 const ASK = "logs?";
 const TOLD = "logs!";
 
@@ -38,12 +38,11 @@ export class RemoteLogs {
     else this.away(question);
   }
 
-  /** What the face found of this node's, for the one that asked. */
   found({ peer, id, parts, isAway }: Extract<FaceToCore, { kind: "logs_found" }>): void {
     this.io.send(peer, [TOLD, id, parts ? JSON.stringify(parts) : null, ...(isAway === true ? [true] : [])]);
   }
 
-  /** Whether a message of another node was about this. */
+  /** Handles a peer's message. Returns false if it isn't about output. */
   take(from: string, [kind, number, text, extra]: readonly unknown[]): boolean {
     const only = typeof extra === "number" ? { attempt: extra } : {};
     if (kind === ASK) this.io.post({ kind: "find_logs", peer: from, id: Number(number), executionId: String(text), ...only });
@@ -82,7 +81,6 @@ export class RemoteLogs {
 
 const BEAT = "beat";
 
-/** Returns what the face is told. */
 export function passBeat(
   { id, node, executionId, token }: Extract<FaceToCore, { kind: "beat" }>,
   send: (to: string, message: readonly unknown[]) => boolean,
@@ -92,14 +90,13 @@ export function passBeat(
   return { kind: "cluster_changed", id, error: sendable(new PawlError("unavailable", text)) };
 }
 
-/** A replica, as far as it matters here. */
 type Known = {
   readonly id: string;
   readonly state: { readonly nodes: { find(id: string): { readonly worker: unknown } | undefined } };
   readonly raft: { circle(): { readonly ids: ReadonlySet<string> } };
 };
 
-/** How passBeat() reaches a node. Only its own member knows what runs on an attached worker, so all members are told. */
+/** Returns the send function for `passBeat`. A worker's heartbeats are broadcast, since only its own member knows what it runs. */
 export function reaching(
   { transport, post }: { readonly transport: PeerTransport; post(message: CoreToFace): void },
   replica: Known | undefined,
@@ -112,7 +109,7 @@ export function reaching(
   };
 }
 
-/** Whether a message of another node was one. */
+/** Handles a peer's message. Returns false if it isn't a heartbeat. */
 export function takeBeat([kind, executionId, token]: readonly unknown[], post: (message: CoreToFace) => void): boolean {
   if (kind === BEAT) post({ kind: "beat", executionId: String(executionId), token: Number(token) });
   return kind === BEAT;

@@ -1,4 +1,4 @@
-// Owns: a page of the secrets that there are, by namespace and name. Their ciphertext is for the faces of nodes, and for no answer.
+// Reads a page of secrets, ordered by namespace and name. The ciphertext is for a node's main thread, never for an API response.
 
 import { utf8Text } from "../../base/bytes.ts";
 import type { StoredSecret } from "../../jobs/apply/applyaccess.ts";
@@ -15,7 +15,7 @@ export async function secretPage(cold: ColdPages, { namespace, name: only, limit
   const from = cursor === undefined ? { gte: prefix } : { gt: secrets + cursor };
   const items: SecretView[] = [];
   let range = only === undefined ? { ...from, lt: `${prefix}\u{10ffff}` } : { gte: prefix + only, lt: `${prefix}${only}\0` };
-  // There are few enough to look at all of them for who may see one.
+  // There are few enough secrets to scan them all for a caller with restricted access.
   const atOnce = namespaces === undefined ? limit : limits.pageMax;
   for (;;) {
     const rows = await cold.page({ ...range, limit: atOnce });

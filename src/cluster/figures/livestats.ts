@@ -1,4 +1,4 @@
-// Owns: how things stand at this moment, in a few figures that are counted already: nothing is looked through for them.
+// Live cluster statistics, read from existing counters without scanning any tables.
 
 import { eventCode } from "../../jobs/tables/eventlog.ts";
 import { liveState } from "../../jobs/tables/livetable.ts";
@@ -26,18 +26,17 @@ export function figuresOf({ replica, wheel }: Counted): FiguresView {
   };
 }
 
-/** Of all nodes that are up. */
 export function slotsIn({ nodes }: State): number {
   return nodes.rows.reduce((sum, { session, slots }) => sum + (session === 0 ? 0 : slots), 0);
 }
 
-/** `spaces`: of these namespaces alone, by their numbers. */
+/** Returns the p99 start delay over the last minute, optionally for the given namespace numbers only. */
 export function lateIn({ events, clockMs }: State, spaces?: ReadonlySet<number>): number | undefined {
   const lateness = events.lateness(clockMs - 60_000, limits.latenessLookedAt, spaces);
   return lateness.sort()[Math.ceil(lateness.length * 0.99) - 1];
 }
 
-/** Due jobs and ready executions that no applied entry has started. */
+/** Counts the due jobs and ready executions that no applied entry has started yet. */
 export function dueWaiting(wheel: Assembled["wheel"]): number {
   let due = 0;
   for (let at = 0; at < lane.deadline; at++) due += wheel.dueCount(at);

@@ -1,8 +1,6 @@
-// Owns: what a leader sees that no entry tells, for the alerts that ask for it: executions that should have completed, and members that are
-// away, whose clock is off, whose disk is nearly full or whose certificate ends soon. What it sees is put into the log, and told by whoever
-// sends the alerts.
-// - What is wrong with members is replicated as a list of it: a new leader tells of nothing twice, and of its end once.
-// - Only what lasts counts: a node that restarts is no trouble.
+// Watches for alert conditions that no log entry reveals, such as overdue runs or unhealthy members, and writes them to the log.
+// - The list of member problems is replicated, so each problem and its recovery are reported once, even across leader changes.
+// - Only persistent problems count, so a restart raises no alert.
 
 import { formatInstant } from "../../base/time.ts";
 import type { Command } from "../../jobs/command.ts";
@@ -21,7 +19,7 @@ export class Lookout {
   private readonly system: Pick<System, "monotonicMs">;
   private readonly propose: (command: Command) => void;
   private dueMs: number;
-  /** By name, since when it has been so. */
+  /** When each problem was first seen, by name. */
   private readonly since = new Map<string, number>();
   private look: Generator<Command | undefined, void> | undefined;
 
@@ -38,7 +36,6 @@ export class Lookout {
     this.dueMs = system.monotonicMs() + parts.pace.lookoutMs;
   }
 
-  /** Called in every turn of a leader. */
   tick(nowMs: number): void {
     if (this.look !== undefined) this.goOn();
     if (nowMs < this.dueMs) return;
@@ -76,7 +73,7 @@ export class Lookout {
     this.propose({ kind: "put", key: undefined, name: settingNames.trouble, text, from });
   }
 
-  /** What is wrong now, by name and in words. */
+  /** Returns a description of each current problem, by name. */
   private troubles(): Map<string, string> {
     const { raft, self, capabilitiesOf, certificateOf, space } = this.parts;
     const endsSoonMs = this.clock.read().nowMs + limits.certificateWarningDays * DAY_MS;

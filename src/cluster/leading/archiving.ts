@@ -1,5 +1,5 @@
-// Decides when finished one-shots get their cold rows (src/jobs/tables/endedrows.ts). In calm times that happens in the entry that ends
-// them. During a peak it waits, so that the processors start jobs instead, but not for ever: the table would only grow.
+// Decides when finished one-off jobs are archived to disk. Normally that happens in the entry that ends them. During a peak it is deferred
+// to leave the CPU for starting jobs, but only for a limited time, or the table would keep growing.
 
 import type { Command } from "../../jobs/command.ts";
 import type { State } from "../../jobs/state.ts";
@@ -7,14 +7,14 @@ import { limits } from "../../limits.ts";
 import type { Pace } from "../time/pace.ts";
 
 type ArchivePace = Pick<Pace, "archiveCalmMs" | "archiveBusyItems" | "archiveDelayMaxMs" | "archiveJobs">;
-/** Of an entry: its starts and results, the bytes of callers' changes, and how many jobs it archives if it has the command. */
+/** An entry's number of starts and results, its bytes of client changes, and the number of jobs it archives, if any. */
 type Proposed = { readonly planItems: number; readonly changeBytes: number; readonly archived?: number | undefined };
 
 export class Archiving {
   private readonly state: State;
   private readonly pace: ArchivePace;
   private busyAtMs = Number.NEGATIVE_INFINITY;
-  /** When no job last waited to be archived. */
+  /** When the archive backlog was last empty. */
   private emptyAtMs: number;
   private entriesInFlight = 0;
 
@@ -24,28 +24,27 @@ export class Archiving {
     this.emptyAtMs = nowMs;
   }
 
-  /** Whether an entry is worth making for this alone. */
+  /** Whether archiving alone justifies a new entry. */
   isReady(nowMs: number): boolean {
     if (this.state.jobs.pool.parkedCount === 0) this.emptyAtMs = nowMs;
     return this.state.jobs.pool.parkedCount > 0 && this.entriesInFlight === 0 && this.isTime(nowMs);
   }
 
-  /** What goes behind so many results in the next entry. */
   command(nowMs: number, results: number): Extract<Command, { kind: "archive" }> | undefined {
     if (results >= this.pace.archiveBusyItems) this.busyAtMs = nowMs;
     const backlog = this.isReady(nowMs) ? this.pace.archiveJobs : 0;
     if (this.state.version < 3 || results + backlog === 0 || !this.isTime(nowMs)) return undefined;
-    // While it is overdue, more go than come.
+    // Archive jobs faster than they finish, so an overdue backlog shrinks.
     return { kind: "archive", most: Math.min(2 * results + backlog, limits.archiveJobsMax) };
   }
 
-  /** An entry was taken. A long list of new jobs is a peak too. */
+  /** Called for each proposed entry. A large batch of new jobs also counts as a peak. */
   proposed(nowMs: number, { planItems, changeBytes, archived }: Proposed): void {
     if (planItems >= this.pace.archiveBusyItems || changeBytes >= limits.archiveBusyBytes) this.busyAtMs = nowMs;
     if (archived !== undefined) this.entriesInFlight++;
   }
 
-  /** An entry with the command was applied or lost. */
+  /** Called when an entry with an archive command has been applied or lost. */
   settled(): void {
     this.entriesInFlight--;
   }

@@ -1,8 +1,7 @@
-// Owns: when a new cluster begins, and with which version of the state. Made by a leader whose state is blank, dropped once it has begun.
-// (F1) It begins with the newest version that all members understand. Who has not been heard of is waited for, a few seconds: a member
-//      that runs an older build, and is started with the others, would else have to end as soon as it hears of the cluster (H14).
-// - Who is silent for longer holds up nobody. A cluster that begins has nothing yet that could be lost: a member that comes later, and
-//   is older, ends and says that it must be upgraded.
+// Decides when a new cluster starts, and with which state version. Only used by a leader whose state is still empty.
+// (F1) It picks the newest version that all members support, waiting a few seconds for members it hasn't heard from. Otherwise an older
+//      member started with the others would have to exit immediately (H14).
+// After that it proceeds without them, as there is no data to lose yet. An older member that joins late exits and asks for an upgrade.
 
 import type { HousekeepingParts } from "../upkeep/housekeeping.ts";
 import { limits } from "../../limits.ts";
@@ -10,7 +9,7 @@ import { limits } from "../../limits.ts";
 export class Founding {
   private readonly parts: Pick<HousekeepingParts, "self" | "state" | "raft" | "capabilitiesOf">;
   private readonly untilMs: number;
-  /** What members understand that were heard of, also if they are silent again. */
+  /** The state version that each member reported, kept even if the member disconnects. */
   private readonly heard = new Map<string, number>();
 
   constructor(parts: Founding["parts"], nowMs: number) {
@@ -18,7 +17,7 @@ export class Founding {
     this.untilMs = nowMs + limits.foundersAwaitedMs;
   }
 
-  /** The version that the cluster begins with; undefined while somebody is waited for. */
+  /** Returns the cluster's initial version, or undefined while still waiting for a member. */
   version(nowMs: number): number | undefined {
     const { state, capabilitiesOf } = this.parts;
     for (const id of this.others) {
@@ -29,7 +28,6 @@ export class Founding {
     return Math.min(state.versions.max, ...this.others.flatMap((id) => this.heard.get(id) ?? []));
   }
 
-  /** The members that have not been heard of. */
   get silent(): string[] {
     return this.others.filter((id) => !this.heard.has(id));
   }

@@ -1,5 +1,4 @@
-// When a leader looks after the copies of jobs that run on every node, and which nodes it takes for gone. What it then proposes is worked
-// out by src/planner/copies.ts. One command is on its way at a time. Made and dropped with the leadership.
+// Decides when the leader reconciles the copies of every-node jobs, and which nodes count as gone. One command is in flight at a time.
 
 import type { Command } from "../../jobs/command.ts";
 import type { NodeRow } from "../../jobs/tables/nodes.ts";
@@ -18,7 +17,7 @@ export class CopyKeeper {
   private changesSeen = -1;
   private foundNothing = false;
   private lookAtMs = 0;
-  /** The state's elapsed time stands still between entries, so this leader adds its own since it saw that move. */
+  /** The state's elapsed time only advances with entries, so the leader adds the local time since it last changed. */
   private elapsed = { seenMs: -1, atMs: 0 };
 
   constructor(parts: KeeperParts, book: ScheduleBook, clock: Pick<TrustedClock, "read">) {
@@ -27,7 +26,7 @@ export class CopyKeeper {
     this.clock = clock;
   }
 
-  /** Called in every turn of a leader. `nowMs` is monotonic. */
+  /** Called on every leader tick. `nowMs` is monotonic. */
   look(nowMs: number): Command | undefined {
     const { state, pace } = this.parts;
     if (state.everyNode.isEmpty) return undefined;
@@ -43,13 +42,13 @@ export class CopyKeeper {
     return order && { kind: "copies", text: JSON.stringify(order) };
   }
 
-  /** Otherwise a copy may still get a due time that has passed, so the leader can't know that nothing is due (clock.ts T4). */
+  /** Until this is true, a copy may still get a due time in the past, so the leader can't assume nothing is due (clock.ts T4). */
   get isIdle(): boolean {
     const { everyNode } = this.parts.state;
     return everyNode.isEmpty || (this.foundNothing && everyNode.changes === this.changesSeen);
   }
 
-  /** Its command was applied, or lost. */
+  /** Called when the command has been applied or lost. */
   settled(): void {
     this.isSent = false;
   }

@@ -1,9 +1,7 @@
-// Owns: which changes are refused while some members run an older Pawl, and where. What needs which version is src/jobs/versions.ts's.
-// - The node that is asked refuses: an older leader that is handed what it does not know would end, or drop it without a word.
-// - A state that is blank has no version yet. Then a change goes on as far as everybody on its way understands it, and who leads
-//   judges it once the cluster has begun.
-// (G3) What nobody asked for is left out instead: that a job is in the queue of its namespace. A cluster with an older member gets the
-//      very bytes that such a member writes.
+// Rejects changes that members running an older Pawl can't handle.
+// - The receiving node does the check, because an older leader would exit on an unknown change or silently drop it.
+// - An empty state has no version yet, so a change is forwarded if the leader supports it, and rechecked once the cluster starts.
+// (G3) A job's implicit namespace queue is stripped instead of rejected, so the bytes match what an older member would write.
 
 import { Bulk, BulkWriter } from "../../jobs/bulk.ts";
 import type { State } from "../../jobs/state.ts";
@@ -24,18 +22,18 @@ export class VersionCheck {
     this.capabilitiesOf = capabilitiesOf;
   }
 
-  /** Why a change is not taken here, be it a caller's or another node's. */
+  /** Returns an error if the cluster's version doesn't support the change, whether it came from a client or a peer. */
   refusal(change: Change | Order): PawlError | undefined {
     return this.state.clusterId === "" ? undefined : upgradePending(this.state.version, change);
   }
 
-  /** The change as those members know it that are older (G3). */
+  /** Strips the fields that older members don't know (G3). */
   fitted(change: Change | Order): Change | Order {
     const isOld = this.state.version === 1 && this.state.clusterId !== "";
     return isOld ? withoutAsker(withoutQueues(change)) : change;
   }
 
-  /** Why a change is not passed on to this leader. */
+  /** Returns an error if the change can't be forwarded to this leader. */
   refusalFor(leader: string, change: Change | Order): PawlError | undefined {
     if (change.kind === "grow") return oldLeaderRefusal(leader, this.capabilitiesOf(leader), change.jobs);
     const { clusterId, version } = this.state;
@@ -43,7 +41,7 @@ export class VersionCheck {
   }
 }
 
-/** Who asked for it is written down from the second version on. */
+/** A change's author is only recorded from version 2 onward. */
 function withoutAsker(change: Change | Order): Change | Order {
   return "by" in change ? { ...change, by: undefined } : change;
 }

@@ -1,16 +1,14 @@
-// Owns: who is linked with this node, and where the members of the cluster are reached as far as it knows: by its links, and of itself by
-// what the others found. What a leader makes of it is members.ts's.
-// (W1) What decides is where a member was reached. What its settings say besides, the address of its API, is believed when they name the
-//      very address at which it was reached: settings that a change of the members left behind name another one.
-// (W2) Of itself a node knows it from the others: one of them reached it where its settings list it. One that is alone asks nobody.
-// (W3) So it is with its own removal: others may turn to the membership without it before the log brings it here, and then it never does.
+// Tracks this node's connected peers and the addresses where members were actually reached.
+// (W1) A member's configured API address is only trusted if its configured peer address is the one it was reached at. Settings left over
+//      from before a membership change fail this check.
+// (W2) A node only trusts its own configured address once a peer has reached it there, or if it is the only member.
+// (W3) A node also learns of its own removal from peers, since they may drop it before that log entry reaches it.
 
 import { formatAddress, isSameAddress, type Address } from "../../base/address.ts";
 import { readAddress, type PeerAddress } from "../../net/address.ts";
 import type { LinkIdentity } from "../../net/identity.ts";
 import { decodePlace, type Reached } from "./members.ts";
 
-/** This node by its own settings. */
 export type Self = { readonly id: string; readonly peer: string; readonly api: string };
 
 export class Whereabouts {
@@ -32,37 +30,32 @@ export class Whereabouts {
     this.linked.delete(id);
   }
 
-  /** Another node reached this one where its settings list it. */
   reachedAsListed(): void {
     this.isReachedAsListed = true;
   }
 
-  /** A member does not let this node in (W3). */
+  /** Called when a member rejects this node's connection (W3). */
   refused(reason: string): void {
     this.isRemoved ||= reason === "removed_node";
   }
 
-  /** What a node that is linked says of itself. */
   identityOf(id: string): LinkIdentity | undefined {
     return this.linked.get(id)?.identity;
   }
 
-  /** Undefined while nothing is known. */
+  /** Returns undefined until the member's address has been confirmed. */
   placeOf(id: string, isAlone: boolean): Reached | undefined {
     const { self } = this;
-    if (id === self.id) return isAlone || this.isReachedAsListed ? { peer: self.peer, api: self.api } : undefined; // (W2)
+    if (id === self.id) return isAlone || this.isReachedAsListed ? { peer: self.peer, api: self.api } : undefined; // See W2.
     const found = this.linked.get(id);
     if (found === undefined) return undefined;
     const peer = formatAddress(found.address);
     const { place } = found.identity;
-    return { peer, api: place !== undefined && formatAddress(place.address) === peer ? place.api : undefined }; // (W1)
+    return { peer, api: place !== undefined && formatAddress(place.address) === peer ? place.api : undefined }; // See W1.
   }
 }
 
-/**
- * Where the members are looked for: where the log's membership has them, and else where this node's own settings do. As long as nobody
- * changed what the settings name (index 0) it is the other way round.
- */
+/** Returns the addresses to dial. The log's membership overrides local settings, unless it is the initial one (index 0). */
 export function peersOf(places: ReadonlyMap<string, string>, listed: readonly PeerAddress[], index: number): PeerAddress[] {
   return [...places].flatMap(([id, text]) => {
     const own = listed.find((member) => member.id === id);

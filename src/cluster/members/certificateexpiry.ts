@@ -1,6 +1,4 @@
-// Owns: until when the certificates of the members are valid, each by its own word: whoever is asked about the cluster names those that end
-// soon. A node tells the others when they are linked, and when its files were replaced.
-// - A member that is away keeps what it said last: that it could not go on with its certificate may be why it is away.
+// Tracks when each member's certificate expires. A disconnected member's last report is kept, since expiry may be why it is down.
 
 import type { CertificateEnd } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
@@ -25,7 +23,7 @@ export class CertificateTerms {
     for (const id of this.linked) this.tell(id);
   }
 
-  /** `stateVersion`: what it can read. The first version did not know the message. */
+  /** Peers on state version 1 don't understand this message. */
   up(id: string, stateVersion: number): void {
     if (stateVersion < 2) return;
     this.linked.add(id);
@@ -40,7 +38,7 @@ export class CertificateTerms {
     if (this.own !== undefined) this.send(id, [TOLD, this.own.file, this.own.expiresAtMs]);
   }
 
-  /** Whether a message of another node was about this. */
+  /** Handles a peer's message. Returns false if it is of another kind. */
   take(from: string, [kind, file, expiresAtMs]: readonly unknown[]): boolean {
     if (kind !== TOLD) return false;
     if ((file !== "ca.pem" && file !== "node.pem") || typeof expiresAtMs !== "number" || !Number.isSafeInteger(expiresAtMs)) return true;
@@ -51,7 +49,7 @@ export class CertificateTerms {
     return true;
   }
 
-  /** Undefined without TLS, and while a node has said nothing. */
+  /** Returns undefined without TLS, or if the node hasn't reported yet. */
   of(id: string): CertificateEnd | undefined {
     return id === this.self ? this.own : this.told.get(id);
   }

@@ -1,10 +1,10 @@
-// Owns: that all members have the same cluster key, which protects secrets and sessions. It travels over the links between nodes, to
-// members only; the state holds its fingerprint alone, so that no log, snapshot or backup has the key.
-// (K1) A key is in force when its fingerprint is in the state. It is put there once every member has said that the key is on its disk: who
-//      leads later, joins or starts again finds somebody who has it.
-// (K2) Several may offer a key at the same time: the log takes one, since each names the fingerprint that it replaces.
-// (K3) One that was replaced is kept until nothing is encrypted with it any more; a member that asks for a key is told those as well.
-// (K4) A new key is drawn when there is none, and when every member says that it lacks the one in force, as after a restore without it.
+// Distributes the cluster key, which protects secrets and sessions, to all members over peer links. The state holds only its fingerprint,
+// so the key never appears in a log, snapshot or backup.
+// (K1) A key becomes active when its fingerprint is committed, which happens only after every member has stored the key on disk. Any later
+//      leader, new member or restarted node can therefore get it.
+// (K2) If several nodes offer a key at once, only one wins, because each proposal names the fingerprint it replaces.
+// (K3) Old keys are kept until nothing is encrypted with them, and are included when a member requests the key.
+// (K4) A new key is generated if there is none, or if no member has the active key, as after a restore without it.
 
 import { digest } from "../../base/checksum.ts";
 import { PawlError } from "../../base/errors.ts";
@@ -21,10 +21,9 @@ const TOLD = "key!";
 const OFFER = "key+";
 const KEPT = "key=";
 
-/** The keys of this node on its disk, the newest first. */
+/** This node's keys on disk, newest first. */
 export type KeyFile = { read(): readonly string[]; write(keys: readonly string[]): void; draw(): string };
 
-/** A replica. */
 type Keeper = {
   readonly state: Pick<State, "clusterId" | "version" | "settings">;
   readonly raft: Pick<Raft, "circle">;
@@ -36,17 +35,15 @@ export type ClusterKeyParts = {
   readonly system: System;
   readonly self: string;
   readonly file: KeyFile;
-  /** Undefined while there is none. */
   keeper(): Keeper | undefined;
   send(to: string, message: readonly unknown[]): boolean;
-  /** The key in force, then those before it; none while none is in force here. */
+  /** Called with the active key followed by older keys, or with an empty list if this node lacks the active key. */
   changed(keys: readonly string[]): void;
 };
 
-/** A key that is to take the place of what the state says in `from`; `by`: who has it on disk. */
 type Done = (error?: PawlError) => void;
 type Offer = { readonly key: string; readonly from: string; readonly by: Set<string>; isOrdered: boolean; done?: Done };
-/** `forgotten`: fingerprints of those before it that nothing needs any more. Named, as another one may be on its way meanwhile. */
+/** `forgotten` lists the fingerprints of unneeded old keys. They are named explicitly, since a new key may be in flight. */
 type InForce = { readonly fingerprint: string; readonly forgotten?: readonly string[] };
 
 export function fingerprintOf(key: string): string {
@@ -58,9 +55,9 @@ export class ClusterKey {
   private keys: readonly string[];
   private told = "";
   private offered: Offer | undefined;
-  /** Fingerprints with the members who said that they lack that key. */
+  /** A "fingerprint member" pair for each member that reported not having that key. */
   private readonly lacking = new Set<string>();
-  /** What the state said when all was well here, and when it was looked at after an entry. */
+  /** The key setting's value when this node last had the active key, and its value after the latest entry. */
   private settled = "";
   private seen = "";
   private awaited: { readonly text: string; readonly done: Done } | undefined;
@@ -87,7 +84,7 @@ export class ClusterKey {
     this.timer = undefined;
   }
 
-  /** This node has applied entries: another key may be in force. */
+  /** Called after entries are applied, since the active key may have changed. */
   applied(): void {
     const said = this.parts.keeper()?.state.settings.get(settingNames.key) ?? this.seen;
     if (said === this.seen || this.timer === undefined) return;
@@ -122,7 +119,7 @@ export class ClusterKey {
     this.offer(keeper, this.offered);
   }
 
-  /** What an operator asks for: another key, and later, when nothing needs them any more, that those before it are forgotten (K3). */
+  /** The two steps of key rotation: replace the key, then drop the old keys once nothing needs them (K3). */
   renew(step: "replace" | "drop_earlier", done: Done): void {
     const keeper = this.parts.keeper();
     const inForce = keeper && inForceIn(keeper).fingerprint;
@@ -152,10 +149,10 @@ export class ClusterKey {
     done(new PawlError("unavailable", `the key is unchanged: every member must receive the new one first, and ${missing} did not answer`));
   }
 
-  /** (K1, K2) */
+  /** Sends the key to every member, then proposes it once all have stored it (K1, K2). */
   private offer(keeper: Keeper, offer: Offer): void {
     const { key, from, by } = offer;
-    // What was ordered may be applied here before its answer comes, which says whose key it is.
+    // Once proposed, the change may be our own, applied before its response arrived. Let the response decide.
     if (!offer.isOrdered && keeper.state.settings.get(settingNames.key) !== from) {
       this.offered = undefined;
       return offer.done?.(new PawlError("conflict", "someone else replaced the key in the meantime"));
@@ -167,7 +164,7 @@ export class ClusterKey {
     this.order(keeper, { fingerprint: fingerprintOf(key) }, from, (error) => offer.done?.(error));
   }
 
-  /** Done when this node has applied it, so that its face encrypts with the new key from then on. */
+  /** Calls `done` once this node has applied the change, so its main thread encrypts with the new key from then on. */
   private order(keeper: Keeper, value: InForce, from: string, done: Done): void {
     keeper.submit({ kind: "set", name: settingNames.key, value, what: "secrets", from }, undefined, 0, (outcome) => {
       this.offered = undefined;
@@ -214,7 +211,7 @@ export class ClusterKey {
     this.parts.changed(keys);
   }
 
-  /** Whether a message of another node was about this. Nobody but a member is told a key, or believed. */
+  /** Handles a peer's message, or returns false if it isn't about keys. Messages from non-members are ignored. */
   take(from: string, [kind, text, told]: readonly unknown[]): boolean {
     if (kind !== ASK && kind !== TOLD && kind !== OFFER && kind !== KEPT) return false;
     const keeper = this.parts.keeper();

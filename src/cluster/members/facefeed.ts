@@ -1,5 +1,4 @@
-// Owns: what the face knows of the state without asking, as soon as an entry changes it: users, tokens and logins, since it lets callers
-// in, and which types of jobs anybody has offered to run, since jobs of these are taken.
+// Pushes state changes to the main thread: users, tokens and logins for authentication, and the known job types for validation.
 
 import { epochOf, type LoginState } from "../../jobs/loginstate.ts";
 import type { State } from "../../jobs/state.ts";
@@ -18,7 +17,7 @@ export class FaceFeed {
     this.principals = new PrincipalFeed((rows) => post({ kind: "principals", rows }));
   }
 
-  /** After each entry. */
+  /** Called after each entry. */
   look(state: State): void {
     const epoch = epochOf(state.clusterId);
     const adminLogouts = state.settings.get(settingNames.adminLogouts);

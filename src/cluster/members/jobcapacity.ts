@@ -1,6 +1,6 @@
-// Owns: whether members have room for a number of jobs, from what each says when it links (src/jobs/capacity.ts has the terms).
-// (R1) The limit is raised only when every member, learners included, is linked and has the room. Any other member would have to stop.
-// (R2) A member that joins later without the room is never promoted: it stops when it learns the limit, and a vote would stop with it.
+// Checks whether members have capacity for a job limit, based on what each reports when it connects.
+// (R1) The limit is only raised if every member, including learners, is connected and has the capacity. One without it would exit.
+// (R2) A member that joins later without the capacity is never promoted: it exits when it learns the limit, which would cost a vote.
 
 import { PawlError } from "../../base/errors.ts";
 import { ROOM_SETTING, roomIn } from "../../jobs/capacity.ts";
@@ -16,17 +16,17 @@ export type RoomParts = {
   capabilitiesOf(id: string): Capabilities | undefined;
 };
 
-/** Undefined while the member isn't linked, or if it runs a Pawl that can't grow. */
+/** Returns undefined if the member is disconnected, or its version doesn't support raising the limit. */
 function roomOf({ self, state, capabilitiesOf }: RoomParts, id: string): number | undefined {
   return id === self ? roomIn(state.capacity) : capabilitiesOf(id)?.jobRoom;
 }
 
-/** Whether a member is known to have room for the cluster's limit (R2). Every node has room for what a cluster starts with. */
+/** Whether a member is known to have capacity for the cluster's limit (R2). Every node can hold the initial limit. */
 export function hasRoom(parts: RoomParts, id: string): boolean {
   return (roomOf(parts, id) ?? parts.state.capacity.jobsMax) >= parts.state.jobsMax;
 }
 
-/** Why the leader can't raise the limit to `jobs` now (R1). */
+/** Returns an error if the leader can't raise the limit to `jobs` right now (R1). */
 export function growthRefusal(parts: RoomParts, jobs: number): PawlError | undefined {
   if (jobs <= parts.state.jobsMax) return undefined;
   const { voters, learners } = parts.raft.membership().membership;
@@ -40,7 +40,6 @@ export function growthRefusal(parts: RoomParts, jobs: number): PawlError | undef
   return new PawlError("upgrade_pending", "the cluster is still finishing its upgrade; try again in a few seconds");
 }
 
-/** Why a request to grow isn't passed to this leader: an older one wouldn't understand it. */
 export function oldLeaderRefusal(leader: string, capabilities: Capabilities | undefined, jobs: number): PawlError | undefined {
   if (capabilities?.jobRoom !== undefined) return undefined;
   return lackOfRoom([silenceOf(leader, capabilities)], jobs);

@@ -1,4 +1,4 @@
-// Owns: that the face knows users and tokens as soon as an entry changes them: it lets callers in, and closes what it holds open for them.
+// Pushes user and token changes to the main thread, which authenticates callers and closes the streams of revoked ones.
 
 import type { State } from "../../jobs/state.ts";
 import type { Principal } from "../../jobs/tables/principals.ts";
@@ -12,7 +12,7 @@ export class PrincipalFeed {
     this.tell = tell;
   }
 
-  /** After each entry. All of them are told: they are few, and seldom change. */
+  /** Called after each entry. Sends the full list, since it is small and rarely changes. */
   look(state: State): void {
     const { principals } = state;
     if (state === this.state && principals.changes === this.seen) return;

@@ -1,8 +1,8 @@
-// Owns: which time a node goes by that is alone: there is no other clock to tell it whether its own is right. Of several nodes, clock.ts.
-// - Time never stands still. A machine without a battery for its clock begins in 1970 after each power cut, or at the time it last
-//   saved, and may learn the right one weeks later: its jobs go on from the newest entry meanwhile.
-// - A clock that is behind by less than a day may as well have been set right: time then goes slower until both meet.
-// - A clock that is far ahead is not followed before somebody confirms it, unless the node never knew a right one.
+// Timekeeping for a single node, which has no peers to check its clock against.
+// - Time never stops. A machine without a clock battery boots into 1970 or its last saved time, and may not sync for weeks. Meanwhile,
+//   scheduling continues from the newest entry's time.
+// - A clock that is less than a day behind may have just been corrected, so time runs slower until the two meet.
+// - A clock that is far ahead is only followed once an operator confirms it, unless the node never had a plausible time.
 
 import { formatInstant } from "../../base/time.ts";
 import { limits } from "../../limits.ts";
@@ -21,7 +21,7 @@ export function timeAlone({ baseMs, elapsedMs }: Since, wallMs: number, isConfir
   return Math.max(wallMs, Math.floor(fromMs + elapsedMs * rate));
 }
 
-/** What the owner of the machine should know of its clock; undefined when it is followed. */
+/** Returns a warning for the operator, or undefined if the node is following the system clock. */
 export function clockDoubt(nowMs: number, wallMs: number): string | undefined {
   const at = (ms: number): string => formatInstant(ms).replace(/\.\d+Z/, "Z");
   if (wallMs - nowMs > limits.clockAgreementMs) {

@@ -1,9 +1,7 @@
-// Owns: the leader's side of operations on many jobs: which jobs are in the next step, and when it comes. What it does to them is decided
-// by apply (applyoperations.ts); how far each operation is, is replicated. Made and dropped with the leadership.
-// (P1) One step at a time, a slice of the loop for looking and a rest after each: an operation on ten million jobs is no reason for others
-//      to start late. Operations take turns.
-// (P2) A lost step costs nothing: the row says where to go on.
-// - Each job is judged by the present rights of who began it: what he may not see is passed over, what he may not change is refused.
+// The leader's side of bulk operations: selects the jobs for each step and paces the steps. Progress is replicated.
+// (P1) Steps run one at a time, each with a time slice and a pause, so even ten million jobs don't delay other runs. Operations take turns.
+// (P2) A lost step is harmless, because the operation's row records where to resume.
+// Each job is checked against the initiator's current permissions: invisible jobs are skipped, and read-only jobs are refused.
 
 import { everything, type Rights } from "../../jobs/access.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
@@ -33,9 +31,8 @@ import type { System } from "../../system.ts";
 import type { ColdPages } from "../answers/stores.ts";
 import { hasTraits, TableSearch } from "../answers/search/tablesearch.ts";
 
-/** Found for the next step; `jobs` are those whose due times may have passed by then. */
+/** A prepared step. `jobs` lists the jobs that may become due before it is proposed. */
 type Lot = { readonly command: Extract<Command, { kind: "step" | "finish" }>; readonly jobs: readonly number[]; readonly count: number };
-/** What was found for the next step so far. */
 type Gathered = {
   readonly number: number;
   readonly at: string;
@@ -55,7 +52,7 @@ const perStep: Readonly<Record<OperationFields["action"], number>> = {
   redrive: limits.cancelledPerStepMax,
   backfill: limits.triggeredPerStepMax,
 };
-/** Rows of the table after which the clock is read again, however few of them matched. */
+/** The time is checked after this many rows, however few of them matched. */
 const CHECK_EVERY = 64;
 const READING_MS = 5;
 
@@ -67,15 +64,15 @@ export class OperationRunner {
   private readonly failed: (error: unknown) => void;
   private gathered: Gathered | undefined;
   private lot: Lot | undefined;
-  /** The latest time from which due times of the next step were computed. */
+  /** The latest time used to compute the next step's due times. */
   private computedAtMs = 0;
   private isSent = false;
   private isReading = false;
-  /** The one that had its turn last. */
+  /** The operation that ran last. */
   private last = 0;
   private restsUntilMs = 0;
   private lookedMs = 0;
-  /** Until when an operation waits, because of its rate or because it can not go on. */
+  /** When each operation may continue, if it is rate-limited or blocked. */
   private readonly waits = new Map<number, number>();
 
   constructor(
@@ -91,17 +88,14 @@ export class OperationRunner {
     this.failed = failed;
   }
 
-  /** A step waits for the next entry. */
   get isReady(): boolean {
     return this.lot !== undefined && !this.isSent;
   }
 
-  /** `tick` has nothing to do. */
   get isIdle(): boolean {
     return this.state.operations.running === 0 && this.waits.size === 0;
   }
 
-  /** When `tick` has something to do again. */
   nextWakeMs(nowMs: number): number {
     const { operations } = this.state;
     if (operations.running === 0 || this.lot !== undefined) return Number.POSITIVE_INFINITY;
@@ -113,7 +107,7 @@ export class OperationRunner {
     return Math.max(atMs, this.restsUntilMs);
   }
 
-  /** Called in every turn of a leader whose clock is trusted; `clockMs` is the cluster's time. */
+  /** Called on every leader tick while the clock is trusted. `clockMs` is the cluster's time. */
   tick(nowMs: number, clockMs: number): void {
     this.forgetEnded();
     if (this.state.operations.running === 0 || this.lot !== undefined || this.isReading || nowMs < this.restsUntilMs) return;
@@ -126,13 +120,13 @@ export class OperationRunner {
     this.restsUntilMs = nowMs + this.lookedMs + restOf(this.lookedMs);
   }
 
-  /** They also end without a step: somebody cancels them. */
+  /** Operations can also end without a step, by being cancelled. */
   private forgetEnded(): void {
     const { rows } = this.state.operations;
     for (const number of this.waits.keys()) if (rows.get(number)?.endedAtMs !== 0) this.waits.delete(number);
   }
 
-  /** The next in turn that does not wait (P1). */
+  /** Picks the next runnable operation, round-robin (P1). */
   private nextOne(nowMs: number): OperationRow | undefined {
     const going = [...this.state.operations.rows.values()].filter(({ number, endedAtMs }) => {
       return endedAtMs === 0 && (this.waits.get(number) ?? 0) <= nowMs;
@@ -141,13 +135,13 @@ export class OperationRunner {
     return going.find(({ number }) => number > this.last) ?? going[0];
   }
 
-  /** The commands of the next step, for the entry that is put together: first the records of due times that have passed (H1f). */
+  /** Returns the step's commands for the next entry, preceded by records for due times that have passed (H1f). */
   take(clockMs: number, servedSinceMs: Served): Command[] {
     if (!this.isReady) return [];
     const { command, jobs } = this.lot as Lot;
     const action = command.kind === "step" ? this.state.operations.rows.get(command.number)?.action : undefined;
     const isResuming = command.kind === "step" && action === "resume";
-    // The leader's clock has gone back: a due time in between would be passed over without a record.
+    // The leader's clock moved backward. Discard the step, or a due time in between would be skipped without a record.
     if (isResuming && clockMs < this.computedAtMs) {
       this.lot = undefined;
       return [];
@@ -168,7 +162,7 @@ export class OperationRunner {
     return [...settled, isResuming ? { ...command, items: resumedAt(this.state, command.items, clockMs) } : command];
   }
 
-  /** The entry with the step was applied, in so much time, or was lost (P2). */
+  /** Called when the step's entry has been applied or lost (P2). */
   settled(appliedInMs: number): void {
     const { lot, state } = this;
     this.lot = undefined;
@@ -204,13 +198,13 @@ export class OperationRunner {
     this.waits.set(number, nowMs + limits.operationWaitMs);
   }
 
-  /** A tenth of a second's jobs where there is a rate. */
+  /** The maximum number of jobs in a step. With a rate limit, that is a tenth of a second's worth. */
   private mostOf({ action, isDry, rate = Number.POSITIVE_INFINITY }: OperationRow): number {
     const most = isDry === true ? limits.countedPerStepMax : perStep[action];
     return Math.min(most, Math.max(1, Math.floor(rate / limits.operationStepsPerSecond)));
   }
 
-  /** Goes on looking for the jobs of the next step; undefined while they are few and have not been looked for long. */
+  /** Continues collecting jobs for the next step. Returns undefined until the step is full, the scan ends or enough time passes. */
   private tableLot(operation: OperationRow, judge: Judge, nowMs: number, clockMs: number): Lot | undefined {
     const { number, at } = operation;
     const isSame = this.gathered?.number === number && this.gathered.at === at && this.gathered.since === judge.since;
@@ -247,7 +241,7 @@ export class OperationRunner {
         runs.add(job, state.jobs.generation[job] as number, state.jobs.revision[job] as number, dueMs, isForbidden);
         if (!isForbidden && operation.isDry !== true) jobs.push(job);
       }
-      // One that found nothing has passed over many, and one that searches for a text may have read many definitions.
+      // Check the time after slow steps: an empty step scanned many rows, and a text search may have read many definitions.
       const wasLong = job === 0 || finder.filter.search !== undefined;
       if (job < checkAt && !wasLong) continue;
       if (this.system.monotonicMs() >= untilMs) break;
@@ -257,7 +251,7 @@ export class OperationRunner {
     return isOver;
   }
 
-  /** As many as may live beside those that do. */
+  /** Adds as many backfill runs as the concurrency limit allows. */
   private backfillLot(operation: OperationRow, judge: Judge, nowMs: number): Lot | undefined {
     const { number, at, backfill } = operation;
     const { job, generation, most, count } = backfill as NonNullable<OperationRow["backfill"]>;
@@ -269,7 +263,7 @@ export class OperationRunner {
     return { command: { kind: "step", number, at, next: at, isLast: true, rights: judge.since, items }, jobs: [], count: free };
   }
 
-  /** Failures are rows of the database, by id: those of jobs that have ended are there as well. */
+  /** Reads dead letters from the database in id order, which also covers jobs that have ended. */
   private readLetters(operation: OperationRow, judge: Judge): undefined {
     const { number, at } = operation;
     const limit = Math.min(this.mostOf(operation), limits.cancelledPerStepMax);
@@ -299,12 +293,12 @@ export class OperationRunner {
   }
 }
 
-/** A busy machine makes all of it long; then a rest need not be longer still. */
+/** The pause is capped, because on a busy machine every step appears slow. */
 function restOf(tookMs: number): number {
   return Math.min(limits.operationRestMaxMs, tookMs * limits.operationRestTimes);
 }
 
-/** Which jobs an operation is about. */
+/** Decides which jobs an operation applies to. */
 class Finder {
   readonly filter: JobFilter;
   private readonly state: State;
@@ -340,7 +334,7 @@ class Finder {
     };
   }
 
-  /** Of a job that fits by its columns and its first label. */
+  /** Runs the remaining checks on a job whose columns and first label already match. */
   fits(job: number): boolean {
     const { jobs } = this.state;
     const { action, index } = this.operation;
@@ -349,14 +343,14 @@ class Finder {
     if (action === "resume" && !jobs.has(job, jobFlags.paused)) return false;
     const { namespaces } = this.filter;
     if (namespaces !== undefined && !namespaces.includes(this.state.spaceOf(job).name)) return false;
-    // A number that is used for the first time was used before the operation began: the lowest free one is always the next.
+    // Rows are allocated lowest first, so a job in a row that was never reused predates the operation.
     const isReused = (jobs.generation[job] as number) !== 1;
     if (!isReused && this.moreLabels.length === 0) return true;
     const definition = this.walk.of(job);
     return definition.uid <= index && this.hasLabels(definition);
   }
 
-  /** A parent that is selected changes and counts its copies, whether they come before or after it in the table. */
+  /** Copies are changed and counted with their selected parent, wherever they are in the table. */
   private goesWithParent(job: number): boolean {
     const parent = this.state.everyNode.copies.get(job)?.parent;
     if (parent === undefined) return false;
@@ -390,7 +384,7 @@ class Finder {
     return may;
   }
 
-  /** What is to be done about a failure; undefined when it is not selected. */
+  /** Returns the redrive item for a dead letter, or undefined if it isn't selected. */
   letter(jobId: string, { sequence, ending }: DeadLetterRow): Letter | undefined {
     const { state, filter, operation } = this;
     const job = findJob(state, jobId);

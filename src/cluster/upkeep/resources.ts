@@ -1,5 +1,4 @@
-// Owns: that the cluster knows what this node has for jobs that say what they need. It is replicated, since apply counts it at each start.
-// - It is told once, and again when it has changed: by the next look, if the one before found no leader.
+// Publishes this node's capacity to the state, where each start is checked against it. Polling covers changes and leaderless periods.
 
 import type { KeyUse } from "../../jobs/command.ts";
 import type { State } from "../../jobs/state.ts";
@@ -9,10 +8,9 @@ import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import type { CoreOptions } from "../port.ts";
 
-/** A replica. */
 type Teller = { readonly state: State; submit(change: Change, key: KeyUse | undefined, bytes: number, answer: () => void): void };
 
-/** `teller`: undefined while a snapshot is taken up. */
+/** `teller` returns undefined while a snapshot is being installed. */
 export function keepOffer(system: System, { node, incarnation, offer }: CoreOptions, teller: () => Teller | "ended" | undefined): void {
   if (offer === undefined) return;
   const text = JSON.stringify(offer);
@@ -24,7 +22,7 @@ export function keepOffer(system: System, { node, incarnation, offer }: CoreOpti
     const isReady = found !== undefined && found.state.clusterId !== "" && found.state.version > 1;
     if (!isReady) return later();
     if (found.state.settings.get(name) === text) return later(limits.settledLookMs);
-    // A boot counts for the tags that the node has now, which come with its session.
+    // Wait for the node's new session, so at-boot jobs are matched against its current tags.
     if (offer?.bootId !== undefined && found.state.nodes.incarnationOf(node) !== incarnation) return later();
     found.submit({ kind: "set", name, value: offer, what: "worker.cpu" }, undefined, 0, () => later());
   }

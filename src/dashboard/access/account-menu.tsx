@@ -1,4 +1,4 @@
-// Owns: the name of who is signed in, and what stands behind it: the pages of access and settings, and the way out.
+// The account menu: the current user's name, links to the access and settings pages, and a logout button.
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { place, to } from "../app/router.ts";

@@ -1,4 +1,4 @@
-// Owns: what can be done with users, tokens and secrets: rows like those of actions/actions.ts.
+// Dashboard actions for users, tokens and secrets.
 
 import type { Action, Done } from "../actions/actions.ts";
 import { mayWords } from "./grants.ts";
@@ -10,7 +10,7 @@ const user = (name: string): string => `/users/${encodeURIComponent(name)}`;
 
 type MadeCode = { readonly name: string; readonly code: string | null };
 
-/** A link and a command by which somebody signs in for the first time. */
+/** Shows the link and the command for a user's first login. */
 export function toldCode({ name, code }: MadeCode, origin: string): Done {
   if (code === null) return { text: `${name} has a new code, but the response that contained it was lost. Create another one.` };
   return {
@@ -68,7 +68,7 @@ function grantOptions(text: string): readonly string[] {
   return (grants.length === 0 ? ["none"] : grants).flatMap((grant) => ["--grant", grant]);
 }
 
-/** Everybody may end his own ones. */
+/** Users can always delete their own tokens. */
 export function removingToken({ owner }: AccessToken, me: string | undefined): Action {
   return {
     name: "delete-token",
@@ -83,7 +83,7 @@ export function removingToken({ owner }: AccessToken, me: string | undefined): A
   };
 }
 
-/** As it is kept: the end of a last line is not a part of it. */
+/** Strips the trailing newline, which isn't stored as part of a secret. */
 export function secretIn(text: string): string {
   return text.replace(/\r?\n$/, "");
 }

@@ -1,4 +1,4 @@
-// Owns: audit records in plain words, and the question that the filters of the page ask. Pure.
+// Formats audit records as sentences, and builds the API query from the page's filters.
 
 import { typeable } from "../../base/values.ts";
 import { auditWords } from "../../client/audit-labels.ts";
@@ -12,7 +12,7 @@ export const PAGE = 100;
 const grantsOf = (value: unknown): readonly string[] => (Array.isArray(value) ? value.map(String) : []);
 const mays = (grants: readonly string[]): string => (grants.length === 0 ? "may not do anything" : listed(grants.map(grantWords)));
 
-/** "changed what carla may do: may look at jobs in reports, before: may do nothing". */
+/** Describes a record's action, like "changed the grants of carla; now: ...; before: ...". */
 export function whatWords({ action, target = "", namespace, count = 1, until, change = {} }: AuditRecord): string {
   const [before, after] = (change["grants"] ?? []).map(grantsOf);
   if (action === "group.update") return `updated the group ${target}${after === undefined ? "" : `, whose members ${mays(after)}`}`;
@@ -24,7 +24,7 @@ export function whatWords({ action, target = "", namespace, count = 1, until, ch
   if (action === "group.create") return `${done}, whose members ${mays(after ?? [])}`;
   if (action.endsWith(".create") && after !== undefined)
     return `${done}, who ${mays(after)}`.replace(/^created the token (.*), who /, "created the token $1, which ");
-  // Of people it says only who may read the record.
+  // For users and tokens, the namespace only controls who can read the record, so it isn't shown.
   const where = namespace === undefined || /^(user|token)\./.test(action) ? "" : ` in ${namespace}`;
   return count > 1 ? `${done} to ${until} (${count.toLocaleString("en")} in total)${where}` : `${done}${where}`;
 }
@@ -46,24 +46,23 @@ function pathOf(action: string, target: string): readonly string[] | undefined {
   return page === undefined ? undefined : [page];
 }
 
-/** A record's words around its target, and the page that shows the target. Undefined if none does, as for "500 jobs" of an import. */
+/** Splits the description around its target, with a link to the target's page. Undefined if there is none, as for "500 jobs". */
 export function linkedWords(record: AuditRecord): LinkedWords | undefined {
   const { action, target = "", namespace } = record;
   const path = target === "" || /^\d+ jobs$/.test(target) ? undefined : pathOf(action, target);
-  // A name can also be a word of the sentence, so a mark finds its place.
+  // Use a placeholder, since the target's name could also appear elsewhere in the sentence.
   const [before = "", after] = whatWords({ ...record, target: "\0" }).split("\0");
   if (path === undefined || after === undefined) return undefined;
   return { before, after, path, query: path[0] === "secrets" && namespace !== undefined ? { namespace } : {} };
 }
 
-/** "by login, from 10.0.0.9 at node-b" */
+/** Like "login from 10.0.0.9 on node-b". */
 export function wayWords({ via, from, node }: AuditRecord): string {
   return [via ?? "admin token", from === undefined ? "" : `from ${from}`, node === undefined ? "" : `on ${node}`]
     .filter((part) => part !== "")
     .join(" ");
 }
 
-/** What the address asks for; `cursor` for older ones. */
 export function auditQuery(query: URLSearchParams, cursor = query.get("cursor") ?? "", limit = PAGE): URLSearchParams {
   const asked = new URLSearchParams({ limit: String(limit) });
   const fields = { book: query.get("book"), principal: query.get("who"), from: query.get("from"), to: query.get("to"), cursor };
@@ -80,7 +79,7 @@ export function auditCommand(query: URLSearchParams): string {
   return typeable(["pawl", "audit", "ls", ...given]);
 }
 
-/** An instant as a field for day and time has it; "" for none. */
+/** Formats an instant for a datetime-local input, or returns "" if there is none. */
 export function fieldOf(instant: string | null, zone: string): string {
   const atMs = Date.parse(instant ?? "");
   return Number.isNaN(atMs) ? "" : new Date(atMs + offsetMinutes(atMs, zone) * 60_000).toISOString().slice(0, 16);

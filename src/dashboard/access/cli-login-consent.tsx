@@ -1,5 +1,5 @@
-// Asks before the provider's answer goes to `pawl login`. Anybody can begin a login and send its link, and the provider asks nothing of
-// somebody who is signed in. Without this question, another user of the same computer could collect the answer at their own port.
+// Asks for consent before passing the OIDC response to `pawl login`. Anyone can start a login and send its link, and the provider doesn't
+// prompt a signed-in user. Without this step, another user on the same computer could collect the response on their own port.
 
 import { useEffect, useRef } from "preact/hooks";
 

@@ -1,5 +1,4 @@
-// Owns: users, tokens and what they may do, as they are typed on the page: what is sent, the command that does the same, and how each is
-// doing. Pure.
+// Converts the user and token forms to request bodies and equivalent commands, and derives user and token statuses.
 
 import { typeable } from "../../base/values.ts";
 import { isoOf } from "../editor/draft.ts";
@@ -10,7 +9,7 @@ export const ROLES = ["viewer", "submitter", "operator", "admin"];
 const DAY_MS = 86_400_000;
 const SOON_MS = 30 * DAY_MS;
 
-/** "" as `space` is all namespaces. */
+/** An empty `space` means all namespaces. */
 export type Granted = { readonly role: string; readonly space: string };
 export type NewUser = Granted & { readonly name: string };
 export type NewToken = NewUser & { readonly ends: string; readonly isOwn: boolean };
@@ -19,7 +18,7 @@ export function grantOf({ role, space }: Granted): string {
   return `${role}@${space.trim() || EVERY}`;
 }
 
-/** "May look at jobs in reports; may run jobs in shop", or what is wrong with what is typed. */
+/** Describes the grants, like "May view jobs in reports; may run jobs in shop", or returns the validation error. */
 export function mayWords(text: string): string {
   try {
     const words = grantsIn(text).map(grantWords).join("; ");
@@ -36,14 +35,14 @@ function named(name: string): string {
 
 const SECRET_NAME = /^[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$/;
 
-/** A name that a path cannot have is told to be missing there. */
+/** Validated here because the name goes into a URL path, where an invalid one would only produce "not found". */
 export function secretName(typed: string): string {
   const name = named(typed);
   if (!SECRET_NAME.test(name)) throw new Error("Name: use up to 63 letters, digits and . _ -, starting and ending with a letter or digit");
   return name;
 }
 
-/** What is sent for it. Throws with what is missing or wrong. */
+/** Builds the request body. Throws if a field is missing or invalid. */
 export function userBody(typed: NewUser): object {
   return { name: named(typed.name), grants: grantsIn(grantOf(typed)) };
 }

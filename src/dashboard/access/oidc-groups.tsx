@@ -1,4 +1,4 @@
-// The groups of the company login on the People page: their grants, and a form that maps another one.
+// The OIDC groups section of the People page: each group's grants, and a form to map another group.
 
 import { useState } from "preact/hooks";
 import { typeable } from "../../base/values.ts";

@@ -1,4 +1,4 @@
-// Company login in the browser: the way to the provider and back, and signing in again without a click when a session has expired.
+// OIDC login in the browser: the redirect to the provider and back, and silent renewal of an expired session.
 
 import { signal } from "@preact/signals";
 import { ask } from "../app/api.ts";
@@ -6,25 +6,24 @@ import { keep, kept } from "../app/preferences.ts";
 import type { Me } from "../app/types.ts";
 
 const RETURN_PATH = "/login/company";
-/** In an address, this starts a company login. It is how a login moves to the dashboard's official address, or to a new tab. */
+/** This URL fragment starts an OIDC login. It is used to continue at the dashboard's canonical URL, or in a new tab. */
 const START = "#company";
-/** When this browser's company session expires, by the node's clock. Empty after signing out. */
+/** Storage key for the OIDC session's expiry time, by the node's clock. Cleared on logout. */
 const EXPIRES = "pawl.company";
-/** A session that ends earlier than this before its time was ended on purpose, and is not renewed. */
+/** A session that ends more than this long before its expiry was ended deliberately, so it isn't renewed. */
 const CLOCK_SLACK_MS = 60_000;
 const BACK_MAX_CHARS = 512;
 
-/** The address that the provider knows; undefined if this node has no company login. */
+/** The dashboard URL registered with the provider, or undefined if OIDC is off on this node. */
 export const companyUrl = signal<string | undefined>(undefined);
 
-/** Where `pawl login` waits for the provider's answer, while the page asks whether to send it there. */
+/** The callback URL of `pawl login`, set while the page asks for consent. */
 export const handOverTo = signal<string | undefined>(undefined);
 
 let typedAt: string | undefined;
 
 const here = (): string => `${location.pathname}${location.search}`;
 
-/** Leaving the page would lose what was typed into one of its forms. */
 export function hasUnsavedInput(): boolean {
   return typedAt === location.pathname;
 }
@@ -47,20 +46,20 @@ export function onSessionInOtherTab(run: () => void): void {
 
 export async function goToProvider(isSilent = false): Promise<void> {
   if (hasUnsavedInput()) return void open(`${companyUrl.value}/${START}`, "_blank", "noopener");
-  // The cookie of a pending login must belong to the address that the provider returns to.
+  // The pending login's cookie must be set on the origin that the provider redirects back to.
   if (location.origin !== companyUrl.value) return location.assign(`${companyUrl.value}${here()}${START}`);
   const body = { flow: "dashboard", silent: isSilent, back: here().length > BACK_MAX_CHARS ? "/" : here() };
   location.assign((await ask<{ url: string }>("/auth/company/begin", { method: "POST", body })).body.url);
 }
 
-/** Removes the mark from the address, and returns whether it was there. */
+/** Removes the `START` fragment from the URL, and returns whether it was there. */
 export function takeStartMark(): boolean {
   if (location.hash !== START) return false;
   history.replaceState(null, "", here());
   return true;
 }
 
-/** Called when nobody is signed in. It goes to the provider at most once for each session, so it can't loop. */
+/** Called when nobody is logged in. Redirects to the provider at most once per session, so it can't loop. */
 export async function offerCompany(isAsked: boolean): Promise<void> {
   const offer = await ask<{ dashboard_url?: string }>("/auth/company").catch(() => undefined);
   companyUrl.value = offer?.body.dashboard_url;
@@ -74,7 +73,7 @@ export function isBackFromProvider(): boolean {
   return location.pathname === RETURN_PATH;
 }
 
-/** Takes the provider's answer out of the address and redeems it. Returns false if it belongs to `pawl login` (see `handOverTo`). */
+/** Removes the provider's response from the URL and redeems it. Returns false if it is for `pawl login` (see `handOverTo`). */
 export async function finishCompanyLogin(): Promise<boolean> {
   const answer = location.search;
   history.replaceState(null, "", "/");

@@ -1,4 +1,4 @@
-// Owns: the form in which a user chooses another password.
+// The form for changing the current user's password.
 
 import { useState } from "preact/hooks";
 import { textOf } from "../app/api.ts";

@@ -1,20 +1,20 @@
-// Owns: what somebody may do: judged before a click as the nodes judge it after one (jobs/access.ts), and in plain words. Pure.
+// Checks permissions in the browser with the server's rules (jobs/access.ts), and describes grants in plain English.
 
 import { Rights, grantIn, permissions, type Permission } from "../../jobs/access.ts";
 
 export type { Permission };
-/** In which namespaces something is: EVERY where it concerns all of them, undefined where that is not known. */
+/** The namespaces that an action affects: `EVERY` for all of them, or undefined if unknown. */
 export type Spaces = string | readonly string[] | undefined;
 
 export const EVERY = "*";
-/** Of a node of an older version, which knows only the admin. */
+/** The fallback for older nodes, where the only user is the admin. */
 const OF_ADMIN: readonly string[] = ["admin@*"];
 
 export function rightsOf(me: { readonly grants?: readonly string[] } | undefined): Rights {
   return new Rights(me === undefined ? [] : (me.grants ?? OF_ADMIN));
 }
 
-/** Why somebody may not do what needs a permission there: "Needs jobs:write in reports". */
+/** Returns a message like "Needs jobs:write in reports", or undefined if the user has the permission. */
 export function lacking(rights: Rights, permission: Permission, spaces?: Spaces): string | undefined {
   const known = [...new Set([spaces ?? []].flat())];
   if (known.length === 0) return rights.mayAnywhere(permission) ? undefined : `Needs ${permission}`;
@@ -34,7 +34,7 @@ const ROLES: Readonly<Record<string, string>> = {
   operator: "may edit and run jobs, set secrets and mute alerts",
   admin: "may manage access and do everything with jobs",
 };
-/** What `admin@*` and `operator@*` may do beyond that. */
+/** Descriptions for `admin@*` and `operator@*`, which also have cluster-wide permissions. */
 const OF_ALL: Readonly<Record<string, string>> = {
   operator: "may edit and run jobs everywhere, set secrets, pause queues and drain nodes",
   admin: "may do everything",
@@ -65,7 +65,7 @@ const PERMISSIONS: Readonly<Record<Permission, string>> = {
   "worker:run": "may run jobs as a worker",
 };
 
-/** "may change jobs in reports"; what is no grant stays as it is. */
+/** Describes a grant, like "may edit jobs in reports". Invalid grants are returned unchanged. */
 export function grantWords(text: string): string {
   const grant = grantIn(text);
   if (grant === undefined) return text;
@@ -74,7 +74,7 @@ export function grantWords(text: string): string {
   return `${ROLES[what] ?? PERMISSIONS[what as Permission]} in ${namespace === EVERY ? "all namespaces" : namespace}`;
 }
 
-/** What is typed as grants: "submitter@reports viewer@*". Throws with what is wrong, and what to type instead. */
+/** Parses input like "submitter@reports viewer@*". Throws an error with a suggested fix if it is invalid. */
 export function grantsIn(text: string): readonly string[] {
   const grants = text.split(/[\s,]+/).filter((each) => each !== "");
   const wrong = grants.find((each) => grantIn(each) === undefined);
@@ -86,7 +86,6 @@ export function grantsIn(text: string): readonly string[] {
   throw new Error(`${wrong}: enter a role and a namespace, like submitter@reports; roles are ${Object.keys(ROLES).join(", ")}`);
 }
 
-/** Why somebody cannot give these, or take them away. */
 export function grantObstacle(rights: Rights, grants: readonly string[]): string | undefined {
   const beyond = grants.find((each) => !rights.mayGrant(each));
   return beyond === undefined ? undefined : `You can't grant or revoke ${beyond}: it includes permissions that you don't have`;

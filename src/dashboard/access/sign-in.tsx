@@ -1,5 +1,4 @@
-// Owns: the sign-in, above whatever page is open, so that what was typed there stays. A user gives name and password, or a code that is
-// good once and the password that he chooses; the admin his token.
+// The login dialog, shown over the current page so unsaved input survives. Accepts a password, a one-time code or the admin token.
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { textOf } from "../app/api.ts";
@@ -18,7 +17,7 @@ function firstWay(): Way {
   return kept("pawl.name") === null ? "token" : "password";
 }
 
-/** What is sent, or what is still missing. */
+/** Returns the credentials to send, or a validation message. */
 function proofOf(way: Way, { token, name, password, code, next }: Typed): Proof | string {
   if (way === "token") return token.trim() === "" ? "Enter the admin token." : { token: token.trim() };
   if (way === "password") {
@@ -157,7 +156,7 @@ function Fields({ way, typed, put }: FieldsProps) {
 type FieldProps = Omit<FieldsProps, "way"> & {
   readonly label: string;
   readonly name: keyof Typed;
-  /** What a password manager puts there. */
+  /** The autocomplete hint for password managers. */
   readonly of: "username" | "current-password" | "new-password" | "one-time-code";
   readonly isShown?: boolean;
   readonly note?: string;

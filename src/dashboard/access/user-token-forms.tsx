@@ -1,4 +1,4 @@
-// Owns: the forms in which users and tokens are made. What is told once comes in a dialog of its own (actions/buttons.tsx).
+// Forms for creating users and tokens. The one-time code or token is then shown in a separate dialog.
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
@@ -17,7 +17,7 @@ import { ErrorText, Section } from "../ui/page-layout.tsx";
 type AfterProps = { readonly after: () => void };
 type MadeToken = { readonly name: string; readonly token: string | null };
 
-/** Where somebody may give rights: "" for everywhere. */
+/** Returns the first namespace where the user can grant access, or "" for all namespaces. */
 export function ownSpace(): string {
   const [first = ""] = rights.value.where("access:admin") ?? [];
   return first;
@@ -71,7 +71,6 @@ export function AddToken({ after }: AfterProps) {
   );
 }
 
-/** Why somebody cannot make one with such rights. */
 export function cannot(granted: Granted): string | undefined {
   const space = granted.space.trim() || EVERY;
   return obstacle({ permission: "access:admin" }, space) ?? grantObstacle(rights.value, [grantOf(granted)]);
@@ -102,7 +101,7 @@ type MakingProps = AfterProps & {
   readonly children: ComponentChildren;
 };
 
-/** A form whose button says why it cannot be pressed, and the command that does the same. */
+/** A form that explains why its submit button is disabled, and shows the equivalent command. */
 export function Making({ title, id, label, add, after, why, command, children }: MakingProps) {
   const { error, isBusy, submit } = useAddForm(add, after, why);
   return (
@@ -122,7 +121,7 @@ export function Making({ title, id, label, add, after, why, command, children }:
   );
 }
 
-/** Submits one request at a time, and none while there is a reason `why` not. */
+/** Submits one request at a time. Submitting is disabled while `why` is set. */
 export function useAddForm(add: () => Promise<Notice>, after: () => void, why: string | undefined) {
   const [error, fail] = useState<string>();
   const [isBusy, busy] = useState(false);

@@ -1,5 +1,5 @@
-// Owns: the table of what can be done from a page. Buttons, dialogs, keys and commands come from it: a new action is one row.
-// (D2) What can't be undone asks for a name first, what needs words asks for them; all else is done at once.
+// The dashboard's actions. Buttons, dialogs, shortcuts and CLI equivalents are all generated from these definitions.
+// (D2) Irreversible actions require typing the target's name, actions with inputs prompt for them, and the rest run immediately.
 
 import { typeable } from "../../base/values.ts";
 import { change } from "../app/api.ts";
@@ -16,48 +16,47 @@ export type Done = {
   readonly text: string;
   readonly link?: { readonly text: string; readonly address: string };
   readonly once?: OnlyOnce;
-  /** The run that it started, for the page of its job to show. */
+  /** The run that the action started, so the job's page can show it. */
   readonly started?: { readonly jobId: string; readonly executionId: string };
 };
-/** What no answer will tell again, and ways to use it. */
+/** A secret that is only shown once, and other ways to use it. */
 export type OnlyOnce = {
   readonly name: string;
   readonly secret: string;
   readonly others?: readonly { readonly label: string; readonly text: string }[];
 };
 
-/** A field of the dialog in which an action asks for words. */
+/** An input field in an action's dialog. */
 export type Blank = {
   readonly name: string;
   readonly label: string;
   readonly value?: string;
   readonly hint?: string;
   readonly note?: string;
-  /** It is not done without. */
   readonly isNeeded?: boolean;
-  /** Nobody else may read it on the screen. */
+  /** Masks the input, like a password. */
   readonly isHidden?: boolean;
-  /** What it means, as far as it is typed. */
+  /** Returns a live explanation of the current input. */
   readonly says?: (text: string) => string;
 };
 
 export type Action = {
   readonly name: string;
   readonly label: string;
-  /** What its dialog says before the name; the label by default. */
+  /** The dialog title, followed by the target's name. Defaults to the label. */
   readonly title?: string;
-  /** As the table of routes names it; needed in the namespace of what it is done to, or in all of them. Undefined where everybody may. */
+  /** The permission required in the target's namespace, or in all namespaces if `isOfAll` is set. Undefined if none is required. */
   readonly permission: Permission | undefined;
   readonly isOfAll?: true;
   readonly key?: string;
-  /** What cannot be undone, in one sentence: then the name is asked for (D2). */
+  /** Describes the irreversible effect. If set, the user must confirm by typing the name (D2). */
   readonly warning?: string;
-  /** What is typed first (D2); `about` says what will happen. With an empty list, the dialog only asks whether to go on. */
+  /** Fields to prompt for (D2), shown below the `about` text. An empty list gives a plain confirmation dialog. */
   readonly asks?: readonly Blank[];
   readonly about?: string;
   readonly command: (id: string, typed?: Typed) => readonly string[];
   readonly call: (id: string, typed?: Typed) => Promise<Done>;
-  /** Several together, where there is a request for that. Tells how many are done, and returns what was refused, by name. */
+  /** The batch version of `call`, if the API has one. Reports progress and returns an error message for each rejected id. */
   readonly callMany?: (ids: readonly string[], tell: (done: number) => void) => Promise<readonly string[]>;
 };
 
@@ -131,14 +130,13 @@ export const executionActions = {
   },
 } satisfies Record<string, Action>;
 
-/** Its question says how much work would be lost. */
+/** The confirmation shows the run's elapsed time, so the user can see how much work would be lost. */
 export function cancelRun(run: Execution, nowMs: number): Action {
   const ms = tookMs(run, nowMs);
   const state = ms === undefined ? "is waiting to start" : `has been running for ${duration(ms)}`;
   return { ...executionActions.cancel, about: `${run.job_id} ${state}. ${CANCELLING}` };
 }
 
-/** Of what is done to many jobs. */
 export const operationActions = {
   stop: {
     name: "stop-operation",
@@ -227,7 +225,6 @@ export const queueActions = {
   },
 } satisfies Record<string, Action>;
 
-/** Changes what is set of a queue. */
 export function settingQueue(present: Queue): Action {
   const { weight = "", most = "", rate = "", burst = "" } = settingsOf(present);
   return {
@@ -280,7 +277,7 @@ export const nodeActions = {
   },
 } satisfies Record<string, Action>;
 
-/** Of the cluster as a whole, whose name they are told. */
+/** Cluster-wide actions. They receive the cluster's name as the id. */
 export const clusterActions = {
   pause: {
     name: "pause-cluster",
@@ -311,7 +308,7 @@ export const clusterActions = {
 
 const letter = (id: string): string => `/dead-letters/${encodeURIComponent(id)}`;
 
-/** Decides about failures that somebody has seen. */
+/** Actions on dead letters. They only apply to the failures that the user saw on the page. */
 export function letterActions(seen: Seen): { readonly redrive: Action; readonly putAside: Action } {
   return {
     redrive: {
@@ -379,7 +376,7 @@ export const alertActions = {
   },
 } satisfies Record<string, Action>;
 
-/** What fits a job as it is. One that has ended can do no more. */
+/** Returns the actions available in the job's current state. A finished one-off job has none. */
 export function actionsOf({ status, schedule, copy_of: parent }: Pick<ListedJob, "status" | "schedule" | "copy_of">): readonly Action[] {
   if (schedule === null && !["scheduled", "waiting", "paused", "queued", "running"].includes(status)) return [];
   return [jobActions.trigger, status === "paused" ? jobActions.resume : jobActions.pause, ...(parent ? [] : [jobActions.delete])];

@@ -1,5 +1,4 @@
-// Owns: the bar below a list of jobs that says how many are selected, and what can be done with them: one by one where they were picked, as
-// one operation of the cluster where all are meant that match.
+// The selection bar below the job list. Selected jobs are changed one by one; "all that match" starts a bulk operation on the server.
 
 import { useState, type Dispatch, type StateUpdater } from "preact/hooks";
 import { jobActions, type Action } from "./actions.ts";
@@ -16,19 +15,19 @@ const bulk: readonly (readonly [ManyAction, Action])[] = [
   ["trigger", jobActions.trigger],
   ["cancel", jobActions.delete],
 ];
-/** What one job bears, many started by mistake may not. */
+/** Warnings for actions that are riskier on many jobs than on one. */
 const MANY: Readonly<Record<string, string>> = {
   trigger: "All of these jobs start now, whether or not they are due.",
   delete: "These jobs won't run again, and their queued runs are cancelled. Runs in progress can finish.",
 };
-/** So many are changed one by one, and quickly. */
+/** Up to this many jobs can be changed quickly with individual requests. */
 const FEW = 100;
-/** A dry run doesn't say who manages the jobs that it counts. */
+/** A dry run doesn't report which jobs are managed by `pawl apply`. */
 const MAYBE_MANAGED = "If pawl apply manages any that aren't shown, it may undo this for them.";
 
 export type Picking = { readonly picked: ReadonlySet<string>; readonly pick: Dispatch<StateUpdater<ReadonlySet<string>>> };
 type BulkProps = Picking & {
-  /** Those that are shown. */
+  /** The jobs on the page. */
   readonly jobs: readonly ListedJob[];
   readonly isMore: boolean;
   readonly filters: Filters;
@@ -37,7 +36,7 @@ type BulkProps = Picking & {
 };
 
 export function Bulk({ picked, jobs, isMore, filters, pick, again, begun }: BulkProps) {
-  // As soon as one is picked or left out, those are meant that are selected, and no others.
+  // Toggling any job replaces the `picked` set, which turns off "all that match".
   const [whole, setWhole] = useState<ReadonlySet<string>>();
   const [asked, ask] = useState<Asked>();
   const select = selectionOf(filters, Date.now());
@@ -94,7 +93,7 @@ function warned(action: Action, managed = ""): Action {
 function Picked({ picked, jobs, after }: Pick<BulkProps, "picked" | "jobs"> & { readonly after: () => void }) {
   const spaces = jobs.map(({ namespace }) => namespace);
   const fitted = (action: Action): Action => {
-    // No key acts on a selection.
+    // Keyboard shortcuts don't apply to a selection.
     const { key: _, ...keyless } = action;
     return picked.size === 1 ? keyless : warned(keyless, managedAmong(jobs));
   };

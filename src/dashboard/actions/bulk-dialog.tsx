@@ -1,6 +1,4 @@
-// Owns: the question before something is done to all jobs that match: a dry run tells how many these are. The cluster then does it by
-// itself, as one operation.
-// - Nothing is begun before the dry run has counted, and what would be costly needs that number typed.
+// Confirms a bulk operation. It can't start until a dry run has counted the jobs, and risky actions require typing that number.
 
 import { useEffect, useState } from "preact/hooks";
 import type { Action } from "./actions.ts";
@@ -19,16 +17,15 @@ export type ManyProps = {
   readonly what: ManyAction;
   readonly action: Action;
   readonly select: Selection;
-  /** What to say about jobs that `pawl apply` manages. */
+  /** A warning about jobs that `pawl apply` manages. */
   readonly managed: string;
   readonly close: () => void;
-  /** Called when it goes on. */
+  /** Called once the operation has started. */
   readonly after: () => void;
 };
 
 type Counted = { readonly found: Operation | undefined; readonly error: string | undefined };
 
-/** How many it would be, as far as they are counted. */
 function useDryRun(what: ManyAction, select: Selection): Counted {
   const [counted, tell] = useState<Counted>({ found: undefined, error: undefined });
   useEffect(() => {
@@ -103,7 +100,6 @@ export function Many({ what, action, select, managed, close, after }: ManyProps)
   );
 }
 
-/** Why there is nothing to do. */
 const NONE: Readonly<Record<ManyAction, string>> = {
   pause: "There is nothing to pause: these jobs are already paused or finished.",
   resume: "There is nothing to resume: none of these jobs is paused.",

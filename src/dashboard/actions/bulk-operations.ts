@@ -1,10 +1,10 @@
-// Owns: operations on many jobs: which one the filters of a list amount to, as a request, as a command and in words. Pure.
+// Converts the job list's filters to a bulk operation's request, CLI command and description.
 
 import { typeable } from "../../base/values.ts";
 import type { Operation } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
 
-/** What the list of jobs is filtered by; "" where it is not. */
+/** An empty string means the filter is unset. */
 export type Filters = {
   readonly search: string;
   readonly namespace: string;
@@ -32,7 +32,7 @@ export type ManyAction = "pause" | "resume" | "cancel" | "trigger";
 
 const DUE_MS: Readonly<Record<string, number>> = { hour: 3_600_000, day: 86_400_000, week: 604_800_000 };
 
-/** The filters under the names of the API. The list and an operation both use this, so that they mean the same jobs. */
+/** Maps the filters to API parameters. Shared by the list and bulk operations, so both select the same jobs. */
 export function namedFilters(filters: Filters, nowMs: number): Readonly<Record<string, string>> {
   const { search, namespace, status, last, type, label, queue, owner, due } = filters;
   const dueMs = Object.hasOwn(DUE_MS, due) ? DUE_MS[due] : undefined;
@@ -41,7 +41,7 @@ export function namedFilters(filters: Filters, nowMs: number): Readonly<Record<s
   return Object.fromEntries(Object.entries(named).filter(([, value]) => value !== ""));
 }
 
-/** Undefined for a label without a value, which only a hand-written address has: an operation can't select by that. */
+/** Returns undefined for a label without a value, which operations don't support. Only a hand-edited URL can contain one. */
 export function selectionOf(filters: Filters, nowMs: number): Selection | undefined {
   const { label, ...others } = namedFilters(filters, nowMs);
   if (label === undefined) return others;
@@ -61,7 +61,7 @@ export function manyCommand(action: ManyAction, select: Selection): string {
   return typeable(["pawl", "job", action === "cancel" ? "rm" : action, ...(options.length === 0 ? ["--all"] : options)]);
 }
 
-/** "jobs with team=a, in the queue etl"; "all jobs". */
+/** Like "jobs with team=a, in queue etl", or "all jobs". */
 export function selectionWords(select: Operation["select"]): string {
   const { labels, prefix, search, status, queue, job_type: type, namespace, owner } = select as Selection;
   const { last_status: last, start_time: start } = select as Selection;
@@ -91,13 +91,13 @@ const WORDS: Readonly<Record<Operation["action"], readonly [string, string, stri
   backfill: ["Backfill", "Backfilling", "Backfilled"],
 };
 
-/** "Pause", "Pausing". */
+/** Returns verb forms like ["Pause", "Pausing"]. */
 export function actionWords(action: Operation["action"]): readonly [string, string] {
   const [does, doing] = WORDS[action];
   return [does, doing];
 }
 
-/** What it is about, how far it is or what came of it, and what was refused and why. */
+/** Describes an operation's target, its progress or result, and any rejections. */
 export function toldOf(operation: Operation): Readonly<Record<"state" | "text" | "far" | "refused", string>> {
   const { action, select, status, done, left, refused, refusals, reason, backfill } = operation;
   const [, doing, did] = WORDS[action];
@@ -119,7 +119,7 @@ export function toldOf(operation: Operation): Readonly<Record<"state" | "text" |
 const SHOWN_MS = 600_000;
 const TOLD_MS = 86_400_000;
 
-/** Those that go on; those that have just ended; and for a day those that did not do all they were asked for. */
+/** Keeps running and recently finished operations. Those that had rejections or ended early are kept for a day. */
 export function worthTelling(operations: readonly Operation[], nowMs: number, hidden: ReadonlySet<string>): readonly Operation[] {
   return operations.filter((operation) => {
     const { dry_run: isDry, status, ended_at: end, refused, reason } = operation;
@@ -130,7 +130,7 @@ export function worthTelling(operations: readonly Operation[], nowMs: number, hi
   });
 }
 
-/** Numbers begin anew in another cluster at the same address. */
+/** Includes the start time, because ids restart if a new cluster is set up at the same URL. */
 export function nameOf({ operation_id: id, began_at: at }: Operation): string {
   return `${id}@${at}`;
 }

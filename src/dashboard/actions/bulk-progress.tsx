@@ -1,5 +1,4 @@
-// Owns: what the cluster does to many jobs, as whoever opens the list of jobs sees it: how far it is, and at the end what was refused. It
-// goes on without any page.
+// Shows the progress and rejections of bulk operations above the job list. The operations themselves run on the server.
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { operationActions } from "./actions.ts";
@@ -22,13 +21,13 @@ const SHOWN_MAX = 4;
 
 export type Shown = {
   readonly operations: readonly Operation[];
-  /** To be called when one was begun, stopped or hidden here: it is shown at once. */
+  /** Call after the user starts or stops an operation, to show the change immediately. */
   readonly begun: () => void;
   readonly moved: () => void;
   readonly hide: (operation: Operation) => void;
 };
 
-/** Those of others neither come nor go while somebody points at the list below them. */
+/** Other users' operations don't appear or disappear while the pointer is over the job list, so its rows don't shift. */
 export function useOperations(): Shown {
   const [isQuick, hurry] = useState(false);
   const [hidden, setHidden] = useState(() => (kept(HIDDEN) ?? "").split(" "));

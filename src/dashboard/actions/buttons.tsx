@@ -1,4 +1,4 @@
-// Owns: how actions look: buttons, the question before what can't be undone, what was done, and the same as commands.
+// The UI for actions: buttons, confirmation dialogs, result notices and the equivalent CLI commands.
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { commandText, type Action, type OnlyOnce } from "./actions.ts";
@@ -16,9 +16,8 @@ type ActProps = {
   readonly after?: () => void;
   readonly look?: string;
   readonly label?: string;
-  /** Why it cannot be done any more. */
+  /** If set, the button is disabled for this reason. */
   readonly over?: string | undefined;
-  /** The namespaces of what it is done to, where they are known. */
   readonly spaces?: Spaces;
 };
 
@@ -26,7 +25,7 @@ export function Act({ action, ids, after, look = "", label = action.label, over,
   const why = over ?? obstacle(action, spaces);
   const title = why ?? (ids.length === 1 ? commandText(action, ids[0] ?? "") : `For each: ${commandText(action, "JOB")}`);
   const press = (): void => {
-    // A finger sees no title.
+    // Touch screens have no tooltips, so a disabled button shows its reason as a notice.
     if (why === undefined) start(action, ids, after);
     else notice.value = { text: `${label}: ${why}.` };
   };
@@ -94,7 +93,7 @@ function Sure(asked: Question) {
   );
 }
 
-/** What went well need not be closed by hand. */
+/** Success notices close automatically after this long. */
 const SAID_MS = 10_000;
 
 export function Notices() {
@@ -126,7 +125,7 @@ export function Notices() {
   );
 }
 
-/** What is told once, and was made a moment ago: it goes when somebody says that he has it. */
+/** Shows a newly created secret until the user dismisses it. */
 export function ToldOnce() {
   const once = notice.value?.once;
   return once === undefined ? null : <Once key={once.secret} {...once} text={notice.value?.text ?? ""} />;

@@ -1,4 +1,4 @@
-// Owns: the dialog that asks before an action: its title, the command that does the same, a refusal, and the two buttons.
+// The shared layout of action dialogs: a title, the equivalent command, an error message and two buttons.
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
@@ -11,7 +11,7 @@ type FormDialogProps = {
   readonly error?: string | undefined;
   readonly command: string | undefined;
   readonly label: string;
-  /** Until it is, neither the button nor the Enter key submits. */
+  /** While false, neither the button nor the Enter key submits the form. */
   readonly isReady: boolean;
   readonly submit: () => Promise<void>;
   readonly close: () => void;
@@ -48,7 +48,7 @@ export function FormDialog({ title, children, error, command, label, isReady, su
             {label}
           </button>
           <button type="button" onClick={close}>
-            {/* Beside "Cancel run", a plain "Cancel" would be ambiguous. */}
+            {/* Next to "Cancel run", a plain "Cancel" would be ambiguous. */}
             {title.startsWith("Cancel") ? "Go back" : "Cancel"}
           </button>
         </div>

@@ -1,4 +1,4 @@
-// Owns: the dialog in which an action asks for words first, beside the command that does the same with them.
+// The dialog that prompts for an action's inputs and shows the equivalent command.
 
 import { useState } from "preact/hooks";
 import { commandText } from "./actions.ts";

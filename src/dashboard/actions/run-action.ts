@@ -1,4 +1,4 @@
-// Owns: an action on its way: whether it may be done, what is asked before, what is told after.
+// Runs an action: checks that it is allowed, asks for confirmation, and reports the result.
 
 import { signal } from "@preact/signals";
 import type { Action, Done } from "./actions.ts";
@@ -10,7 +10,7 @@ import { rights } from "../app/session.ts";
 import { count } from "../format/humanize.ts";
 
 const ABREAST = 4;
-/** The second press of a double click is not meant as another one. */
+/** A repeat within this time is treated as a double click and ignored. */
 const DOUBLE_MS = 600;
 const SHOWN_ERRORS = 5;
 
@@ -19,10 +19,9 @@ export type Notice = Done & { readonly isBad?: boolean };
 
 export const question = signal<Question | undefined>(undefined);
 export const notice = signal<Notice | undefined>(undefined);
-/** How far an action on several things is. */
 export const progress = signal<{ readonly done: number; readonly of: number } | undefined>(undefined);
 
-/** Why an action is refused before the click; undefined when it is possible. `spaces`: the namespaces of what it is done to. */
+/** Returns why an action is disabled, or undefined if it is available. `spaces` are the targets' namespaces. */
 export function obstacle({ permission, isOfAll }: Pick<Action, "permission" | "isOfAll">, spaces?: Spaces): string | undefined {
   const lack = permission && lacking(rights.value, permission, isOfAll === true ? EVERY : spaces);
   if (lack !== undefined) return lack;
@@ -33,7 +32,7 @@ export function obstacle({ permission, isOfAll }: Pick<Action, "permission" | "i
 
 let last = { name: "", atMs: 0 };
 
-/** Does it, or asks first. `after` is called when something was done. */
+/** Runs the action, or opens its dialog first. `after` is called once the action has run. */
 export function start(action: Action, ids: readonly string[], after: () => void = () => undefined): void {
   if (obstacle(action) !== undefined || progress.value !== undefined || ids.length === 0) return;
   // Opening a dialog twice does no harm.
@@ -44,7 +43,7 @@ export function start(action: Action, ids: readonly string[], after: () => void 
   void run({ action, ids, after });
 }
 
-/** Does it with what was typed. A refusal is the answer, so that it is told where that stands; undefined when it is done. */
+/** Runs the action with the dialog's values. Returns an error message for the dialog to show, or undefined on success. */
 export async function submit(asked: Question, typed: Typed): Promise<string | undefined> {
   const { action, ids, after } = asked;
   const isOpen = (): boolean => question.value === asked;

@@ -1,4 +1,4 @@
-// The actions for one run that differs: running a job with other inputs, skipping a run, and undoing that.
+// Actions on a single run: running a job with custom inputs, skipping a run, and undoing a skip.
 
 import { startedRun, type Action } from "./actions.ts";
 import { change } from "../app/api.ts";
@@ -12,12 +12,12 @@ export function setOptions(values: readonly (readonly [string, string])[]): read
   return values.flatMap((pair) => ["--set", pair.join("=")]);
 }
 
-/** Undefined for a job without inputs. `earlier`: the values of a run to repeat. */
+/** Returns undefined if the job has no inputs. `earlier` prefills the values from a previous run. */
 export function runWith({ inputs = {} }: Pick<Job, "inputs">, earlier: Job["inputs"] = {}): Action | undefined {
   const declared = Object.entries(inputs);
   if (declared.length === 0) return undefined;
   const offered = Object.fromEntries(declared.map(([name, usual]) => [name, Object.hasOwn(earlier, name) ? (earlier[name] ?? "") : usual]));
-  // A field that stays empty sets nothing, unless it held a default.
+  // An empty field is omitted, unless it overrides a default.
   const valuesIn = (typed: Typed = offered): (readonly [string, string])[] => {
     return declared.flatMap(([name, usual]) => (usual === "" && !typed[name] ? [] : [[name, typed[name] ?? ""] as const]));
   };
@@ -37,7 +37,7 @@ export function runWith({ inputs = {} }: Pick<Job, "inputs">, earlier: Job["inpu
   };
 }
 
-/** Without `at`, the next run. */
+/** Skips the next run unless `at` is given. */
 export function skipRun(at?: string): Action {
   const reasonIn = ({ reason = "" }: Typed = {}): string => reason.trim();
   return {
@@ -55,7 +55,7 @@ export function skipRun(at?: string): Action {
   };
 }
 
-/** Without `at`, the earliest skip. */
+/** Undoes the earliest skip unless `at` is given. */
 export function undoSkip(at?: string): Action {
   return {
     name: `undo-skip ${at ?? "next"}`,
@@ -73,19 +73,18 @@ function atOption(at: string | undefined): readonly string[] {
   return at === undefined ? [] : ["--at", at];
 }
 
-/** What follows a job's headline while it has no next run. */
+/** The text shown after a job's headline when it has no next run. */
 export function lastWords({ schedule, running, skips, executions_made: made = 0 }: Job): string {
   const goesOn = schedule?.after_end === true && running > 0 && made < (schedule.max_executions ?? Infinity);
   if (goesOn) return `It is due again ${isoWords(schedule.every ?? "")} after this run ends.`;
   return skips === undefined ? "It won't run again." : "Its last run will be skipped.";
 }
 
-/** One line for each input: "month", or "region=eu" with a default. */
+/** Returns one line per input, like "month", or "region=eu" if it has a default. */
 export function inputLines(inputs: Job["inputs"] = {}): readonly string[] {
   return Object.entries(inputs).map(([name, value]) => (value === "" ? name : `${name}=${value}`));
 }
 
-/** The same read back; undefined while a line is no input. */
 export function inputsOf(text: string): Readonly<Record<string, string>> | undefined {
   const found = text
     .split("\n")

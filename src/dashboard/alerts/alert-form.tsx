@@ -1,4 +1,4 @@
-// Owns: the form in which an alert is made: whom to tell, of what, and the command that does the same.
+// The form for adding an alert, with its channel, events and equivalent command.
 
 import { useState } from "preact/hooks";
 import { useAddForm } from "../access/user-token-forms.tsx";

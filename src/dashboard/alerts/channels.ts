@@ -1,10 +1,10 @@
-// Owns: what an alert can be sent to, in words. What becomes of it is client/alert-channels.ts's.
+// Form labels and hints for each alert channel.
 
 import type { alertForms } from "../../client/alert-channels.ts";
 
 export type AlertKind = keyof typeof alertForms;
 
-/** Named as the options of `pawl alert add`. */
+/** The keys match the options of `pawl alert add`. */
 export const kinds: Readonly<Record<AlertKind, { readonly label: string; readonly asks: string; readonly hint: string }>> = {
   email: { label: "Email", asks: "Email address", hint: "ops@example.com" },
   slack: { label: "Slack", asks: "Webhook URL", hint: "https://hooks.slack.com/services/…" },

@@ -1,4 +1,4 @@
-// Owns: alerts in words: whom each tells, of what, and how it is doing; and the definition and the command that make a new one. Pure.
+// Describes an alert's recipient, events and status, and builds the definition and command for a new alert.
 
 import { isObject, typeable } from "../../base/values.ts";
 import { alertForms } from "../../client/alert-channels.ts";
@@ -23,7 +23,7 @@ const HOSTS: readonly (readonly [RegExp, string])[] = [
   [/(^|\.)(office|office365|azure|powerplatform)\.com$/, "Teams"],
 ];
 
-/** Whom a message goes to, without what is secret in an address. */
+/** Describes the recipient without revealing the secret part of a webhook URL. */
 export function whom(type: string, payload: unknown): string {
   if (type === "email") {
     const to = isObject(payload) ? payload["to"] : undefined;
@@ -37,7 +37,7 @@ export function whom(type: string, payload: unknown): string {
   return lineOf(payload) ?? (textIn(payload, "command") || undefined) ?? (argv.length === 0 ? type : typeable(argv));
 }
 
-/** "etl-* in prod with tier=1". */
+/** Like "etl-* in prod with tier=1". */
 export function matchWords({ job_id: id, namespace, labels = {} }: NonNullable<Alert["match"]>): string {
   const pairs = Object.entries(labels).map(([name, value]) => `${name}=${value}`);
   const parts = [id ?? "any job", namespace === undefined ? "" : `in ${namespace}`, pairs.length === 0 ? "" : `with ${pairs.join(", ")}`];
@@ -60,7 +60,7 @@ export function standingOf({ error, paused, muted_until: muted, pending, told_at
   return told === null ? { state: "scheduled", word: "Nothing sent yet" } : { state: "completed", word: "Ready" };
 }
 
-/** What is typed to make an alert; "" is nothing. */
+/** The alert form's values. An empty string means unset. */
 export type NewAlert = {
   readonly kind: AlertKind;
   readonly target: string;
@@ -72,13 +72,13 @@ export type NewAlert = {
 
 export const FIRST: NewAlert = { kind: "email", target: "", on: ["failed", "recovered"], after: "30m", pattern: "", id: "" };
 
-/** What it is called when nobody gives it a name, as on the command line. */
+/** Returns the default name, chosen the same way as in the CLI. */
 export function nameFor(kind: AlertKind, taken: readonly string[]): string {
   const names = Array.from({ length: taken.length + 1 }, (_, i) => `alert-${kind}${i === 0 ? "" : `-${i + 1}`}`);
   return names.find((name) => !taken.includes(name)) ?? "";
 }
 
-/** The job that it becomes, or what is missing. */
+/** Builds the alert's job definition. Throws if a field is missing or invalid. */
 export function definitionOf({ kind, target, on, after, pattern, id }: NewAlert): object {
   if (target.trim() === "") throw new Error(`${kinds[kind].asks} is required`);
   if (on.length === 0) throw new Error("Choose at least one event");

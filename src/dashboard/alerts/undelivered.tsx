@@ -1,4 +1,4 @@
-// Owns: alerts whose messages don't get through or were late, and why: nobody else would tell of them.
+// Shows alerts that are undelivered or were late, since a broken alert can't report its own failure.
 
 import { to } from "../app/router.ts";
 import type { Alert } from "../app/types.ts";
@@ -12,7 +12,7 @@ export function Undelivered({ alerts }: { readonly alerts: readonly Alert[] }) {
 }
 
 function Stuck({ job_id: id, error, undelivered }: Alert) {
-  // A message that is still being retried is no failure yet.
+  // A message that is still being retried isn't on the failures page yet.
   const address = undelivered === undefined ? to(["failures"], { q: id, job: id }) : to(["jobs", id]);
   return (
     <p class="why">

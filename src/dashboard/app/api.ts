@@ -1,7 +1,7 @@
-// Owns: requests to the node that served the page, with the session's cookie.
-// (D1) A change whose outcome is unknown is asked again under the same Idempotency-Key until its outcome is known, or some minutes have
-//      passed. The same change, asked for anew after that, has the same key: so it is done once.
-// (D4) Without a majority what a node knows is read, and how old that is. Nothing else is ever shown as if it were new.
+// API requests to the node that served the page, authenticated by the session cookie.
+// (D1) A change with an unknown outcome is retried under the same Idempotency-Key for up to a few minutes. If the user then repeats it, the
+//      key is reused, so the change is applied only once.
+// (D4) Without a majority, reads fall back to stale data, which is always shown with its age.
 
 import { signal } from "@preact/signals";
 import type { ProblemBody } from "./types.ts";
@@ -11,14 +11,14 @@ const AGAIN_FOR_MS = 5 * 60_000;
 const AGAIN_FIRST_MS = 500;
 const AGAIN_MOST_MS = 4_000;
 const SLOW_MS = 2_000;
-/** How often a change is retried that found no leader: an election takes less time than the waits between these. */
+/** The number of retries for a change that finds no leader. Their combined delay is longer than an election. */
 const ELECTION_RETRIES = 4;
 
 export class Problem extends Error {
   readonly status: number;
   readonly code: string;
   readonly field: string | undefined;
-  /** Each wrong field, if there are several. */
+  /** Per-field errors, if several fields are invalid. */
   readonly errors: ProblemBody["errors"];
   readonly isUnknown: boolean;
 
@@ -28,16 +28,16 @@ export class Problem extends Error {
     this.code = body.code ?? "io";
     this.field = body.field;
     this.errors = body.errors;
-    // Without a word about the outcome, only a refusal is believed to be one.
+    // If the response has no `outcome`, treat a 5xx as unknown and anything else as rejected.
     this.isUnknown = body.outcome === undefined ? status >= 500 : body.outcome === "unknown";
   }
 }
 
-/** True as soon as a request says that nobody is signed in. */
+/** Set when a request returns 401. */
 export const signedOut = signal(false);
-/** What was asked for and is not known yet to have been done. `isLost`: an answer did not come, and it is asked again. */
+/** A change that hasn't been confirmed yet. `isLost` means its response was lost and it is being retried. */
 export const doubtful = signal<{ readonly what: string; readonly isLost: boolean } | undefined>(undefined);
-/** Of when the answers are while no majority can be reached (D4). */
+/** The time that stale responses date from, while there is no majority (D4). */
 export const asOfMs = signal<number | undefined>(undefined);
 
 export type Answer<T> = { readonly body: T; readonly next: string | undefined; readonly etag: string | undefined };
@@ -49,12 +49,12 @@ type Sent = {
   readonly signal?: AbortSignal;
 };
 
-/** For who only looks on: an answer that others got so many seconds ago will do. */
+/** For background polling: accepts a cached response up to `maxAgeS` seconds old. */
 export function sharing(maxAgeS: number): Pick<Sent, "headers"> {
   return { headers: { "cache-control": `max-age=${maxAgeS}` } };
 }
 
-/** Reads that wait for a majority unless they are told not to. */
+/** Routes that wait for a majority unless a stale read is requested. */
 const TAKES_STALE = /^\/(jobs|executions|nodes|queues|cluster|operations)\b(?!.*\/logs)/;
 
 export async function ask<T>(path: string, sent: Sent = {}): Promise<Answer<T>> {
@@ -71,7 +71,7 @@ export async function ask<T>(path: string, sent: Sent = {}): Promise<Answer<T>> 
 
 type Paging<T> = Sent & {
   readonly cursor?: string | undefined;
-  /** Stops after the page that brings the number of items to this. */
+  /** Stops paging once at least this many items have been fetched. */
   readonly most?: number;
   readonly pagesMax?: number;
   readonly isEnough?: (page: readonly T[]) => boolean;
@@ -104,7 +104,7 @@ async function once<T>(path: string, { method = "GET", body, headers = {}, signa
     signal: stop === undefined ? timeout : AbortSignal.any([stop, timeout]),
     credentials: "same-origin",
   });
-  // A refusal may come without a body that can be read; an answer that broke off is none.
+  // An error response may have no JSON body, but a truncated success response counts as a failure.
   const told = (await response.json().catch((error: unknown) => {
     if (response.ok) throw error;
     return {};
@@ -120,7 +120,7 @@ async function once<T>(path: string, { method = "GET", body, headers = {}, signa
   return { body: told, next: cursor && decodeURIComponent(cursor), etag: response.headers.get("etag") ?? undefined };
 }
 
-/** Keys of changes of which nobody knows what became, by what was asked for (D1). */
+/** Idempotency keys of changes with an unknown outcome, by request (D1). */
 const open = new Map<string, string>();
 
 function newKey(): string {
@@ -129,10 +129,10 @@ function newKey(): string {
 
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** Which refusals say that the node could not do it now, and not that it will not. */
+/** Error codes for temporary failures. */
 const PASSING = new Set(["no_quorum", "not_leader", "unavailable", "timeout", "overloaded", "history_incomplete", "unauthorized"]);
 
-/** (D1) `what` is told while the outcome is unknown. */
+/** Sends a change, retrying until its outcome is known (D1). `what` is shown to the user in the meantime. */
 export async function change<T>(
   what: string,
   method: string,
@@ -156,7 +156,7 @@ export async function change<T>(
         isMaybeDone ||= !(error instanceof Problem) || error.isUnknown;
         const isPassing = !(error instanceof Problem) || error.isUnknown || PASSING.has(error.code);
         const awaitsLeader = error instanceof Problem && ["no_quorum", "not_leader"].includes(error.code) && retries < ELECTION_RETRIES;
-        // Once a try may have been done, a refusal of a later one says nothing of it, unless the node has looked for the key.
+        // If an earlier attempt may have succeeded, a transient error proves nothing, because the node didn't get to check the key.
         if (!(isMaybeDone && isPassing) && !awaitsLeader) {
           open.delete(name);
           throw error;
@@ -172,12 +172,11 @@ export async function change<T>(
   }
 }
 
-/** Whether nothing was answered at all: the bar at the top tells of that. */
+/** Whether the request got no response at all. The connection banner reports these errors. */
 export function isSilence(error: unknown): boolean {
   return error instanceof TypeError || error instanceof SyntaxError || (error instanceof DOMException && error.name === "TimeoutError");
 }
 
-/** The text of what went wrong, for people. */
 export function textOf(error: unknown): string {
   if (isSilence(error)) return "no connection to the node";
   return error instanceof Error ? error.message : String(error);

@@ -1,5 +1,4 @@
-// The Ctrl-K palette: a combobox that finds anything, with the buttons of the highlighted result below it.
-// Enter only ever opens a page. Actions are the usual buttons, with their rights and questions.
+// The Ctrl-K search palette. Enter only opens pages. Actions are regular buttons, with the usual permission checks and confirmations.
 
 import { render } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
@@ -13,14 +12,14 @@ import { count } from "../format/humanize.ts";
 import { Act } from "../actions/buttons.tsx";
 import { State } from "../ui/status-badge.tsx";
 
-/** Pages to offer even if the bar doesn't link to them. */
+/** Pages to offer even if the navigation bar doesn't link to them. */
 const UNLISTED: readonly Destination[] = [
   { name: "New job", address: to(["new"]) },
   { name: "Nodes", address: to(["nodes"]) },
   { name: "Wall", address: to(["wall"]) },
 ];
 
-/** It has a root of its own because `render` is synchronous: the field has the focus before the next key arrives. */
+/** Uses its own root because `render` is synchronous, so the field has focus before the next keystroke. */
 export function openPalette(listed: readonly Destination[]): void {
   const root = document.body.appendChild(document.createElement("div"));
   const all = [...listed, ...UNLISTED.filter(({ address }) => !listed.some((page) => page.address === address))];
@@ -66,7 +65,7 @@ function Palette({ pages, close }: { readonly pages: readonly Hit[]; readonly cl
   const dialog = useRef<HTMLDialogElement>(null);
   const [typed, type] = useState("");
   const [chosen, choose] = useState<string>();
-  // Enter may come before the results do.
+  // The user may press Enter before the results arrive.
   const [isEntered, enter] = useState(false);
   const results = useResults(typed.trim(), pages);
   const { hits, isStale, isDone } = results;
@@ -143,7 +142,7 @@ type OptionProps = {
 
 function Option({ hit, id, isChosen, open, choose }: OptionProps) {
   const { kind, name, address, detail, state, actions = [] } = hit;
-  // Without arrow keys, the dots highlight a result and don't open it.
+  // For mouse and touch users, the dots button highlights a result without opening it.
   const highlight = (event: Event): void => {
     event.stopPropagation();
     choose(address);
@@ -157,12 +156,11 @@ function Option({ hit, id, isChosen, open, choose }: OptionProps) {
   );
 }
 
-/** Makes the page behind the palette ask the node again. */
 function refresh(): void {
   returns.value++;
 }
 
-/** Any of them closes the palette, which would otherwise cover the question or the answer. */
+/** Every button closes the palette, which would otherwise cover the action's dialog or result. */
 function Buttons({ hit, close }: { readonly hit: Hit | undefined; readonly close: () => void }) {
   const { name = "", namespace, actions = [] } = hit ?? {};
   const onClick = ({ target }: Event): void => void (target instanceof HTMLButtonElement && close());

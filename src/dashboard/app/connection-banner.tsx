@@ -1,5 +1,4 @@
-// Owns: what is said, above all pages, while something is not known: whether a change was done, whether the node and a majority are there.
-// It lies over the page: nothing moves when it comes or goes.
+// The banner for a lost connection, a lost majority or an unconfirmed change. It overlays the page, so the layout doesn't shift.
 
 import { asOfMs, doubtful } from "./api.ts";
 import { useAnswer } from "./use-query.ts";
@@ -41,7 +40,7 @@ function told(cluster: Cluster | undefined) {
   return refusal.value;
 }
 
-/** Each node shows the same pages. */
+/** Links to the current page on the other nodes. */
 function Elsewhere({ cluster }: { readonly cluster: Cluster | undefined }) {
   const others = cluster?.members.filter(({ id, api }) => id !== me.value?.node_id && api !== "") ?? [];
   if (others.length === 0) return null;

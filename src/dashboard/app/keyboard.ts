@@ -1,5 +1,5 @@
-// Owns: the keyboard. An element names its key with data-key: a link follows the key alone, and a button needs Alt with it.
-// Only Ctrl-K works while you type in a field, and nothing works while a dialog is open.
+// Keyboard shortcuts. Elements declare a key with data-key: links respond to the key alone, buttons to Alt plus the key. Only Ctrl-K works
+// while typing in a field, and no shortcut works while a dialog is open.
 
 import { effect, signal } from "@preact/signals";
 import { go, to } from "./router.ts";
@@ -23,7 +23,7 @@ export const ways: Readonly<Record<string, readonly string[]>> = {
 };
 
 const WITHIN_MS = 1_500;
-/** A letter that follows a letter without a meaning this quickly is part of a word. */
+/** A key pressed this soon after an unbound key is treated as stray typing, not a shortcut. */
 const WORD_MS = 1_000;
 let wentMs = 0;
 let typedMs = 0;
@@ -39,7 +39,7 @@ function move(by: number): void {
   next?.querySelector<HTMLElement>("a")?.focus();
 }
 
-/** Never guesses: a key presses something in a row only if that row has the focus, and nothing if it has two meanings. */
+/** Clicks the element bound to `key`. Elements in a row only count if that row has focus, and an ambiguous key does nothing. */
 function press(tag: "a" | "button", key: string): boolean {
   const all = [...document.querySelectorAll<HTMLElement>(`${tag}[data-key="${CSS.escape(key)}"]`)];
   const inRow = all.filter((each) => each.closest("tr, li")?.contains(document.activeElement) === true);
@@ -58,7 +58,7 @@ const keys: Readonly<Record<string, () => void>> = {
   "?": () => go(to(["settings"])),
 };
 
-/** Returns whether the key meant something. */
+/** Returns whether the key was handled. */
 function single(key: string): boolean {
   const way = Date.now() - wentMs < WITHIN_MS ? ways[key] : undefined;
   wentMs = 0;
@@ -78,11 +78,11 @@ function single(key: string): boolean {
 type Finders = { readonly findJob: () => void; readonly findAnything: () => void };
 
 function handle(event: KeyboardEvent, { findJob, findAnything }: Finders): boolean {
-  // A browser that fills in a form sends events without a key.
+  // Browser autofill fires keydown events that have no key.
   const shortcut = event instanceof KeyboardEvent ? shortcutOf(event) : undefined;
   if (shortcut === undefined || event.defaultPrevented || document.querySelector("dialog[open]") !== null) return false;
   const { kind, key } = shortcut;
-  // A key that is held down keeps moving, but does nothing else twice.
+  // Only the navigation keys j and k auto-repeat.
   if (event.repeat && !(kind === "single" && "jk".includes(key))) return false;
   if (kind === "find") findAnything();
   else if (isTyping(event.target) || (kind === "single" && !hasSingleKeys.value)) return false;

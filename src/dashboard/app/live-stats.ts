@@ -1,37 +1,36 @@
-// Owns: the live figures, whether the node still answers, and whether a majority does. The stream is open while the page is seen, so that
-// tabs that nobody looks at leave the browser's few connections to the others.
-// (L1) The figures are of the namespaces that somebody may see. Who may not look at the cluster in any of them is told without figures
-//      whether the node and a majority are there.
+// Streams live statistics, and tracks whether the node and a majority are reachable. Hidden tabs close their stream to free up the
+// browser's limited connections.
+// (L1) Statistics cover only the user's namespaces. A user who can't view the cluster in any namespace gets just the connection status.
 
 import { signal } from "@preact/signals";
 import { asOfMs, signedOut } from "./api.ts";
 import type { Cluster, Halt, Live } from "./types.ts";
 import { isMajority } from "../overview/health.ts";
 
-/** A frame comes each second. */
+/** The node sends a frame every second. */
 const SILENT_MS = 3_500;
 const AGAIN_FIRST_MS = 400;
 const AGAIN_MOST_MS = 5_000;
-/** A connection that stands and brings nothing any more is dead, and is made anew. */
+/** An open connection that is silent for this long is considered dead and reopened. */
 const DEAD_MS = 8_000;
-/** An election takes a moment, and concerns nobody. */
+/** A leaderless period shorter than this is a normal election, not worth a warning. */
 const ELECTION_MS = 6_000;
-/** How often who gets no figures asks for the cluster, and how often in a row before he tries again to get them (L1). */
+/** For users without access to statistics: the poll interval, and the number of polls before retrying the stream (L1). */
 const ASKING_MS = 2_000;
 const ASKED_IN_A_ROW = 30;
 
-/** In place of the leader's id during an election. No node has this id. */
+/** A placeholder leader id during an election. It is never a valid node id. */
 export const ELECTING = " ";
 
 export const live = signal<Live | undefined>(undefined);
-/** (L1) */
+/** True if the user isn't allowed to see statistics (L1). */
 export const isWithheld = signal(false);
 type Standing = { readonly leaderId: string | null; readonly paused: Halt | null; readonly hasMajority: boolean };
-/** Who leads, null when nobody has for longer than an election takes; and who paused the cluster. Undefined until it is known. */
+/** The leader and pause state, or undefined until known. `leaderId` is null only if an election is taking too long. */
 export const standing = signal<Standing | undefined>(undefined);
-/** Since when nothing was heard; undefined while all is well. */
+/** When the connection was lost, or undefined while connected. */
 export const lostSinceMs = signal<number | undefined>(undefined);
-/** How often the node was heard again after that. */
+/** Counts reconnections. Queries refetch whenever it changes. */
 export const returns = signal(0);
 export const nowMs = signal(Date.now());
 
@@ -42,12 +41,12 @@ let isWanted = false;
 let listening: AbortController | undefined;
 let attempt: { readonly stop: AbortController; readonly sinceMs: number } | undefined;
 
-/** Opens the stream, and opens it again whenever it ends. Waits vary, so that pages that lost a node do not come back together. */
+/** Keeps the stream open, reconnecting with jittered backoff so that clients don't all return at once. */
 async function listen(stop: AbortSignal): Promise<void> {
   let waitMs = AGAIN_FIRST_MS;
   while (!stop.aborted) {
     const beforeMs = heardMs;
-    // Why a connection ends makes no difference: what counts is what was heard last.
+    // Errors are ignored, because connection status depends only on when the last frame arrived.
     attempt = { stop: new AbortController(), sinceMs: Date.now() };
     await frames(AbortSignal.any([stop, attempt.stop.signal])).catch(() => undefined);
     if (signedOut.value) return follow(false);
@@ -76,7 +75,7 @@ async function frames(stop: AbortSignal): Promise<void> {
   }
 }
 
-/** (L1) */
+/** Polls the cluster's status for users who can't read the stream (L1). */
 async function withoutFigures(stop: AbortSignal): Promise<void> {
   for (let asked = 0; asked < ASKED_IN_A_ROW && !stop.aborted; asked++) {
     const response = await fetch("/api/v1/cluster?consistency=stale", { signal: stop, credentials: "same-origin" });
@@ -89,7 +88,7 @@ async function withoutFigures(stop: AbortSignal): Promise<void> {
   }
 }
 
-/** The node was heard. */
+/** Called on every response from the node. */
 function stand(leaderId: string | null, paused: Halt | null, hasMajority: boolean): void {
   heardMs = Date.now();
   if (firstHeardMs === 0 || lostSinceMs.value !== undefined) firstHeardMs = heardMs;
@@ -104,7 +103,6 @@ function stand(leaderId: string | null, paused: Halt | null, hasMajority: boolea
   standing.value = { leaderId: leaderId ?? (isElection ? ELECTING : null), paused, hasMajority };
 }
 
-/** When the node was last heard. */
 export function heardAtMs(): number {
   return lostSinceMs.value ?? heardMs;
 }
@@ -114,7 +112,7 @@ function hear(frame: Live): void {
   live.value = { ...frame, leader_id: standing.value?.leaderId ?? null };
 }
 
-/** Somebody else is signed in: what was told to the one before is not his. */
+/** Clears the previous user's data when a different user logs in. */
 export function forget(): void {
   live.value = undefined;
   standing.value = undefined;
@@ -142,7 +140,6 @@ function look(): void {
   if (attempt !== undefined && nowMs.value - Math.max(heardMs, attempt.sinceMs) > DEAD_MS) attempt.stop.abort();
 }
 
-/** Begins, or ends, to follow the cluster. */
 export function follow(wanted: boolean): void {
   isWanted = wanted;
   if (wanted) open();

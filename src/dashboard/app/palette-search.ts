@@ -1,5 +1,4 @@
-// Finds what the palette offers for a text: jobs by the node's search, a run by its id, nodes, queues and pages.
-// Later results are only appended, so that nothing moves under a finger.
+// Searches jobs, runs, nodes, queues and pages for the palette. Late results are only appended, so items don't move under the pointer.
 
 import { actionsOf, cancelRun, nodeActions, queueActions, settingQueue, type Action } from "../actions/actions.ts";
 import { ask, Problem } from "./api.ts";
@@ -16,7 +15,7 @@ export type Hit = Destination & {
   readonly detail?: string;
   readonly state?: LastRun;
   readonly namespace?: string;
-  /** They are done to `name`. */
+  /** Each action receives `name` as its id. */
   readonly actions?: readonly Action[];
 };
 
@@ -41,7 +40,7 @@ function runHit(name: string, run: Execution): Hit {
   return { kind: "Run", name, address: to(["executions", name]), detail, state: { state }, actions };
 }
 
-/** What doesn't exist, or what you may not see, is simply not found. */
+/** Returns undefined if the resource doesn't exist or the user can't see it. */
 async function ifThere<T>(path: string, signal: AbortSignal): Promise<T | undefined> {
   try {
     return (await ask<T>(path, { signal })).body;
@@ -65,7 +64,7 @@ export async function nodesAndQueues(signal: AbortSignal): Promise<readonly Hit[
   ];
 }
 
-/** 0 for the whole name, 1 for its beginning, 2 for another part of it, 3 otherwise. */
+/** 0 for an exact match, 1 for a prefix, 2 for a substring, and 3 otherwise. */
 function rankOf({ name }: Hit, text: string): number {
   const at = name.toLowerCase().indexOf(text.toLowerCase());
   return at < 0 ? 3 : at > 0 ? 2 : name.length > text.length ? 1 : 0;
@@ -77,7 +76,7 @@ function ranked(hits: readonly Hit[], text: string): readonly Hit[] {
 
 export function matching(hits: readonly Hit[], text: string): readonly Hit[] {
   return hits.filter(({ kind, name, detail = "", address }) => {
-    // A page is also found by its address: Runs by "executions", Users by "people".
+    // Pages also match by path, so "executions" finds Runs and "people" finds Users.
     return `${name}\n${kind === "Page" ? address.slice(1) : detail}`.toLowerCase().includes(text.toLowerCase());
   });
 }
@@ -86,12 +85,12 @@ export type Lookup = {
   readonly text: string;
   readonly others: Promise<readonly Hit[]>;
   readonly signal: AbortSignal;
-  /** `isDone`: no more will come. */
+  /** Receives the results so far. `isDone` marks the last call. */
   readonly tell: (hits: readonly Hit[], isDone: boolean) => void;
 };
 
 export async function lookUp({ text, others, signal, tell }: Lookup): Promise<void> {
-  // The search returns jobs in the node's order, so the one with exactly this id may be far down.
+  // Search results aren't ranked, so look up an exact id match separately.
   const [exact = [], run, named] = await Promise.all([
     JOB_ID.test(text) ? ifThere<ListedJob[]>(`/jobs?job_ids=${encodeURIComponent(text)}&recent=1`, signal) : undefined,
     RUN_ID.test(text) ? ifThere<Execution>(`/executions/${text}`, signal) : undefined,

@@ -1,13 +1,13 @@
-// Owns: what somebody chose for this browser: the zone of times and the theme. Kept here, not at the node.
+// Time zone and theme preferences, stored in the browser.
 
 import { computed, effect, signal } from "@preact/signals";
 import { isZone } from "../format/timestamps.ts";
 
 export type Theme = "system" | "light" | "dark";
-/** "job": the zone of the job that is open; UTC where none is. */
+/** "job" means the open job's time zone, or UTC if no job is open. */
 export type ZoneChoice = "UTC" | "local" | "job";
 
-/** A browser may forbid a page to keep anything: then choices last as long as the page. */
+/** Browsers can block local storage, in which case preferences only last until the page is reloaded. */
 export function kept(name: string): string | null {
   try {
     return localStorage.getItem(name);
@@ -28,17 +28,15 @@ export function keep(name: string, value: string): void {
 const zoneKept = kept("pawl.times") ?? (kept("pawl.zone") === "job" ? "job" : "local");
 export const zoneChoice = signal<ZoneChoice>(zoneKept === "UTC" || zoneKept === "job" ? zoneKept : "local");
 const browserZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
-/** The name of the browser's zone. */
 export const localZone = typeof browserZone === "string" && isZone(browserZone) ? browserZone : "UTC";
-/** Of the job that is open. */
 export const jobZone = signal<string | undefined>(undefined);
-/** In which times are shown now: "local", "UTC" or a name like Europe/Berlin. */
+/** The display time zone: "local", "UTC" or a name like Europe/Berlin. */
 export const zone = computed(() => {
   const own = jobZone.value;
   if (zoneChoice.value !== "job") return zoneChoice.value;
   return own !== undefined && isZone(own) ? own : "UTC";
 });
-/** The same, with a name in place of "local". */
+/** Like `zone`, with "local" resolved to a zone name. */
 export const zoneName = computed(() => (zone.value === "local" ? localZone : zone.value));
 export const zoneWord = computed(() => (zone.value === "local" ? "Local time" : zone.value.replace(/^.*\//, "").replaceAll("_", " ")));
 

@@ -1,4 +1,4 @@
-// Owns: the address as state: any view can be sent to somebody else, and back goes back.
+// Client-side routing. View state lives in the URL, so links can be shared and the Back button works.
 
 import { signal } from "@preact/signals";
 import { placeOf, to, type Place, type Query } from "./url.ts";
@@ -8,7 +8,7 @@ export { to };
 
 export const place = signal<Place>(placeOf(""));
 
-/** The address of the page on the screen. After Back, it differs from the browser's until you agree to leave a form. */
+/** The URL of the rendered page. After Back, it differs from the browser's URL until the user agrees to leave a form. */
 let shown = "";
 
 const here = (): string => `${location.pathname}${location.search}`;
@@ -17,14 +17,14 @@ function read(): void {
   shown = here();
   const before = place.value.parts.join("/");
   place.value = placeOf(shown);
-  // What was pressed is gone with its page: the keyboard goes on from the top of the new one, and a screen reader tells what it is.
+  // The focused element is gone, so move focus to the top of the new page for keyboard and screen reader users.
   if (place.value.parts.join("/") !== before) document.getElementById("main")?.focus({ preventScroll: true });
 }
 
-/** Links to other pages change the address without loading anything. */
+/** Intercepts internal links, so they navigate without a page load. */
 export function followAddress(): void {
   watchDrafts();
-  // Back can't be prevented, so staying puts the form's address back.
+  // Back can't be prevented, so restore the form's URL if the user chooses to stay.
   addEventListener("popstate", () => {
     if (here() === shown) read();
     else confirmLeaving(read, { stay: () => history.pushState(null, "", shown) });
@@ -34,7 +34,7 @@ export function followAddress(): void {
     if (defaultPrevented || button !== 0 || ctrlKey || metaKey || shiftKey || altKey) return;
     const link = target instanceof Element ? target.closest("a") : null;
     if (link === null || link.origin !== location.origin || link.hasAttribute("download") || link.target !== "") return;
-    // To a place on the same page.
+    // Leave in-page anchors to the browser.
     if (link.getAttribute("href")?.startsWith("#") === true) return;
     event.preventDefault();
     go(`${link.pathname}${link.search}`);
@@ -48,14 +48,14 @@ export function go(address: string): void {
   else confirmLeaving(() => goSaved(address));
 }
 
-/** For a form that has just been saved. */
+/** Navigates without the unsaved-input check, for a form that has just been saved. */
 export function goSaved(address: string): void {
   history.pushState(null, "", address);
   read();
   scrollTo(0, 0);
 }
 
-/** Changes filters of this page. The address is replaced, since each letter that is typed would be a step back otherwise. */
+/** Updates the page's filters. Uses replaceState, so typing doesn't add a history entry per keystroke. */
 export function refine(changes: Query): void {
   const { parts, query } = place.value;
   history.replaceState(null, "", to(parts, { ...Object.fromEntries(query), ...changes }));

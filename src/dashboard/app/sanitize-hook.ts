@@ -1,4 +1,4 @@
-// Owns: that every text of every page is plain, so that none can forget it. What stands in a field that somebody edits stays as it is.
+// Sanitizes all rendered text in one Preact hook, so no page can forget to. Input values are left unchanged.
 
 import { options } from "preact";
 import { plain } from "../format/sanitize.ts";

@@ -1,5 +1,4 @@
-// Owns: who is signed in, and what he may do. A one-time code comes behind the # of a link, and is taken out of the address before anything
-// else is done.
+// The current user and their permissions. A one-time code arrives in the URL fragment, and is removed before anything else runs.
 
 import { computed, signal } from "@preact/signals";
 import { Problem, ask, signedOut, textOf } from "./api.ts";
@@ -9,16 +8,15 @@ import { rightsOf } from "../access/permissions.ts";
 import type { Me } from "./types.ts";
 
 const AGAIN_MS = 1_000;
-/** How soon a page knows that somebody was given other rights. */
 const RIGHTS_EVERY_MS = 30_000;
 
 export const me = signal<Me | undefined>(undefined);
 export const rights = computed(() => rightsOf(me.value));
-/** False until the node has said whether somebody is signed in. */
+/** False until the initial session check has finished. */
 export const isKnown = signal(false);
-/** Why signing in, or out, was not done. */
+/** The last login or logout error. */
 export const refusal = signal<string | undefined>(undefined);
-/** The code of a user who came by a link: it is good once he has chosen a password. */
+/** The code from an invitation link, held until the user has chosen a password. */
 export const invitation = signal<{ readonly code: string } | undefined>(undefined);
 
 export type Proof =
@@ -44,7 +42,7 @@ export async function startSession(): Promise<void> {
   setInterval(() => void lookAgain(), RIGHTS_EVERY_MS);
 }
 
-/** Renews a company session when it expires. Of several tabs, one goes to the provider and the others follow. */
+/** Renews an OIDC session when it expires. One tab redirects to the provider, and the others pick up the new session. */
 async function followCompanySession(): Promise<void> {
   const offer = (isAsked: boolean): Promise<void> => {
     return company.offerCompany(isAsked).catch((error: unknown) => void (refusal.value = textOf(error)));
@@ -66,7 +64,7 @@ async function lookAgain(): Promise<void> {
     const { body } = await ask<Me>("/auth/me");
     if (JSON.stringify(body) !== JSON.stringify(me.value)) me.value = body;
   } catch (error) {
-    // Of a node that does not answer the bar at the top tells.
+    // Network errors are reported by the connection banner.
     if (error instanceof Problem && error.status === 401) signedOut.value = true;
   }
 }
@@ -85,13 +83,13 @@ export async function signIn(proof: Proof): Promise<void> {
       refused = undefined;
     }
   }
-  // Somebody who opens a used link may still be signed in.
+  // A user who opens an already used link may still be logged in.
   if (refused === undefined || ("code" in proof && !("password" in proof))) await whoAmI();
   const isAsked = me.value === undefined || signedOut.value || invitation.value !== undefined;
   if (refused !== undefined && isAsked) refusal.value = refused;
 }
 
-/** Asks until the node answers: one that has just started may need a moment. */
+/** Retries until the node responds, since it may still be starting. */
 async function whoAmI(): Promise<void> {
   for (;;) {
     try {
@@ -113,7 +111,7 @@ async function whoAmI(): Promise<void> {
   }
 }
 
-/** All logins end, and this browser gets a new one. Throws what is wrong. */
+/** Ends all of the user's sessions and starts a new one in this browser. */
 export async function changePassword(password: string, next: string): Promise<void> {
   await ask("/auth/password", { method: "POST", body: { password, new_password: next } });
   await whoAmI();

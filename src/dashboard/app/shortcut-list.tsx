@@ -1,4 +1,4 @@
-// The keyboard shortcuts on the settings page, and the switch for those without a modifier.
+// The list of keyboard shortcuts on the settings page, with a toggle for single-key shortcuts.
 
 import { hasSingleKeys } from "./keyboard.ts";
 import { Section } from "../ui/page-layout.tsx";

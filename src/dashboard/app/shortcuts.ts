@@ -1,10 +1,9 @@
-// Decides what a key press means. Pure.
-// A key on its own only moves around. Anything that changes something needs Alt, so that typing in the wrong window does no harm.
+// Maps key presses to shortcuts. Plain keys only navigate and changes need Alt, so typing in the wrong window does no harm.
 
 export type KeyPress = Readonly<Record<"key" | "code", string> & Record<"ctrlKey" | "metaKey" | "altKey" | "shiftKey", boolean>>;
 export type Shortcut = { readonly kind: "find" | "act" | "single" | "escape"; readonly key: string };
 
-/** With Option on a Mac, or a non-Latin layout, only the key's position tells which letter was meant. */
+/** With Option on a Mac, or on a non-Latin layout, the letter can only be derived from the physical key. */
 function letterOf({ key, code }: KeyPress): string {
   return (/^[a-z]$/i.test(key) ? key : (/^Key([A-Z])$/.exec(code)?.[1] ?? "")).toLowerCase();
 }
@@ -12,7 +11,7 @@ function letterOf({ key, code }: KeyPress): string {
 export function shortcutOf(press: KeyPress): Shortcut | undefined {
   const { key, ctrlKey, metaKey, altKey, shiftKey } = press;
   const letter = letterOf(press);
-  // Ctrl with Alt is AltGr, which types characters.
+  // Ctrl+Alt is AltGr, which types characters.
   if (ctrlKey || metaKey) return letter === "k" && !altKey && !shiftKey ? { kind: "find", key: letter } : undefined;
   if (altKey) return letter === "" || shiftKey ? undefined : { kind: "act", key: letter };
   if (key === "Escape") return { kind: "escape", key };

@@ -1,5 +1,4 @@
-// Owns: lists that do not move while somebody reads them. Rows that are shown stay where they are and change in place; new ones wait behind
-// a button.
+// Hooks that keep a list stable while it is being read. Visible rows update in place, and new rows appear on request.
 
 import type { RefObject } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
@@ -7,15 +6,14 @@ import { nowMs } from "./live-stats.ts";
 
 export type Held<T> = {
   readonly rows: readonly T[] | undefined;
-  /** How many wait. */
+  /** The number of new rows not shown yet. */
   readonly fresh: number;
-  /** Ids of rows that are shown and would not be any more. */
+  /** Ids of visible rows that are no longer in the data. */
   readonly gone: ReadonlySet<string>;
-  /** Shows the list as it is now. */
   readonly show: () => void;
 };
 
-/** `key` names the question: with another one the rows begin anew. */
+/** `key` identifies the query. The list resets when it changes. */
 export function useHeld<T>(items: readonly T[] | undefined, key: string, idOf: (item: T) => string): Held<T> {
   const [held, hold] = useState<{ readonly key: string; readonly rows: readonly T[] }>();
   const isNew = items !== undefined && (held === undefined || held.key !== key || held.rows.length === 0);
@@ -30,7 +28,7 @@ export function useHeld<T>(items: readonly T[] | undefined, key: string, idOf: (
   return { rows, fresh, gone, show: () => items !== undefined && hold({ key, rows: items }) };
 }
 
-/** To be called when somebody has changed a list: it is shown as it is as soon as it is told anew. */
+/** Returns a function to call after the user's own change, so the next response updates the list immediately. */
 export function useOwnChange({ show }: Pick<Held<unknown>, "show">, items: unknown): () => void {
   const isOwn = useRef(false);
   useEffect(() => {
@@ -44,7 +42,7 @@ export function useOwnChange({ show }: Pick<Held<unknown>, "show">, items: unkno
 
 const STILL_MS = 10_000;
 
-/** True while somebody points at, or has the focus in, what is held by `box`: rows may not come or go there now. */
+/** `isStill` is true while the pointer or focus is in `box`. Rows must not be added or removed during that time. */
 export function useStill(): { readonly isStill: boolean; readonly box: RefObject<HTMLDivElement | null>; readonly moved: () => void } {
   const box = useRef<HTMLDivElement>(null);
   const movedMs = useRef(0);
@@ -56,7 +54,7 @@ export function useStill(): { readonly isStill: boolean; readonly box: RefObject
   return { isStill: hasFocus || nowMs.value - movedMs.current < STILL_MS, box, moved };
 }
 
-/** The rows as they are now, but the same ones in the same order for as long as all shall be still. */
+/** Returns up-to-date rows, but keeps the same set and order while `isStill` is true. */
 export function useSameRows<T>(items: readonly T[] | undefined, isStill: boolean, idOf: (item: T) => string): readonly T[] | undefined {
   const shown = useRef<readonly T[] | undefined>(undefined);
   if (items !== undefined) {

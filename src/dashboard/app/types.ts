@@ -1,4 +1,4 @@
-// Owns: the answers of the API as the pages see them: the types of the route table itself, so that a changed answer breaks the build.
+// API response types, derived from the route schemas so that a changed response breaks the build.
 
 import type { Static } from "typebox";
 import type * as company from "../../api/oidc/schemas.ts";
@@ -7,7 +7,6 @@ import type * as answers from "../../api/answers.ts";
 
 export type Job = Static<typeof answers.job>;
 export type ListedJob = Static<typeof answers.jobs>[number];
-/** One of a job's newest executions, in few words. */
 export type RecentRun = NonNullable<ListedJob["recent"]>[number];
 export type Execution = Static<typeof answers.execution>;
 export type Cluster = Static<typeof answers.cluster>;
@@ -20,23 +19,20 @@ export type Forecast = Static<typeof answers.forecast>;
 export type Occurrences = Static<typeof answers.occurrences>;
 /** Why a job did or did not run at some time. */
 export type Why = Static<typeof answers.why>;
-/** A job whose newest execution failed for good, or of which nobody knows how it ended, and that nobody has decided about. */
+/** A job whose last execution failed or has an unknown outcome, and hasn't been redriven or set aside. */
 export type DeadLetter = Static<typeof answers.deadLetters>[number];
 export type DeadErrors = Static<typeof answers.errors>;
 export type Alert = Static<typeof answers.alerts>[number];
-/** Something done to many jobs by the cluster itself. */
 export type Operation = Static<typeof answers.operation>;
-/** Jobs that run after each other. */
 export type Graph = Static<typeof answers.graph>;
-/** What is told of a secret: never its value. */
+/** A secret's metadata, without its value. */
 export type Secret = Static<typeof answers.secrets>[number];
-/** With its next holidays. */
+/** Includes only the next few holidays. */
 export type ListedCalendar = Static<typeof answers.calendars>[number];
 export type Namespace = Static<typeof answers.namespaces>[number];
 export type MappedGroup = Static<typeof company.groups>[number];
 export type User = Static<typeof forms.users>[number];
 export type AccessToken = Static<typeof forms.tokens>[number];
-/** What somebody changed. */
 export type AuditRecord = Static<typeof forms.auditRecords>[number];
 export type ProblemBody = Static<typeof answers.problem>;
 
@@ -49,33 +45,32 @@ export type Live = {
   readonly retrying: number;
   readonly due_waiting: number;
   readonly late_p99_ms: number | null;
-  /** These three are absent at a node of an older version; the last one also while every due job has a node. */
+  /** Older nodes omit these three fields. `no_node` is also absent if every due job has a node. */
   readonly unheld_late_p99_ms?: number | null;
   readonly waiting_by_reason?: Readonly<Record<string, number>> | null;
   readonly no_node?: { readonly count: number; readonly jobs: readonly { readonly job_id: string; readonly text: string }[] };
   readonly jobs: number;
   readonly failing: number;
-  /** Failures that nobody has decided about; absent at a node of an older version, and while one is in the cluster. */
+  /** Unhandled failures. Absent while any member runs an older version. */
   readonly dead_letters?: number;
   readonly members: { readonly healthy: number; readonly all: number };
   readonly leader_id: string | null;
-  /** Nothing starts anywhere; absent at a node of an older version. */
+  /** Set if the whole cluster is paused. Older nodes omit this field. */
   readonly paused?: Halt | null;
 };
 
-/** Who is signed in, and to what. */
 export type Me = {
   readonly name: string;
-  /** Absent at a node of an older version, which knows only the admin. */
+  /** Absent on older nodes, where the only user is the admin. */
   readonly grants?: readonly string[];
-  /** "login" of a user; null for the admin. */
+  /** "login" for a user, or null for the admin token. */
   readonly via?: string | null;
   readonly node_id: string;
   readonly cluster: { readonly id: string; readonly name: string };
   readonly version: string;
-  /** Present if the node catches mail in an inbox. */
+  /** Present if the node captures outgoing email in a local inbox. */
   readonly inbox?: true;
-  /** Present after a company login. */
+  /** Present after an OIDC login. */
   readonly company?: true;
   readonly expires_at: string | null;
 };

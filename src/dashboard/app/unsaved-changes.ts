@@ -1,5 +1,5 @@
-// Asks before unsaved input is lost. A form, or a field in one, declares such input with the attribute `data-draft`.
-// A form that was submitted and shows no error has nothing to lose until you type in it again.
+// Prompts before unsaved input is lost. Forms and fields mark such input with the `data-draft` attribute.
+// A form that was submitted without an error counts as saved until the user types in it again.
 
 import { h, render, type ComponentChildren } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
@@ -14,7 +14,7 @@ function hasDraft(within: Element | null): boolean {
   });
 }
 
-/** Reloading and closing the tab get the browser's own question. */
+/** Reloading or closing the tab triggers the browser's own confirmation. */
 export function watchDrafts(): void {
   addEventListener("submit", ({ target }) => target instanceof Element && submitted.add(target), true);
   addEventListener("input", ({ target }) => target instanceof Element && submitted.delete(target.closest("form") ?? target), true);
@@ -25,13 +25,13 @@ export function watchDrafts(): void {
 
 type LeavingOptions = { readonly within?: Element | null; readonly stay?: () => void };
 
-/** Calls `leave` at once if nothing would be lost, and otherwise only after you agree. */
+/** Calls `leave` immediately if there is no unsaved input, and otherwise after the user confirms. */
 export function confirmLeaving(leave: () => void, { within = document.getElementById("main"), stay }: LeavingOptions = {}): void {
   const box = (host ??= document.body.appendChild(document.createElement("div")));
   render(null, box);
   if (!hasDraft(within)) return leave();
   const answer = (isLeaving: boolean): void => {
-    // Closing it first gives the focus back to where it was.
+    // Close the dialog first, so the browser restores the previous focus.
     box.querySelector("dialog")?.close();
     render(null, box);
     if (isLeaving) leave();
@@ -40,7 +40,7 @@ export function confirmLeaving(leave: () => void, { within = document.getElement
   render(h(Discard, { answer }), box);
 }
 
-/** Without JSX, because modules that Node loads import the router. */
+/** Avoids JSX, because Node loads this file through the router. */
 function Discard({ answer }: { readonly answer: (isLeaving: boolean) => void }): ComponentChildren {
   const dialog = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => dialog.current?.showModal(), []);

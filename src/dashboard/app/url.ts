@@ -1,5 +1,4 @@
-// Owns: addresses as texts: /jobs/ID?status=failed. Pure; what happens when the address changes is in router.ts. The node serves the page
-// under the paths that api/dashboard.ts lists.
+// Parses and builds dashboard URLs like /jobs/ID?status=failed. api/dashboard.ts lists the paths that the node serves.
 
 export type Place = { readonly parts: readonly string[]; readonly query: URLSearchParams };
 export type Query = Readonly<Record<string, string | number | undefined>>;
@@ -15,7 +14,7 @@ export function placeOf(address: string): Place {
   };
 }
 
-/** An address that somebody typed may hold a lone %. */
+/** A hand-typed URL may contain a stray %. */
 function decoded(part: string): string {
   try {
     return decodeURIComponent(part);
@@ -24,7 +23,7 @@ function decoded(part: string): string {
   }
 }
 
-/** The address of a page; what is undefined or empty is left out. */
+/** Builds a page URL, omitting undefined and empty parameters. */
 export function to(parts: readonly string[], query: Query = {}): string {
   const search = new URLSearchParams();
   for (const [name, value] of Object.entries(query)) if (value !== undefined && value !== "") search.set(name, String(value));

@@ -1,5 +1,4 @@
-// Owns: how a page gets what it shows: asked when it opens and whenever its address changes, and again while it is looked at. What was
-// there stays until there is something newer, also when an answer fails; what was missed is asked for as soon as the node is heard again.
+// Fetches a page's data and polls while the tab is visible. Existing data is kept if a request fails, and is refetched on reconnect.
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { ask, isSilence, sharing, textOf, type Answer } from "./api.ts";
@@ -11,17 +10,16 @@ export type Asked<T> = {
   readonly etag: string | undefined;
   readonly error: string | undefined;
   readonly status: number | undefined;
-  /** Asks again now. */
   readonly again: () => void;
 };
 
 const EVERY_MS = 5_000;
-/** Of the time between two looks: an answer that others got is still newer than what this page had before. */
+/** The maximum cache age as a fraction of the poll interval, so a cached response is still newer than the previous one. */
 const AGE_SHARE = 0.8;
 
 type Kept<T> = { path: string | undefined; answer?: Answer<T>; error?: string; status?: number };
 
-/** `path` undefined asks nothing; `everyMs` 0 asks once. `keeps`: an answer for the path before stays until there is a new one. */
+/** An undefined `path` disables the query, and `everyMs` 0 disables polling. `keeps` shows the old path's data while loading. */
 export function useAnswer<T>(path: string | undefined, everyMs = EVERY_MS, keeps = false): Asked<T> {
   const [kept, keep] = useState<Kept<T>>({ path });
   const again = useRef<() => void>(() => undefined);
@@ -42,7 +40,7 @@ export function useAnswer<T>(path: string | undefined, everyMs = EVERY_MS, keeps
         const status = error !== null && typeof error === "object" && "status" in error ? Number(error.status) : undefined;
         keep((was) => {
           const there: Kept<T> = keeps || was.path === path ? was : { path };
-          // Of a node that is silent the bar at the top tells, without moving what is there.
+          // The connection banner reports network errors, so leave the page as it is.
           if (isSilence(error) && there.answer !== undefined) return { ...there, path };
           return { ...there, path, error: textOf(error), ...(status === undefined ? {} : { status }) };
         });

@@ -1,4 +1,4 @@
-// Owns: certificates of nodes that end soon, and the command that makes others.
+// Warns about node certificates that expire soon, and shows the command that renews them.
 
 import type { Cluster } from "../app/types.ts";
 import { Command } from "../ui/copy-command.tsx";
@@ -7,7 +7,7 @@ import { Time } from "../ui/timestamp.tsx";
 export function EndingCertificates({ cluster }: { readonly cluster: Cluster | undefined }) {
   const { members = [] } = cluster ?? {};
   const ending = members.flatMap(({ id, certificate }) => (certificate?.expires_soon === true ? [{ id, ...certificate }] : []));
-  // One command makes those of all nodes.
+  // One command renews every node's certificate.
   const [first] = ending;
   if (first === undefined) return null;
   return (

@@ -1,4 +1,4 @@
-// Owns: the namespaces: how many jobs each has, and how many it may have.
+// Lists the namespaces with their job counts and limits.
 
 import type { Action } from "../actions/actions.ts";
 import { change } from "../app/api.ts";

@@ -1,4 +1,4 @@
-// Owns: how a node is, in a word: one that is up may be given nothing new.
+// A node's status badge, including the drained and leaving states.
 
 import type { WorkerNode } from "../app/types.ts";
 import { State } from "../ui/status-badge.tsx";

@@ -1,5 +1,4 @@
-// Owns: pauses: who stopped new starts, when and why; and, above all pages, that of the whole cluster. It lies over the page: nothing moves
-// when it comes or goes.
+// Shows who paused something, when and why. The cluster-wide banner overlays the page, so the layout doesn't shift.
 
 import { clusterActions } from "../actions/actions.ts";
 import { standing } from "../app/live-stats.ts";

@@ -1,11 +1,10 @@
-// Owns: queues in words: what waits there and for what, and what somebody types to change one. Pure.
-// (D5) A change names only what was typed anew, so that it leaves alone what somebody else has set meanwhile.
+// Describes what is waiting in a queue, and parses the queue settings form.
+// (D5) An update only includes edited fields, so it doesn't overwrite someone else's concurrent change.
 
 import { isoOf } from "../editor/draft.ts";
 import type { Queue } from "../app/types.ts";
 import { count, isoWords, spelled } from "../format/humanize.ts";
 
-/** What is typed into the fields of a dialog, by their names. */
 export type Typed = Readonly<Record<string, string>>;
 type Reason = { readonly reason: string; readonly count: number };
 
@@ -24,7 +23,7 @@ export function waitingIn(queues: readonly Queue[]): number | undefined {
   return known.length < queues.length ? undefined : known.reduce((sum, waiting) => sum + waiting, 0);
 }
 
-/** What most wait for comes first. */
+/** Most common reason first. */
 export function reasonsIn(queues: readonly Queue[]): readonly Reason[] {
   const sums = new Map<string, number>();
   for (const { waiting_by_reason: own } of queues)
@@ -35,7 +34,7 @@ export function reasonsIn(queues: readonly Queue[]): readonly Reason[] {
     .sort((a, b) => b.count - a.count);
 }
 
-/** "for a free slot", or "10 for a free slot, 2 until a pause ends". */
+/** Like "for a free slot", or "10 for a free slot, 2 for a pause to end". */
 export function reasonWords(found: readonly Reason[]): string {
   const told = found.map(({ reason, count: many }) => [many.toLocaleString("en"), reasons[reason] ?? reason] as const);
   return told.length === 1 ? (told[0]?.[1] ?? "") : told.map((words) => words.join(" ")).join(", ");
@@ -47,7 +46,7 @@ export function rateWords(rate: Queue["rate_limit"]): string {
   return `${rate.count.toLocaleString("en")} per ${spelled(isoWords(rate.per))}${burst}`;
 }
 
-/** A queue's settings as they are typed, and as the command line takes them: "" is none. */
+/** Formats a queue's settings for the form and the CLI. An empty string means unset. */
 export function settingsOf({ weight, max_concurrent: most, rate_limit: rate }: Queue): Typed {
   return {
     weight: String(weight),
@@ -57,13 +56,13 @@ export function settingsOf({ weight, max_concurrent: most, rate_limit: rate }: Q
   };
 }
 
-/** "1h30m" of PT1H30M. */
+/** Converts PT1H30M to "1h30m". */
 function typedTime(iso: string): string {
   const short = iso.replace(/[PT]/g, "").toLowerCase();
   return isoOf(short) === iso ? short : iso;
 }
 
-/** (D5) The change, or what is wrong with it, named by the field. */
+/** Returns only the edited settings (D5). Throws an error that names the field if one is invalid. */
 export function queueChange(queue: Queue, typed: Typed): Record<string, unknown> {
   const was = settingsOf(queue);
   const anew = (name: string): string | undefined => {
@@ -98,7 +97,6 @@ function rateIn(text: string, more: object): object | null {
 
 const OPTIONS: Readonly<Record<string, string>> = { weight: "--weight", most: "--max-concurrent", rate: "--rate", burst: "--burst" };
 
-/** What was typed anew, as options of `pawl queue set`. */
 export function queueOptions(queue: Queue, typed: Typed): readonly string[] {
   const was = settingsOf(queue);
   const changed = Object.entries(OPTIONS).filter(([name]) => (typed[name] ?? was[name])?.trim() !== was[name]);
@@ -106,7 +104,7 @@ export function queueOptions(queue: Queue, typed: Typed): readonly string[] {
   return shown.flatMap(([name, option]) => [option, (typed[name] ?? was[name] ?? "").trim().replace(/\s+/g, "") || "none"]);
 }
 
-/** "2 run at once, of all jobs with the key customer-7". */
+/** Describes a concurrency limit, like "2 across all jobs with the key customer-7". */
 export function limitWords(most: number | undefined, key: string | undefined, overlap: string): string {
   if (key !== undefined) return `${most ?? 1} across all jobs with the key ${key}`;
   return most === undefined ? (overlap === "allow" ? "none" : "1") : count(most, "run");

@@ -1,8 +1,7 @@
-// Owns: the slots of a node as teeth, and how many of them are busy.
+// A gauge of a node's busy slots, drawn as ratchet teeth.
 
 const TEETH = 32;
 
-/** A tooth for each slot, or for several where there are many. */
 export function Slots({ busy, of }: { readonly busy: number; readonly of: number }) {
   const teeth = Math.min(TEETH, of);
   const lit = of === 0 ? 0 : Math.ceil((teeth * busy) / of);

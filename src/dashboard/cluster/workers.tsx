@@ -1,4 +1,4 @@
-// Owns: the part of the cluster page that is about work: whether there is enough to run jobs on, and the workers.
+// The cluster page's capacity summary and worker list.
 
 import { nodeActions } from "../actions/actions.ts";
 import { useHeld } from "../app/stable-list.ts";
@@ -43,7 +43,7 @@ export function Workers({ nodes, again }: { readonly nodes: readonly WorkerNode[
   );
 }
 
-/** A worker that calls over HTTP is somebody's own program, and has no version of Pawl. */
+/** An HTTP worker is the user's own program, so it has no Pawl version. */
 export function versionWords(version: string | null): string {
   return version === "http" ? "HTTP worker" : (version ?? "unknown");
 }

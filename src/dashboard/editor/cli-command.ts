@@ -1,4 +1,4 @@
-// Owns: a definition, or a change of one, as the options of `pawl job add` and `pawl job update`, or as JSON where it has what they lack.
+// Formats a definition or change as a `pawl job add` or `pawl job update` command, using JSON if flags can't express it.
 
 import { isObject, typeable } from "../../base/values.ts";
 import { allFields, groupNames, leavesOf } from "../../definition/table.ts";
@@ -31,14 +31,14 @@ const OPTIONS: Readonly<Record<string, string>> = {
 const NESTED = ["schedule", "payload", ...groupNames];
 const SWITCHES = ["schedule.after_end", "schedule.at_boot"];
 
-/** `words` begin the command: ["pawl", "job", "add"]. */
+/** `words` is the start of the command, like ["pawl", "job", "add"]. */
 export function definitionCommand(words: readonly string[], fields: Fields): string {
   const options = optionsOf(fields);
   if (options !== undefined) return typeable([...words, ...options]);
   return `${typeable(["printf", "%s", JSON.stringify(fields)])} | ${typeable([...words, "--file", "-"])}`;
 }
 
-/** Undefined where an option is missing. */
+/** Returns undefined if any field has no matching flag. */
 function optionsOf({
   payload: whole,
   labels,
@@ -48,10 +48,10 @@ function optionsOf({
 }: Fields): readonly string[] | undefined {
   const { argv, payload } = workOf(type, whole);
   const isRequest = payload !== undefined;
-  // No option takes all labels away.
+  // There is no flag that clears all labels.
   const pairs = labels === undefined ? [] : isObject(labels) && Object.keys(labels).length > 0 ? Object.entries(labels) : undefined;
   if (pairs === undefined || (isRequest && !["http", "container", undefined].includes(type as string | undefined))) return undefined;
-  // A command and a URL say by themselves of which type the job is.
+  // A command or URL implies the job type.
   const hasType = argv !== undefined || isRequest || type === undefined;
   const named = flat({ ...(hasType ? {} : { job_type: type }), ...others, ...(isRequest ? { payload } : {}) });
   const options: string[] = [];
@@ -67,7 +67,7 @@ function optionsOf({
   return argv === undefined || argv.length === 0 ? options : [...options, "--", ...argv];
 }
 
-/** The words that stand behind the options, and what of the payload is told in options. */
+/** Splits the payload into the arguments after `--` and the fields that become flags. */
 function workOf(type: unknown, payload: unknown): { readonly argv?: readonly string[]; readonly payload?: unknown } {
   const line = isObject(payload) && Object.keys(payload).length === 1 ? lineOf(payload) : undefined;
   if (line !== undefined) return { argv: ["sh", "-c", line] };

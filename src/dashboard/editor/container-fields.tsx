@@ -1,4 +1,4 @@
-// Owns: the fields of a container job in the form of a definition. What it mounts is told in the JSON below them.
+// The job form's container fields. Mounts are only editable in the JSON view.
 
 import { isObject, typeable } from "../../base/values.ts";
 import { textIn, variablesIn, variablesOf, withField, withNeed, wordsIn, wordsOf, type Fields } from "./draft.ts";
@@ -78,7 +78,7 @@ export function Container({ fields, change }: ContainerProps) {
 
 type CommandProps = { readonly words: readonly string[]; readonly set: (words: readonly string[]) => void };
 
-/** No shell takes it apart: this page does. */
+/** The form splits the line into arguments itself, because no shell is involved. */
 function Command({ words, set, isEntrypoint = false }: CommandProps & { readonly isEntrypoint?: boolean }) {
   const told = typeable(words);
   const [text, type] = useTyped(told, String, (typed) => {

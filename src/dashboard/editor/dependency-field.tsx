@@ -1,4 +1,4 @@
-// Owns: the field in which somebody says after which other jobs a new one runs; what a job runs after never changes later.
+// The field for choosing a new job's upstream jobs. Dependencies can't be changed after creation.
 
 import { useEffect, useState } from "preact/hooks";
 import { abortableAfter } from "../app/use-query.ts";
@@ -16,7 +16,7 @@ const FOUND_MAX = 20;
 const PAUSE_MS = 150;
 const SEARCHED = /^[\w.:-]{0,128}$/;
 
-/** Jobs whose ids begin with what is typed. */
+/** Returns the job ids that start with the input. */
 function useFound(typed: string): readonly string[] {
   const [found, find] = useState<readonly string[]>([]);
   useEffect(() => {
@@ -25,7 +25,7 @@ function useFound(typed: string): readonly string[] {
       const path = `/jobs?limit=${FOUND_MAX}${typed === "" ? "" : `&prefix=${encodeURIComponent(typed)}`}`;
       ask<ListedJob[]>(path, { signal }).then(
         ({ body }) => find(body.map(({ job_id: id }) => id)),
-        // Without proposals the whole id is typed.
+        // Suggestions are optional; the user can still type the full id.
         () => undefined,
       );
     });
@@ -44,7 +44,7 @@ export function RunsAfter({ upstreams, change }: { readonly upstreams: Upstreams
     put([...upstreams, { job_id: id, on: "success" }]);
     type("");
   };
-  // Enter adds what is typed, and submits the form only from an empty field.
+  // Enter adds the typed id. It only submits the form if the field is empty.
   const onKeyDown = (event: KeyboardEvent): void => {
     if (event.key !== "Enter" || event.isComposing || typed.trim() === "") return;
     event.preventDefault();
@@ -77,7 +77,7 @@ export function RunsAfter({ upstreams, change }: { readonly upstreams: Upstreams
           </li>
         ))}
       </ul>
-      {/* What was typed counts when somebody goes on, too. */}
+      {/* Leaving the field also adds the typed id. */}
       <div class="ask" onFocusOut={() => add(typed.trim())} onKeyDown={onKeyDown}>
         <Text label={label} field="depends_on" hint="job ID" list="upstreams" value={typed} set={type} />
         <button type="button" aria-disabled={typed.trim() === ""} onClick={() => add(typed.trim())}>
@@ -97,7 +97,7 @@ export function RunsAfter({ upstreams, change }: { readonly upstreams: Upstreams
 
 const SHOWN = 6;
 
-/** The same to read. */
+/** The read-only list of upstream jobs. */
 export function After({ upstreams }: { readonly upstreams: Upstreams }) {
   const [isWhole, showAll] = useState(false);
   const shown = isWhole || upstreams.length <= SHOWN + 1 ? upstreams : upstreams.slice(0, SHOWN);

@@ -1,4 +1,4 @@
-// Owns: a definition while it is edited: the fields that a caller may set, what was changed, and that as the API wants it. Pure.
+// Helpers for a job definition being edited: diffing, merging, and converting fields to and from form text.
 
 import { isObject } from "../../base/values.ts";
 import { durationAmounts } from "../../base/duration.ts";
@@ -9,14 +9,14 @@ export type Fields = Readonly<Record<string, unknown>>;
 
 const WRITTEN_BY_HAND = ["job_type", "schedule_time", "schedule", "depends_on", "alert", "payload"];
 const NAMES = [...WRITTEN_BY_HAND, ...inputFields.filter(({ fixed }) => !fixed).map(({ name }) => name)] as readonly (keyof Job)[];
-/** Of these a change may name a part; null takes a part back. All others are replaced whole. */
+/** These fields are patched key by key, with null removing a key. All other fields are replaced whole. */
 const MERGED = new Set(["schedule", "alert", ...groupNames]);
 
 export function definitionOf(job: Job): Fields {
   const isOnce = job.schedule === null && job.depends_on === undefined && job.alert === undefined;
   const names = NAMES.filter((name) => (name === "schedule_time" ? isOnce : name !== "schedule" || job.schedule !== null));
   const fields = names.map((name) => [name, job[name]] as const);
-  // The queue of its namespace is the one that it is in anyway.
+  // Omit the queue if it is the namespace's default.
   return Object.fromEntries(fields.filter(([name, value]) => value !== undefined && !(name === "queue" && value === job.namespace)));
 }
 
@@ -26,7 +26,6 @@ function isSame(a: unknown, b: unknown): boolean {
   return [...new Set([...Object.keys(a), ...Object.keys(b)])].every((name) => isSame(a[name], b[name]));
 }
 
-/** The body of the change that makes `now` of `was`; empty when there is none. */
 export function changesOf(was: Fields, now: Fields): Fields {
   const changes: Record<string, unknown> = {};
   for (const name of new Set([...Object.keys(was), ...Object.keys(now)])) {
@@ -39,11 +38,11 @@ export function changesOf(was: Fields, now: Fields): Fields {
 
 const KINDS = ["cron", "every", "any_of", "when", "at_boot"];
 
-/** Their version with my changes on top, value by value. Mine wins where both changed the same value. */
+/** Three-way merge. `mine` wins where both sides changed the same value. */
 export function rebased(was: Fields, mine: Fields, theirs: Fields): Fields {
   const kindOf = ({ schedule }: Fields): unknown => isObject(schedule) && KINDS.find((name) => name in schedule);
   const differs = (of: (fields: Fields) => unknown): boolean => of(mine) !== of(theirs);
-  // Parts of two kinds of schedule, or of the payloads of two types, don't fit together.
+  // Different schedule kinds, or payloads of different job types, can't be merged key by key.
   const groups = [
     ...(differs(kindOf) ? [["schedule", "schedule_time"]] : []),
     ...(differs((fields) => fields["job_type"]) ? [["job_type", "payload"]] : []),
@@ -63,7 +62,6 @@ function merged(was: unknown, mine: unknown, theirs: unknown): unknown {
 
 export type Difference = { readonly field: string; readonly was: string | undefined; readonly now: string | undefined };
 
-/** What was changed, field by field, for people. */
 export function differences(was: unknown, now: unknown, field = ""): readonly Difference[] {
   if (isSame(was, now)) return [];
   if ((isObject(was) || was === undefined) && (isObject(now) || now === undefined)) {
@@ -74,7 +72,7 @@ export function differences(was: unknown, now: unknown, field = ""): readonly Di
   return [{ field, was: text(was), now: text(now) }];
 }
 
-/** "10m", "1h 30m", "1.5 s", "500 ms" or an ISO 8601 duration, as the API takes it; undefined when it is none. */
+/** Converts "10m", "1h 30m", "1.5 s" or "500 ms" to an ISO 8601 duration. Returns undefined if the text is invalid. */
 export function isoOf(text: string): string | undefined {
   const plain = text.trim();
   if (/^PT?\d[\d.TWDHMS]*[WDHMS]$/i.test(plain)) return plain.toUpperCase();
@@ -87,23 +85,21 @@ export function isoOf(text: string): string | undefined {
   return time === "" ? `P${date || "T0S"}` : `P${date}T${time}`;
 }
 
-/** Whether it can be a job's id. */
 export function isJobId(text: string): boolean {
   return /^(?!\.{1,2}$)[\w.:-]{1,128}$/.test(text);
 }
 
-/** The method that an http job uses. An alert sends a body even if it has none of its own. */
+/** Alerts always send a body, even if their payload doesn't define one. */
 export function methodOf({ payload, alert }: { readonly payload?: unknown; readonly alert?: unknown }): string {
   const hasBody = alert !== undefined || (isObject(payload) && (payload["body"] ?? undefined) !== undefined);
   return textIn(payload, "method").toUpperCase() || (hasBody ? "POST" : "GET");
 }
 
-/** What is being typed is none yet. */
 export function isZone(text: string): boolean {
   return Intl.supportedValuesOf("timeZone").includes(text) || text === "UTC";
 }
 
-/** The line that a shell job runs, where it is one; its payload has words. */
+/** Returns the script if the payload's argv is ["sh", "-c", script]. */
 export function lineOf(payload: unknown): string | undefined {
   const words = isObject(payload) && Array.isArray(payload["argv"]) ? payload["argv"] : undefined;
   return words?.length === 3 && words[0] === "sh" && words[1] === "-c" && typeof words[2] === "string" ? words[2] : undefined;
@@ -119,14 +115,13 @@ export function withField(value: unknown, name: string, text: string): Fields {
   return text === "" ? others : { ...others, [name]: text };
 }
 
-/** "team=billing, tier=1". */
+/** Like "team=billing, tier=1". */
 export function labelsIn(labels: unknown): string {
   return Object.entries(isObject(labels) ? labels : {})
     .map(([name, value]) => `${name}=${String(value)}`)
     .join(", ");
 }
 
-/** The same read back; undefined while it is none. */
 export function labelsOf(text: string): Fields | undefined {
   const parts = text.split(",").filter((part) => part.trim() !== "");
   const pairs = parts.map((part) => /^\s*([^=\s]+)\s*=\s*(.*?)\s*$/.exec(part));
@@ -134,25 +129,23 @@ export function labelsOf(text: string): Fields | undefined {
   return Object.fromEntries(pairs.map((pair) => [pair?.[1], pair?.[2]]));
 }
 
-/** The headers of a request, a line for each: "x-team: billing". */
+/** One header per line, like "x-team: billing". */
 export function headersIn(payload: unknown): string {
   return partsIn(payload, "headers")
     .map(([name, value]) => `${name}: ${valueText(value)}`)
     .join("\n");
 }
 
-/** The same read back; undefined while a line is none. */
 export function headersOf(text: string): Fields | undefined {
   return fieldsIn(text, /^\s*([^:\s]+)\s*:\s*(.*?)\s*$/);
 }
 
-/** The variables of a container, a line for each: "MODE=fast". Undefined where one has several lines itself. */
+/** One environment variable per line, like "MODE=fast". Returns undefined if a value contains a newline. */
 export function variablesIn(payload: unknown): string | undefined {
   const lines = partsIn(payload, "env").map(([name, value]) => `${name}=${valueText(value)}`);
   return lines.some((line) => line.includes("\n")) ? undefined : lines.join("\n");
 }
 
-/** The same read back; undefined while a line is none. */
 export function variablesOf(text: string): Fields | undefined {
   return fieldsIn(text, /^\s*([A-Za-z_][A-Za-z0-9_]*)=(.*)$/);
 }
@@ -168,7 +161,7 @@ function fieldsIn(text: string, form: RegExp): Fields | undefined {
   return Object.fromEntries(pairs.map((pair) => [pair?.[1], valueIn(pair?.[2] ?? "")]));
 }
 
-/** What stands for a secret is JSON, here as in the API. */
+/** Secret references are written as JSON, as in the API. */
 function valueText(value: unknown): string {
   return typeof value === "string" ? value : JSON.stringify(value);
 }
@@ -182,13 +175,12 @@ function valueIn(text: string): unknown {
   }
 }
 
-/** The words of a container's command. */
 export function wordsIn(payload: unknown): readonly string[] {
   const words = isObject(payload) ? payload["command"] : undefined;
   return Array.isArray(words) ? words.map(String) : [];
 }
 
-/** A line as a shell takes it apart, which fills in nothing; undefined while a quotation mark is missing. */
+/** Splits a line with shell quoting rules but no expansion. Returns undefined if a quote isn't closed. */
 export function wordsOf(text: string): readonly string[] | undefined {
   const pieces = /(\s+)|'([^']*)'|"((?:[^"\\]|\\[^])*)"|\\([^])|([^\s'"\\]+)|([^])/g;
   const words: string[] = [];
@@ -202,7 +194,7 @@ export function wordsOf(text: string): readonly string[] | undefined {
   return words;
 }
 
-/** The changes by which a container gets another bound: one that its payload has would say something else. */
+/** Sets a container's resource limit, and removes any conflicting value from its payload. */
 export function withNeed({ payload, resources }: Fields, name: "cpu" | "memory_mb", value: number | undefined): Fields {
   const { [name]: _, ...work } = isObject(payload) ? payload : {};
   const { [name]: __, ...others } = isObject(resources) ? resources : {};

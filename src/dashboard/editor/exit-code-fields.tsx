@@ -1,4 +1,4 @@
-// A job's exit codes or statuses in the form, and in its definition together with how long its output is kept.
+// The form field for a job's exit codes or HTTP statuses, and the rows that display these rules and the output retention.
 
 import { codeFields } from "../../definition/codes.ts";
 import { textIn, type Fields } from "./draft.ts";
@@ -17,7 +17,7 @@ export function Codes({ fields, change }: { readonly fields: Fields; readonly ch
   return <Text label={labels[name]} field={name} hint={example} value={textIn(fields, name)} set={set} />;
 }
 
-/** The change that removes the codes that a job of this type can't have. */
+/** Returns a patch that removes the code rules that don't apply to this job type. */
 export function misfitsOf(jobType: string): Fields {
   return Object.fromEntries(codeFields.filter(({ jobTypes }) => !jobTypes.includes(jobType)).map(({ name }) => [name, undefined]));
 }

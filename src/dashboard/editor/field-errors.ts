@@ -1,26 +1,26 @@
-// Decides at which field of the form each of the node's refusals appears, and rewords it with the form's labels. Pure.
+// Maps the server's validation errors to form fields, and rewords them using the form's labels.
 
 import { isoWords } from "../format/humanize.ts";
 
 export type FieldRefusal = { readonly field: string; readonly detail: string };
-/** The fields on the screen, in their order: the API's name and the label. */
+/** Maps each visible field's API name to its label, in display order. */
 export type FieldLabels = ReadonlyMap<string, string>;
 
-/** Names under which the form shows the same value. */
+/** API fields whose errors are shown at a differently named form field. */
 const OTHER_NAMES: Readonly<Record<string, string>> = {
   "resources.cpu": "payload.cpu",
   "resources.memory_mb": "payload.memory_mb",
   "retry.max_delay": "retry.initial_delay",
 };
 
-/** The field itself, else one that contains it, else the schedule's first field. */
+/** Prefers the field itself, then its parent. Schedule errors fall back to the first schedule field. */
 function shownAs(field: string, labels: FieldLabels): string | undefined {
   const names = [...labels.keys()];
   const own = names.find((name) => name === field || name === OTHER_NAMES[field]) ?? names.find((name) => field.startsWith(`${name}.`));
   return own ?? (/^schedule(\.|$)/.test(field) ? names.find((name) => /^schedule[._]/.test(name)) : undefined);
 }
 
-/** `placed` has a text for each field that is on the screen; `others` are the refusals that have no field there. */
+/** `placed` has one message per visible field. `others` lists the errors that match no visible field. */
 export function placeRefusals(
   refusals: readonly FieldRefusal[],
   labels: FieldLabels,
@@ -37,12 +37,12 @@ export function placeRefusals(
 
 function reworded(field: string, detail: string, name: string, labels: FieldLabels): string {
   const why = detail.startsWith(`${field}: `) ? detail.slice(field.length + 2) : detail;
-  // Quoted text is the user's own.
+  // Quoted text is user input, so it is left unchanged.
   const text = why.replace(/"[^"]*"|\b[a-z]+(?:[._][a-z]+)+\b|\bPT?\d\w+/g, (word) => {
     return labels.has(word) ? `“${labels.get(word)}”` : isoWords(word);
   });
   const part = field.startsWith(`${name}.`) ? field.slice(name.length + 1) : "";
-  // A header, a label or an input is named; a place in a list is not.
+  // Prefix the message with the header, label or input name, but not with a list index.
   if (/^\D/.test(part) && !name.startsWith("schedule")) return `${part}: ${text}`;
   if (text === "is required" || text === "is empty") return "This can't be empty";
   if (field === "retry.max_delay" && text.startsWith("is less"))

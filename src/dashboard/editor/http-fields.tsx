@@ -1,4 +1,4 @@
-// The fields of an http job in the form: URL, method, headers and body.
+// The job form's HTTP fields.
 
 import type { ComponentChildren } from "preact";
 import { isObject } from "../../base/values.ts";
@@ -18,7 +18,7 @@ export function Request({ fields, change }: { readonly fields: Fields; readonly 
     (name: string) =>
     (text: string): void =>
       change({ payload: withField(payload, name, text) });
-  // Without a method of its own, the job would turn from POST to GET when its body is emptied.
+  // Set the method explicitly, or clearing the body would switch the job from POST to GET.
   const putBody = (text: string): void => change({ payload: withField({ method, ...payload }, "body", text) });
   const putHeaders = (headers: Fields): void => {
     const { headers: _, ...others } = payload;

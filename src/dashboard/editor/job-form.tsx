@@ -1,4 +1,4 @@
-// Owns: the fields of a definition: what runs, when, and all of it as JSON.
+// The job form: what to run, when to run it, and a JSON view of the whole definition.
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useErrorBoundary, useState } from "preact/hooks";
@@ -23,14 +23,13 @@ import { InputsField } from "../jobs/upcoming-runs.tsx";
 
 type FormProps = { readonly fields: Fields; readonly set: (fields: Fields) => void; readonly isNew?: boolean };
 
-/** The button that saves stands outside the form and refers to it by this id, so Enter in a field presses it. */
+/** The save button is outside the form and refers to it by this id, so pressing Enter in a field still saves. */
 export const FORM_ID = "definition";
 
-/** `isChanged`: leaving the page would lose something. */
 export function Form({ fields, set, isNew = false, isChanged }: FormProps & { readonly isChanged: boolean }) {
   const change: Change = (changes) =>
     set(Object.fromEntries(Object.entries({ ...fields, ...changes }).filter(([, value]) => value !== undefined)));
-  // Fields keep their own text, so they start afresh after an edit of the JSON.
+  // Fields hold their own text, so they are remounted after each JSON edit.
   const [jsonEdits, countEdits] = useState(0);
   const setJson = (next: Fields): void => {
     countEdits(jsonEdits + 1);
@@ -71,14 +70,14 @@ export function Form({ fields, set, isNew = false, isChanged }: FormProps & { re
   );
 }
 
-/** The JSON can have any shape. If the fields can't show it, the rest of the form must survive. */
+/** An error boundary, since hand-edited JSON may have a shape that the fields can't render. */
 function Halves({ children }: { readonly children: ComponentChildren }) {
   const [error] = useErrorBoundary();
   if (error === undefined || error === null) return <div class="halves">{children}</div>;
   return <ErrorText error="The fields can't show this definition. Correct it under “All fields as JSON”." />;
 }
 
-/** Where a job goes that names no namespace: that is the only one in which somebody may write, or `default`. */
+/** The default is the user's only writable namespace if there is exactly one, and otherwise `default`. */
 function ownSpace(): string {
   const [first = "default", ...others] = rights.value.where("jobs:write") ?? [];
   return others.length === 0 ? first : "default";
@@ -109,13 +108,13 @@ function What({ fields, change }: { readonly fields: Fields; readonly change: Ch
   );
 }
 
-/** A command is a line for a shell, or a list of words that no shell sees. */
+/** A command is either a shell script or an argument list that runs without a shell. */
 function Shell({ fields, change }: { readonly fields: Fields; readonly change: Change }) {
   const payload = isObject(fields["payload"]) ? fields["payload"] : {};
   const { argv, command } = payload;
   const put = (part: Fields): void => change({ payload: { ...payload, ...part } });
   const shared = { label: "Command", hint: "bin/close --day yesterday" };
-  // It doesn't change its kind while you type.
+  // Decided once, so the field doesn't switch modes while the user types.
   const [isWords] = useState(Array.isArray(argv) && lineOf(payload) === undefined);
   if (typeof command === "string")
     return <Area {...shared} field="payload.command" value={command} set={(text) => put({ command: text })} />;
@@ -216,7 +215,7 @@ function When({ fields, change, isNew }: WhenProps) {
   );
 }
 
-/** What is typed here counts as soon as it is JSON. */
+/** Edits are applied as soon as the text is valid JSON. */
 function Json({ fields, set }: FormProps) {
   const told = JSON.stringify(fields, null, 2);
   const [draft, type] = useState(told);

@@ -1,4 +1,4 @@
-// Owns: a field of several lines in the form of a definition, which counts as soon as it can be read.
+// A multi-line form field whose value is applied whenever its text parses.
 
 import { useState } from "preact/hooks";
 import { Area } from "./text-field.tsx";
@@ -8,12 +8,11 @@ type LinesProps<T> = {
   readonly field: string;
   readonly hint: string;
   readonly note?: string;
-  /** What is there when the form opens. */
+  /** The initial text. */
   readonly told: string;
-  /** Undefined for what can't be read. */
   readonly read: (text: string) => T | undefined;
   readonly set: (value: T) => void;
-  /** What to type instead. */
+  /** The error message for invalid text. */
   readonly odd: string;
 };
 

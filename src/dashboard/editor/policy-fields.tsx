@@ -1,4 +1,4 @@
-// Owns: the fields of a definition that say what becomes of a run that fails, takes long or is due while another one runs, and labels.
+// The job form's fields for retries, timeouts, overlap, limits, placement and labels.
 
 import { useState } from "preact/hooks";
 import { option } from "../ui/filter.tsx";
@@ -61,7 +61,6 @@ export function Care({ fields, change }: CareProps) {
   );
 }
 
-/** Beside what else it runs, and where. */
 export function Sharing({ fields, change }: CareProps) {
   const isAtBoot = isObject(fields["schedule"]) && fields["schedule"]["at_boot"] === true;
   const bound = (field: string) => ({
@@ -100,7 +99,6 @@ export function Sharing({ fields, change }: CareProps) {
   );
 }
 
-/** Tags are words; "a, b" while they are typed. */
 function Tags({ fields, change }: CareProps) {
   const placement = isObject(fields["placement"]) ? fields["placement"] : {};
   const tags = Array.isArray(placement["tags"]) ? placement["tags"].join(", ") : "";
@@ -126,7 +124,7 @@ type SpanProps = {
   readonly note?: string;
 };
 
-/** A duration as people write it. */
+/** Accepts durations like "1h 30m" and stores them in ISO 8601 format. */
 export function Span({ value, set, ...others }: SpanProps) {
   const [text, type] = useTyped(value === "" ? undefined : value, isoWords, isoOf);
   const put = (typed: string): void => {

@@ -1,4 +1,4 @@
-// Owns: the fields of a schedule that repeats: its cron expression or interval, several of them together, and what goes for all.
+// The form fields for a recurring schedule: one or more cron or interval rules, and the options they share.
 
 import { useState } from "preact/hooks";
 import { useAnswer } from "../app/use-query.ts";
@@ -12,10 +12,10 @@ import { CountedFrom } from "../jobs/upcoming-runs.tsx";
 type Schedule = NonNullable<Job["schedule"]>;
 type Rule = NonNullable<Schedule["any_of"]>[number];
 type Part<T> = { readonly schedule: T; readonly set: (schedule: T) => void };
-/** `at`: which of several it is. */
+/** `at` is the rule's index in `any_of`. */
 type RulePart<T> = Part<T> & { readonly at?: number };
 
-/** As the API names it when it refuses one. */
+/** Builds the field paths that the API uses in validation errors. */
 function namesOf(at: number | undefined): (name: string) => string {
   return (name) => (at === undefined ? `schedule.${name}` : `schedule.any_of.${at}.${name}`);
 }
@@ -27,7 +27,7 @@ export function Times({ schedule, change }: { readonly schedule: Schedule; reado
   const first = Object.fromEntries(Object.entries(own).filter(([, value]) => value !== undefined)) as Rule;
   const more: Rule = { cron: "0 12 * * SAT", timezone: several?.[0]?.timezone ?? timezone ?? "UTC" };
   const put = (rules: readonly Rule[]): void => set(rules.length === 1 ? { ...rules[0], ...forAll } : { any_of: rules, ...forAll });
-  // What is set is seen; what is emptied stays there.
+  // The section starts open if any of its fields is set, and stays open if they are cleared.
   const [isBound] = useState([...BOUNDS, "calendar" as const].some((name) => schedule[name] !== undefined));
   if (schedule.when !== undefined) return <Phrase schedule={schedule} set={set} />;
   return (
@@ -109,7 +109,7 @@ function Zones() {
   );
 }
 
-/** Whole days may be meant in the time of a place; then there is a first day, with the time. */
+/** An interval of whole days can have a time zone, in which case it also needs a first run time. */
 function Every<T extends Rule>({ schedule, set, at }: RulePart<T>) {
   const own = namesOf(at);
   const { every = "", timezone, anchor } = schedule;
@@ -122,7 +122,7 @@ function Every<T extends Rule>({ schedule, set, at }: RulePart<T>) {
   const local = /^P[\dWD]+$/.test(every);
   const setZone = (zone: string): void => {
     const { timezone: _, anchor: before = "2026-01-05T09:00", dst: __, ...others } = schedule;
-    // An instant is no local time, and the other way round.
+    // The anchor is a local time if there is a zone, and an instant otherwise, so convert it or drop it.
     if (zone === "") set(others as T);
     else set({ ...schedule, timezone: zone, anchor: before.endsWith("Z") ? before.slice(0, 16) : before });
   };

@@ -1,5 +1,4 @@
-// Owns: when a schedule is due next, with what the next change of clocks does to it. The node computes the times, as it will when they
-// come.
+// Previews a schedule's next runs and the effect of the next DST change. The server computes the times, so they match real runs.
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
@@ -25,11 +24,10 @@ type Times = {
   readonly key: string;
   readonly next: readonly string[];
   readonly around: readonly string[];
-  /** Days off that left some out, and the like. */
+  /** Remarks, such as runs skipped for days off. */
   readonly notes: readonly string[];
   /** The schedule in words. */
   readonly text?: string;
-  /** Why there are none. */
   readonly refusals?: readonly FieldRefusal[];
 };
 
@@ -37,13 +35,12 @@ const SHOWN = 5;
 const AROUND_MS = 86_400_000;
 const PAUSE_MS = 200;
 
-/** `hasWords`: the schedule is told in words, too. */
-/** `job`: whose id decides what stands for an H, and how much later than others it is due. */
+/** `job` is the job id, which determines cron's H and the jitter offset. `hasWords` adds a description in English. */
 type NextTimesProps = {
   readonly schedule: Schedule;
   readonly job: string | undefined;
   readonly hasWords?: boolean;
-  /** What stands at the end of each time's line. */
+  /** Renders extra content at the end of each row. */
   readonly mark?: (at: string) => ComponentChildren;
 };
 
@@ -58,16 +55,16 @@ export function NextTimes(props: NextTimesProps) {
 function Told({ schedule, job, hasWords = false, mark }: NextTimesProps) {
   const key = JSON.stringify([schedule, job]);
   const named = schedule.timezone ?? schedule.any_of?.find(({ timezone }) => timezone !== undefined)?.timezone ?? "UTC";
-  // The last times stay on the screen while you type a zone, and formatting them in half a name would throw.
+  // The previous times stay visible while the user types a zone, and formatting with a partial zone name would throw.
   const zone = isZone(named) ? named : "UTC";
   const [times, tell] = useState<Times>();
-  // Asked again when the first of them has come.
+  // Refetch once the first time has passed.
   const isPast = times?.next[0] !== undefined && Date.parse(times.next[0]) < nowMs.value;
   useEffect(() => {
     return abortableAfter(PAUSE_MS, (signal) => {
       timesOf(job === undefined ? schedule : { ...schedule, job_id: job }, zone, signal).then(
         (found) => tell({ key, ...found }),
-        // What is there stays; of a node that is silent the bar at the top tells.
+        // On a network error, keep the current times; the connection banner reports it.
         (error: unknown) => signal.aborted || isSilence(error) || tell({ key, ...refusedTimes(error) }),
       );
     });
@@ -126,7 +123,7 @@ async function timesOf(schedule: Schedule & { readonly job_id?: string }, zone: 
   return { next, around: second?.next ?? [], notes, ...(text === undefined ? {} : { text }), ...refused };
 }
 
-/** The preview names a field by its place in the request, like schedules.0.cron. */
+/** The preview API reports fields like schedules.0.cron, so convert them to the form's names. */
 function refusedTimes(error: unknown): Omit<Times, "key"> {
   const own = (text: string): string => text.replace(/^schedules\.\d+/, "schedule");
   const refusals = refusalsIn(error).map(({ field, detail }) => ({ field: own(field), detail: own(detail) }));
@@ -147,7 +144,7 @@ function ClockChange({ zone, next, around }: Pick<Times, "next" | "around"> & { 
   );
 }
 
-/** What the change does to the schedule: mostly its time stays there, and is another one in UTC. */
+/** Describes the DST change's effect. Usually the local time stays the same and the UTC time shifts. */
 function becomes(after: string, before: string | undefined, zone: string): string {
   const [there, utc] = [zone, "UTC"].map((each) => clock(Date.parse(after), each));
   if (before !== undefined && clock(Date.parse(before), zone) === there && clock(Date.parse(before), "UTC") !== utc)

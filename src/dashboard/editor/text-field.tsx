@@ -1,4 +1,4 @@
-// Owns: a field for a line of text in the form of a definition, and what is wrong with it: told right there, and in the way of saving.
+// Text fields for the job form, with inline errors that block saving.
 
 import { signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
@@ -9,14 +9,14 @@ import { instantIn, offsetMinutes } from "../format/timestamps.ts";
 import { placeRefusals, type FieldRefusal } from "./field-errors.ts";
 import { zoneName } from "../app/preferences.ts";
 
-/** Puts what was changed into the definition; undefined takes a field out. */
+/** Merges changes into the definition. An undefined value removes the field. */
 export type Change = (changes: Fields) => void;
 
 type Texts = ReadonlyMap<string, string>;
 const NONE: Texts = new Map();
-/** What the node has refused, by field, until somebody types there. */
+/** Server errors by field. Each is cleared when its field is edited. */
 const refused = signal(NONE);
-/** Why there are no next times, while that is so. */
+/** Errors from the schedule preview, by field. */
 const unplanned = signal(NONE);
 
 const fieldsShown = (): readonly HTMLElement[] => [...document.querySelectorAll<HTMLElement>(".editor [data-field]")];
@@ -33,7 +33,7 @@ export function refusalsIn(failure: unknown): readonly FieldRefusal[] {
   return failure.errors ?? [{ field: failure.field ?? "", detail }];
 }
 
-/** Shows each refusal at its field and goes to the first. Returns a summary, which includes those that have no field. */
+/** Shows each error at its field and focuses the first. Returns a summary that includes errors with no field. */
 export function refuse(refusals: readonly FieldRefusal[]): string | undefined {
   const { placed, others } = onScreen(refusals);
   refused.value = placed;
@@ -43,7 +43,7 @@ export function refuse(refusals: readonly FieldRefusal[]): string | undefined {
   return [...named, ...others].join(" ") || undefined;
 }
 
-/** The same while you type a schedule. Returns whether all of them have a field. */
+/** Shows schedule preview errors at their fields. Returns whether every error had a field. */
 export function showUnplanned(refusals: readonly FieldRefusal[]): boolean {
   const { placed, others } = onScreen(refusals);
   unplanned.value = placed;
@@ -54,7 +54,7 @@ export function forgetRefusals(): void {
   refused.value = NONE;
 }
 
-/** What is typed but can't be read, so that it would be left out; undefined where all can. Goes there. */
+/** Focuses the first field with invalid input and returns an error message, or undefined if all fields are valid. */
 export function unreadable(): string | undefined {
   const odd = document.querySelector<HTMLElement>(".editor [data-odd]");
   if (odd === null) return undefined;
@@ -68,8 +68,7 @@ function goTo(element: HTMLElement | null): void {
   element?.focus();
 }
 
-/** What is typed stays as it is typed; a value that was changed elsewhere, as in the JSON, is told anew. `read` gives undefined for what it
- *  can't read. */
+/** Keeps the text as typed, unless the value is changed elsewhere. `read` returns undefined for invalid text. */
 export function useTyped<T>(value: T | undefined, write: (value: T) => string, read: (text: string) => T | undefined) {
   const told = value === undefined ? "" : write(value);
   const [text, type] = useState(told);
@@ -81,22 +80,20 @@ export function useTyped<T>(value: T | undefined, write: (value: T) => string, r
 
 type FieldProps = {
   readonly label: string;
-  /** As the API names it, which may refuse it. */
+  /** The field's API name, used to place server errors. */
   readonly field?: string | undefined;
   readonly note?: string | undefined;
-  /** Why what is typed can't be read: it does not count, and nothing is saved until it does. */
+  /** A validation error. While it is set, the input isn't applied and the form can't be saved. */
   readonly odd?: string | undefined;
-  /** Given for text that counts as unsaved once you have changed it. */
+  /** The current text, used to detect unsaved changes. */
   readonly text?: string;
-  /** Makes the control from the attributes that it needs. */
   readonly control: (attributes: object) => ComponentChildren;
 };
 
-/** A control with its label, and below it a note or what is wrong. */
 export function Field({ label, field, note, odd, text, control }: FieldProps) {
   const id = useId();
   const [first] = useState(text);
-  // A stored value that the field can't express must not block a change of another field.
+  // Only validate after an edit, so a stored value that this field can't represent doesn't block other changes.
   const [isTouched, touch] = useState(false);
   const wrong = isTouched ? odd : undefined;
   const error = wrong ?? (field === undefined ? undefined : (refused.value.get(field) ?? unplanned.value.get(field)));
@@ -131,15 +128,15 @@ type TextProps = Pick<FieldProps, "label" | "field" | "note" | "odd"> & {
   readonly hint?: string;
   readonly list?: string;
   readonly type?: "text" | "url" | "datetime-local";
-  /** Of several lines, like a key in a file, and not to be read on the screen. */
+  /** Renders a masked multi-line field, for secrets such as key files. */
   readonly isHidden?: boolean;
 };
 
 export function Text({ value, set, hint, list, type = "text", odd, isHidden = false, ...others }: TextProps) {
-  // Of a day without a time a browser tells nothing.
+  // Browsers report an empty value for a date without a time, so track that case separately.
   const [isHalf, half] = useState(false);
   const shared = {
-    // Another text for the same time would begin the year anew that is being typed.
+    // Match the browser's format: setting different text for the same time would reset a partly typed year.
     value: type === "datetime-local" ? value.replace(/^(.{16}):00$/, "$1") : value,
     placeholder: hint,
     spellcheck: false,
@@ -163,7 +160,6 @@ export function Text({ value, set, hint, list, type = "text", odd, isHidden = fa
 
 type AreaProps = Pick<TextProps, "label" | "field" | "note" | "odd" | "value" | "set" | "hint">;
 
-/** Text of several lines. */
 export function Area({ value, set, hint, ...others }: AreaProps) {
   const control = (attributes: object): ComponentChildren => (
     <textarea
@@ -180,7 +176,6 @@ export function Area({ value, set, hint, ...others }: AreaProps) {
 
 type InstantProps = Pick<TextProps, "label" | "field" | "note" | "value"> & { readonly set: (instant: string | undefined) => void };
 
-/** An instant, typed in the zone in which the page shows times. */
 export function Instant(props: InstantProps) {
   return <InstantIn key={zoneName.value} zone={zoneName.value} {...props} />;
 }
@@ -202,7 +197,7 @@ function InstantIn({ zone, label, value, set, ...others }: InstantProps & { read
 type NumeralProps = Pick<TextProps, "label" | "hint" | "note" | "field"> & {
   readonly value: unknown;
   readonly set: (value: number | undefined) => void;
-  /** Up to three digits behind the point. */
+  /** Allows up to three decimal places. */
   readonly hasParts?: boolean;
 };
 
@@ -210,7 +205,6 @@ const wholeOf = (text: string): number | undefined => (/^\s*\d{1,15}\s*$/.test(t
 
 const partsOf = (text: string): number | undefined => (/^\s*\d{1,9}(\.\d{1,3})?\s*$/.test(text) ? Number(text) : undefined);
 
-/** A number, or none; a whole one where parts make no sense. */
 export function Numeral({ value, set, hasParts = false, ...others }: NumeralProps) {
   const read = hasParts ? partsOf : wholeOf;
   const [text, type] = useTyped(typeof value === "number" ? value : undefined, String, read);

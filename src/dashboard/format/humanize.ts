@@ -1,4 +1,4 @@
-// Owns: what people read instead of values: durations, counts and schedules in words. Pure.
+// Formats durations, counts and schedules as readable text.
 
 import { cronInWords } from "../../schedule/cron-words.ts";
 import { parseFields } from "../../schedule/expression.ts";
@@ -24,7 +24,7 @@ export function duration(ms: number): string {
   return `${Math.floor(ms / size)} ${name}${rest === 0 ? "" : ` ${rest} ${smallerName}`}`;
 }
 
-/** An ISO 8601 duration of the API, as PT1H30M. */
+/** Parses an ISO 8601 duration like PT1H30M. */
 export function isoMs(text: string): number | undefined {
   return /^P[\d.WD]*(?:T|$)/.test(text) ? typedDurationMs(text.replace(/[PT]/g, "").toLowerCase()) : undefined;
 }
@@ -34,7 +34,7 @@ export function isoWords(text: string): string {
   return ms === undefined ? text : duration(ms);
 }
 
-/** How long ago or ahead: "in 2 min", "5 s ago". */
+/** Formats a relative time, like "in 2 min" or "5 s ago". */
 export function fromNow(atMs: number, nowMs: number): string {
   const ms = atMs - nowMs;
   if (Math.abs(ms) < SECOND_MS) return "now";
@@ -49,7 +49,6 @@ const reasons: Readonly<Record<string, string>> = {
   "its node was lost": "its node was lost during the run, so the outcome is unknown",
 };
 
-/** Why an execution ended as it did; "" where there is nothing to tell. */
 export function whyOf({ error, reason, warning }: Pick<Execution, "error" | "reason" | "warning">): string {
   return error ?? warning ?? (reason === null ? "" : (reasons[reason] ?? reason));
 }
@@ -62,7 +61,7 @@ type Schedule = NonNullable<Job["schedule"]>;
 
 const UNITS: Readonly<Record<string, string>> = { d: "day", h: "hour", min: "minute", s: "second", ms: "millisecond" };
 
-/** "10 minutes" of "10 min", "hour" of "1 h". */
+/** Spells out units: "10 min" becomes "10 minutes", and "1 h" becomes "hour". */
 export function spelled(short: string, hasOne = false): string {
   const words = short.replace(/([\d.]+) ([a-z]+)/g, (_, n: string, unit: string) => `${n} ${UNITS[unit] ?? unit}${n === "1" ? "" : "s"}`);
   return hasOne ? words : words.replace(/^1 (?=[a-z]+$)/, "");
@@ -84,7 +83,7 @@ function zoneWords({ timezone }: Schedule): string {
   return timezone === undefined || timezone === "UTC" ? "" : `, ${timezone.replace(/^.*\//, "").replaceAll("_", " ")}`;
 }
 
-/** Undefined if older versions read the expression differently: a listed job doesn't say which reading it was stored with. */
+/** Returns undefined if older versions parse the expression differently, since job lists don't show which rules apply. */
 export function cronWords(expression: string): string | undefined {
   try {
     const [fields, legacy] = [parseFields(expression), firstReading(expression)];

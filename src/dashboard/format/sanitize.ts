@@ -1,7 +1,5 @@
-// Owns: texts that users wrote, as a page shows them. Characters that no font has, and those that turn the direction of reading, are named
-// as the command line names them: ^[ for escape. Pure; app/sanitize-hook.ts holds all pages to it.
+// Makes user text safe to display. Control and bidirectional characters are escaped as in the CLI, such as ^[ for Escape.
 
-/** Colours of terminals, which say nothing here. */
 const COLOUR = "\\u001B\\[[\\d;:]*m";
 const LEFT_OUT = new RegExp(`${COLOUR}|\\r(?=\\n)`, "g");
 const HIDDEN = /(?![\t\n])[\p{Cc}\p{Bidi_Control}]/gu;

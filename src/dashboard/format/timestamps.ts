@@ -1,5 +1,4 @@
-// Owns: instants as people read and write them, in the zone that was chosen: a name like Europe/Berlin, or "local" for this computer's.
-// Pure: what time it is now is handed in.
+// Formats and parses instants in a time zone, given as a name like Europe/Berlin or as "local".
 
 const DAY_MS = 86_400_000;
 const formats = new Map<string, Intl.DateTimeFormat>();
@@ -22,7 +21,7 @@ function day(atMs: number, zone: string): string {
   return format(atMs, zone, { year: "numeric", month: "2-digit", day: "2-digit" });
 }
 
-/** "10:42", "yesterday 10:42", "Wed 11 Feb 10:42", with a year where it is another one. */
+/** Like "10:42", "yesterday 10:42" or "Wed 11 Feb 10:42". The year is added if it isn't the current one. */
 export function moment(atMs: number, nowMs: number, zone: string, seconds = false): string {
   const time = clock(atMs, zone, seconds);
   const on = day(atMs, zone);
@@ -34,7 +33,7 @@ export function moment(atMs: number, nowMs: number, zone: string, seconds = fals
   return `${date.replace(",", "")} ${time}`;
 }
 
-/** The same in a sentence: "at 10:42", "yesterday at 10:42". */
+/** Like `moment`, but for use in a sentence: "at 10:42", "yesterday at 10:42". */
 export function atMoment(atMs: number, nowMs: number, zone: string): string {
   return moment(atMs, nowMs, zone).replace(/(?=\d\d:\d\d$)/, "at ");
 }
@@ -52,7 +51,7 @@ export function isZone(name: string): boolean {
   }
 }
 
-/** What somebody wrote as 2026-02-06T06:00 in a zone; undefined when it is no time. */
+/** Parses a local time like 2026-02-06T06:00 in `zone`. Returns undefined if it is invalid. */
 export function instantIn(text: string, zone: string): number | undefined {
   const plainMs = Date.parse(`${text}Z`);
   if (Number.isNaN(plainMs)) return undefined;
@@ -60,7 +59,7 @@ export function instantIn(text: string, zone: string): number | undefined {
   return plainMs - offsetMinutes(firstMs, zone) * 60_000;
 }
 
-/** Minutes that a zone is ahead of UTC. */
+/** The offset is positive for zones ahead of UTC. */
 export function offsetMinutes(atMs: number, zone: string): number {
   const parts = new Intl.DateTimeFormat("en-GB", {
     ...(zone === "local" ? {} : { timeZone: zone }),
@@ -79,7 +78,7 @@ export function offsetMinutes(atMs: number, zone: string): number {
 
 export type ClockChange = { readonly atMs: number; readonly minutes: number };
 
-/** The next time within a year at which the clocks of a zone change; undefined where they do not, or where the zone is unknown. */
+/** Returns the zone's next DST change within a year, or undefined if there is none or the zone is unknown. */
 export function nextClockChange(fromMs: number, zone: string): ClockChange | undefined {
   try {
     const before = offsetMinutes(fromMs, zone);

@@ -1,11 +1,11 @@
-// Owns: why something that is due does not start, as a sentence of its own: the node's words, with its instants in the zone that is shown.
+// Turns the server's reason for a waiting run into a sentence, with timestamps in the display time zone.
 
 import { moment } from "./timestamps.ts";
 import { nowMs } from "../app/live-stats.ts";
 import { zone } from "../app/preferences.ts";
 
 export function waitText({ text }: { readonly text: string }): string {
-  // What to type is for who types.
+  // Drop the suggested command, which is meant for CLI users.
   const told = text
     .replace(/: `[^`]+`[^`]*$/, "")
     .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, (at) => moment(Date.parse(at), nowMs.value, zone.value, true));

@@ -1,11 +1,9 @@
-// Owns: which jobs of a graph share a box. Pure.
-// - However many jobs there are, no more boxes are drawn than a person can follow: of those that hang together in the same way the first
-//   stands for all, and so does one for all that are too far away.
+// Keeps a large graph readable by collapsing jobs into shared boxes: jobs with the same dependencies, and jobs that are too far away.
 
 import { neighbours, sidesFrom, type Side } from "./ranks.ts";
 import type { Graph } from "../app/types.ts";
 
-/** Several jobs in one box: the first gives its name. `isFar`: it stands for all that are farther away. */
+/** One or more jobs in a box, named after the first. `isFar` marks the box for all jobs beyond the visible ranks. */
 export type Folded = { readonly ids: readonly string[]; readonly rank: number; readonly side: Side; readonly isFar: boolean };
 export type Room = { readonly ranks: number; readonly abreast: number };
 
@@ -30,7 +28,7 @@ export function boxesIn(graph: Graph, ranks: ReadonlyMap<string, number>, self: 
     rows.set(rank, [...(rows.get(rank) ?? []), id]);
   }
   return [...rows].flatMap(([rank, ids]) => {
-    // Beyond the picture's ends all is one.
+    // All jobs beyond either edge of the window share one box.
     const isFar = (rank === 0 && first > 0) || (rank === end - first && end < last);
     const alike = (id: string): string => `${loud.has(id)} ${sides.get(id)} ${hanging(id)}`;
     const groups = isFar ? [ids] : ids.length <= room.abreast ? ids.map((id) => [id]) : grouped(ids, alike, loud);
@@ -40,14 +38,14 @@ export function boxesIn(graph: Graph, ranks: ReadonlyMap<string, number>, self: 
   });
 }
 
-/** The ranks that are shown: as many on both sides, or more on one where the other has fewer. */
+/** Returns the visible range of ranks, centered on `own` where possible. */
 function windowOf(own: number, last: number, most: number): readonly [number, number] {
   const half = Math.floor((most - 1) / 2);
   const first = Math.max(0, Math.min(own - half, last - most + 1));
   return [first, Math.min(last, first + most - 1)];
 }
 
-/** What a job runs after and what runs after it, as a text to compare. */
+/** Returns a comparable key made from a job's upstream and downstream jobs. */
 function hangingOf(graph: Graph): (id: string) => string {
   const numbers = new Map(graph.nodes.map(({ job_id: id }, i) => [id, i]));
   const ends = [neighbours(graph, "from"), neighbours(graph, "to")];
@@ -62,14 +60,14 @@ function hangingOf(graph: Graph): (id: string) => string {
       .join(" ");
 }
 
-/** Few that failed are told by name. */
+/** Small groups of failed jobs stay expanded, so each is shown by name. */
 function grouped(ids: readonly string[], alike: (id: string) => string, loud: ReadonlySet<string>): readonly (readonly string[])[] {
   return [...Map.groupBy(ids, alike).values()].flatMap((group) => {
     return group.length <= LOUD_APART && loud.has(group[0] ?? "") ? group.map((id) => [id]) : [group];
   });
 }
 
-/** What matters most stays apart. */
+/** Keeps the most important groups separate and merges the rest. */
 function fitting(groups: readonly (readonly string[])[], most: number, weigh: (id: string) => number): readonly (readonly string[])[] {
   if (groups.length <= most) return groups;
   const sorted = groups.toSorted((a, b) => weigh(b[0] ?? "") - weigh(a[0] ?? ""));

@@ -1,11 +1,11 @@
-// Owns: in which order boxes stand side by side, so that few lines cross, and where long lines pass between them. Pure.
+// Orders the boxes within each rank to reduce edge crossings, and routes long edges between them.
 
 import type { Folded } from "./collapse.ts";
 import type { Graph } from "../app/types.ts";
 
 /** A box, or a gap through which a long line passes. */
 export type GraphSlot = { readonly key: string; readonly box?: Folded };
-/** From box to box, by the keys of the places that it passes. */
+/** An edge between two boxes. `through` lists the keys of the slots along it. */
 export type Line = { readonly key: string; readonly through: readonly string[]; readonly isOnWay: boolean };
 
 const SWEEPS = 8;
@@ -14,7 +14,7 @@ export function keyOf({ ids }: Pick<Folded, "ids">): string {
   return ids[0] ?? "";
 }
 
-/** One for all jobs of the same two boxes. */
+/** Returns one line per pair of boxes, however many jobs they hold. */
 export function linesIn({ edges }: Pick<Graph, "edges">, boxes: readonly Folded[]): readonly Line[] {
   const holders = new Map(boxes.flatMap((box) => box.ids.map((id) => [id, box])));
   const lines = new Map<string, Line>();
@@ -23,7 +23,7 @@ export function linesIn({ edges }: Pick<Graph, "edges">, boxes: readonly Folded[
     if (from === undefined || to === undefined || from === to) continue;
     const key = lineKey(from, to);
     if (lines.has(key)) continue;
-    // Long lines from one box go together for as long as they can.
+    // Long lines from the same box share a route for as long as possible.
     const passed = Array.from({ length: Math.max(0, to.rank - from.rank - 1) }, (_, i) => `${keyOf(from)} ${from.rank + 1 + i}`);
     const isOnWay = ["before", "after"].some((side) => [from, to].every((box) => box.side === side || box.side === "self"));
     lines.set(key, { key, through: [keyOf(from), ...passed, keyOf(to)], isOnWay });
@@ -35,7 +35,6 @@ export function lineKey(from: Pick<Folded, "ids">, to: Pick<Folded, "ids">): str
   return `${keyOf(from)} ${keyOf(to)}`;
 }
 
-/** The places of each rank. */
 export function inOrder(boxes: readonly Folded[], lines: readonly Line[]): readonly (readonly GraphSlot[])[] {
   const rows: GraphSlot[][] = Array.from({ length: 1 + Math.max(...boxes.map(({ rank }) => rank)) }, () => []);
   for (const box of boxes) rows[box.rank]?.push({ key: keyOf(box), box });
@@ -60,7 +59,7 @@ function link(links: Map<string, Set<string>>, from: string, to: string): void {
   links.set(from, (links.get(from) ?? new Set()).add(to));
 }
 
-/** Each goes to the middle of what it is tied to; who has no ties there stays. */
+/** Barycenter heuristic: sorts slots by the mean position of their neighbors. Slots without neighbors keep their position. */
 function nearTo(row: readonly GraphSlot[], other: readonly GraphSlot[], ties: ReadonlyMap<string, ReadonlySet<string>>): GraphSlot[] {
   const at = new Map(other.map(({ key }, i) => [key, i - (other.length - 1) / 2]));
   const wanted = new Map(

@@ -1,4 +1,4 @@
-// The sentences above a chain's picture: when its last job should finish, and which job is the slowest.
+// The summary above a dependency graph: when its last job should finish, and which job is the slowest.
 
 import type { ComponentChildren } from "preact";
 import type { Estimate, JobTime } from "./estimates.ts";

@@ -1,5 +1,4 @@
-// The times in a chain of jobs: how long each takes, which is the slowest, and when the last one should finish. Pure.
-// The estimate assumes that every run succeeds, takes its usual time and starts at once. Without the facts for that, there is none.
+// Estimates when a chain of jobs will finish, assuming that every run starts immediately, takes its usual time and succeeds.
 
 import { isBad, isOpen, tookMs } from "../jobs/last-run.ts";
 import { sidesFrom } from "./ranks.ts";
@@ -7,9 +6,9 @@ import type { Graph, ListedJob } from "../app/types.ts";
 import { usualOf, type Usual } from "../runs/usual-duration.ts";
 
 export type ChainJob = Pick<ListedJob, "status" | "next_run" | "start_time" | "end_time" | "recent" | "waiting_for">;
-/** `ms`: of the run that is going on, or else of the last one that ran. */
+/** `ms` is the duration of the current run, or of the last run if none is in progress. */
 export type JobTime = { readonly id: string; readonly ms: number; readonly isRunning: boolean; readonly usual: Usual | undefined };
-/** `isUnderWay`: a run that leads to it has started. `overdue`: a job on the way that has already run longer than usual. */
+/** `isUnderWay` means this job or an upstream one is running. `overdue` names one that is taking longer than usual. */
 export type Estimate = { readonly id: string; readonly atMs: number; readonly isUnderWay: boolean; readonly overdue: string | undefined };
 type Jobs = ReadonlyMap<string, ChainJob>;
 
@@ -22,20 +21,20 @@ export function jobTime(id: string, job: ChainJob | undefined, nowMs: number): J
   return { id, ms, isRunning, usual: usualOf(job.recent, isRunning ? undefined : last?.execution_id) };
 }
 
-/** A run that has only just started counts with its usual time. */
+/** A run in progress counts as taking at least its usual time. */
 export function slowestOf(times: readonly JobTime[]): JobTime | undefined {
   const weight = ({ ms, isRunning, usual }: JobTime): number => (isRunning ? Math.max(ms, usual?.ms ?? 0) : ms);
   return times.toSorted((a, b) => weight(b) - weight(a))[0];
 }
 
-/** The graph and the jobs are fetched separately. If a run started or ended in between, together they describe no real moment. */
+/** The graph and the jobs are fetched separately, so they are inconsistent if a run started or ended in between. */
 export function isInStep({ nodes }: Graph, jobs: Jobs): boolean {
   return nodes.every(({ job_id: id, running }) => (jobs.get(id)?.recent?.some(isOpen) ?? running > 0) === running > 0);
 }
 
-/** For the job that finishes last, of `id` and those after it. Jobs that run only after a failure aren't expected to run. */
+/** Estimates the last finish among `id` and its downstream jobs, ignoring jobs that only run on failure. */
 export function estimateOf(graph: Graph, id: string, jobs: Jobs, nowMs: number): Estimate | undefined {
-  // A job that is left out may be one that others wait for.
+  // A truncated graph may omit a job that others are waiting for.
   if (graph.more > 0) return undefined;
   const edges = graph.edges.filter(({ on }) => on !== "failure");
   const sides = sidesFrom({ ...graph, edges }, id);
@@ -72,7 +71,7 @@ function estimator({ edges }: Graph, jobs: Jobs, nowMs: number): (id: string) =>
     for (const { from, on } of before.filter(({ met }) => !met)) {
       const end = endOf(from);
       if (end === undefined || on === "failure") return undefined;
-      // It waits for somebody to deal with that failure, and nobody knows when they will.
+      // The job is blocked until someone handles the upstream failure, which can't be predicted.
       if (on === "success" && !end.isUnderWay && jobs.get(from)?.recent?.slice(0, 1).some(isBad) === true) return undefined;
       const latest = end.atMs >= start.atMs ? end : start;
       start = { ...latest, isUnderWay: start.isUnderWay || end.isUnderWay };

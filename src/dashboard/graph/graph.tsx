@@ -1,4 +1,4 @@
-// Owns: the jobs before and after one, as a picture to follow and as a list that has them all.
+// Shows a job's upstream and downstream jobs as a graph and as a complete list.
 
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { chainWords, standings, together, type Standing } from "./job-states.ts";
@@ -18,7 +18,7 @@ import { State } from "../ui/status-badge.tsx";
 type GraphProps = { readonly graph: Graph; readonly id: string };
 type Of = ReadonlyMap<string, Standing & { readonly time: JobTime | undefined }>;
 
-/** Where nothing is drawn there is no width. */
+/** The fallback for when the container has no measurable width. */
 const USUAL_PX = 1_190;
 const TIMES_EVERY_MS = 5_000;
 
@@ -32,7 +32,7 @@ export function Chain({ graph, id }: GraphProps) {
     addEventListener("resize", look);
     return () => removeEventListener("resize", look);
   }, []);
-  // States come and go without moving anything.
+  // The layout depends only on the graph's shape, so status changes don't move anything.
   const shape = `${graph.nodes.map(({ job_id: each }) => each).join()} ${graph.edges.map(({ from, to: end }) => `${from}>${end}`).join()}`;
   const picture = useMemo(() => (wide === 0 ? undefined : pictureOf(graph, id, wide)), [shape, id, wide]);
   const jobs = useTimedJobs(
@@ -44,7 +44,7 @@ export function Chain({ graph, id }: GraphProps) {
   const slowest = slowestOf(timed.flatMap(([, { time }]) => time ?? []));
   const estimate = useRef<Estimate | undefined>(undefined);
   if (isInStep(graph, jobs)) estimate.current = estimateOf(graph, id, jobs, nowMs.value);
-  // Of a larger chain only the nearest jobs are known, and the slowest may be another.
+  // A truncated graph may omit the slowest job.
   const isAllKnown = graph.more === 0 && jobs.size >= graph.nodes.length;
   return (
     <Section title="Dependencies" note={chainWords(graph, of)}>
@@ -70,7 +70,7 @@ function Drawn({ picture, graph, of, choose }: Choosing & { readonly picture: Pi
   const open = new Map<string, { isOpen: boolean; on: string }>();
   for (const { from, to: end, met, on } of graph.edges) {
     const key = `${holders.get(from)} ${holders.get(end)}`;
-    // An end that was used up has made the next one run.
+    // An edge also reads as unmet after it has triggered a run, so it is only pending if its target is waiting.
     const isToCome = !met && ["blocked", "waiting"].includes(of.get(end)?.state ?? "");
     open.set(key, { isOpen: isToCome || open.get(key)?.isOpen === true, on });
   }
@@ -103,7 +103,7 @@ function Boxed({ box: { ids, side, isFar }, of, choose }: Choosing & { readonly 
   const own = ids.flatMap((each) => of.get(each) ?? []);
   const standing = ids.length === 1 ? own[0] : together(own);
   const look = `box ${standing?.state ?? ""}`;
-  // A fold is named after a job that failed, or else after its slowest, and shows that job's time.
+  // A collapsed box shows the name and time of a failed job, or otherwise of its slowest job.
   const hasFailed = standing?.state === "failed" || standing?.state === "unknown";
   const time = hasFailed ? own[0]?.time : slowestOf(own.flatMap((each) => each.time ?? []));
   const state = (
@@ -156,7 +156,7 @@ const TITLES = { before: "Upstream jobs", after: "Downstream jobs", beside: "Oth
 
 type ListProps = Choosing & GraphProps & { readonly of: Of; readonly chosen: readonly string[] | undefined };
 
-/** All of them, for who looks for one, and for who sees no picture. */
+/** Lists every job, for searching and for screen readers. */
 function List({ graph, id, of, chosen, choose }: ListProps) {
   const [isOpen, open] = useState(false);
   const list = useRef<HTMLDetailsElement>(null);

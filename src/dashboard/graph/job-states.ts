@@ -1,4 +1,4 @@
-// Owns: how each job of a graph is doing, and who waits for one that failed. Pure.
+// Derives the status of each job in a graph, including which jobs are blocked by a failure.
 
 import { isLoud } from "./collapse.ts";
 import type { Graph } from "../app/types.ts";
@@ -8,14 +8,14 @@ export type Standing = { readonly state: string; readonly word: string };
 type GraphNode = Graph["nodes"][number];
 
 const WORDS: Readonly<Record<string, string>> = { unknown: "Outcome unknown" };
-/** What asks for somebody comes first. */
+/** Most urgent first. */
 const ORDER = ["failed", "unknown", "blocked", "running", "paused", "waiting"];
 
 function capital(word: string): string {
   return `${word.charAt(0).toUpperCase()}${word.slice(1)}`;
 }
 
-/** Jobs that will not run before somebody has done something about those that failed, each with the one that it waits for itself. */
+/** Maps each job that is blocked by these failures to its immediate blocker. */
 export function blockedBy(failed: readonly string[], { edges }: Pick<Graph, "edges">): ReadonlyMap<string, string> {
   const found = new Map(failed.map((id) => [id, ""]));
   const open = Map.groupBy(
@@ -23,7 +23,7 @@ export function blockedBy(failed: readonly string[], { edges }: Pick<Graph, "edg
     ({ from }) => from,
   );
   for (const [id, blocker] of found) {
-    // Who runs when another one fails has done so, and waits for the next time.
+    // A job that runs on failure isn't blocked: it has already run and is waiting for the next failure.
     const waiting = (open.get(id) ?? []).filter(({ on }) => blocker !== "" || on === "success");
     for (const { to } of waiting) if (!found.has(to)) found.set(to, id);
   }
@@ -50,7 +50,7 @@ export function standings(graph: Graph): ReadonlyMap<string, Standing> {
   return new Map(graph.nodes.map((node) => [node.job_id, standingOf(node, blocked.get(node.job_id) ?? "")]));
 }
 
-/** Of several: "3 failed, 12 wait for others", in the state of the worst. */
+/** Summarizes a group, like "3 failed, 12 blocked", using the worst state. */
 export function together(all: readonly Standing[]): Standing {
   const groups = [...Map.groupBy(all, ({ state }) => state)].sort(([a], [b]) => rankOf(a) - rankOf(b));
   const [first] = groups;
@@ -64,7 +64,7 @@ function rankOf(state: string): number {
   return (ORDER.indexOf(state) + ORDER.length + 1) % (ORDER.length + 1);
 }
 
-/** Above the picture: what somebody has to do for the chain to go on. */
+/** The graph's caption: the number of jobs, and how many are failed or blocked. */
 export function chainWords(graph: Graph, of: ReadonlyMap<string, Standing>): string {
   const states = [...of.values()].map(({ state }) => state);
   const [failed, blocked] = ["failed", "blocked"].map((state) => states.filter((each) => each === state).length);

@@ -1,5 +1,4 @@
-// Owns: the picture of jobs that run after each other: where their boxes and lines are. Pure.
-// - Where a job stands depends on its neighbours, and on who had failed when the picture was made: later states move nothing.
+// Lays out a dependency graph. Positions depend only on the edges and on which jobs had failed at layout time.
 
 import { boxesIn, type Folded, type Room } from "./collapse.ts";
 import { inOrder, linesIn, type GraphSlot, type Line } from "./crossings.ts";
@@ -8,7 +7,7 @@ import type { Graph } from "../app/types.ts";
 
 export type Box = Folded & { readonly x: number; readonly y: number };
 type Point = readonly [x: number, y: number];
-/** `near`: where there is room for a word about it, close to its end. */
+/** `near` is the position for the edge's label, close to its end. */
 export type Way = Line & { readonly path: string; readonly near: Point };
 export type Picture = {
   readonly boxes: readonly Box[];
@@ -23,12 +22,12 @@ const BOX_MIN = 154;
 const BOX_MOST = 230;
 const BETWEEN = 48;
 const BESIDE = 10;
-/** Of a line that passes between boxes. */
+/** The space reserved for a line that passes between boxes. */
 const PASSING = 10;
 const ROWS_MOST = 7;
 const RANKS_UPRIGHT = 7;
 
-/** From left to right where there is room for it, else from top to bottom. */
+/** Lays out left to right if there is room, and otherwise top to bottom. */
 export function pictureOf(graph: Graph, self: string, wide: number): Picture {
   const ranks = rankAll(graph);
   const needed = 1 + Math.max(...ranks.values());
@@ -50,7 +49,7 @@ export function pictureOf(graph: Graph, self: string, wide: number): Picture {
 
 type Spot = { readonly place: GraphSlot; readonly x: number; readonly y: number };
 
-/** Rows are as far apart as boxes need, and each stands in the middle. */
+/** Spaces the ranks evenly and centers each one. */
 function drawn(rows: readonly (readonly GraphSlot[])[], lines: readonly Line[], isUpright: boolean, boxWide: number): Picture {
   const [deep, broad] = isUpright ? [BOX_HIGH, boxWide] : [boxWide, BOX_HIGH];
   const sizeOf = ({ box }: GraphSlot): number => (box === undefined ? PASSING : broad);
@@ -72,7 +71,7 @@ function drawn(rows: readonly (readonly GraphSlot[])[], lines: readonly Line[], 
   return { boxes, ways, wide, high, boxWide };
 }
 
-/** Past a row of boxes it goes straight, from one row to the next in a bend. */
+/** An edge runs straight through each rank and curves between ranks. */
 function wayOf(line: Line, spots: ReadonlyMap<string, Spot>, isUpright: boolean, boxWide: number): Way {
   const ends = line.through.map((key): readonly [Point, Point] => {
     const { place, x, y } = spots.get(key) as Spot;

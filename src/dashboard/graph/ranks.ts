@@ -1,10 +1,10 @@
-// Owns: how far before or after others each job of a graph comes, and which way leads to it. Pure.
+// Assigns each job in a graph a rank, and classifies it as upstream or downstream of the current job.
 
 import type { Graph } from "../app/types.ts";
 
 export type Neighbours = ReadonlyMap<string, readonly string[]>;
 
-/** By job those that it runs after (`from`), or that run after it (`to`). */
+/** Maps each job to its upstream (`from`) or downstream (`to`) jobs. */
 export function neighbours({ edges }: Pick<Graph, "edges">, end: "from" | "to"): Neighbours {
   const found = new Map<string, string[]>();
   for (const edge of edges) {
@@ -16,7 +16,7 @@ export function neighbours({ edges }: Pick<Graph, "edges">, end: "from" | "to"):
   return found;
 }
 
-/** A job comes after all that it runs after, and just before the first that runs after it. The smallest rank is 0. */
+/** Ranks each job after all its upstream jobs, and directly before its earliest downstream job. Ranks start at 0. */
 export function rankAll(graph: Graph): ReadonlyMap<string, number> {
   const [before, after] = [neighbours(graph, "from"), neighbours(graph, "to")];
   const order = inTurn(graph, before, after);
@@ -35,7 +35,6 @@ function largest(least: number, ids: readonly string[] = [], of: (id: string) =>
   return ids.reduce((most, id) => Math.max(most, of(id)), least);
 }
 
-/** Each after all that it runs after. */
 function inTurn({ nodes }: Graph, before: Neighbours, after: Neighbours): readonly string[] {
   const left = new Map(nodes.map(({ job_id: id }) => [id, before.get(id)?.length ?? 0]));
   const order = nodes.map(({ job_id: id }) => id).filter((id) => left.get(id) === 0);
@@ -49,7 +48,6 @@ function inTurn({ nodes }: Graph, before: Neighbours, after: Neighbours): readon
   return order;
 }
 
-/** Where a job is, seen from the one that is looked at. */
 export type Side = "self" | "before" | "after" | "beside";
 
 export function sidesFrom(graph: Graph, self: string): ReadonlyMap<string, Side> {

@@ -1,4 +1,4 @@
-// What sets a job apart in a list, and what a question about many jobs says of those that `pawl apply` manages. Pure.
+// Badges for the job list, and the bulk action warning about jobs that `pawl apply` manages.
 
 import type { ListedJob } from "../app/types.ts";
 
@@ -15,7 +15,7 @@ export function marksOf(job: Pick<ListedJob, "copies" | "copy_of" | "managed_by"
   ];
 }
 
-/** Empty if none is managed. `isPart`: these are only some of the jobs that the question is about. */
+/** Returns "" if no job is managed. `isPart` means that `jobs` is only a subset of the selection. */
 export function managedAmong(jobs: readonly Pick<ListedJob, "managed_by">[], isPart = false): string {
   const managers = jobs.flatMap(({ managed_by: name }) => name ?? []);
   if (managers.length === 0) return "";

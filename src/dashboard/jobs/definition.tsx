@@ -1,4 +1,4 @@
-// Owns: a job's definition in words, and as JSON.
+// Shows a job's definition in plain English and as JSON.
 
 import type { ComponentChildren } from "preact";
 import { isObject, typeable } from "../../base/values.ts";
@@ -24,7 +24,7 @@ const overlaps: Readonly<Record<string, string>> = {
   allow: "run both",
 };
 
-/** What makes it due that is no time. */
+/** Shows triggers other than a schedule: alert events or upstream jobs. */
 function Others({ job: { depends_on: upstreams = [], alert } }: { readonly job: Definition }) {
   if (alert !== undefined)
     return (
@@ -35,7 +35,7 @@ function Others({ job: { depends_on: upstreams = [], alert } }: { readonly job: 
   return <After upstreams={upstreams} />;
 }
 
-/** What is told of schedules in lists leaves these out. */
+/** Whether the schedule has options that the short summary omits. */
 function hasMore(schedule: Definition["schedule"]): boolean {
   const more = ["any_of", "anchor", "start_at", "end_at", "jitter", "max_executions", "calendar"];
   return schedule !== null && more.some((name) => name in schedule);
@@ -120,7 +120,6 @@ function settingsOf(job: Definition): readonly Setting[] {
   ];
 }
 
-/** Whether a field, or each part of it, has the value that a job gets when it doesn't set one. */
 function hasDefault(job: Fields, name: string): boolean {
   return leavesOf(allFields.filter((field) => field.name === name)).every(({ path, omitted }) => {
     const value = path.split(".").reduce<unknown>((within, part) => (isObject(within) ? within[part] : undefined), job);
@@ -149,7 +148,7 @@ function whereWords({ placement: { tags, mode }, resources: { cpu, memory_mb: me
   return needs.length === 0 ? nodes : `${nodes} with ${needs.join(" and ")} free`;
 }
 
-/** What it does when it runs: the command, or the request. */
+/** Shows the job's command or HTTP request. */
 function runs({ job_type: type, payload, alert }: Definition): ComponentChildren {
   const line = type === "container" ? "" : (lineOf(payload) ?? textIn(payload, "command"));
   const listed = (name: string): string[] => (isObject(payload) && Array.isArray(payload[name]) ? payload[name].map(String) : []);

@@ -1,4 +1,4 @@
-// The fields that differ between two definitions of a job, each with its old and new value.
+// Shows a field-by-field diff between two definitions of a job.
 
 import type { ComponentChildren } from "preact";
 import { fieldWords, type Differences } from "./timeline-entries.ts";

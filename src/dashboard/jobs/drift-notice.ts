@@ -1,4 +1,4 @@
-// What the dashboard adds after it has changed a job that `pawl apply` manages.
+// The note added to a result message when the changed job is managed by `pawl apply`.
 
 export type OfManaged = { readonly managed_by?: string | undefined };
 

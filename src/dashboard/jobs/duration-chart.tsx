@@ -1,4 +1,4 @@
-// Owns: the ribbon of one job: how long its runs took on the left of now, those that are coming on its right.
+// A job's timeline chart, with past run durations on the left and upcoming runs on the right.
 
 import { useAnswer } from "../app/use-query.ts";
 import { isBad } from "./last-run.ts";
@@ -18,12 +18,12 @@ const SAID_CHARS = 40;
 export function JobRibbon({ id }: { readonly id: string }) {
   const path = `/jobs/${encodeURIComponent(id)}`;
   const near = useAnswer<Occurrences>(`${path}/occurrences?limit=${NEAR}`, 0);
-  // Until it is known when the next ones are due, nothing is drawn that would be drawn otherwise then.
+  // Wait for the next run times, since they determine the chart's scale.
   if (near.body === undefined && near.error === undefined) return <div class="ribbon later" aria-busy="true" />;
   return <Ribbon path={path} fitting={spanFor(aheadMs(near.body?.occurrences ?? []))} />;
 }
 
-/** Until some of the next runs are due. */
+/** Returns the time until the last of the next few runs. */
 function aheadMs(occurrences: Occurrences["occurrences"]): number | undefined {
   const last = occurrences.findLast(({ status }) => status === "scheduled");
   return last === undefined ? undefined : Date.parse(last.at) - Date.now();
@@ -67,7 +67,7 @@ function Ribbon({ path, fitting }: { readonly path: string; readonly fitting: Sp
   );
 }
 
-/** Each reason once, where it came up last. */
+/** Labels each distinct failure reason once, at its most recent run. */
 function saidOf(bad: readonly Execution[]): readonly Said[] {
   const newest = new Map<string, Execution>();
   for (const run of bad) {

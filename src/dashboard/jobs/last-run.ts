@@ -1,4 +1,4 @@
-// Owns: what a job's newest run came to, as far as a listed job tells it. Pure.
+// Derives the status of a job's latest run from the fields in a job list.
 
 import type { ListedJob, RecentRun } from "../app/types.ts";
 
@@ -22,7 +22,7 @@ export function lastRun(job: Pick<ListedJob, "status" | "detail" | "running" | "
     return { state: completed === total && total > 0 ? "completed" : otherwise, word: `${completed} of ${total}` };
   }
   if (job.detail !== undefined) return { state: job.detail };
-  // Who waits for others is only worth a word while it has not run, or cannot.
+  // Waiting for upstream jobs is normal, so it is only shown if the job has never run or is blocked.
   if (job.waiting_for !== undefined && isHeldUp(job) && job.recent?.some(({ status }) => status === "running") !== true)
     return { state: "queued", word: "Waiting" };
   if (job.running > 0) return { state: "running" };
@@ -32,7 +32,7 @@ export function lastRun(job: Pick<ListedJob, "status" | "detail" | "running" | "
   return newest === undefined ? { state: "scheduled", word: "Not yet run" } : { state: newest.detail ?? newest.status };
 }
 
-/** Whether it waits for something that it should not have to wait for, or has nothing else to tell. */
+/** Whether the wait is worth showing: it is unexpected, or the job has no runs to show instead. */
 export function isHeldUp({ waiting_for: wait, recent = [] }: Pick<ListedJob, "waiting_for" | "recent">): boolean {
   return wait !== undefined && (wait.reason !== "upstream" || recent.length === 0 || wait.text.includes(", which "));
 }
@@ -44,7 +44,7 @@ export function tookMs(
   return start === null ? undefined : Math.max(0, (end === null ? nowMs : Date.parse(end)) - Date.parse(start));
 }
 
-/** The runs that went wrong one after the other up to now, newest first. Runs that never began say nothing. */
+/** Returns the current streak of failures, newest first. Runs that never started are ignored. */
 export function badRow(recent: readonly RecentRun[]): readonly RecentRun[] {
   const ended = recent.filter(({ status }) => ["completed", "failed", "unknown", "cancelled"].includes(status));
   const good = ended.findIndex((run) => !isBad(run));

@@ -1,5 +1,4 @@
-// A job's runs on its page: one in detail, with its output, and the latest in a table.
-// The run in detail stays while you read it, and a button announces newer ones. A run that you start replaces it at once.
+// A job's latest runs, with one shown in detail. That run stays pinned as newer ones arrive, unless the user starts one.
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
@@ -28,12 +27,11 @@ import { State } from "../ui/status-badge.tsx";
 const FIRST_ROWS = 8;
 const OPEN_EVERY_MS = 1_000;
 
-/** Has run to an end. */
 export function isOver(run: Execution): boolean {
   return !isOpen(run) && run.status !== "skipped";
 }
 
-/** What runs now, or else the newest run if it failed or warned. */
+/** Returns the id of the run in progress, or of the latest run if it failed or had a warning. */
 function notable(runs: readonly Execution[] = []): string | undefined {
   const newest = runs.find(isOver);
   const odd = newest !== undefined && (isBad(newest) || newest.warning !== undefined) ? newest : undefined;
@@ -41,7 +39,7 @@ function notable(runs: readonly Execution[] = []): string | undefined {
 }
 
 type LatestProps = { readonly job: Job; readonly history: Asked<Execution[]>; readonly again: () => void };
-/** `isOwn`: it was started from this page. */
+/** `isOwn` means the run was started from this page. */
 type Pinned = { readonly id: string | undefined; readonly isOwn?: boolean };
 
 export function LatestRuns({ job, history, again }: LatestProps): ComponentChildren {
@@ -113,7 +111,7 @@ export function LatestRuns({ job, history, again }: LatestProps): ComponentChild
 
 type DetailProps = { readonly job: Job; readonly times: readonly TimedRun[] | undefined; readonly again: () => void };
 
-/** Follows the run to its end, and then has the rest of the page catch up. */
+/** Polls the run until it ends, then refreshes the rest of the page. */
 function Shown({ id, isOwn, ...others }: DetailProps & { readonly id: string; readonly isOwn: boolean }): ComponentChildren {
   const [hasEnded, end] = useState(false);
   const asked = useAnswer<Execution>(`/executions/${encodeURIComponent(id)}`, hasEnded ? 0 : OPEN_EVERY_MS);

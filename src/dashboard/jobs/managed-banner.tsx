@@ -1,4 +1,4 @@
-// Says that `pawl apply` manages a job, on the pages where you can change it, and whether it has drifted where that is known.
+// The banner for a job that `pawl apply` manages, including any known drift.
 
 import type { ComponentChildren } from "preact";
 import type { Differences } from "./timeline-entries.ts";

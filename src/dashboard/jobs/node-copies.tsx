@@ -1,4 +1,4 @@
-// A job that runs on every node: its copy on each of them, and from a copy the way back.
+// Lists the per-node copies of an every-node job, and links from a copy back to its parent.
 
 import type { ComponentChildren } from "preact";
 import { DataTable } from "../ui/data-table.tsx";
@@ -17,7 +17,7 @@ type Copies = NonNullable<Job["copies"]>;
 
 const EVERY_MS = 3_000;
 
-/** For statuses that no run has. */
+/** Badges for copy statuses that aren't run statuses. */
 const looks: Readonly<Record<string, { readonly state: string; readonly word: string }>> = {
   no_copy: { state: "missed", word: "No copy" },
   draining: { state: "paused", word: "Draining" },

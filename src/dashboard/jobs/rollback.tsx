@@ -1,4 +1,4 @@
-// Comparing two revisions of a job, and the dialog that takes it back to one.
+// Compares two revisions of a job, and provides the rollback dialog.
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
@@ -43,7 +43,7 @@ export function Compare({ job, numbers }: { readonly job: Job; readonly numbers:
 
 type RollbackProps = { readonly job: Job; readonly to: number; readonly close: () => void };
 
-/** It is made from the revision that the job had when the dialog opened, so it changes exactly what it shows. */
+/** The request is conditional on the job's revision when the dialog opened, so it applies exactly the diff shown. */
 export function Rollback({ job, to, close }: RollbackProps): ComponentChildren {
   const [from] = useState(job.revision);
   const [isBusy, busy] = useState(false);

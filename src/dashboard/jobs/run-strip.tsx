@@ -1,4 +1,4 @@
-// Owns: the last runs of a job as a strip: height is how long each took, what went wrong hangs below the line. Oldest on the left.
+// A small bar chart of a job's recent runs, oldest on the left. Height shows duration, and failures hang below the line.
 
 import type { Execution, RecentRun } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
@@ -21,7 +21,7 @@ function tookMs(run: Execution | RecentRun): number {
   return run.start_time === null || run.end_time === null ? 0 : Date.parse(run.end_time) - Date.parse(run.start_time);
 }
 
-/** `runs` newest first, as the API tells them. */
+/** `runs` is newest first, as the API returns them. */
 export function Strip({ runs }: { readonly runs: readonly (Execution | RecentRun)[] }) {
   const shown = runs.slice(0, SLOTS).reverse();
   const mostMs = Math.max(1, ...shown.map(tookMs));

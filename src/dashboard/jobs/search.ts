@@ -1,5 +1,4 @@
-// Owns: the list of jobs behind the filters of the address. The node filters and searches. A page of its answer may be short or even
-// empty before the end, so nothing is known to be absent until the last page has arrived.
+// Fetches the job list for the URL's filters. Pages can be short or even empty, so the list is only complete after the last page.
 
 import { useEffect, useState } from "preact/hooks";
 import { ask, askPages, isSilence, sharing, textOf } from "../app/api.ts";
@@ -10,14 +9,14 @@ import type { Job, ListedJob } from "../app/types.ts";
 export type Found = { readonly jobs: readonly ListedJob[]; readonly next: string | undefined };
 
 const PAGE = 100;
-/** After this many requests the list says that it hasn't reached the end, and offers to go on. */
+/** After this many requests, the list stops and offers to continue. */
 const PAGES_MAX = 2_000;
 const RUNS = 24;
-/** The most jobs that the browser holds at once. */
+/** The maximum number of jobs that the browser holds at once. */
 export const SELECT_MAX = 10_000;
 export const SEARCH_MAX_CHARS = 256;
 const EVERY_MS = 10_000;
-/** Letters come quickly, one after the other. */
+/** The debounce delay for search input. */
 export const TYPING_MS = 120;
 
 type Walk = {
@@ -25,13 +24,12 @@ type Walk = {
   readonly cursor?: string | undefined;
   readonly most: number;
   readonly signal?: AbortSignal;
-  /** An answer that others got so many seconds ago will do. */
+  /** Accepts cached responses up to this many seconds old. */
   readonly maxAgeS?: number;
-  /** Is given what was found so far, whenever that has grown and the walk goes on. */
+  /** Called with the results so far whenever a page adds jobs and more pages follow. */
   readonly tell?: ((found: Found) => void) | undefined;
 };
 
-/** Goes on from page to page until there are enough, or no more. */
 export async function walk({ query, maxAgeS = 0, tell, ...paging }: Walk): Promise<Found> {
   const onProgress = (jobs: readonly ListedJob[], next: string): void => tell?.({ jobs, next });
   const found = await askPages(`/jobs?${query.toString()}`, { ...paging, ...sharing(maxAgeS), pagesMax: PAGES_MAX, onProgress });
@@ -43,7 +41,7 @@ function findJobs(filters: Filters, how: Omit<Walk, "query" | "most">): Promise<
   return walk({ ...how, query, most: PAGE });
 }
 
-/** The ids of all jobs with the schedule of this one, SELECT_MAX at most: they are due next when it is. */
+/** Returns up to SELECT_MAX ids of jobs that share this job's schedule, found by their common next run time. */
 export async function idsWithSchedule(id: string): Promise<readonly string[]> {
   const { schedule, next_run: next } = (await ask<Job>(`/jobs/${encodeURIComponent(id)}`)).body;
   if (next === null) return [id];
@@ -54,9 +52,9 @@ export async function idsWithSchedule(id: string): Promise<readonly string[]> {
 }
 
 export type Listing = Partial<Found> & {
-  /** Another one when somebody asked for something else or more, or did something: the list may change then. */
+  /** Changes when the user filters, loads more or runs an action, which is when the rows may be replaced. */
   readonly turn: string;
-  /** The jobs are still those of the previous filters. */
+  /** The jobs still belong to the previous filters. */
   readonly isStale: boolean;
   /** The node is still searching, so more jobs may come. */
   readonly isLooking: boolean;
@@ -65,10 +63,10 @@ export type Listing = Partial<Found> & {
   readonly again: () => void;
 };
 type Kept = Found & { readonly key: string; readonly turn: string; readonly isLooking?: boolean };
-/** "Show more" was pressed on this. */
+/** The results that were on screen when "Show more" was pressed. */
 type Extended = Found & { readonly key: string };
 
-/** The first page is asked again while it is all there is. */
+/** Polls for updates as long as only the first page is loaded. */
 export function useJobs(filters: Filters): Listing {
   const key = JSON.stringify(filters);
   const [found, find] = useState<Kept>();
@@ -92,7 +90,7 @@ export function useJobs(filters: Filters): Listing {
           fail(undefined);
         }
       } catch (failure) {
-        // Of a node that is silent the bar at the top tells.
+        // Network errors are reported by the connection banner.
         if (!stop.signal.aborted && !isSilence(failure)) fail(textOf(failure));
       }
       if (!stop.signal.aborted && base === undefined) timer = setTimeout(() => void look(false), EVERY_MS);

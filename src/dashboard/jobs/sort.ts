@@ -1,9 +1,9 @@
-// Owns: in which order a list of jobs is shown that is there as a whole. Pure.
+// Sorts a fully loaded job list in the browser.
 
 import { lastRun, tookMs } from "./last-run.ts";
 import type { ListedJob } from "../app/types.ts";
 
-/** What asks for somebody comes first. */
+/** Most urgent first. */
 const STATES = "failed unknown missed warned retrying running queued cancelling cancelled skipped completed paused".split(" ");
 
 type Value = string | number | undefined;
@@ -24,12 +24,11 @@ export function columnOf(text: string): Column | undefined {
   return Object.hasOwn(columns, text) ? (text as Column) : undefined;
 }
 
-/** The direction in which the values of a column, as they are shown, run down the page. */
 export function directionOf(column: Column, isReversed: boolean): "ascending" | "descending" {
   return (column === "started" || column === "took") === isReversed ? "ascending" : "descending";
 }
 
-/** The newest, longest, soonest first, unless reversed; those that have no such value last. */
+/** Sorts newest, longest or soonest first, unless reversed. Jobs without a value always come last. */
 export function ordered(jobs: readonly ListedJob[], column: Column | undefined, isReversed = false): readonly ListedJob[] {
   if (column === undefined) return jobs;
   const values = new Map(jobs.map((job) => [job, columns[column](job)]));

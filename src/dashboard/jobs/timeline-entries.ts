@@ -1,4 +1,4 @@
-// A job's story in words: what each revision changed, its runs in between, and which change its failures follow. Pure.
+// Builds a job's timeline from its revisions and runs, and finds the changes that preceded its failures.
 
 import type { Static } from "typebox";
 import type { revisionsAnswer } from "../../api/revisions/schemas.ts";
@@ -9,7 +9,7 @@ export type Revisions = Static<typeof revisionsAnswer>;
 export type Revision = Revisions["revisions"][number];
 export type Differences = Pick<Revision, "changes" | "more">;
 
-/** Runs in a row that ended alike, with no change between them. */
+/** Consecutive runs with the same status and no revision between them. */
 export type RunRow = { readonly newest: Execution; count: number };
 export type StoryLine = { readonly revision: Revision } | RunRow;
 
@@ -21,14 +21,14 @@ const FIELDS: Readonly<Record<string, string>> = {
   schedule_time: "time",
   job_type: "type",
 };
-/** These can't make a run fail. */
+/** Changes to these fields can't make a run fail. */
 const HARMLESS = /^(?:description|owner|labels)(?:\.|$)/;
 
 export function fieldWords(field: string): string {
   return Object.hasOwn(FIELDS, field) ? (FIELDS[field] as string) : field.replace(/^(?:schedule|payload)\./, "");
 }
 
-/** "the URL", "the URL and the timeout", "5 fields". */
+/** Like "the URL", "the URL and the timeout" or "5 fields". */
 export function fieldsWords({ changes, more = 0 }: Differences): string {
   const names = changes.map(({ field }) => `the ${field === "schedule.cron" ? "schedule" : fieldWords(field)}`);
   return names.length > 2 ? `${names.length + more} fields` : names.join(" and ");
@@ -41,7 +41,7 @@ export function authorWords({ by, apply }: Revision): string {
   return `pawl apply --name ${apply.name}${about === "" ? "" : ` (${about})`}`;
 }
 
-/** A run has the definition of the moment when it became due. A backfilled run's due time says nothing about that. */
+/** A run uses the definition from when it became due. Backfilled runs are due in the past, so use their start time instead. */
 function timeOf({ kind, scheduled_at: due, start_time: start }: Execution): string {
   return kind === "backfill" ? (start ?? due) : due;
 }
@@ -50,12 +50,12 @@ export function runTime({ newest }: RunRow): string {
   return timeOf(newest);
 }
 
-/** Newest first. All instants of the API have one form, so they compare as text. */
+/** Newest first. API timestamps all have the same format, so they can be compared as strings. */
 export function storyLines(revisions: readonly Revision[], runs: readonly Execution[]): StoryLine[] {
   const left = [...revisions];
   const lines: StoryLine[] = [];
   for (const run of runs.toSorted((a, b) => timeOf(b).localeCompare(timeOf(a)))) {
-    // A one-shot may be due before it was created.
+    // A one-off job's due time can be earlier than its creation.
     while (left[0] !== undefined && left[0].action !== "created" && (left[0].at ?? "") >= timeOf(run)) {
       lines.push({ revision: left.shift() as Revision });
     }
@@ -67,12 +67,12 @@ export function storyLines(revisions: readonly Revision[], runs: readonly Execut
   return [...lines, ...left.map((revision) => ({ revision }))];
 }
 
-/** The newest of these runs that says whether the job works. */
+/** Returns the newest run that shows whether the job works: completed, failed or unknown. */
 export function decisive(runs: readonly Execution[]): Execution | undefined {
   return runs.find((run) => !isOpen(run) && (isBad(run) || run.status === "completed"));
 }
 
-/** The changes since the last good run began that could make a run fail, oldest first. None if some of them are no longer known. */
+/** Returns the risky changes since the last good run started, oldest first. Empty if some of those revisions were dropped. */
 export function changesSince(revisions: readonly Revision[], good: Execution): Revision[] {
   const since = revisions.filter(({ at }) => at === null || at > (good.start_time ?? good.scheduled_at));
   if (since.some(({ at, truncated }) => truncated === true && at !== null)) return [];
@@ -82,13 +82,13 @@ export function changesSince(revisions: readonly Revision[], good: Execution): R
 /** Finds the newest decisive run among those that a query selects. */
 export type FindRun = (query: Readonly<Record<string, string>>) => Promise<Execution | undefined>;
 
-/** The changes that a job's failures follow, oldest first. Empty unless it worked right before the first and never since. */
+/** Returns the changes that may have broken the job, oldest first. Empty unless the failures began right after the first one. */
 export async function suspects(revisions: readonly Revision[], newest: Execution, find: FindRun): Promise<Revision[]> {
   const good = newest.status === "failed" ? await find({ status: "completed" }) : undefined;
   const changes = good === undefined ? [] : changesSince(revisions, good);
   const at = changes[0]?.at;
   if (typeof at !== "string" || newest.scheduled_at <= at) return [];
-  // A run that was due at the very instant of the change still had the old definition.
+  // A run that was due at the exact time of the change still used the old definition.
   const before = await find({ to: new Date(Date.parse(at) + 1).toISOString() });
   return before?.execution_id === good?.execution_id ? changes : [];
 }

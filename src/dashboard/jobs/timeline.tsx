@@ -1,4 +1,4 @@
-// A job's story on its page: changes and runs on one line of time, and at the top what matters now: drift, and what its failures follow.
+// A job's timeline of changes and runs, plus notes about drift and the change that preceded its failures.
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
@@ -24,7 +24,7 @@ const EVERY_MS = 30_000;
 const PAGES_MAX = 5;
 const LINES_SHOWN = 8;
 
-/** A new revision or status is a reason to ask at once. */
+/** Refetches immediately when the job's revision or status changes. */
 function useRevisions(job: Job, isNeeded: boolean): Asked<Revisions> {
   const asked = useAnswer<Revisions>(isNeeded ? `${jobPath(job)}/revisions` : undefined, EVERY_MS);
   useEffect(() => {
@@ -71,12 +71,12 @@ export function Story({ job, runs = [], again }: StoryProps & { readonly again: 
   const [target, aim] = useState<number>();
   const { revisions = [] } = asked.body ?? {};
   const lines = storyLines(revisions, runs);
-  // A job that fails on and off must not push its last change out of sight.
+  // Always show the latest change, even if a flaky job has many entries above it.
   const shown = isWhole ? lines : lines.slice(0, Math.max(LINES_SHOWN, lines.findIndex((line) => "revision" in line) + 1));
   const numbers = revisions.flatMap(({ revision }) => revision ?? []);
   const why = obstacle({ permission: "jobs:write" }, job.namespace);
   const canChange = actionsOf(job).length > 0 && job.copy_of === undefined;
-  // Revisions since the last change of a field are what the job is now.
+  // Revisions since the last field change match the current job, so there is nothing to roll back to.
   const changedIn = revisions.find(({ changes }) => changes.length > 0)?.revision ?? 0;
   const button = ({ revision, action, truncated }: Revision): ComponentChildren =>
     canChange &&

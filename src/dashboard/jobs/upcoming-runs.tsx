@@ -1,5 +1,4 @@
-// What the pages show of one run that differs: a job's upcoming runs with their skips, and the form's fields for inputs and for an
-// interval that counts from the end.
+// A job's upcoming and skipped runs, and the form fields for inputs and `after_end` intervals.
 
 import type { Fields } from "../editor/draft.ts";
 import { nowMs } from "../app/live-stats.ts";
@@ -16,7 +15,6 @@ import { Time } from "../ui/timestamp.tsx";
 type JobProps = { readonly job: Job; readonly again: () => void };
 type Schedule = NonNullable<Job["schedule"]>;
 
-/** The buttons beside "Run now". */
 export function OneRunButtons({ job, again }: JobProps) {
   const withInputs = runWith(job);
   const isNextSkipped = job.skips?.some(({ at }) => at === null || job.next_run === null || at < job.next_run) === true;
@@ -31,7 +29,6 @@ export function OneRunButtons({ job, again }: JobProps) {
   );
 }
 
-/** Beside one of the job's next times. */
 export function SkipMark({ job, at, again }: JobProps & { readonly at: string }) {
   if (job.skips?.some((skip) => skip.at === at) === true) return <span class="skipped">will be skipped</span>;
   if (job.next_run === null) return null;
@@ -55,7 +52,7 @@ export function SkippedRuns({ job, again }: JobProps) {
   );
 }
 
-/** An interval that counts from the end has one known time at most. */
+/** An interval that counts from the end of each run has at most one known next time. */
 export function NextAfterEnd({ job: { next_run: next, schedule_text: text, status } }: Pick<JobProps, "job">) {
   if (next === null) return <p class="note soft">{status === "scheduled" ? `Due again ${text}.` : "None."}</p>;
   return (

@@ -1,4 +1,4 @@
-// Owns: "Did it run at ...?": a time to type, or a past due time to pick, and why it did or did not. The cause is the server's to say.
+// The "Did it run at ...?" form. The user enters or picks a time, and the server explains why the job did or didn't run.
 
 import { useRef, useState } from "preact/hooks";
 import { ask, textOf } from "../app/api.ts";
@@ -24,7 +24,6 @@ export function DidItRun({ id }: { readonly id: string }) {
     const number = ++newest.current;
     if (atMs === undefined) return say({ text: "Choose a date and time." });
     const found = await whyAt(path, atMs).catch((error: unknown) => ({ text: textOf(error) }));
-    // Who has asked again meanwhile is not told of another time.
     if (number === newest.current) say(found);
   };
   return (
@@ -48,7 +47,6 @@ export function DidItRun({ id }: { readonly id: string }) {
   );
 }
 
-/** What is shown in the zone of the page is answered in it, too. */
 async function whyAt(path: string, atMs: number): Promise<Answered> {
   const timezone = zone.value === "local" ? Intl.DateTimeFormat().resolvedOptions().timeZone : zone.value;
   const query = new URLSearchParams({ at: new Date(atMs).toISOString(), timezone });

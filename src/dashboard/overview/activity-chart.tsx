@@ -1,4 +1,4 @@
-// Owns: the ribbon of the overview: what started on the left of now, what is coming on its right, and what runs across it.
+// The overview's activity chart: past starts on the left, upcoming runs on the right, and runs in progress across the middle.
 
 import { useEffect, useState } from "preact/hooks";
 import { ask } from "../app/api.ts";
@@ -19,7 +19,7 @@ type RibbonData = {
   readonly chosen: SpanName;
   readonly steps: readonly Step[];
   readonly forecast: Forecast | undefined;
-  /** Nothing is known of the time before. Undefined until the node has answered. */
+  /** There is no data before this time. Undefined until the node has responded. */
   readonly since: string | undefined;
 };
 
@@ -29,12 +29,12 @@ export function useRibbon(otherwise: SpanName): RibbonData {
   const from = new Date(scale.fromMs).toISOString();
   const { body: activity, error } = useAnswer<Activity>(`/activity?from=${from}&step_minutes=${scale.stepMs / 60_000}`, 5_000, true);
   const { body: forecast } = useAnswer<Forecast>(`/forecast?to=${new Date(scale.toMs).toISOString()}`, 15_000, true);
-  // An answer for a shorter span stays until the next one comes.
+  // The previous response, which may cover a shorter span, is kept until the next one arrives.
   const since = activity && (activity.from > activity.counted_since ? activity.from : activity.counted_since);
   return { scale, chosen, steps: stepsOf(scale, activity, forecast), forecast, since: error === undefined ? since : undefined };
 }
 
-/** `opens`: a bar opens the runs behind it. */
+/** With `opens`, clicking a bar lists its runs. */
 type RibbonProps = RibbonData & { readonly running: readonly Execution[]; readonly said: readonly Said[]; readonly opens?: boolean };
 
 export function Ribbon({ scale, chosen, steps, forecast, running, said, since, opens = false }: RibbonProps) {
@@ -100,7 +100,7 @@ function toldOf(steps: readonly Step[]): string {
   return `${started} started, ${wrong}; ${sum((step) => step.coming).toLocaleString("en")} upcoming`;
 }
 
-/** The busiest minute that is coming, where there is room beside it. */
+/** Labels the busiest upcoming minute, if there is room next to it. */
 function Peak({ scale, forecast }: { readonly scale: Scale; readonly forecast: Forecast | undefined }) {
   const busiest = forecast?.busiest[0];
   if (busiest === undefined || forecast === undefined || busiest.count < 2) return null;
@@ -162,7 +162,7 @@ function startMs({ start_time: start, scheduled_at: due }: Execution): number {
 
 const RUNS = 10;
 
-/** How long the runs of a job usually take; undefined until that is known, and where none was completed. */
+/** Returns a job's typical run time, or undefined while loading or if no run has completed. */
 function useUsual(jobId: string): number | undefined {
   const [ms, tell] = useState<number>();
   useEffect(() => {

@@ -1,4 +1,4 @@
-// Owns: the runs behind one bar of the ribbon. The bar is named in the address, as `at`. What went wrong comes first.
+// Lists the runs in one bar of the activity chart, failures first. The URL's `at` parameter selects the bar.
 
 import { useEffect, useState } from "preact/hooks";
 import { textOf } from "../app/api.ts";
@@ -17,17 +17,16 @@ const STATUSES = ["failed", "unknown", "missed", "running", "cancelled", "comple
 const SHOWN_MAX = 20;
 const READ_MAX = 300;
 
-/** The overview with this bar open, or with none. */
 export function barAddress(atMs?: number): string {
   return to([], { ...Object.fromEntries(place.value.query), at: atMs === undefined ? undefined : iso(atMs) });
 }
 
-/** When each bar with runs behind it begins. */
+/** Returns the start time of each non-empty bar. */
 export function barsOf(steps: readonly Step[], { fromMs, stepMs }: Scale): number[] {
   return steps.flatMap(({ up, bad, odd }, i) => (up + bad + odd === 0 ? [] : [fromMs + i * stepMs]));
 }
 
-/** When the open bar begins; NaN if none is open. */
+/** Returns the selected bar's start time, or NaN if none is selected. */
 export function openBarMs({ stepMs }: Scale): number {
   return Math.floor(Date.parse(place.value.query.get("at") ?? "") / stepMs) * stepMs;
 }

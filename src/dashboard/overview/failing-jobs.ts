@@ -1,11 +1,10 @@
-// Owns: finding the jobs that need somebody: those whose newest run failed, or ended nobody knows how, and nobody has decided about that.
-// The node looks through its table of jobs a share at a time, so an answer may hold few of them and say where to go on.
+// Finds the jobs that need attention: their last run failed or has an unknown outcome, and hasn't been handled.
 
 import { ask, askPages, sharing } from "../app/api.ts";
 import { badRow, isBad } from "../jobs/last-run.ts";
 import type { DeadLetter, ListedJob, Live, RecentRun } from "../app/types.ts";
 
-/** More are told by error. */
+/** Beyond this many jobs, failures are grouped by error instead. */
 export const JOBS_MAX = 10;
 const PAGES_MAX = 20;
 const RUNS = 24;
@@ -14,10 +13,9 @@ export function needing(now: Live | undefined): number {
   return now?.dead_letters ?? now?.failing ?? 0;
 }
 
-/** With its dead letter, where the cluster keeps them. */
 export type FailingJob = ListedJob & { readonly letter?: DeadLetter | undefined };
 
-/** Newest first; as others got them up to `maxAgeS` seconds ago. Of more than JOBS_MAX only some. */
+/** Returns up to JOBS_MAX jobs, newest failure first. Cached responses may be up to `maxAgeS` seconds old. */
 export async function findUndecided(signal: AbortSignal, maxAgeS: number): Promise<readonly FailingJob[]> {
   const sent = { signal, ...sharing(maxAgeS) };
   const { body: letters } = await ask<DeadLetter[]>(`/dead-letters?limit=${JOBS_MAX}`, sent);
@@ -28,7 +26,7 @@ export async function findUndecided(signal: AbortSignal, maxAgeS: number): Promi
   return found.sort((a, b) => order.indexOf(a.job_id) - order.indexOf(b.job_id));
 }
 
-/** The same of a cluster in which a node of an older version is. */
+/** The fallback for clusters that have an older member, and so no dead letters. */
 export async function findFailing(signal: AbortSignal, maxAgeS: number): Promise<readonly ListedJob[]> {
   const found = await Promise.all(["unknown", "failed"].map((status) => jobsThat(status, signal, maxAgeS)));
   const endedMs = ({ end_time: end }: ListedJob): number => (end === null ? Date.now() : Date.parse(end));
@@ -42,30 +40,28 @@ function jobsThat(status: string, signal: AbortSignal, maxAgeS: number): Promise
   return pagesOf(`/jobs?last_status=${status}&recent=${RUNS}&limit=${JOBS_MAX}`, JOBS_MAX, { signal, ...sharing(maxAgeS) });
 }
 
-/** A page may be short before the end. */
 export async function pagesOf(path: string, most: number, sent: Parameters<typeof ask>[1]): Promise<ListedJob[]> {
   return (await askPages<ListedJob>(path, { ...sent, most, pagesMax: PAGES_MAX })).body;
 }
 
-/** The newest run that ended badly, and the first one of those in a row with it. */
+/** Returns the latest failed run, and the first run of the current failure streak. */
 export function troubleOf({ recent = [] }: Pick<ListedJob, "recent">): { readonly newest?: RecentRun; readonly first?: RecentRun } {
   const newest = recent.find(isBad);
   const first = badRow(recent).at(-1);
   return { ...(newest && { newest }), ...(first && { first }) };
 }
 
-/** When it began to go wrong. */
 export function troubleSince(job: FailingJob): string | null {
   return job.letter?.failing_since ?? troubleOf(job).first?.scheduled_at ?? job.end_time;
 }
 
-/** The newest trouble first. A job that fails once more keeps its place. */
+/** Sorts by when each job started failing, newest first, so a repeat failure doesn't reorder the list. */
 export function byTrouble(jobs: readonly FailingJob[]): readonly FailingJob[] {
   const sinceMs = (job: FailingJob): number => Date.parse(troubleSince(job) ?? "") || 0;
   return jobs.toSorted((a, b) => sinceMs(b) - sinceMs(a));
 }
 
-/** In one line: how often in a row, and why. */
+/** A one-line summary with the number of consecutive failures and the error. */
 export function whatHappened({ recent = [], error, retries, letter }: Pick<FailingJob, "recent" | "error" | "retries" | "letter">): string {
   const row = letter?.failures ?? badRow(recent).length;
   const isUnknown = recent.find(isBad)?.status === "unknown";

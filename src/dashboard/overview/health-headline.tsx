@@ -1,4 +1,4 @@
-// Owns: the sentence that answers "is all well?", on the overview and on the wall, and the list of jobs that no node can run.
+// The health headline on the overview and wall pages, and the list of jobs that no node can run.
 
 import type { ComponentChildren } from "preact";
 import { needing } from "./failing-jobs.ts";
@@ -9,7 +9,7 @@ import { heldBack, isLate, isMajority } from "./health.ts";
 import { waitText } from "../format/wait-reason.ts";
 import { count } from "../format/humanize.ts";
 
-/** Failures, and jobs that no node can run. A job that is both counts once, as far as the names are known. */
+/** Counts failing jobs plus jobs that no node can run. A job known to be in both lists counts once. */
 export function needingAll(now: Live, failing: readonly ListedJob[] = []): number {
   const both = now.no_node?.jobs.filter(({ job_id: id }) => failing.some((job) => job.job_id === id)).length ?? 0;
   return needing(now) + (now.no_node?.count ?? 0) - both;
@@ -27,7 +27,7 @@ const alarm = (address: string, text: string) => (
   </a>
 );
 
-/** `needs`: the address of the jobs that need somebody. */
+/** `needs` is the URL of the list of jobs that need attention. */
 export function verdict(now: Live, failing: readonly ListedJob[] | undefined, needs: string) {
   const { members, jobs, leader_id: leader } = now;
   if (leader === ELECTING) return said("A new leader is being elected", "Runs that are due will start shortly.");

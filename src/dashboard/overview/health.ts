@@ -1,4 +1,4 @@
-// Owns: what the live figures mean: whether runs are late or only held back, and whether a cluster without a leader is choosing one. Pure.
+// Interprets live statistics: whether runs are late or just held back by a limit, and whether the cluster has a majority.
 
 import type { Live } from "../app/types.ts";
 
@@ -6,7 +6,6 @@ const LATE_MS = 1_000;
 
 type Waiting = Pick<Live, "due_waiting" | "late_p99_ms" | "unheld_late_p99_ms" | "waiting_by_reason">;
 
-/** Runs that wait for a limit or a pause that somebody has set. */
 export function heldBack({ waiting_by_reason: reasons }: Waiting): number {
   return ["self", "key", "queue", "rate", "paused"].reduce((sum, reason) => sum + (reasons?.[reason] ?? 0), 0);
 }

@@ -1,4 +1,4 @@
-// Owns: the calendars of the cluster with their next holidays: on which days do jobs that name one not run?
+// Lists the cluster's calendars with their upcoming holidays.
 
 import { useAnswer } from "../app/use-query.ts";
 import { listed } from "../access/permissions.ts";

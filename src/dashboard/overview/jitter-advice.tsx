@@ -1,5 +1,4 @@
-// Owns: how a minute in which many jobs are due together could be spread, and what to type for that. A schedule is changed job by job: of
-// many that share one all commands are listed when somebody asks for them.
+// Suggests jitter commands to spread out a busy minute. Each job needs its own command, so long lists load on request.
 
 import { useState } from "preact/hooks";
 import { typeable } from "../../base/values.ts";
@@ -37,7 +36,6 @@ export function Spreading({ minute: { at, count: due, jobs, spread } }: { readon
 
 type Listed = { readonly text: string; readonly lines: number };
 
-/** One job stands for all with its schedule. */
 function Each({ id, count: together, jitter }: { readonly id: string; readonly count: number; readonly jitter: string }) {
   const [listed, list] = useState<Listed>();
   const [error, fail] = useState<string>();

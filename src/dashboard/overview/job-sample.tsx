@@ -1,4 +1,4 @@
-// Owns: some of the jobs that are due together, and how many more there are.
+// Shows a sample of the jobs that are due together, and how many more there are.
 
 import { to } from "../app/router.ts";
 import type { Forecast } from "../app/types.ts";
@@ -6,7 +6,7 @@ import { count } from "../format/humanize.ts";
 
 type AmongProps = { readonly jobs: Forecast["busiest"][number]["jobs"]; readonly of: number; readonly noun?: string };
 
-/** The minutes in which more is due than in every minute; if there are none, the first one stands for all. */
+/** Returns the minutes that are busier than the baseline, or just the first minute if none are. */
 export function notable<Minute extends { readonly count: number }>(minutes: readonly Minute[], forecast: Forecast | undefined): Minute[] {
   // The first and the last minute may be partial.
   const whole = forecast?.steps.slice(1, -1) ?? [];

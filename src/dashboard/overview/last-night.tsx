@@ -1,4 +1,4 @@
-// Owns: the sentence about last night, and fetching what it says. night-totals.ts decides what is counted.
+// Fetches and shows the summary of last night's runs.
 
 import { useEffect, useState } from "preact/hooks";
 import { sharing, textOf } from "../app/api.ts";
@@ -10,10 +10,10 @@ import { to } from "../app/router.ts";
 import { zone } from "../app/preferences.ts";
 
 const EVERY_MS = 60_000;
-/** The least time between two counts, however often jobs fail or recover. */
+/** The minimum time between refreshes, however often jobs fail or recover. */
 const SOONEST_MS = 10_000;
 const RUNS_MAX = 2_000;
-/** Jobs that are checked for recovery; their ids have to fit into one request. */
+/** The maximum number of jobs checked for recovery, since their ids must fit in one request. */
 const CHECKED_MAX = 30;
 const NAMED_MAX = 3;
 const OTHERS = { unknown: "had a run with an unknown outcome", missed: "missed a run", warned: "had a warning" };
@@ -32,7 +32,7 @@ async function countNight(night: NightHours, signal: AbortSignal, maxAgeS: numbe
   return { tallies, recovered: jobs.filter(hasRecovered).map(({ job_id: id }) => id) };
 }
 
-/** A text is the reason why it couldn't be counted. */
+/** A string result is an error message. */
 function useCounted(night: NightHours): Counted | string | undefined {
   const [kept, keep] = useState<{ readonly fromMs: number; readonly counted: Counted | string }>();
   const { fromMs } = night;

@@ -1,4 +1,4 @@
-// Owns: jobs that are never due any more since a calendar was changed: nothing else tells of what does not run.
+// Warns about jobs that a calendar has left with no future runs, which would otherwise go unnoticed.
 
 import { to } from "../app/router.ts";
 import type { ListedCalendar } from "../app/types.ts";

@@ -1,4 +1,4 @@
-// Owns: "last night": which hours that is in the viewer's zone, and what the runs of those hours add up to. Pure.
+// Defines "last night" in the viewer's time zone, and tallies the runs in those hours.
 
 import { DAY_MS, HOUR_MS } from "../../base/duration.ts";
 import { instantIn, offsetMinutes } from "../format/timestamps.ts";
@@ -11,7 +11,7 @@ const MORNING = "08:00";
 
 export type NightHours = { readonly fromMs: number; readonly toMs: number };
 
-/** The night that began last; it may not be over yet. Both ends are wall-clock times, so daylight saving time changes its length. */
+/** Returns the latest night, which may not be over yet. Both ends are wall-clock times, so DST can change its length. */
 export function nightAt(nowMs: number, zone: string): NightHours {
   const localMs = nowMs + offsetMinutes(nowMs, zone) * 60_000;
   const eveningMs = localMs - 18 * HOUR_MS;
@@ -29,7 +29,7 @@ export function endedMs({ end_time: end, scheduled_at: due }: EndedRun): number 
   return Date.parse(end ?? due);
 }
 
-/** The jobs with a run of one status. `dueFromMs`: the earliest due time of these runs. `isWhole`: false if there were too many runs. */
+/** Jobs that had a run with a given status. `dueFromMs` is the earliest due time; `isWhole` is false if the list was truncated. */
 export type NightTally = { readonly jobs: readonly string[]; readonly dueFromMs: number; readonly isWhole: boolean };
 
 export function tallyOf(runs: readonly EndedRun[], { fromMs, toMs }: NightHours, isWhole: boolean): NightTally {
@@ -38,7 +38,6 @@ export function tallyOf(runs: readonly EndedRun[], { fromMs, toMs }: NightHours,
   return { jobs: [...new Set(within.map((run) => run.job_id))], dueFromMs, isWhole };
 }
 
-/** Whether the last run that came to a result succeeded. */
 export function hasRecovered({ recent = [] }: Pick<ListedJob, "recent">): boolean {
   return recent.find((run) => run.status === "completed" || isBad(run))?.status === "completed";
 }
@@ -47,7 +46,7 @@ export function jobsWords({ jobs, isWhole }: NightTally): string {
   return `${isWhole ? "" : "at least "}${count(jobs.length, "job")}`;
 }
 
-/** `isWhole`: false if some jobs that failed weren't looked at. */
+/** `isWhole` is false if some failed jobs weren't checked. */
 export function recoveredWords(recovered: number, failed: number, isWhole: boolean): string {
   if (!isWhole) return recovered === 0 ? "" : `, at least ${count(recovered, "has", "have")} recovered`;
   if (failed === 1) return recovered === 1 ? " and has recovered" : " and hasn't recovered";

@@ -1,4 +1,4 @@
-// Owns: the alerts: is somebody told when something goes wrong? Whom each tells of what, when it last did and will next, and a new one.
+// The Alerts page: each alert's recipient, events and delivery status, and a form to add one.
 
 import { useEffect, useState } from "preact/hooks";
 import { alertActions, jobActions } from "../actions/actions.ts";
@@ -53,7 +53,7 @@ export function Alerts() {
 
 type Defined = { readonly namespace: string; readonly payload?: unknown };
 
-/** Whom alerts tell, and in which namespace they are, stands in their definitions, which seldom change. */
+/** Fetches the alerts' definitions for their recipients and namespaces. These rarely change, so there is no polling. */
 function useDefinitions(ids: string): ReadonlyMap<string, Defined> {
   const [defined, tell] = useState<ReadonlyMap<string, Defined>>(new Map());
   useEffect(() => {
@@ -61,7 +61,7 @@ function useDefinitions(ids: string): ReadonlyMap<string, Defined> {
     const stop = new AbortController();
     pagesOf(`/jobs?payload=true&job_ids=${encodeURIComponent(ids)}`, ids.split(",").length, { signal: stop.signal }).then(
       (jobs) => tell(new Map(jobs.map((job) => [job.job_id, job]))),
-      // Their types stand there meanwhile; of a node that is silent the bar at the top tells.
+      // On error, rows show the job type instead. The connection banner reports network errors.
       () => undefined,
     );
     return () => stop.abort();

@@ -1,4 +1,4 @@
-// Owns: the audit log: who changed what, when, and from where? Newest first, by book, person and time; and all of it as a file.
+// The Audit page: the audit log, newest first, with filters and a download button.
 
 import { useState } from "preact/hooks";
 import { askPages, textOf } from "../app/api.ts";
@@ -18,7 +18,7 @@ import { zone, zoneWord } from "../app/preferences.ts";
 import type { AuditRecord } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
 
-/** Of a file all is read: as much at once as a node answers. */
+/** Downloads use the largest page size that the API allows. */
 const FILE_PAGE = 1_000;
 const numberOf = ({ number, book }: AuditRecord): string => `${book} ${number}`;
 
@@ -106,7 +106,7 @@ function Filters({ query }: { readonly query: URLSearchParams }) {
   );
 }
 
-/** All that the filters let through, as `pawl audit ls --json` writes it. */
+/** Downloads all matching records in the format of `pawl audit ls --json`. */
 function Save({ query }: { readonly query: URLSearchParams }) {
   const [done, tell] = useState<number>();
   const save = async (): Promise<void> => {

@@ -1,4 +1,4 @@
-// Owns: the cluster: will it survive the next failure? Its members, who leads, how far each is behind, and the nodes that run jobs.
+// The Cluster page: fault tolerance, members with their roles and lag, and workers.
 
 import { clusterActions, memberActions, nodeActions } from "../actions/actions.ts";
 import { useAnswer } from "../app/use-query.ts";
@@ -17,7 +17,7 @@ import type { Cluster as Members, WorkerNode } from "../app/types.ts";
 import { count, duration } from "../format/humanize.ts";
 
 const SKEW_MS = 500;
-/** As `limits.jobsGrownMax`, which the dashboard may not import. */
+/** Mirrors `limits.jobsGrownMax`, which the dashboard can't import. */
 const JOBS_GROWN_MAX = 100_000_000;
 const words: Readonly<Record<string, string>> = {
   up: "Up",
@@ -54,7 +54,6 @@ export function Cluster() {
   );
 }
 
-/** What can be done to all of it at once. */
 function Pauses({ cluster: { name, paused }, again }: { readonly cluster: Members; readonly again: () => void }) {
   return (
     <div class="acts">

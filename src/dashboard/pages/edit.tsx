@@ -1,6 +1,4 @@
-// Owns: the form in which a job is made or changed. The definition is one value; fields, and the JSON of all of it, are views of that. The
-// next times are told while somebody types, and what will change before it is saved.
-// - A change is made from the revision that was read (If-Match). When somebody else was quicker, both versions are shown.
+// The pages for creating and editing a job. Updates are conditional on the loaded revision, and a conflict shows both versions.
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { runsPrograms } from "../../jobs/access.ts";
@@ -23,7 +21,7 @@ type Base = { readonly was: Fields; readonly etag: string | undefined; readonly 
 
 const EMPTY: Fields = { job_type: "http", schedule: { cron: "0 * * * *", timezone: localZone }, payload: { method: "GET", url: "" } };
 const writing = { permission: "jobs:write" } as const;
-/** Who may write a command may do what the user may as whom it runs. */
+/** Editing a command needs its own permission, because it grants all the access of the system user that runs it. */
 const commanding = { permission: "shell:write" } as const;
 const COMMANDS = ["job_type", "payload"];
 
@@ -32,20 +30,19 @@ async function read(id: string): Promise<Base> {
   return { was: definitionOf(body), etag, namespace: body.namespace, manager: body.managed_by };
 }
 
-/** Without any time it runs now, as with `pawl job add`. */
+/** A job with no trigger runs immediately, as with `pawl job add`. */
 function withTime(fields: Fields): Fields {
   const hasTime = ["schedule", "schedule_time", "depends_on", "alert"].some((name) => fields[name] !== undefined);
   return hasTime ? fields : { ...fields, schedule_time: new Date().toISOString() };
 }
 
-/** What the form finds wrong before it asks the node. Also clears the refusals of the last attempt. */
+/** Validates the form before it is sent, and clears the server's errors from the previous attempt. */
 function mistakeIn({ job_type: type, payload }: Fields = {}): string | undefined {
   const field = type === "http" ? "payload.url" : "payload.argv";
   const text = type === "http" ? textIn(payload, "url") : type === "shell" ? lineOf(payload) : undefined;
   return unreadable() ?? refuse(text?.trim() === "" ? [{ field, detail: "is empty" }] : []);
 }
 
-/** A new job, empty or like another one. */
 export function New() {
   const like = place.value.query.get("like");
   return <NewLike key={like} like={like} />;
@@ -183,7 +180,7 @@ export function Edit() {
       else fail(refuse(refusalsIn(failure)));
     }
   };
-  /** Mine again, on top of theirs or not at all. */
+  /** Resolves a conflict by reapplying the user's edits to the latest version, or discarding them. */
   const settle = (isMine: boolean): void => {
     if (base === undefined || theirs === undefined || fields === undefined) return;
     start(theirs);
@@ -225,14 +222,13 @@ function Save({
   readonly save: () => Promise<void>;
   readonly back: string;
   readonly isOff?: boolean;
-  /** Its namespace, where that is known. */
   readonly space: string | undefined;
   readonly isCommand: boolean;
 }) {
   const [isBusy, busy] = useState(false);
   const why = obstacle(writing, space) ?? (isCommand ? obstacle(commanding, space) : undefined);
   const press = (event: Event): void => {
-    // After a submit event the draft would count as saved, even if the node refuses it.
+    // Suppress the submit event, which would mark the draft as saved even if the server rejects it.
     event.preventDefault();
     if (isOff || isBusy || why !== undefined) return;
     busy(true);
@@ -277,7 +273,7 @@ function Changes({ title, was, now }: { readonly title: string; readonly was: Fi
 }
 
 function Same({ words, body }: { readonly words: readonly string[]; readonly body: Fields }) {
-  // The JSON can have any shape, and an error here would take the form with it.
+  // Hand-edited JSON can have any shape, and an exception here would crash the whole form.
   let text: string;
   try {
     text = definitionCommand(words, body);

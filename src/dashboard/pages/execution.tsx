@@ -1,4 +1,4 @@
-// Owns: one execution: what happened there? Its attempts on a line of time, why it ended as it did, and what it wrote, while it writes.
+// The page for one execution: a timeline of its attempts, its outcome, and its live output.
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
@@ -101,21 +101,21 @@ function Pace({ run }: { readonly run: Run }) {
   );
 }
 
-/** Opens the run that was just started, unless the user has gone elsewhere meanwhile. */
+/** Opens the run that was just started, unless the user has navigated away. */
 function follow(from: Run): void {
   const started = notice.value?.started;
   if (started !== undefined && place.value.parts[1] === from.execution_id) go(to(["executions", started.executionId]));
 }
 
-/** No button takes the place of another one: somebody may press it at that moment. */
+/** Buttons keep their positions when the run ends, so a click at that moment can't hit the wrong one. */
 function Buttons({ run, again }: { readonly run: Run; readonly again: () => void }) {
   const [wasOpen] = useState(isOpen(run));
   const { body: job } = useAnswer<Job>(`/jobs/${encodeURIComponent(run.job_id)}`, 0);
   const shared = { spaces: job?.namespace, ids: [run.job_id], after: () => follow(run) };
   const trigger = (run.inputs && job && runWith(job, run.inputs)) ?? jobActions.trigger;
-  // Until the job is known, the button would run it with its default inputs.
+  // Disabled until the job has loaded, or it would run with its default inputs.
   const unready = run.inputs !== undefined && job === undefined ? "Its job hasn't loaded" : undefined;
-  // If it still is the newest one of its job: the node says so where it is not.
+  // Pins the redrive to this execution, so the server rejects it if the job has run since.
   const { redrive } = letterActions(new Map([[run.job_id, { execution_id: run.execution_id, status: "unknown" }]]));
   return (
     <div class="acts">

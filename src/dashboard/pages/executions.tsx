@@ -1,4 +1,4 @@
-// Owns: the list of executions of all jobs, live ones first.
+// The Runs page: executions of all jobs, unfinished ones first.
 
 import { useMemo } from "preact/hooks";
 import { useAnswer } from "../app/use-query.ts";
@@ -41,7 +41,7 @@ function search(query: URLSearchParams, openedMs: number): URLSearchParams {
 
 export function Executions() {
   const { query } = place.value;
-  // Another address would be another list.
+  // Freeze the time, since a changing request URL would reset the list.
   const openedMs = useMemo(() => Date.now(), [query.get("due")]);
   const path = `/executions?${search(query, openedMs).toString()}`;
   const asked = useAnswer<Execution[]>(path);

@@ -1,4 +1,4 @@
-// Owns: the failures that wait for somebody's decision: grouped by error, then the jobs of an error, each with what is needed to decide.
+// The Failures page: unhandled dead letters, grouped by error and listed by job.
 
 import { Fragment } from "preact";
 import { useEffect, useState, type Dispatch, type StateUpdater } from "preact/hooks";
@@ -43,7 +43,7 @@ export function Failures() {
     errors.again();
     asked.again();
   };
-  // Who decides one after the other finds the next one where it was.
+  // Only bulk actions refresh the rows. After a single action they stay put, so the user can work down the list.
   const allAgain = (): void => {
     changed();
     again();
@@ -263,7 +263,6 @@ function Bulk({ picked, all, filters, pick, again }: BulkProps) {
   );
 }
 
-/** What is done here, as it is typed. */
 function Commands({ filters: { prefix, error, namespace } }: { readonly filters: LetterFilters }) {
   const options = Object.entries({ prefix, error, namespace }).flatMap(([name, value]) => (value === "" ? [] : [`--${name}`, value]));
   return (

@@ -1,4 +1,4 @@
-// Owns: the forecast: when will it be tight? A row for each hour, a cell for each minute, and the busiest minutes with their jobs.
+// The Forecast page: a heat map with a row per hour and a cell per minute, plus the busiest minutes and their jobs.
 
 import { HOUR_MS, MINUTE_MS } from "../../base/duration.ts";
 import { useAnswer } from "../app/use-query.ts";

@@ -1,4 +1,4 @@
-// Owns: the inbox of `pawl dev`: the list of caught mails, and one mail. Only nodes with an inbox have these pages.
+// The pages for the `pawl dev` inbox: the list of captured emails, and a single email. They only exist on nodes with an inbox.
 
 import type { Static } from "typebox";
 import { DataTable } from "../ui/data-table.tsx";

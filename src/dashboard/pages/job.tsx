@@ -1,4 +1,4 @@
-// Owns: one job: why did it (not) run? Its schedule in words, the next times, the last runs, why the newest failed, and its definition.
+// The page for one job: its status, upcoming and recent runs, dependencies, timeline and definition.
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
@@ -98,7 +98,7 @@ function hasTimes({ schedule }: Definition): boolean {
 const CHAIN_EVERY_MS = 5_000;
 const ALONE_EVERY_MS = 60_000;
 
-/** The jobs before and after it; null where there are none, or the node does not know that yet. */
+/** Returns the job's dependency graph: undefined while loading, or null if it has no edges or the request failed. */
 function useChain(path: string): Graph | null | undefined {
   const [isAlone, stand] = useState(false);
   const { body, error } = useAnswer<Graph>(`${path}/graph`, isAlone ? ALONE_EVERY_MS : CHAIN_EVERY_MS);
@@ -108,7 +108,7 @@ function useChain(path: string): Graph | null | undefined {
   return has === true ? body : null;
 }
 
-/** Times may be shown in the zone of the job that is open. */
+/** Makes the job's time zone available as a display option while this page is open. */
 function useOwnZone(job: Definition | undefined): void {
   const own = job?.schedule?.timezone;
   useEffect(() => {
@@ -201,7 +201,7 @@ function sentence(job: Definition, runs: readonly Execution[]): ComponentChildre
   );
 }
 
-/** When a job runs next that has no due times of its own. */
+/** Describes the next run of an alert or dependent job, which has no schedule. */
 function follows({ status, alert, upstreams = [], waiting_for: wait, awaited_run: awaited }: Definition): ComponentChildren {
   if (status === "paused") return alert === undefined ? "It is paused until you resume it." : "It is paused and sends no notifications.";
   if (alert !== undefined)

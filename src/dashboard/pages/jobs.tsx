@@ -1,4 +1,4 @@
-// Owns: the list of jobs: filters that live in the address, a search, a selection and what can be done with it.
+// The Jobs page: the job list with search, URL-backed filters and bulk actions.
 
 import { Fragment, type ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
@@ -48,7 +48,7 @@ function filtersIn(query: URLSearchParams): Filters {
   return { search: search.trim(), namespace, status, last, type, label, queue, due, owner };
 }
 
-/** The namespaces that you can see. Empty while everything is in the default one. */
+/** Returns the namespaces that the user can see, or an empty list if there is only the default one. */
 function useSpaces(jobs: readonly ListedJob[] = []): readonly string[] {
   const { body = [] } = useAnswer<Namespace[]>("/namespaces", 60_000);
   const names = new Set([...body.map(({ name }) => name), ...jobs.map(({ namespace }) => namespace)]);
@@ -60,7 +60,7 @@ export function Jobs() {
   const filters = filtersIn(query);
   const key = JSON.stringify(filters);
   const { jobs, next, turn, isStale, isLooking, error, more, again } = useJobs(filters);
-  // Only a list that is there as a whole has an order of its own.
+  // Only a fully loaded list can be sorted.
   const by = next === undefined ? columnOf(query.get("by") ?? "") : undefined;
   const isReversed = query.has("reverse");
   const inOrder = useMemo(() => jobs && ordered(jobs, by, isReversed), [jobs, by, isReversed]);
@@ -144,14 +144,14 @@ function headline(jobs: readonly ListedJob[], isMore: boolean, filters: Filters)
   );
 }
 
-/** What the headline tells, and the filter that shows it. */
+/** The states counted in the headline, each with the filter that it links to. */
 const NOTES = [
   { state: "failed", filter: "last", words: "failed" },
   { state: "unknown", filter: "last", words: "unknown" },
   { state: "paused", filter: "status", words: "paused" },
 ] as const;
 
-/** Enter in the search field goes to the first job that is found, as soon as there is one. */
+/** Pressing Enter in the search field focuses the first result once it has loaded. */
 function useToFirst(isStale: boolean): (event: Event) => void {
   const isWanted = useRef(false);
   const follow = (): void => {
@@ -224,14 +224,14 @@ function None({ isFiltered }: { readonly isFiltered: boolean }) {
 type Sorting = { readonly by: Column | undefined; readonly isReversed: boolean };
 type TableProps = Picking & {
   readonly jobs: readonly ListedJob[];
-  /** Undefined where the list can't be sorted. */
+  /** Undefined if the list can't be sorted. */
   readonly sorting: Sorting | undefined;
   readonly hasSpaces: boolean;
   readonly gone: ReadonlySet<string>;
 };
 type OrderProps = Pick<TableProps, "sorting"> & { readonly column: Column; readonly children: string; readonly look?: string };
 
-/** The head of a column. One press sorts the list, the second reverses it, and the third puts it back as it was. */
+/** A sortable column header. Clicking cycles through sorted, reversed and unsorted. */
 function Order({ column, sorting, children, look = "" }: OrderProps) {
   if (sorting === undefined) return <th class={look}>{children}</th>;
   const isBy = sorting.by === column;
@@ -293,7 +293,6 @@ function Table({ jobs, sorting, hasSpaces, gone, picked, pick }: TableProps) {
   );
 }
 
-/** When a job without a next time runs next. */
 function untimedWords({ status, schedule, running }: ListedJob): string {
   if (status === "waiting") return "after other jobs";
   if (schedule?.at_boot === true) return "at boot";

@@ -1,4 +1,4 @@
-// Owns: one node: what runs there now, and what may run there?
+// The page for one node: its current runs, capacity and tags.
 
 import type { ComponentChildren } from "preact";
 import { useMemo } from "preact/hooks";

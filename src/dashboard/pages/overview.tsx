@@ -1,4 +1,4 @@
-// Owns: the overview: is all well? The sentence, the figures, the ribbon of time, what needs somebody, what is coming, and the nodes.
+// The Overview page: health headline, live statistics, activity chart, failing jobs, upcoming runs and nodes.
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { jobActions, letterActions } from "../actions/actions.ts";
@@ -43,7 +43,7 @@ import type { Alert, Cluster, DeadErrors, Execution, Forecast, ListedCalendar, L
 import { heldBack, latenessMs } from "../overview/health.ts";
 import { count, duration } from "../format/humanize.ts";
 
-/** Shorter runs would come and go, and move what stands below. */
+/** Shorter runs are left off the chart, because they would keep shifting the layout. */
 const LONG_MS = 30_000;
 const FAILING_EVERY_MS = 10_000;
 const CLUSTER_EVERY_MS = 60_000;
@@ -93,7 +93,7 @@ export function Overview() {
   );
 }
 
-/** Under the ribbon stands the name of a job where it began to go wrong. */
+/** Labels the chart with the job's name at the time it started failing. */
 export function saidOf(job: FailingJob): readonly Said[] {
   const { newest, first } = troubleOf(job);
   const [since, state] = [job.letter?.failing_since ?? first?.scheduled_at, job.letter?.status ?? newest?.status];
@@ -136,7 +136,7 @@ function Headline({ failing: found }: { readonly failing: readonly ListedJob[] |
   );
 }
 
-/** For who is told no figures. */
+/** The headline for users who can't see statistics. */
 function ownSentence(failing: number) {
   if (failing === 0) return "None of your jobs needs you.";
   return (
@@ -204,10 +204,10 @@ export function useFailing() {
   const seen = useRef(pulse);
   useEffect(() => {
     const stop = new AbortController();
-    // Who has just done something wants to see what came of it.
+    // Bypass the cache after the user's own action, so they see its result.
     const isOwn = seen.current !== pulse;
     seen.current = pulse;
-    // An answer that fails leaves what was there: the bar at the top tells of a lost connection.
+    // If a request fails, keep the current list; the connection banner reports network errors.
     const ways = hasLetters === false ? findFailing : findUndecided;
     const look = (maxAgeS: number): void => void ways(stop.signal, maxAgeS).then(find, () => undefined);
     look(isOwn ? 0 : 1);
@@ -226,7 +226,7 @@ const toFailures = (
   </a>
 );
 
-/** Many at once mostly have few reasons. */
+/** Groups a large number of failures by error, since they usually share a few causes. */
 function Storm({ errors }: { readonly errors: Readonly<DeadErrors["errors"]> }) {
   return (
     <Section title="Needs you" note="By error" more={toFailures}>
@@ -301,7 +301,7 @@ function FailingRow({ job, again }: { readonly job: FailingJob; readonly again: 
 
 const RUNNING_MAX = 8;
 
-/** In place of what is coming, for who is told no figures. */
+/** Shown instead of the upcoming runs to users who can't see statistics. */
 function Running({ running }: { readonly running: readonly Execution[] }) {
   return (
     <Section
@@ -332,7 +332,7 @@ function Running({ running }: { readonly running: readonly Execution[] }) {
 const SOON = 3;
 const PEAKS = 3;
 
-/** The next minutes in which something is due, and the busiest ones of the time that is shown. */
+/** Lists the next few minutes that have runs, and the busiest minutes in the chart's range. */
 function Coming({ forecast }: { readonly forecast: Forecast | undefined }) {
   const minuteMs = Math.floor(nowMs.value / 60_000) * 60_000;
   const steps = notable(
@@ -340,7 +340,7 @@ function Coming({ forecast }: { readonly forecast: Forecast | undefined }) {
     forecast,
   );
   const untilMs = Date.parse(steps[SOON - 1]?.at ?? steps.at(-1)?.at ?? new Date(minuteMs).toISOString()) + 60_000;
-  // A minute has its jobs told when it is among the busiest of what was asked for.
+  // The API only names jobs for the busiest minutes in a range, so query a short range to get names for the next few.
   const soon = useAnswer<Forecast>(steps.length === 0 ? undefined : `/forecast?to=${new Date(untilMs).toISOString()}`, 0, true);
   const named = new Map([...(forecast?.busiest ?? []), ...(soon.body?.busiest ?? [])].map((each) => [each.at, each.jobs]));
   const near = steps.slice(0, SOON);

@@ -1,4 +1,4 @@
-// Owns: the people: who may do what? Users and tokens, what each may do in plain words, and new ones.
+// The Users page: users and tokens with their permissions, and forms to add more.
 
 import { removingToken, userActions } from "../access/actions.ts";
 import { tokenStanding, userStanding } from "../access/grants.ts";

@@ -1,4 +1,4 @@
-// Owns: the queues: does somebody wait, and for what? What runs and waits in each, what is set of it, and who paused it.
+// The Queues page: each queue's running and waiting runs, limits and pause state.
 
 import { queueActions, settingQueue } from "../actions/actions.ts";
 import { useAnswer } from "../app/use-query.ts";

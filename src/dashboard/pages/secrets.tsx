@@ -1,4 +1,4 @@
-// Owns: the secrets: which are there, and who changed them last? Their values go in here and never come out.
+// The Secrets page: lists secrets and who last changed them. Values can be set here, but never read.
 
 import { useState } from "preact/hooks";
 import { typeable } from "../../base/values.ts";

@@ -1,4 +1,4 @@
-// Owns: the settings: how do I see it? Zone, theme, keys, and the session.
+// The Settings page: time zone, theme, keyboard shortcuts and session details.
 
 import { signal } from "@preact/signals";
 import { FactList, type FactRow } from "../ui/description-list.tsx";

@@ -1,5 +1,4 @@
-// Owns: the wall: the overview's sentence, last night and the ribbon, large enough to read across a room. Nobody operates a wall, so when
-// its figures are old, the headline says that in their place.
+// The wall display: a large version of the overview. It runs unattended, so stale data is replaced with a warning.
 
 import { signedOut } from "../app/api.ts";
 import { moment } from "../format/timestamps.ts";
@@ -14,7 +13,7 @@ import { me } from "../app/session.ts";
 import { zone, zoneWord } from "../app/preferences.ts";
 import { saidOf, useFailing } from "./overview.tsx";
 
-/** Why the wall can't be believed; undefined while it is live. */
+/** Returns a warning if the data is stale, or undefined while it is live. */
 function staleness() {
   if (!signedOut.value && lostSinceMs.value === undefined) return undefined;
   return (

@@ -1,4 +1,4 @@
-// Owns: the attempts of an execution on one line of time, as far as the node that is asked remembers them, and the one to come.
+// A timeline of an execution's attempts, as far as this node remembers them, including the next retry.
 
 import { nowMs } from "../app/live-stats.ts";
 import type { Execution } from "../app/types.ts";
@@ -13,7 +13,7 @@ const WIDE = 500;
 export function Attempts({ run }: { readonly run: Execution }) {
   const { attempts = [], next_attempt_at: next, end_time: end } = run;
   if (attempts[0] === undefined) return null;
-  // The line begins with the first attempt: a backfill may have been due days before.
+  // Start at the first attempt rather than the due time, which can be days earlier for a backfill.
   const fromMs = Date.parse(attempts[0].start_time);
   const endMs = end === null ? Math.max(nowMs.value, next === undefined ? 0 : Date.parse(next)) : Date.parse(end);
   const scale = WIDE / Math.max(1, endMs - fromMs);

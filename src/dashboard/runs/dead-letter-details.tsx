@@ -1,5 +1,4 @@
-// Owns: what somebody needs to know of a failure to decide about it: what was tried, what it wrote, with which payload, since when it fails
-// and who waits for it.
+// The details of a dead letter: its attempts, output and payload, how long the job has been failing, and the jobs it blocks.
 
 import type { ComponentChildren } from "preact";
 import { useAnswer } from "../app/use-query.ts";
@@ -82,7 +81,7 @@ function since({ failures, failing_since: at }: DeadLetter): ComponentChildren {
   );
 }
 
-/** All that come after it, those that run directly after it first. */
+/** Lists the blocked downstream jobs, nearest first. */
 function Waiting({ graph, id }: { readonly graph: Graph; readonly id: string }) {
   const found = new Set(blockedBy([id], graph).keys());
   found.delete(id);

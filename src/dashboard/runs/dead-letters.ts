@@ -1,6 +1,6 @@
-// Owns: finding the failures that nobody has decided about, by their filters or all of them for a selection, and running many again.
-// (D8) Who puts a failure aside, or has found out that something was not done, knows nothing of a later run: then the execution is named.
-//      What failed for good and has failed again meanwhile is still to be run again.
+// Queries dead letters and redrives them in bulk.
+// (D8) Setting a failure aside, or redriving an unknown outcome, is a decision about one run, so the request names that execution.
+//      Redriving a plain failure doesn't, because it still applies if the job has failed again since.
 
 import { askPages, change, textOf } from "../app/api.ts";
 import type { DeadErrors, DeadLetter } from "../app/types.ts";
@@ -10,7 +10,7 @@ export type LetterFilters = { readonly prefix: string; readonly error: string; r
 const SELECT_MAX = 10_000;
 const PAGE = 1_000;
 
-/** What errors have in common that differ in numbers alone: the longest text between those. Statuses and exit codes count as text. */
+/** Returns the longest number-free part of an error, for finding similar errors. HTTP statuses and exit codes count as text. */
 export function partOf(error: string): string {
   const parts = error.split(/(?<!(?:HTTP|exit code) \d*)(?:[0-9a-f]{8,}|\d+)/i).map((part) => part.trim());
   return parts.reduce((longest, part) => (part.length > longest.length ? part : longest), "") || error;
@@ -25,13 +25,12 @@ export function sumOf({ errors }: Pick<DeadErrors, "errors">): number {
   return errors.reduce((sum, { count }) => sum + count, 0);
 }
 
-/** All that match, up to a bound that a browser bears. */
 export async function lettersLike(filters: LetterFilters): Promise<readonly DeadLetter[]> {
   const { body } = await askPages<DeadLetter>(`/dead-letters${letterQuery(filters, { limit: String(PAGE) })}`, { most: SELECT_MAX });
   return body.slice(0, SELECT_MAX);
 }
 
-/** By job the failure that somebody has looked at. */
+/** The failure that the user saw, by job id. */
 export type Seen = ReadonlyMap<string, Pick<DeadLetter, "execution_id" | "status"> & Partial<Pick<DeadLetter, "namespace">>>;
 
 export function toPutAside(id: string, seen: Seen): { readonly execution_id?: string } {
@@ -39,7 +38,7 @@ export function toPutAside(id: string, seen: Seen): { readonly execution_id?: st
   return execution === null ? {} : { execution_id: execution };
 }
 
-/** (D8) */
+/** Includes the execution id only if the run's outcome is unknown (D8). */
 export function toRedrive(id: string, seen: Seen): { readonly execution_id?: string } {
   return seen.get(id)?.status === "unknown" ? toPutAside(id, seen) : {};
 }

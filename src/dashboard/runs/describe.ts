@@ -1,4 +1,4 @@
-// What to say about a run beyond its status: the last line that it wrote, and what a skipped run was skipped for. Pure.
+// Extra details about a run: its last line of output, and which earlier run caused a skip.
 
 import { isOpen } from "../jobs/last-run.ts";
 import type { Execution } from "../app/types.ts";
@@ -6,10 +6,10 @@ import type { Execution } from "../app/types.ts";
 export type OutputPiece = { readonly attempt: number; readonly stream: string; readonly text: string };
 
 const LINE_MAX_CHARS = 200;
-/** Terminal colours, control characters, and marks that turn the direction of reading. */
+/** ANSI escape sequences, control characters and bidirectional marks. */
 const UNPRINTABLE = /\p{Cc}\[[\d;?]*[A-Za-z]|[\p{Cc}\p{Bidi_Control}]/gu;
 
-/** Of one attempt, by default the last that wrote something. Programs complain on stderr, so it goes first. */
+/** Defaults to the last attempt that has output. Prefers stderr, where programs report errors. */
 export function lastLineOf(pieces: readonly OutputPiece[], attempt = Math.max(...pieces.map((piece) => piece.attempt))): string {
   const [error, other] = ["stderr", "stdout"].map((stream) => {
     const text = pieces.flatMap((piece) => (piece.attempt === attempt && piece.stream === stream ? piece.text : [])).join("");
@@ -31,7 +31,7 @@ export function isForPast({ kind }: Pick<Execution, "kind">): boolean {
   return kind === "backfill" || kind === "redrive";
 }
 
-/** The earlier run, among `runs`, that a run was skipped for, if that one hadn't even started then. */
+/** Returns the earlier run that caused an overlap skip, if that run was still waiting to start at the time. */
 export function unstartedBefore(skipped: Execution, runs: readonly Execution[]): Execution | undefined {
   if (skipped.reason !== "overlap") return undefined;
   const dueMs = Date.parse(skipped.scheduled_at);

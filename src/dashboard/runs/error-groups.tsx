@@ -1,4 +1,4 @@
-// Owns: failures by error: how often each, since when, and at which jobs.
+// A table of failures grouped by error, with counts and example jobs.
 
 import type { ComponentChildren } from "preact";
 import { useAnswer } from "../app/use-query.ts";
@@ -11,13 +11,13 @@ import { LastLine, wantsLine } from "./last-line.tsx";
 import { Time } from "../ui/timestamp.tsx";
 
 const NAMED_MAX = 3;
-/** Only so many groups show last lines, which bounds the requests. */
+/** Only this many groups show output lines, to limit the number of requests. */
 const GROUPS_MAX = 4;
 const LETTER_EVERY_MS = 30_000;
 
 /** Jobs with the same exit code may have failed for different reasons, so in a group each line names its job. */
 function Example({ id, isAlone }: { readonly id: string; readonly isAlone: boolean }): ComponentChildren {
-  // Of all ids that begin with this one, it is the first itself.
+  // An id sorts before all longer ids with that prefix, so one result is enough.
   const letter = useAnswer<DeadLetter[]>(`/dead-letters?prefix=${encodeURIComponent(id)}&limit=1`, LETTER_EVERY_MS).body?.[0];
   if (letter?.job_id !== id) return null;
   const lead = (

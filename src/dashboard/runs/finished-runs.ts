@@ -1,13 +1,13 @@
-// Owns: finding the runs of one status in a stretch of time. The API filters by due time and lists the runs that ended last first, so the
-// search starts at the end of the stretch and stops at the first run that ended before it.
+// Fetches the runs with a given status in a time range. The API filters by due time but sorts by end time, newest first, so paging stops at
+// the first run that ended before the range.
 
 import { askPages, sharing } from "../app/api.ts";
 import { endedMs, type NightHours } from "../overview/night-totals.ts";
 import type { Execution } from "../app/types.ts";
 
-/** A run that was due longer before the stretch is left out. */
+/** Runs that were due more than this long before the range are ignored. */
 const DUE_BEFORE_MS = 7 * 86_400_000;
-/** A page may be short, or empty, before the end. */
+/** Pages can be short or empty, so the number of requests needs its own limit. */
 const PAGES_MAX = 12;
 const PAGE_MAX = 500;
 
@@ -16,7 +16,7 @@ export const iso = (atMs: number): string => new Date(atMs).toISOString();
 type Found = { readonly runs: readonly Execution[]; readonly isWhole: boolean };
 type Search = { readonly most: number; readonly maxAgeS: number; readonly signal: AbortSignal };
 
-/** Some of the runs may have ended before or after the stretch. */
+/** The result may include runs that ended outside the range. */
 export async function runsAround(status: string, { fromMs, toMs }: NightHours, { most, maxAgeS, signal }: Search): Promise<Found> {
   const path = `/executions?status=${status}&from=${iso(fromMs - DUE_BEFORE_MS)}&to=${iso(toMs)}`;
   const pagePath = (page: number): string => `${path}&limit=${page === 0 ? 50 : Math.min(most, PAGE_MAX)}`;

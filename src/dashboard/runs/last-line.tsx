@@ -1,5 +1,4 @@
-// The last line that a failed command wrote, to stand after its "exit code 1".
-// Output is fetched only for what is on the screen, two at a time, and up to 200 lines are remembered.
+// Shows a failed command's last line of output after its exit code. Lines load when visible, two at a time, and are cached.
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
@@ -13,16 +12,16 @@ const kept = new Map<string, string>();
 const lanes: Promise<unknown>[] = [Promise.resolve(), Promise.resolve()];
 
 type LastLineProps = {
-  /** Of an execution that has ended. */
+  /** The id of a finished execution. */
   readonly id: string | null | undefined;
   readonly error: string | null | undefined;
-  /** Its last attempt, where that is known. */
+  /** The number of its last attempt, if known. */
   readonly attempt?: number;
-  /** Stands before the colon, if there is a line. */
+  /** A prefix that is only rendered if there is a line to show. */
   readonly lead?: ComponentChildren;
 };
 
-/** Other errors speak for themselves, and the last line of an HTTP response says little. */
+/** Only exit codes need context. Other errors are self-explanatory, and an HTTP response's last line is rarely useful. */
 export function wantsLine(error: string | null | undefined): boolean {
   return /^exit code \d+$/.test(error ?? "") && rights.value.mayAnywhere("logs:read");
 }
@@ -34,7 +33,7 @@ export function LastLine({ id, error, attempt, lead }: LastLineProps): Component
 type LineProps = { readonly id: string; readonly attempt: number | undefined; readonly lead: ComponentChildren };
 
 function Line({ id, attempt, lead }: LineProps): ComponentChildren {
-  // The next user of this tab may not be allowed to read it.
+  // Cache per user, since the next user of this tab may not be allowed to read the output.
   const key = `${me.value?.name} ${id} ${attempt}`;
   const [line, show] = useState(kept.get(key));
   const span = useRef<HTMLSpanElement>(null);
@@ -67,7 +66,7 @@ function Line({ id, attempt, lead }: LineProps): ComponentChildren {
   );
 }
 
-/** Undefined if the output can't be read now: the error then stands alone, as it does without output. */
+/** Returns undefined if the output is unavailable, in which case only the error is shown. */
 async function fetchLine(key: string, id: string, attempt: number | undefined): Promise<string | undefined> {
   const line = await ask<OutputPiece[]>(`/executions/${encodeURIComponent(id)}/logs`).then(
     ({ body }) => lastLineOf(body, attempt),

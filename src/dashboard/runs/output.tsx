@@ -1,5 +1,4 @@
-// Owns: what an execution wrote, by attempt, while it writes. The node tells all that it keeps from the beginning, also after a broken
-// connection.
+// Streams an execution's output, grouped by attempt. The node resends all retained output on every connection.
 
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { ask } from "../app/api.ts";
@@ -12,10 +11,9 @@ type Output = { readonly pieces: readonly Piece[]; readonly isWhole: boolean; re
 
 const CHARS_MAX = 1_000_000;
 const AGAIN_MS = 3_000;
-/** Colours for terminals. */
 const COLOURS = new RegExp(`${String.fromCharCode(27)}\\[[\\d;]*m`, "g");
 
-/** Pieces of one stream that follow each other are one; the oldest go when there are too many. */
+/** Merges consecutive chunks of the same stream, and drops the oldest chunks beyond `CHARS_MAX`. */
 function added({ pieces, isWhole, isCut }: Output, { attempt, stream, text }: Piece): Output {
   const last = pieces.at(-1);
   const isSame = last !== undefined && last.attempt === attempt && last.stream === stream;
@@ -28,7 +26,7 @@ function added({ pieces, isWhole, isCut }: Output, { attempt, stream, text }: Pi
 
 const NOTHING: Output = { pieces: [], isWhole: false, isCut: false };
 
-/** Followed to its end, also when that has been: then all is told at once. Without event streams what there is is read once. */
+/** Streams the output, which arrives all at once for a finished run. Without EventSource, it is fetched once. */
 function useOutput(id: string): Output {
   const [output, tell] = useState(NOTHING);
   const isFollowed = typeof EventSource !== "undefined";
@@ -37,7 +35,7 @@ function useOutput(id: string): Output {
     const stop = new AbortController();
     ask<readonly Piece[]>(`/executions/${encodeURIComponent(id)}/logs`, { signal: stop.signal }).then(
       ({ body }) => tell({ pieces: body.filter(({ text }) => text !== ""), isWhole: true, isCut: false }),
-      // Nothing is kept of it.
+      // Treat an error as no output.
       () => stop.signal.aborted || tell({ ...NOTHING, isWhole: true }),
     );
     return () => stop.abort();
@@ -60,7 +58,7 @@ function useOutput(id: string): Output {
         stream.close();
         tell((was) => ({ ...was, isWhole: true }));
       });
-      // The browser tries again by itself after a broken connection, but not after a refusal.
+      // EventSource reconnects after a dropped connection, but not after an HTTP error.
       stream.addEventListener("error", () => {
         if (stream.readyState === EventSource.CLOSED) timer = setTimeout(open, AGAIN_MS);
       });
@@ -74,7 +72,7 @@ function useOutput(id: string): Output {
   return output;
 }
 
-/** Use it with the execution's id as key. */
+/** Render with the execution id as `key`, so the state resets for each run. */
 export function Outputs({ run }: { readonly run: Execution }) {
   const id = run.execution_id ?? "";
   const { pieces, isWhole, isCut } = useOutput(id);
@@ -117,7 +115,7 @@ export function Outputs({ run }: { readonly run: Execution }) {
 
 const END_PX = 24;
 
-/** Stays at the end for as long as somebody is there. */
+/** Follows new output as long as the user is scrolled to the bottom. */
 function Text({ pieces, attempt }: { readonly pieces: readonly Piece[]; readonly attempt: number }) {
   const box = useRef<HTMLPreElement>(null);
   const [isAtEnd, stay] = useState(true);

@@ -1,5 +1,4 @@
-// Owns: what an execution follows and gave back: the runs before it, the failure that it makes good, the events that it tells, its result,
-// and why it was put aside.
+// An execution's related data: upstream runs, alert events, result, checkpoint, and redrive or set-aside details.
 
 import type { ComponentChildren } from "preact";
 import { to } from "../app/router.ts";
@@ -32,7 +31,7 @@ export function Followed({ run }: { readonly run: Execution }) {
   );
 }
 
-/** A text is told as it is: commands write one. */
+/** Strings, such as a command's result, are shown without JSON quoting. */
 function Json({ value, label }: { readonly value: unknown; readonly label: string }) {
   return (
     <pre tabIndex={0} aria-label={label} class="payload">
@@ -99,7 +98,7 @@ function News({ news: { events, more } }: { readonly news: NonNullable<Execution
 
 type Rows = readonly (readonly [string, ComponentChildren])[];
 
-/** For the list of what happened. */
+/** Extra rows for the run's "What happened" list. */
 export function decisions({ redrive_of: failed, for_run: first, put_aside: aside }: Execution): Rows {
   return [
     ...(failed === undefined ? [] : [["Redrive of", <LinkTo id={failed} />] as const]),

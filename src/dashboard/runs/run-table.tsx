@@ -1,5 +1,4 @@
-// Owns: executions as a table. Those that came after the table was opened wait behind a button, so that nothing moves under the pointer;
-// figures of those that are shown change in place.
+// A table of executions. Visible rows update in place, and new ones appear on request, so nothing moves under the pointer.
 
 import type { Held } from "../app/stable-list.ts";
 import { isOpen, tookMs } from "../jobs/last-run.ts";
@@ -17,7 +16,7 @@ import { Time } from "../ui/timestamp.tsx";
 
 export const runId = ({ execution_id: id, job_id: job, scheduled_at: due }: Execution): string => id ?? `${job} ${due}`;
 
-/** What waits so that nothing moves under the pointer. */
+/** The button that shows pending updates to a list. */
 export function Fresh({ fresh, gone = 0, show }: { readonly fresh: number; readonly gone?: number; readonly show: () => void }) {
   if (fresh + gone === 0) return null;
   return (
@@ -33,16 +32,15 @@ export function Fresh({ fresh, gone = 0, show }: { readonly fresh: number; reado
 
 type RunsProps = {
   readonly held: Held<Execution>;
-  /** The column by which the caller has sorted the rows. */
+  /** The column that the rows are already sorted by. */
   readonly by: "Ended" | "Due" | "State";
   readonly ofJob?: boolean;
-  /** How many rows to show. */
   readonly most?: number;
   readonly timesOf?: (jobId: string) => readonly TimedRun[] | undefined;
 };
 
 export function Runs({ held: { rows = [], fresh, gone, show }, by, ofJob = false, most = Infinity, timesOf }: RunsProps) {
-  // Older ones fall off the end of a list; only of live ones it matters that they are no longer so.
+  // Old runs drop off the end of the list all the time, so only unfinished runs that disappeared count as stale.
   const stale = rows.filter((run) => isOpen(run) && gone.has(runId(run)));
   const shared = { rows, ofJob, hasEnd: by === "Ended" };
   return (

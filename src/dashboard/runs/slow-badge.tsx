@@ -1,4 +1,4 @@
-// "Slower than usual" beside a run, also while it still runs.
+// The "Slower than usual" badge, for both finished runs and runs in progress.
 
 import type { ComponentChildren } from "preact";
 import { tookMs } from "../jobs/last-run.ts";
@@ -12,7 +12,7 @@ type SlowerProps = { readonly run: Execution; readonly times: readonly TimedRun[
 
 export function Slower({ run, times }: SlowerProps): ComponentChildren {
   const usual = usualOf(times, run.execution_id);
-  // A lost run ends when its node is given up, which says nothing about its speed.
+  // A lost run's end time is when its node was declared dead, so its duration is meaningless.
   if (usual === undefined || run.status === "unknown" || !isSlow(tookMs(run, nowMs.value), usual)) return null;
   return (
     <span class="slower">

@@ -1,13 +1,12 @@
-// How long a job usually takes, and whether a run is slower than that. Pure.
-// A run's duration is always that of its last attempt, from start to end on the node that ran it (`tookMs` in jobs/last-run.ts).
+// Computes a job's typical duration and flags slow runs. A run's duration is that of its last attempt, as measured on its node.
 
 import type { RecentRun } from "../app/types.ts";
 
 export type TimedRun = Pick<RecentRun, "execution_id" | "status" | "took_ms">;
-/** `slowMs`: a run that takes longer is slower than usual. It is infinite while there are too few runs to tell. */
+/** `slowMs` is the threshold for a slow run. It is infinite until there are enough runs. */
 export type Usual = { readonly ms: number; readonly slowMs: number };
 
-/** How many of a job's latest runs count. */
+/** The number of recent runs to sample. */
 export const USUAL_RUNS = 24;
 /** Smaller differences are noise, such as a process that was slow to start. */
 export const SLOWER_BY_MS = 1_000;

@@ -1,11 +1,11 @@
-// Owns: a command as a line that can be copied.
+// A command line with a copy button.
 
 import { useState } from "preact/hooks";
 
 export function Copy({ text, label = "Copy" }: { readonly text: string; readonly label?: string }) {
   const [said, say] = useState<string | undefined>(undefined);
   const copy = (): void => {
-    // Without a secure origin browsers have no clipboard: the text stands there to be selected.
+    // The clipboard API needs a secure origin. Without one, the user can still select the text.
     const done = navigator.clipboard?.writeText(text) ?? Promise.reject(new Error("no clipboard"));
     done.then(
       () => say("Copied"),

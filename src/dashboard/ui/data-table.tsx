@@ -1,4 +1,4 @@
-// A table with a row of column names above its rows.
+// A table with a header row.
 
 import type { ComponentChildren } from "preact";
 
@@ -6,12 +6,12 @@ type DataTableProps = {
   readonly class?: string;
   readonly children: ComponentChildren;
   readonly names: readonly string[];
-  /** The names of the columns that hold numbers, which are aligned to the right. */
+  /** The names of the numeric columns, which are right-aligned. */
   readonly numbers?: readonly string[];
-  /** The column by which the rows are sorted, in one direction or the other. */
+  /** Set one of these to the name of the sorted column. */
   readonly ascending?: string;
   readonly descending?: string;
-  /** Adds a last column for buttons, named for screen readers only. */
+  /** Adds a final column for buttons, with a header for screen readers only. */
   readonly hasActions?: boolean;
 };
 

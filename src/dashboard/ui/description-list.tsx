@@ -1,4 +1,4 @@
-// Owns: what is known of one thing, each with its name.
+// A list of labeled values.
 
 import type { ComponentChildren } from "preact";
 

@@ -1,13 +1,13 @@
-// Owns: a filter that lives in the address.
+// A dropdown filter whose value is stored in the URL.
 
 import { refine } from "../app/router.ts";
 
 type FilterProps = {
   readonly label: string;
-  /** Its name in the address. */
+  /** The query parameter's name. */
   readonly name: string;
   readonly value: string;
-  /** Values, or values with the words that are shown for them. */
+  /** The options: a list of values, or a map from values to labels. */
   readonly words: readonly string[] | Readonly<Record<string, string>>;
   readonly any?: string;
 };

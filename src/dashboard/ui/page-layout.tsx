@@ -1,5 +1,4 @@
-// Owns: what all pages have in common: the headline that answers the page's question, sections, and what stands where nothing is to be
-// shown.
+// Shared page components: the headline, sections, and loading, error and empty states.
 
 import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
@@ -44,9 +43,8 @@ export function Section({
   );
 }
 
-/** Why there is nothing to show, or that it is on its way. */
 export function Waiting({ asked, what }: { readonly asked: Pick<Asked<unknown>, "error" | "body" | "status">; readonly what: string }) {
-  // What somebody may not see is no failure.
+  // A missing permission isn't styled as an error.
   if (asked.status === 403)
     return (
       <Empty>

@@ -1,4 +1,4 @@
-// The order of the rows in tables of runs and nodes. Pure.
+// Sort orders for tables of runs and nodes.
 
 import { isOpen } from "../jobs/last-run.ts";
 import { endedMs } from "../overview/night-totals.ts";
@@ -7,7 +7,7 @@ import type { Execution } from "../app/types.ts";
 const dueMs = ({ scheduled_at: due }: Execution): number => Date.parse(due);
 const endMs = (run: Execution): number => (isOpen(run) ? Number.MAX_SAFE_INTEGER : endedMs(run));
 
-/** Runs that haven't ended come first, the latest due time on top. The node's own order is only roughly this. */
+/** Unfinished runs first, then by end time and due time, newest first. The API's order only approximates this. */
 export function latestFirst(runs: readonly Execution[] | undefined): readonly Execution[] | undefined {
   return runs?.toSorted((a, b) => endMs(b) - endMs(a) || dueMs(b) - dueMs(a));
 }

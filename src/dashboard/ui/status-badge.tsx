@@ -1,4 +1,4 @@
-// Owns: a state as colour, shape and word together.
+// A status badge that combines color, icon and text.
 
 const paths: Readonly<Record<string, string>> = {
   completed: "M2.5 7.5l3 3 6-7",

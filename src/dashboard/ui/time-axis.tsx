@@ -1,5 +1,4 @@
-// Owns: a plane of time: its hours, now on it, and the bars along its line. What stands on it is the business of those who use it.
-// Positions are set by script on elements, or are SVG attributes: the content policy forbids style attributes in markup.
+// Building blocks for timeline charts. Positions are set from script or as SVG attributes, because the CSP forbids inline styles.
 
 import { signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
@@ -13,15 +12,15 @@ import { zone } from "../app/preferences.ts";
 const WIDE = 1000;
 const LINE = 86;
 const DAY_MS = 86_400_000;
-/** The flag at now takes so much of the plane, and the text of an hour so much. */
+/** The widths of the "now" marker and of an hour label, as fractions of the chart. */
 const FLAG = 0.08;
 const HOUR = 0.045;
-/** On a plane narrower than this, they take a larger share. */
+/** On charts narrower than this, labels take up a larger fraction. */
 const ROOMY_PX = 1200;
-/** How far from the left now stands on a narrow screen. */
+/** The initial position of "now" on a narrow screen, as a fraction of its width. */
 const SEEN = 0.36;
 
-/** The width of the plane that is shown, which may be more than that of the screen. */
+/** The chart's rendered width, which may exceed the screen's. */
 const planePx = signal(WIDE);
 
 export function spanName(otherwise: SpanName): SpanName {
@@ -42,7 +41,6 @@ function Spans({ names, chosen }: { readonly names: readonly SpanName[]; readonl
   );
 }
 
-/** Where an instant lies, from 0 to 1; what is outside lies at the edge. */
 export function placeOn({ fromMs, toMs }: Scale, atMs: number): number {
   return Math.min(1, Math.max(0, (atMs - fromMs) / (toMs - fromMs)));
 }
@@ -64,13 +62,13 @@ export function Plane({ label, scale, names, chosen, legend, children }: PlanePr
   const view = useRef<HTMLDivElement>(null);
   const latest = useRef(now);
   latest.current = now;
-  // Where the plane is wider than the screen, now is seen first.
+  // If the chart is wider than the screen, scroll "now" into view.
   useLayoutEffect(() => {
     const { current } = view;
     if (current === null) return undefined;
     let shownPx: number | undefined;
     const showNow = (): void => {
-      // A phone changes its height while you scroll, and that must not move the plane.
+      // Phones fire resize events while scrolling, so ignore those that don't change the width.
       if (current.clientWidth === shownPx) return;
       shownPx = current.clientWidth;
       planePx.value = current.scrollWidth || WIDE;
@@ -110,9 +108,9 @@ export function Plane({ label, scale, names, chosen, legend, children }: PlanePr
 type BarsProps = {
   readonly steps: readonly Step[];
   readonly scale: Scale;
-  /** The same for who cannot see it. */
+  /** A text summary for screen readers. */
   readonly told: string;
-  /** The time before is hatched, since an empty space would mean that nothing went wrong. */
+  /** The area before this time has no data and is hatched, since blank space would suggest that nothing failed. */
   readonly knownMs?: number;
   readonly children?: ComponentChildren;
 };
@@ -154,7 +152,7 @@ export function Bars({ steps, scale, told, knownMs = 0, children }: BarsProps) {
   );
 }
 
-/** The line of time: a tooth for each step, as on a ratchet. */
+/** Draws the axis as a ratchet, with one tooth per step. */
 function teeth(from: number, until: number, wide: number): string {
   const points = [`M${from.toFixed(1)} 96V94`];
   for (let x = Math.ceil(from / wide) * wide; x + wide <= until + 0.01; x += wide)
@@ -165,11 +163,11 @@ function teeth(from: number, until: number, wide: number): string {
 export type Said = { readonly atMs: number; readonly state: string; readonly text: string; readonly address: string };
 
 const LETTER_PX = 8.5;
-/** On the wall, letters grow with the plane: each takes about this much of it. */
+/** On the wall page text scales with the chart, and each character takes about this fraction of its width. */
 const WALL_LETTER = 0.0088;
 const LINES = 3;
 
-/** Names what hangs below the line; the first ones win where room is short. */
+/** Labels the failures below the axis. Earlier items win if space is short. */
 export function Names({ said, scale }: { readonly said: readonly Said[]; readonly scale: Scale }) {
   const now = placeOn(scale, nowMs.value);
   const seen = said.filter(({ atMs }) => atMs >= scale.fromMs && atMs < scale.toMs);
@@ -177,7 +175,7 @@ export function Names({ said, scale }: { readonly said: readonly Said[]; readonl
   const placed = seen.map((each) => {
     const wide = letter * each.text.length + 0.01;
     const step = Math.floor((each.atMs - scale.fromMs) / scale.stepMs);
-    // Texts end before now, so that nothing is written across its line.
+    // Labels must end before the "now" line, so they don't cross it.
     return { ...each, wide, from: Math.max(0, Math.min((step + 0.1) / scale.steps, now - wide)) };
   });
   const lines = inLines(placed, LINES);

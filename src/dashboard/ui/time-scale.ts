@@ -1,9 +1,9 @@
-// Owns: where the steps of a ribbon of time lie: how much time is shown, in which steps, and what falls into each. Pure.
+// Time scales for the timeline charts, and bucketing of runs into their steps.
 
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "../../base/duration.ts";
 import type { Activity, Execution, Forecast } from "../app/types.ts";
 
-/** How much of the ribbon has happened. */
+/** The fraction of the chart that shows the past. */
 const PAST = 0.65;
 
 export const spans = {
@@ -29,7 +29,7 @@ export function scaleOf(name: SpanName, nowMs: number): Scale {
   return { fromMs, toMs: fromMs + ms, stepMs, tickMs, steps: ms / stepMs };
 }
 
-/** `up` and `coming` stand on the line, as high as they say; what went wrong hangs below it. */
+/** `up` (past) and `coming` are bar heights above the axis. `bad` (failed) and `odd` (unknown or missed) are drawn below it. */
 export type Step = { readonly up: number; readonly bad: number; readonly odd: number; readonly coming: number };
 
 function emptySteps({ steps }: Scale): { up: number; bad: number; odd: number; coming: number }[] {
@@ -38,7 +38,6 @@ function emptySteps({ steps }: Scale): { up: number; bad: number; odd: number; c
 
 const indexOf = ({ fromMs, stepMs }: Scale, at: string): number => Math.floor((Date.parse(at) - fromMs) / stepMs);
 
-/** How many started and are coming, one for each step of the scale. */
 export function stepsOf(scale: Scale, activity: Activity | undefined, forecast: Forecast | undefined): readonly Step[] {
   const steps = emptySteps(scale);
   for (const each of activity?.steps ?? []) {
@@ -59,7 +58,7 @@ export function tookOf({ start_time: start, end_time: end }: Pick<Execution, "st
   return start === null ? 0 : Math.max(1, (end === null ? nowMs : Date.parse(end)) - Date.parse(start));
 }
 
-/** How long the runs of one job took, and as long as they usually take, those that are coming. */
+/** Builds bars from one job's run durations. Upcoming runs get the typical duration. */
 export function runSteps(scale: Scale, runs: readonly Execution[], coming: readonly string[], nowMs: number): readonly Step[] {
   const steps = emptySteps(scale);
   for (const run of runs) {
@@ -77,19 +76,18 @@ export function runSteps(scale: Scale, runs: readonly Execution[], coming: reado
   return steps;
 }
 
-/** How long a run usually takes: the middle one of those that were completed. */
 export function usual(runs: readonly Pick<Execution, "status" | "start_time" | "end_time">[]): number | undefined {
   const took = runs.filter(({ status }) => status === "completed").map((run) => tookOf(run, 0));
   return took.sort((a, b) => a - b)[Math.floor(took.length / 2)];
 }
 
-/** The shortest span that reaches so far ahead. */
+/** Returns the shortest span that extends at least `aheadMs` into the future. */
 export function spanFor(aheadMs: number | undefined): SpanName {
   const names = Object.keys(spans) as SpanName[];
   return names.find((name) => aheadMs !== undefined && (1 - PAST) * spans[name].ms >= aheadMs) ?? "6w";
 }
 
-/** Whole ticks within the scale, in the given zone's hours where these are whole. */
+/** Returns the tick times within the scale, aligned to local time by `offsetMs`. */
 export function ticksOf({ fromMs, toMs, tickMs }: Scale, offsetMs = 0): readonly number[] {
   const ticks: number[] = [];
   for (let atMs = Math.ceil((fromMs + offsetMs) / tickMs) * tickMs - offsetMs; atMs < toMs; atMs += tickMs) ticks.push(atMs);
@@ -98,7 +96,7 @@ export function ticksOf({ fromMs, toMs, tickMs }: Scale, offsetMs = 0): readonly
 
 type Placed = { readonly from: number; readonly wide: number };
 
-/** Texts on as few lines as they need, `most` at most: the first ones win. `from` and `wide` are parts of a line. */
+/** Packs labels into up to `most` lines, dropping later ones that don't fit. `from` and `wide` are fractions of the width. */
 export function inLines<T extends Placed>(texts: readonly T[], most: number): readonly (readonly T[])[] {
   const lines: T[][] = [];
   for (const text of texts) {

@@ -1,4 +1,4 @@
-// Owns: every instant on a page: in the chosen zone, with the full instant in its title.
+// Renders a timestamp in the selected time zone, with the full instant as a tooltip.
 
 import { atMoment, moment } from "../format/timestamps.ts";
 import { nowMs } from "../app/live-stats.ts";
@@ -9,7 +9,7 @@ type TimeProps = {
   readonly at: string | null | undefined;
   readonly relative?: boolean;
   readonly seconds?: boolean;
-  /** As in a sentence: "at 10:42". */
+  /** Formats the time for use in a sentence, like "at 10:42". */
   readonly worded?: boolean;
   readonly none?: string;
 };

@@ -1,6 +1,5 @@
-// Owns: whether an execution may begin: what apply checks at each start, and what the planner asks before it proposes one. Limits hold
-// because of apply alone; the planner only saves the log proposals that would have no effect.
-// - Nothing here is true of a state of the first version but slots, tags and the old overlap: there are no settings and no such classes.
+// Decides whether an execution may start. The state machine enforces these limits; the planner checks them only to avoid useless proposals.
+// In state version 1, only slots, tags and the original overlap policies apply.
 
 import { ownMax, type ClassSpec } from "../../definition/spec.ts";
 import type { ShardClass } from "../tables/classes.ts";
@@ -8,20 +7,19 @@ import type { NodeRow } from "../tables/nodes.ts";
 import type { State } from "../state.ts";
 import { nodeTag } from "../../definition/copies.ts";
 
-/** Of jobs: each node knows these, be it to say that they are off there. */
+/** Job types that every node recognizes, if only to report that they are disabled. */
 const usualTypes: readonly string[] = ["noop", "http", "shell", "email"];
 
-/** What an execution waits for: a place in its job, with its key, in its queue, or that the queue or the cluster goes on. */
 export type Obstacle = "job" | "key" | "queue" | "rate" | "queue_paused" | "cluster_paused";
 
-/** As `origin` in executions.ts. */
+/** Must match `origin` in executions.ts. */
 const SCHEDULED = 0;
 
-/** Starts that are proposed and not applied. */
+/** Counts of starts that have been proposed but not yet applied. */
 type Taken = { readonly queue: number; readonly key: number };
 const none: Taken = { queue: 0, key: 0 };
 
-/** What stands in the way of one more attempt of this class, whatever the job. `nowMs`: the time of the entry. */
+/** Checks the limits and pauses that all jobs of a class share. `nowMs` is the log entry's timestamp. */
 export function sharedObstacle(state: State, shared: ShardClass, nowMs: number, taken = none): Obstacle | undefined {
   const { spec, queue, key } = shared;
   if (state.settings.halt !== undefined) return "cluster_paused";
@@ -33,7 +31,7 @@ export function sharedObstacle(state: State, shared: ShardClass, nowMs: number, 
   return queue.opensAtMs(taken.queue, nowMs) > nowMs ? "rate" : undefined;
 }
 
-/** Whether a due time finds its job full: as many executions as it may have have not ended. */
+/** Whether the job already has its maximum number of live executions. */
 export function isFull(state: State, job: number, spec: ClassSpec): boolean {
   return (state.jobs.liveCount[job] as number) + runsOfParent(state, job, spec) >= ownMax(spec);
 }
@@ -46,13 +44,13 @@ export function runningOf(state: State, job: number): number {
   return running;
 }
 
-/** For a copy: the unfinished runs that its job had before it was set to run on every node. */
+/** For a copy, counts the parent's unfinished runs from before it became an every-node job. */
 export function runsOfParent({ version, everyNode, jobs }: State, job: number, spec: ClassSpec): number {
   const parent = spec.everyNode === true && version > 3 ? everyNode.copies.get(job)?.parent : undefined;
   return parent === undefined ? 0 : (jobs.liveCount[parent] as number);
 }
 
-/** Whether as many attempts of its job run as may beside this execution. */
+/** Whether the job's own concurrency limit keeps this execution from starting. */
 export function runsMost(state: State, slot: number, { isStrict, spec }: ShardClass): boolean {
   const job = state.live.job[slot] as number;
   if (spec.everyNode && runsOfParent(state, job, spec) >= ownMax(spec)) return true;
@@ -60,7 +58,7 @@ export function runsMost(state: State, slot: number, { isStrict, spec }: ShardCl
   return spec.overlap === "skip" && (state.jobs.liveCount[job] as number) > 1 && state.version > 1 && isBeside(state, job, slot);
 }
 
-/** Whether another execution runs that the schedule made too: a trigger runs beside them, but they never run beside each other. */
+/** Whether this scheduled run would overlap another scheduled run. Only triggered runs may overlap them. */
 function isBeside(state: State, job: number, slot: number): boolean {
   const { live, jobs } = state;
   if (live.originOf(slot) !== SCHEDULED) return false;
@@ -70,17 +68,16 @@ function isBeside(state: State, job: number, slot: number): boolean {
   return false;
 }
 
-/** Whether a node has a free slot and what the execution needs, and may run the job. `pinned`: what the execution runs (H12). */
+/** Whether a node may run the job and has a free slot and enough resources. `pinned` is the execution's own spec (H12). */
 export function hasRoom(node: NodeRow, spec: ClassSpec, pinned = spec): boolean {
   return node.running < node.slots && placeable(node, spec.placement) && takes(node, pinned) && spares(node, pinned);
 }
 
-/** Whether a node may run jobs of a class, once it has room. */
+/** Whether a node is eligible for a class of jobs, regardless of its load. */
 export function mayRun(node: NodeRow, spec: ClassSpec): boolean {
   return placeable(node, spec.placement) && takes(node, spec);
 }
 
-/** Whether a node runs this type, for this namespace. */
 export function takes({ offer, worker, rules }: Pick<NodeRow, "offer" | "worker" | "rules">, { jobType, namespace }: ClassSpec): boolean {
   const types = offer?.types ?? (rules.tellTypes ? usualTypes : undefined);
   if (types !== undefined && !types.includes(jobType)) return false;
@@ -90,19 +87,19 @@ export function takes({ offer, worker, rules }: Pick<NodeRow, "offer" | "worker"
     : worker.offer.namespaces.includes(namespace);
 }
 
-/** Whether a node carries the tags that a class asks for. */
+/** Whether a node has the required tags and isn't draining. */
 export function placeable(node: NodeRow, placement: { readonly tags: readonly string[]; readonly mode: "any" | "all" }): boolean {
   return node.halt === undefined && carries(node, placement);
 }
 
-/** The same, whether it is draining or not. */
+/** Whether a node has the required tags, even if it is draining. */
 export function carries(node: NodeRow, placement: ClassSpec["placement"]): boolean {
   if (placement.tags.length === 0) return true;
   const has = (tag: string): boolean => node.tags.includes(tag) || (node.rules.nameTags && tag === nodeTag(node.id));
   return placement.mode === "all" ? placement.tags.every(has) : placement.tags.some(has);
 }
 
-/** Whether what is left of a node's offer is enough. A node that has told of none is given no such job. */
+/** Whether a node has enough free CPU and memory. A node that reports no capacity gets no jobs that request resources. */
 export function spares(node: Pick<NodeRow, "offer" | "cpuMilli" | "memoryMib">, { resources }: ClassSpec): boolean {
   const { offer, cpuMilli, memoryMib } = node;
   if (resources === undefined) return true;

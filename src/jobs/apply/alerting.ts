@@ -1,5 +1,4 @@
-// Owns: when an alert is due: the first event is told as soon as nothing new comes for a moment, what comes after it together, some time
-// later; and the events that leaders see, which no execution tells (planner/overdue.ts). Those of executions are outcomes.ts's.
+// Schedules alert messages: the first event is sent after a short quiet period, and later events are batched.
 
 import type { ByteReader } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
@@ -10,7 +9,7 @@ import type { Trouble } from "../tables/settings.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { setAnew } from "../unsure.ts";
 
-/** What the leader found overdue, if it is what comes after its last look (H1). */
+/** Applies the leader's overdue report, but only if it starts where the previous one ended (H1). */
 export function applyNotice(state: State, body: ByteReader): void {
   const job = body.u32();
   const fromMs = body.f64();
@@ -23,7 +22,7 @@ export function applyNotice(state: State, body: ByteReader): void {
   tellAlert(state, job, events, more);
 }
 
-/** Gives events to an alert that asks for them. One that is muted or paused drops them. */
+/** Adds events to a subscribed alert. A muted or paused alert drops them. */
 export function tellAlert(state: State, job: number, events: readonly StoredNewsEvent[], more = 0): void {
   if (!isHeard(state, job)) return countDropped(state, job, events.length + more);
   for (const event of events) state.alerts.add(job, event, state);
@@ -35,7 +34,7 @@ export function countDropped(state: State, job: number, count: number): void {
   if (state.version > 2) state.alerts.drop(job, count);
 }
 
-/** Something is wrong with members, or no longer: texts of before and now, as in tables/settings.ts. */
+/** Alerts on cluster problems that started or cleared. `before` and `now` are the setting's old and new JSON values. */
 export function tellTroubles(state: State, before: string, now: string): void {
   const { alerts, clockMs } = state;
   const [old, present] = [before, now].map((text) => (text === "" ? [] : (JSON.parse(text) as Trouble[]))) as [Trouble[], Trouble[]];
@@ -51,13 +50,13 @@ function isHeard({ alerts, jobs, clockMs }: State, job: number): boolean {
   return clockMs >= (alerts.rows.get(job)?.mutedUntilMs ?? 0) && !jobs.has(job, jobFlags.paused);
 }
 
-/** At the end of an entry: alerts that have something new to tell become due. */
+/** Schedules the alerts that have new events. Called at the end of each log entry. */
 export function scheduleAlerts(state: State): void {
   const { jobs, alerts, clockMs } = state;
   for (const job of alerts.keep()) {
     const alert = alerts.rows.get(job) as AlertRow;
     const dueMs = jobs.dueAtMs[job] as number;
-    // What is due is not put off.
+    // Never postpone an alert that is already due.
     if (alert.sinceMs === 0 || jobs.has(job, jobFlags.paused) || (dueMs !== 0 && dueMs <= clockMs)) continue;
     jobs.dueAtMs[job] = Math.max(dueAt(alert, clockMs), (jobs.lastAtMs[job] as number) + 1);
     setAnew(state, job);

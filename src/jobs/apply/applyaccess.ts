@@ -1,8 +1,8 @@
-// Owns: changes that somebody asked for, as they are applied: by whom, and what is written down of them; and the rows of users and tokens.
-// (A1) What was judged by rights that have changed since has no effect, and is judged again by the leader: after the answer to a revocation
-//      nothing by that principal gets in, whichever node was asked.
-// - A repeated Idempotency-Key comes first: it gets its answer also when the right was lost meanwhile, since the change was made.
-// - Neither a change nor its record is without the other. What had no effect has none.
+// Applies and audits changes on behalf of a principal, and applies changes to secrets, users and tokens.
+// (A1) If a principal's rights changed after a command was authorized, it has no effect and the leader authorizes it again. Once a
+//      revocation is acknowledged, no change by that principal gets through on any node.
+// - A repeated Idempotency-Key gets its original response even after a revocation, because the change was already made.
+// - A change and its audit record are atomic. Commands that have no effect aren't recorded.
 
 import { ByteReader, utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
@@ -15,7 +15,6 @@ import { seenKey } from "../tables/keys.ts";
 import { settingNames } from "../tables/settings.ts";
 import type { PrincipalFields } from "../tables/principals.ts";
 
-/** `apply`: the command inside, by its kind. */
 export function applyAs(
   state: State,
   index: number,
@@ -30,7 +29,7 @@ export function applyAs(
   state.changedBy = actor.principal;
   const reply = apply(kind, new ByteReader(inner), inner.length);
   state.changedBy = undefined;
-  // The answer to a repeated one names the entry that did it.
+  // A replayed reply carries the index of the original entry, so it isn't audited twice.
   if (reply?.kind !== "done" || reply.index !== index) return reply;
   const { principal, via, from, node } = actor;
   const { book, ...what } = event;
@@ -43,10 +42,9 @@ function isRepeated(state: State, inner: Uint8Array): boolean {
   return key !== undefined && seenKey(state, key) !== undefined;
 }
 
-/** What is kept of a secret. */
 export type StoredSecret = { readonly revision: number; readonly atMs: number; readonly by: string; readonly sealed: string };
 
-/** A node may not know yet that the cluster's key was replaced. A ciphertext names its key by what the fingerprint begins with. */
+/** The sender may not know yet that the cluster key was rotated. A ciphertext's key id is a prefix of the key's fingerprint. */
 function isByKeyInForce({ settings }: State, ciphertext: string): boolean {
   const text = settings.get(settingNames.key);
   if (text === "" || ciphertext === "") return true;
@@ -82,7 +80,6 @@ export function applySecret(state: State, body: ByteReader, index: number): Repl
   return done;
 }
 
-/** A user or a token is made, changed or taken away. */
 export function applyPrincipal(state: State, body: ByteReader, index: number): Reply {
   const number = body.u32();
   const from = body.f64();
@@ -109,7 +106,7 @@ export function applyPrincipal(state: State, body: ByteReader, index: number): R
   return done;
 }
 
-/** Gives company users exactly the grants of their groups (H19f). The new index makes the leader judge their changes again (A1). */
+/** Syncs OIDC users' grants with their groups (H19f). The new index makes the leader reauthorize their pending changes (A1). */
 function regrant({ principals }: State, index: number): void {
   const grantsOf = groupGrantsIn(principals.rows.values());
   for (const row of principals.rows.values()) {

@@ -1,5 +1,4 @@
-// Owns: calendars as they are set and taken away, and the due times of the jobs that name one, which the leader computes again after a
-// change (src/planner/refresh.ts): here they are checked and taken.
+// Applies calendar changes, and the due times that the leader recomputes after them.
 
 import type { ByteReader } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
@@ -31,7 +30,7 @@ export function applyCalendar(state: State, body: ByteReader, index: number): Re
   return { kind: "done", status: "changed", jobId: undefined, sequence: undefined, index };
 }
 
-/** Why a job cannot have this schedule: its calendar is not there, or leaves nothing of it. `hasDue`: whether it has a due time. */
+/** Refuses a schedule whose calendar doesn't exist or excludes all of its due times. */
 export function calendarProblem({ calendars, everyNode }: State, scheduleText: string, hasDue: boolean): Reply | undefined {
   if (!scheduleText.includes('"calendar":{')) return undefined;
   const { name } = calendarIn(JSON.parse(splitText(scheduleText).shared) as SharedSchedule) ?? { name: "" };
@@ -40,7 +39,7 @@ export function calendarProblem({ calendars, everyNode }: State, scheduleText: s
   return refusedField("schedule.calendar", `no due time is left: all are on days off of ${name}`);
 }
 
-/** Each row is taken if it still is what the leader saw, and the new due time is no recorded one (H1). 0 stands for none. */
+/** Updates each job that is unchanged since the leader read it, unless the new due time (0 for none) was already recorded (H1). */
 export function applyRefresh(state: State, body: ByteReader): void {
   const name = body.string();
   const [index, from, next] = [body.u48(), body.u32(), body.u32()];
@@ -53,7 +52,7 @@ export function applyRefresh(state: State, body: ByteReader): void {
     if (!jobs.is(job, generation, revision) || !jobs.enabled(job) || jobs.dueAtMs[job] !== seenMs) continue;
     if (dueMs !== 0 && (dueMs <= (jobs.lastAtMs[job] as number) || isUsedUp(state, job))) continue;
     jobs.dueAtMs[job] = dueMs;
-    // Who was not run meanwhile is found again by being armed anew, also where its due time was right.
+    // Re-arm even if the due time is unchanged, so that the planner finds jobs that it held back during the refresh.
     state.armJob(job);
     jobs.rows.touch(job);
     if (isStopped(state, job)) calendars.stop(job);

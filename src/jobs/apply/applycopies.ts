@@ -1,5 +1,4 @@
-// What nodes that come, boot and go do to the copies of jobs that run on every node (H26), and the leader's command that dates, drops and
-// adds copies (src/planner/copies.ts). What a change of the parent does to them is in everynode.ts.
+// Updates the copies of every-node jobs as nodes join, boot and leave (H26), and applies the leader's changes to them.
 
 import type { ByteReader } from "../../base/bytes.ts";
 import type { JobRef } from "../command.ts";
@@ -14,7 +13,7 @@ import { copier, current, notAnInstant } from "./applychanges.ts";
 import { endWaiting, noteWaiting } from "./everynode.ts";
 import { ending, leaveIfDone, recordUnrun } from "./executions.ts";
 
-/** A node has a new session, or may run other jobs than before. `isBack`: until now it could start nothing. */
+/** Called when a node gets a new session or its eligibility changes. `isBack` means that it couldn't start jobs until now. */
 export function nodeChanged(state: State, node: NodeRow, isBack: boolean): void {
   const { everyNode, clockMs } = state;
   if (everyNode.isEmpty) return;
@@ -27,7 +26,7 @@ export function nodeChanged(state: State, node: NodeRow, isBack: boolean): void 
   }
 }
 
-/** A setting was changed from the text `before`. Members tell their boot id in their offer. */
+/** Called after a setting changes, with its old value in `before`. Members report their boot id in the offer setting. */
 export function settingChanged(state: State, name: string, before: string): void {
   const node = state.everyNode.isEmpty ? undefined : state.nodes.find(name.slice(name.indexOf("/") + 1));
   if (node === undefined) return;
@@ -37,14 +36,14 @@ export function settingChanged(state: State, name: string, before: string): void
   noteBoot(state, node, before === "" ? undefined : (JSON.parse(before) as NodeOffer));
 }
 
-/** A node has told its offer. If the boot id in it is new, the node's at-boot jobs are due. */
+/** Makes a node's at-boot jobs due if its offer has a new boot id. */
 export function noteBoot(state: State, node: NodeRow, before: NodeOffer | undefined): void {
   const { everyNode, jobs, clockMs } = state;
   if (everyNode.isEmpty || !hasBooted(state, node, before)) return;
   for (const parent of everyNode.sortedParents()) {
     const copy = everyNode.parents.get(parent)?.isAtBoot === true ? everyNode.copyOn(parent, node.id) : 0;
     if (copy === 0 || !jobs.enabled(copy) || jobs.dueAtMs[copy] !== 0 || !selects(state.classOf(parent).spec, node)) continue;
-    // A member tells of its boot a moment after it has its session. A job that was made in between found it up already.
+    // A member reports its boot shortly after it gets a session. Skip jobs created in between, as the node was already up.
     if (everyNode.copies.get(copy)?.backAtMs === 0) continue;
     makeDue(state, copy, Math.max(clockMs, (jobs.lastAtMs[copy] as number) + 1));
   }
@@ -53,9 +52,9 @@ export function noteBoot(state: State, node: NodeRow, before: NodeOffer | undefi
 function hasBooted({ nodes }: State, node: NodeRow, before: NodeOffer | undefined): boolean {
   const bootId = node.offer?.bootId;
   if (bootId === undefined) return false;
-  // An older Pawl told no boot id, and its upgrade is no boot.
+  // Older versions report no boot id, and an upgrade must not count as a boot.
   if (before !== undefined) return before.bootId !== undefined && before.bootId !== bootId;
-  // A worker without a name of its own gets another one at each start.
+  // An unnamed worker gets a new name at each start, so match it by boot id and tags.
   const isSame = (other: NodeRow): boolean => other.worker?.offer.bootId === bootId && other.tags.join() === node.tags.join();
   return node.worker === undefined || !nodes.rows.some((other) => other !== node && isSame(other));
 }
@@ -67,7 +66,7 @@ function makeDue(state: State, copy: number, dueMs: number): void {
   state.jobs.rows.touch(copy);
 }
 
-/** Each part counts only if its rows still are what the leader saw (H1). */
+/** Applies each item only if its job is unchanged since the leader read it (H1). */
 export function applyCopies(state: State, body: ByteReader): void {
   const { dated, dropped, added, waiting = [], ended = [] } = JSON.parse(body.string()) as CopiesOrder;
   const { everyNode, jobs, nodes } = state;
@@ -103,7 +102,7 @@ function date(state: State, copy: number, dueMs: number): void {
   const { everyNode, jobs } = state;
   if (notAnInstant(dueMs) !== undefined || (dueMs !== 0 && dueMs <= (jobs.lastAtMs[copy] as number))) return;
   everyNode.changeCopy(copy, { undatedSinceMs: 0 });
-  // If its interval counts from the end, a run that has ended meanwhile has set a later time, and a live one will.
+  // If the interval counts from the end of a run, keep any later time that a finished run has set. A live run will set its own.
   makeDue(state, copy, isUsedUp(state, copy) ? 0 : Math.max(dueMs, jobs.dueAtMs[copy] as number));
   holdInterval(state, copy);
   leaveIfDone(state, copy);

@@ -1,6 +1,4 @@
-// Owns: what somebody decides about failures, as it is applied: a dead letter is run once more, or put aside; and an alert that tells of
-// them is muted.
-// - What was decided is no dead letter any more: of two who decide at the same time the second one is refused.
+// Applies redrives, dismissals and alert mutes. Handling a dead letter removes it, so the second of two concurrent requests is refused.
 
 import type { ByteReader } from "../../base/bytes.ts";
 import { decodeAbout, encodeAbout, type About } from "../about.ts";
@@ -23,7 +21,6 @@ import { splitCopyId } from "../../definition/copies.ts";
 import { decodeDefinition, specOf, type Ended } from "../definition.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 
-/** The dead letter that somebody decides about, or why there is none. */
 function decided(state: State, jobId: string, sequence: number): DeadLetterRow | Reply {
   const letter = findDeadLetter(state, jobId);
   if (letter === undefined) {
@@ -43,7 +40,7 @@ export function applyRedrive(state: State, body: ByteReader, index: number): Rep
   return redrive(state, jobId, body.u48(), index);
 }
 
-/** `asked`: only that execution; 0 for any. */
+/** `asked` is the sequence number of the execution to redrive, or 0 for whichever failed last. */
 export function redrive(state: State, jobId: string, asked: number, index: number): Reply {
   const letter = decided(state, jobId, asked);
   if ("kind" in letter) return letter;
@@ -56,7 +53,7 @@ export function redrive(state: State, jobId: string, asked: number, index: numbe
     return refused("conflict", `${jobId} has nothing to redrive: the events are already in a newer message, or were dropped by a pause`);
   }
   const ended = found === 0 ? findEnded(state, jobId) : undefined;
-  // Version 2 kept the dead letter of a schedule that had run out when it forgot the job.
+  // State version 2 could purge a job whose schedule had ended but leave its dead letter behind.
   if (found === 0 && ended === undefined) return refused("not_found", "no such job");
   const problem = everyNodeProblem(state, jobId, ended) ?? (ended && reviveProblem(state, ended));
   if (problem !== undefined) return problem;
@@ -74,7 +71,7 @@ export function redrive(state: State, jobId: string, asked: number, index: numbe
   return { kind: "done", status: "redriven", jobId, sequence, index };
 }
 
-/** Version 3 left dead letters to parents, and to the copies of jobs that were deleted or no longer run on every node. */
+/** Refuses stray dead letters from state version 3: those of parents, and of copies whose parent was deleted or converted. */
 function everyNodeProblem(state: State, jobId: string, ended: Ended | undefined): Reply | undefined {
   if (state.version < 4) return undefined;
   const aside = "set the dead letter aside instead";
@@ -98,7 +95,7 @@ export function applyAside(state: State, body: ByteReader, index: number): Reply
   state.cold.put(keyOf(letter), encodeAbout(about));
   const job = findJob(state, jobId);
   settle(state, job, jobId);
-  // Those who waited for it wait for nothing now.
+  // Dependent jobs no longer need to wait for a redrive.
   if (job !== 0 && state.jobs.has(job, jobFlags.held)) tellFollowers(state, job, noEnd);
   else if (job !== 0) leaveIfDone(state, job);
   return { kind: "done", status: "put_aside", jobId, sequence: undefined, index };

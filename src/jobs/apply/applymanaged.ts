@@ -1,5 +1,4 @@
-// What the commands of `pawl apply` do to the state (H25). A beginning takes a set over from the apply before it.
-// A step wraps one ordinary command and changes the item's row with it, so neither exists without the other.
+// Applies `pawl apply` commands (H25). A begin takes over a set, and a step atomically runs one command and updates its item's row.
 
 import { ByteReader, utf8Text } from "../../base/bytes.ts";
 import { digest } from "../../base/checksum.ts";
@@ -146,7 +145,7 @@ function writeRow(state: State, step: ApplyStep, { row, job, text: present }: It
 
 const byHand: ReadonlySet<string> = new Set(["updated", "cancelled", "paused", "resumed"]);
 
-/** The reply to a change by hand says under which name the job is managed. */
+/** If a manual change affects a managed job, adds the name of the job's set to the reply. */
 export function withManager(state: State, reply: Reply | undefined): Reply | undefined {
   if (reply?.kind !== "done" || reply.jobId === undefined || !byHand.has(reply.status)) return reply;
   const row = findItem(state, { kind: "job", id: reply.jobId });

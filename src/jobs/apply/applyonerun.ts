@@ -1,4 +1,4 @@
-// Applies the commands for one run that differs: a trigger with inputs, and a skip or its undoing.
+// Applies the commands that affect a single run: trigger with inputs, skip, and undo skip.
 
 import type { ByteReader } from "../../base/bytes.ts";
 import { inputsOfRun, type InputValues } from "../../definition/inputs.ts";
@@ -13,7 +13,7 @@ import { isAhead } from "../tables/skips.ts";
 import { current, trigger } from "./applychanges.ts";
 import { CopyTimes, passSkipOn } from "./copyskips.ts";
 
-/** The names are checked here, against the very definition that the run is pinned to (H12). */
+/** Input names are validated here, against the exact definition that the run is pinned to (H12). */
 export function applyTriggerWith(state: State, body: ByteReader, index: number): Reply {
   const ref = takeRef(body);
   const given = JSON.parse(body.string()) as InputValues;
@@ -35,7 +35,6 @@ export function applySkip(state: State, body: ByteReader, index: number): Reply 
   return problem ?? { kind: "done", status: "changed", jobId: definitionOf(state, ref.job).jobId, sequence: undefined, index };
 }
 
-/** Returns why it can't be done. */
 function changeSkips(state: State, job: number, order: SkipOrder): Reply | undefined {
   if ("refusal" in order) return order.field === undefined ? refused("conflict", order.refusal) : refusedField(order.field, order.refusal);
   const { skips, everyNode, clockMs } = state;

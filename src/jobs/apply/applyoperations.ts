@@ -1,11 +1,9 @@
-// Owns: long work on many jobs, as it is applied: it begins, its steps change the jobs that they name, it ends. Which jobs these are is
-// worked out by the leader, who proposes one step after the other; how far it is, is a row (tables/operations.ts), so that any leader
-// goes on.
-// - A step has an effect only at the place that it was made for. So no job is changed twice, whoever proposes what again.
-// (W2) A step ends before the first job that is no longer what the leader saw: the next one goes on there. So each job that was selected is
-//      changed, or counted among those that were refused, or gone.
-// - A step that was judged by rights that have changed since has no effect (applyaccess.ts, A1).
-// (W4) Pausing and resuming sets what the row has, and writes no definition.
+// Applies bulk operations. The leader selects the jobs and proposes one step at a time. Progress is stored, so any leader can resume.
+// - A step applies only at the cursor it was planned for, so a repeated proposal never changes a job twice.
+// - A step has no effect if the requester's rights have changed since it was authorized (applyaccess.ts, A1).
+// (W2) A step stops at the first job that changed since the leader read it, and the next step resumes there. So every selected job is
+//      changed, counted as refused, or gone.
+// (W4) Pause and resume update only the job's row, not its definition.
 
 import type { ByteReader } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
@@ -35,7 +33,7 @@ export function applyBegin(state: State, body: ByteReader, index: number): Reply
   const problem = fields.backfill && backfillProblem(state, fields.backfill);
   if (problem) return problem;
   const number = operations.next(index);
-  // How many due times there are is known by now.
+  // The due times are already counted, so a dry run or an empty backfill finishes immediately.
   const isOver = fields.backfill !== undefined && (fields.isDry === true || times.length === 0);
   const done = isOver ? (fields.backfill?.count ?? 0) : 0;
   operations.put({ ...fields, number, index, beganAtMs: clockMs, done, refused: 0, refusals: [], endedAtMs: isOver ? clockMs : 0 });
@@ -43,7 +41,7 @@ export function applyBegin(state: State, body: ByteReader, index: number): Reply
   return { kind: "done", status: "begun", jobId: String(number), sequence: undefined, index };
 }
 
-/** Of two that go on together each would run the same due times. */
+/** Allows one backfill per job at a time, because two would run the same due times. */
 function backfillProblem(state: State, { jobId, job, generation }: BackfillOf): Reply | undefined {
   if (!isThere(state, job, generation)) return refused("not_found", "no such job");
   for (const { backfill, endedAtMs, number } of state.operations.rows.values()) {
@@ -90,7 +88,6 @@ export function applyStep(state: State, body: ByteReader, index: number): void {
   step.close(next, isLast);
 }
 
-/** What one step does, and what came of it. */
 class Step {
   private readonly state: State;
   private readonly operation: OperationRow;
@@ -98,7 +95,7 @@ class Step {
   private readonly refusals: RefusedChange[] = [];
   private done = 0;
   private refused = 0;
-  /** Where it ended before its end (W2). */
+  /** The cursor position, if the step stopped early (W2). */
   private stoppedAt: string | undefined;
   private reason: string | undefined;
 
@@ -161,7 +158,7 @@ class Step {
     return true;
   }
 
-  /** Undefined when it is done, which needs no words for each of millions. */
+  /** A successful pause or resume returns undefined, to avoid building a reply for each of millions of jobs. */
   private changeJob(ref: JobRef, dueMs: number): Reply | undefined {
     const {
       state,
@@ -183,7 +180,7 @@ class Step {
     return undefined;
   }
 
-  /** Returns false where the step is to end (W2): a job with thousands behind it goes with them in several steps. */
+  /** Tallies a reply, and returns false if the step must stop (W2). Cancelling thousands of dependents takes several steps. */
   private note(reply: Reply, job: number): boolean {
     if (reply.kind === "stale" || (reply.kind === "done" && reply.status === "cancelling")) return false;
     if (reply.kind === "done") this.done++;
@@ -219,11 +216,11 @@ class Step {
     }
   }
 
-  /** The next due times become executions, as many as may live at once. */
+  /** Creates executions for the next due times, up to the backfill's concurrency limit. */
   fill({ job, generation, most, count }: BackfillOf, asked: number): void {
     const { state, operation } = this;
     let at = Number(operation.at);
-    // Older leaders began backfills of job 0, which stands for none.
+    // Older leaders could start a backfill for job 0, which means no job.
     if (job === 0 || !isThere(state, job, generation)) this.reason = "its job was deleted";
     else if (state.version > 3 && state.everyNode.isParent(job)) this.reason = "its job now runs on every node";
     const stored = state.cold.get(coldKeys.backfill(operation.number));
@@ -238,7 +235,6 @@ class Step {
   }
 }
 
-/** How many executions of a job live that a backfill made. */
 export function backfilling({ jobs, live }: State, job: number): number {
   let count = 0;
   for (let slot = jobs.liveHead[job] as number; slot !== 0; slot = live.nextOfJob[slot] as number) {

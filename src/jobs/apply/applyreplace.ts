@@ -50,7 +50,6 @@ export function runsMade(state: State, job: number): number {
   return Math.max(runCountOf(state, job)?.made ?? 0, runsOfCopies(state, job));
 }
 
-/** Undefined unless the job runs on every node. */
 function countsByNode(state: State, job: number): NodeCounts | undefined {
   const { everyNode } = state;
   const row = everyNode.parents.get(job);
@@ -62,7 +61,7 @@ function countsByNode(state: State, job: number): NodeCounts | undefined {
   return { runCounts, earlierRuns: row.earlierRuns };
 }
 
-/** `old`: 0 if the table has no such job. */
+/** `old` is 0 if the job isn't in the table. */
 function problemOf(state: State, old: number, added: JobToAdd): Reply | undefined {
   return old !== 0 && state.jobs.has(old, jobFlags.followed) ? hasDependants(state, old) : additionProblem(state, added, old);
 }

@@ -1,4 +1,4 @@
-// Owns: what operators set for all nodes, as it is applied (tables/settings.ts).
+// Applies changes to cluster-wide settings.
 
 import type { ByteReader } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
@@ -10,7 +10,6 @@ import type { State } from "../state.ts";
 import { tellTroubles } from "./alerting.ts";
 import { settingChanged } from "./applycopies.ts";
 
-/** Whether due times pass while this is set. */
 function isHalt(name: string): boolean {
   return name === settingNames.halt || name.startsWith(settingNames.queueHalt(""));
 }
@@ -35,7 +34,7 @@ export function applyPut(state: State, body: ByteReader, index: number): Reply {
   return { kind: "done", status: "changed", jobId: undefined, sequence: undefined, index };
 }
 
-/** Throws on a node that lacks the room, which then stops (capacity.ts, G2). */
+/** Throws if this node's capacity is too small, which stops the node (capacity.ts, G2). */
 export function applyGrow(state: State, body: ByteReader, index: number): Reply {
   const jobs = body.u32();
   if (jobs < state.jobsMax) return refused("conflict", `the cluster already holds up to ${state.jobsMax} jobs, and can't shrink`);
@@ -44,7 +43,7 @@ export function applyGrow(state: State, body: ByteReader, index: number): Reply 
   return { kind: "done", status: "changed", jobId: undefined, sequence: undefined, index };
 }
 
-/** Jobs of these types are taken from now on, also while nobody who runs them is there. */
+/** Remembers job types, so that such jobs are accepted even while no node that runs them is connected. */
 export function noteTypes({ settings }: State, types: readonly string[]): void {
   const known = knownTypes(settings);
   const added = types.filter((type) => !known.includes(type)).slice(0, Math.max(0, limits.jobTypesMax - known.length));

@@ -1,5 +1,5 @@
-// Owns: which job a chain begins with, and which of its runs a run in the chain is for (spans.ts). From state version 3 on.
-// A run that no other job caused is for itself, and stores nothing. Any other has its span in its `about` row.
+// Tracks each chain's root job, and which root runs a downstream run covers (spans.ts). Since state version 3. A run with no upstream
+// covers only itself and stores nothing. Other runs store their span in their `about` row.
 
 import { decodeAbout, encodeAbout, type About } from "../about.ts";
 import { unnumbered, type DueSpan } from "../spans.ts";
@@ -10,13 +10,13 @@ import { definitionOf } from "../tables/definitionrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import type { Chain, Edge } from "../tables/linkrows.ts";
 
-/** The chain of a job that runs after others. One that an older version stored gets it now, and so do those before it. */
+/** Returns a dependent job's chain. For jobs stored by older versions, computes it on first use, upstream jobs first. */
 export function chainOf(state: State, job: number): Chain | undefined {
   const { links } = state;
   const follower = links.followerOf(job);
   if (follower === undefined || follower.chain !== undefined || state.version < 3) return follower?.chain;
   const lacksChain = (each: number): boolean => links.followerOf(each) !== undefined && links.followerOf(each)?.chain === undefined;
-  // Chains can be deeper than the stack.
+  // Iterative, because a long chain could overflow the call stack.
   for (const path = [job]; path.length > 0;) {
     const each = path.at(-1) as number;
     const before = links.edgesOf(each).find(({ upstream }) => lacksChain(upstream));
@@ -26,10 +26,10 @@ export function chainOf(state: State, job: number): Chain | undefined {
   return follower.chain;
 }
 
-/** No run of a first job can both succeed and fail. */
+/** A run of the root job can't both succeed and fail. */
 const CONTRADICTION = (1 << countingEnds.indexOf("success")) | (1 << countingEnds.indexOf("failure"));
 
-/** A job that has ended leads to no first job: its end fits any run. */
+/** An upstream job that has ended has no root job, because its outcome matches any run. */
 export function newChain(state: State, edges: readonly Edge[]): Chain {
   const firsts = new Set(edges.map(({ upstream }) => (upstream === 0 ? "" : firstOf(state, upstream))));
   const asks = edges.reduce((bits, { upstream, on }) => bits | (chainOf(state, upstream)?.asks || 1 << on), 0);
@@ -44,7 +44,6 @@ function firstOf(state: State, job: number): string {
   return `${uid} ${jobId}`;
 }
 
-/** What a run of this job is for, or was. */
 export function spanOf(state: State, job: number, sequence: number): DueSpan {
   const { links, jobs, live, cold } = state;
   if (state.version < 3) return unnumbered;
@@ -54,7 +53,6 @@ export function spanOf(state: State, job: number, sequence: number): DueSpan {
   return known ?? (chainOf(state, job)?.first ? unnumbered : { from: sequence, to: sequence });
 }
 
-/** Stores what is known about a new execution besides its row. */
 export function addAbout(state: State, slot: number, about: About): void {
   const sequence = state.live.sequence[slot] as number;
   state.cold.add(coldKeys.about(sequence), encodeAbout(about));

@@ -1,7 +1,7 @@
-// Owns: how far the attempts of an execution have got, in their own words: what the next attempt begins with, wherever it runs.
-// - Only the newest attempt saves: who was replaced cannot take back what came after it.
-// - It lives as long as its execution, through all attempts. A redrive is another execution, and begins without.
-// - A save whose outcome was unknown may arrive after later ones, and then changes nothing.
+// Checkpoints: progress that an attempt saves so that the next attempt can resume from it on any node.
+// - Only the newest attempt can save, so a replaced attempt can't overwrite later progress.
+// - A checkpoint lasts as long as its execution. A redrive is a new execution and starts without one.
+// - A delayed save that arrives after a newer one is ignored.
 
 import { utf8Bytes, utf8Text, type ByteReader } from "../../base/bytes.ts";
 import type { Checkpoint } from "../about.ts";

@@ -1,5 +1,5 @@
-// What a job keeps when `every_node` is set or unset, and when that has to wait (H26). Its last due time, run count and runs in progress
-// belong to rows, and the rows that run it change. All of this applies from state version 4 on.
+// Carries over a job's last due time, run count and runs in progress when `every_node` is set or unset, or refuses the change until it is
+// safe (H26). These are tracked per row, and the conversion changes which rows run the job. Since state version 4.
 
 import { copyId } from "../../definition/copies.ts";
 import { ownMax, type ClassSpec } from "../../definition/spec.ts";
@@ -12,7 +12,7 @@ import { carryRuns, runCountOf } from "../tables/runcounts.ts";
 import { runningOf } from "./admission.ts";
 import { CopyTimes } from "./copyskips.ts";
 
-/** `text`: the class that the job is to have. */
+/** `text` is the job's new class. */
 export function conversionProblem(state: State, job: number, text: string): Reply | undefined {
   const isParent = state.everyNode.isParent(job);
   if (state.version < 4 || state.everyNode.isPassingOn || isParent === runsOnEveryNode(text)) return undefined;
@@ -29,14 +29,14 @@ function backfillProblem({ operations, jobs }: State, rows: readonly number[]): 
   return refused("conflict", `every_node can't change while operation ${Math.min(...running)} backfills the job; wait, or cancel it`);
 }
 
-/** A deleted copy's attempt runs on, and the job's overlap policy wouldn't see it. */
+/** A deleted copy's attempt keeps running, and the job's overlap policy wouldn't see it. */
 function runningProblem(state: State, parent: number, spec: ClassSpec): Reply | undefined {
   const running = state.everyNode.copiesOf(parent).reduce((sum, copy) => sum + runningOf(state, copy), 0);
   if (running < ownMax(spec)) return undefined;
   return refused("conflict", "every_node can't be unset while its copies run; pause the job, and try again when they have finished");
 }
 
-/** The latest due time that any node has had, as the parent's own time: jitter moves each copy's. 0 if there is none. */
+/** The most recent due time of any copy, converted from the copy's jitter to the parent's. Returns 0 if there is none. */
 export function lastDueOfCopies(state: State, parent: number): number {
   const row = state.version < 4 ? undefined : state.everyNode.parents.get(parent);
   if (row === undefined) return 0;
@@ -47,7 +47,7 @@ export function lastDueOfCopies(state: State, parent: number): number {
   return Math.max(0, ...ofEnded, ...live.map((copy) => (state.jobs.lastAtMs[copy] as number) - times.shiftOf(copy)));
 }
 
-/** The most runs that any node has had. */
+/** The highest run count on any node. */
 export function runsOfCopies(state: State, parent: number): number {
   const row = state.version < 4 ? undefined : state.everyNode.parents.get(parent);
   if (row === undefined) return 0;
@@ -55,7 +55,7 @@ export function runsOfCopies(state: State, parent: number): number {
   return Math.max(row.earlierRuns ?? 0, ...ofLive, ...(row.runCounts ?? []).map(([, count]) => count));
 }
 
-/** A parent becomes a plain job. Called before its copies are dropped. */
+/** Called when a parent becomes an ordinary job, before its copies are dropped. */
 export function takeOverFromCopies(state: State, parent: number): void {
   const { jobs, clockMs } = state;
   jobs.lastAtMs[parent] = Math.max(jobs.lastAtMs[parent] as number, Math.min(clockMs, lastDueOfCopies(state, parent)));

@@ -1,15 +1,11 @@
-// Owns: what the ends of a job mean for those that run after it: which of them count, and when one has all that it waits for. Whom an entry
-// tells of an end, and how those leave that can never run, is executions.ts's, what is remembered of it tables/links.ts's.
-//
-//   newest end of the one before     success    failure    completion
-//   completed                        counts     clears     counts
-//   failed or unknown                clears     counts     counts
-//   cancelled                        clears     clears     counts
-//   missed, skipped                  as before  as before  as before
-//
-// Nothing clears the ends of a join: an end for that run just never comes (spans.ts).
-// (F1) Who has all that it waits for is released: from then on only newer ends that count change what it will name.
-// (F2) One that has run for the last time, and does not count, is waited for as long as it may be redriven. Then nobody waits any more.
+// Decides which upstream outcomes satisfy a dependency, and when a dependent job is ready. The newest outcome decides:
+// - completed satisfies `success` and `completion`, and resets `failure`;
+// - failed or unknown satisfies `failure` and `completion`, and resets `success`;
+// - cancelled satisfies `completion`, and resets the other two;
+// - missed or skipped changes nothing.
+// A join is never reset: it just gets no outcome for that run (spans.ts).
+// (F1) A job is released once all its dependencies are met. After that, only newer matching outcomes replace its upstream runs.
+// (F2) If an upstream job's final run doesn't match, its dependents wait only as long as it can be redriven.
 
 import { limits } from "../../limits.ts";
 import { KEPT, type EndRef } from "../about.ts";
@@ -28,14 +24,14 @@ const COMPLETED = endings.indexOf("completed");
 const FAILED = endings.indexOf("failed");
 const CANCELLED = endings.indexOf("cancelled");
 
-/** Whether an end releases those that run after it so; undefined where there was no execution. */
+/** Whether an outcome satisfies the condition `on`. Returns undefined if the run was missed or skipped. */
 function counts(on: number, ending: number): boolean | undefined {
   if (ending % KEPT === COMPLETED) return on !== 1;
   if (isFailure(ending)) return on !== 0;
   return ending === CANCELLED ? on === 2 : undefined;
 }
 
-/** Whether nothing makes the job run any more, unless somebody does: what it still runs aside. */
+/** Whether the job will never start another run on its own. Ignores runs in progress. */
 export function isOver(state: State, job: number): boolean {
   const { jobs, links } = state;
   if (jobs.dueAtMs[job] !== 0 || jobs.has(job, jobFlags.paused) || isStopped(state, job)) return false;
@@ -44,7 +40,7 @@ export function isOver(state: State, job: number): boolean {
   return !jobs.has(job, jobFlags.follows) || links.isOver(job);
 }
 
-/** What an end says to one that runs after the job, the newest or one before it; ordinal 0: nothing but that there will be no other. */
+/** Delivers an upstream outcome to a dependent job. Ordinal 0 only signals that no more outcomes will follow. */
 export function hear(state: State, follower: number, job: number, end: End, isNewest: boolean): void {
   const { jobs, links } = state;
   const row = links.followerOf(follower);
@@ -61,13 +57,13 @@ export function hear(state: State, follower: number, job: number, end: End, isNe
   if (!wasReleased && isReady(row)) release(state, follower);
 }
 
-/** (F1) */
+/** Keeps the newest matching outcome. A mismatch resets the dependency, unless the job is already released (F1). */
 function newestOf(ends: readonly End[], end: End, isGood: boolean | undefined, isReleased: boolean): readonly End[] {
   if (isGood) return [ends[0] === undefined ? end : merged(ends[0], end)];
   return isGood === undefined || isReleased ? ends : noEnds;
 }
 
-/** An end without a number gives way to one that has a number, unless the join is due because of it (F1). */
+/** A numbered outcome replaces an unnumbered one, unless the unnumbered one has already released the join (F1). */
 function endsOfJoin({ links }: State, ends: readonly End[], end: End, isReleased: boolean): readonly End[] {
   const numbered = ends.filter(({ to }) => to !== 0);
   if (end.to === 0) return numbered.length === 0 ? [end] : ends;
@@ -75,14 +71,14 @@ function endsOfJoin({ links }: State, ends: readonly End[], end: End, isReleased
   return [...ends.filter(({ to }) => to === 0 && isReleased), ...withEnd(numbered, end, hasRoom)];
 }
 
-/** (F2) An unused end of an earlier run is no reason to give up on the last one. */
+/** Whether to wait for a redrive of the final run (F2), even if an earlier run's outcome is still unused. */
 function awaitsRedrive({ jobs, version }: State, { upstream, on, ends }: Edge): boolean {
   return jobs.has(upstream, jobFlags.dead) && (ends.length === 0 || (version > 2 && counts(on, FAILED) === false));
 }
 
 /**
- * What a run is for that somebody asks for. `repeated`: the run that is redriven, or the job's newest one. A first job begins a new
- * count, unless it is over: those after it that only needed it to end will not run again.
+ * The span of a triggered or redriven run. `repeated` is the redriven run, or else the job's newest. A root job starts a new span unless
+ * its schedule is over, because dependents that only needed it to finish won't run again.
  */
 export function spansByHand(state: State, job: number, repeated: number, isRedrive: boolean): readonly [DueSpan] | undefined {
   const chain = chainOf(state, job);
@@ -91,13 +87,12 @@ export function spansByHand(state: State, job: number, repeated: number, isRedri
   return state.version > 2 && repeated !== 0 && isOver(state, job) ? [spanOf(state, job, repeated)] : undefined;
 }
 
-/** What a new job finds of one before it that is over: `isRedrivable` as in F2. */
+/** Builds a new job's edge to an upstream job that has already finished. For `isRedrivable`, see F2. */
 export function edgeAfter(upstream: number, on: number, [ordinal, ending]: EndRef, isRedrivable: boolean): Edge {
   if (ordinal !== 0 && counts(on, ending)) return { upstream: 0, on, ends: [{ ordinal, ending, ...unnumbered }] };
   return { upstream: isRedrivable ? upstream : 0, on, ends: noEnds };
 }
 
-/** A job that has all that it waits for is due now. */
 export function release(state: State, job: number): void {
   const { jobs } = state;
   if (jobs.has(job, jobFlags.paused) || jobs.dueAtMs[job] !== 0) return;

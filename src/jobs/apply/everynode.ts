@@ -1,6 +1,6 @@
-// Passes what happens to a job that runs on every node (the parent) on to its copies, in the same entry (H26). The parent itself is never
-// due. Copies go through the commands that callers' jobs go through, so they get whatever those do.
-// Apply evaluates no schedule: a new or rescheduled copy is undated until the leader has computed its due time (applycopies.ts).
+// Propagates changes from an every-node job (the parent) to its copies within the same log entry (H26), using the ordinary job commands.
+// The parent itself is never due. The state machine never evaluates schedules, so a new or rescheduled copy has no due time until the
+// leader computes one (applycopies.ts).
 
 import { ByteReader } from "../../base/bytes.ts";
 import { assert } from "../../base/errors.ts";
@@ -24,13 +24,13 @@ import { takeOverFromCopies } from "./conversion.ts";
 import { CopyTimes, inheritSkips, passSkipOn } from "./copyskips.ts";
 import { leaveIfDone } from "./executions.ts";
 
-/** A command's kind and length. */
+/** The size of a command's kind and length fields. */
 const HEAD_BYTES = 5;
 const nobody: JobRef = { job: 0, generation: 0, revision: 0 };
 
 type Applier = (state: State, body: ByteReader, index: number) => Reply;
 
-/** Of applychanges.ts, which calls back into this file. */
+/** Injected by applychanges.ts, which itself calls into this file. */
 export type OwnCommands = Readonly<Record<"applyCreate" | "applyUpdate" | "applyPause" | "applyResume" | "applyCancel", Applier>> & {
   cancel(state: State, ref: JobRef, bits: number, asked: string, index: number): Reply;
   current(state: State, ref: JobRef): Reply | undefined;
@@ -46,7 +46,7 @@ export class Copier {
     this.own = own;
   }
 
-  /** Whether a change has to wait: a copy may have passed a due time that has no record yet (H1f). */
+  /** Whether a change must wait because a copy may have a past due time that isn't recorded yet (H1f). */
   awaitsCopies(state: State, job: number, after?: SpecAfter): boolean {
     const { everyNode } = state;
     if (everyNode.isEmpty || everyNode.isPassingOn) return false;
@@ -55,7 +55,7 @@ export class Copier {
     return everyNode.copiesOf(job).some((copy) => isBehind(copy) && !waitsThrough(state, copy, after));
   }
 
-  /** A job was created or updated. It may be a parent now, or have been one. `carried`: from the parent that it replaces. */
+  /** Creates, updates or drops copies after a job is created or updated. `carried` has the counts of a replaced parent. */
   spread(state: State, job: number, carried?: NodeCounts): void {
     const { everyNode } = state;
     if (everyNode.isPassingOn) return;
@@ -72,7 +72,7 @@ export class Copier {
     const { ended, waiting }: Pick<ParentRow, "ended" | "waiting"> = isRescheduled ? { ended: [] } : before;
     everyNode.putParent(job, { schedule: text, isAtBoot: schedule.kind === "boot", ended, waiting, runCounts, earlierRuns });
     if (state.version > 3 && state.jobs.has(job, jobFlags.dead)) {
-      // Nothing would ever clear it, because a parent has no runs.
+      // Nothing else would clear this dead letter, because a parent has no runs.
       dropDeadLetter(state, definitionOf(state, job).jobId);
       state.jobs.mark(job, jobFlags.dead, false);
     }
@@ -84,7 +84,7 @@ export class Copier {
     if (skipOfNext !== undefined) passSkipOn(state, job, NEXT_RUN, skipOfNext);
   }
 
-  /** If there is no room, the leader asks again when there is. Until then, the node counts as absent. */
+  /** If the copy doesn't fit, the leader retries once there is capacity. Until then, the node counts as absent. */
   addCopy(state: State, parent: number, node: string, backAtMs = 0): void {
     const { everyNode, clockMs } = state;
     const row = everyNode.parents.get(parent) as ParentRow;
@@ -122,25 +122,25 @@ export class Copier {
     if (reschedule && !paused) everyNode.changeCopy(copy, { undatedSinceMs: undatedFromNow(state, parent) });
     const ref = refOfJob(state, copy);
     const reply = passOn(state, this.own.applyUpdate, { kind: "update", key: undefined, ref, nextDueMs: 0, reschedule, ...fields });
-    // There is no room for its new policies. It must not go on with the old ones.
+    // If the new policies didn't fit, drop the copy rather than let it run with the old ones.
     if (reply.kind === "done") return;
     const dueMs = jobs.dueAtMs[copy] as number;
     if (state.version > 3 && dueMs !== 0 && dueMs <= state.clockMs) {
-      // It stayed due for an absent node. The node's next copy takes over from there.
+      // The copy was overdue because its node is down. The node's next copy resumes from this due time.
       jobs.dueAtMs[copy] = 0;
       noteWaiting(state, parent, node, dueMs - 1);
     }
     this.dropCopy(state, copy, false, status);
   }
 
-  /** The caller has made sure that no passed due time of it lacks its record. `status`: as in EveryNodeTable.removeCopy(). */
+  /** The copy's past due times must already be recorded. For `status`, see EveryNodeTable.removeCopy(). */
   dropCopy(state: State, copy: number, cancelRunning: boolean, status?: string): void {
     state.everyNode.removeCopy(copy, status, runsToCarry(state, copy));
     const reply = this.own.cancel(state, refOfJob(state, copy), Number(cancelRunning), "", state.appliedIndex);
     assert(reply.kind === "done", `copy ${copy} can be deleted`);
   }
 
-  /** A job is deleted, or doesn't run on every node. If it was a parent, it is one no longer. */
+  /** Drops a job's copies and parent row, if any, when it is deleted or no longer runs on every node. */
   dropCopies(state: State, job: number, cancelRunning: boolean): void {
     const { everyNode } = state;
     if (everyNode.isEmpty) return;
@@ -150,7 +150,7 @@ export class Copier {
     everyNode.removeParent(job);
   }
 
-  /** Finished copies have left the table, but a redrive would bring them back, and may have already. */
+  /** Also deletes finished copies. They have left the table, but a redrive could bring them back, or may already have. */
   dropFinished(state: State, parentId: string, cancelRunning: boolean): void {
     for (const node of state.version < 4 ? [] : state.nodes.rows) {
       const jobId = copyId(parentId, node.id);
@@ -160,7 +160,7 @@ export class Copier {
     }
   }
 
-  /** At the end of an entry: a parent's status follows that of its redriven copies. */
+  /** Updates parents' statuses from their redriven copies. Called at the end of each log entry. */
   noteRedriven(state: State): void {
     const { everyNode, nodes } = state;
     for (const { parentId, node } of everyNode.redriven.splice(0).flatMap((jobId) => splitCopyId(jobId) ?? [])) {
@@ -216,14 +216,14 @@ export function noteWaiting(state: State, parent: number, node: string, sinceMs 
   everyNode.changeParent(parent, { waiting: withValueOn(waiting, node, sinceMs) });
 }
 
-/** A node that isn't selected misses nothing. */
+/** A node that is no longer selected stops waiting for a copy, so it accrues no missed runs. */
 export function endWaiting(state: State, parent: number, node: NodeRow): void {
   const { waiting } = state.everyNode.parents.get(parent) as ParentRow;
   if (valueOn(waiting, node.id) === undefined || selects(state.classOf(parent).spec, node)) return;
   state.everyNode.changeParent(parent, { waiting: withValueOn(waiting, node.id, undefined) });
 }
 
-/** The last run that the job had as a plain job, at the time when this copy would have been due for it. */
+/** The job's last due time before it became an every-node job, shifted by this copy's jitter. */
 function lastDueOn(state: State, parent: number, copy: number): number {
   const lastMs = state.version < 4 ? 0 : (state.jobs.lastAtMs[parent] as number);
   return lastMs === 0 ? 0 : new CopyTimes(state, parent).on(copy, lastMs);
@@ -244,12 +244,12 @@ function undatedFromNow({ everyNode, clockMs }: State, parent: number): number {
   return everyNode.parents.get(parent)?.isAtBoot === true ? 0 : clockMs;
 }
 
-/** Leaves out those that were paused by themselves. */
+/** Excludes copies that were paused individually. */
 export function copiesToTrigger({ everyNode, jobs }: State, parent: number): number[] {
   return everyNode.copiesOf(parent).filter((copy) => jobs.has(parent, jobFlags.paused) || !jobs.has(copy, jobFlags.paused));
 }
 
-/** All or none. The reply names the run of the first copy. */
+/** Triggers all copies or none. The reply identifies the first copy's run. */
 export function triggerCopies(state: State, parent: number, trigger: (copy: JobRef) => Reply): Reply {
   const { live, capacity } = state;
   const { jobId } = definitionOf(state, parent);
@@ -262,7 +262,7 @@ export function triggerCopies(state: State, parent: number, trigger: (copy: JobR
   return first.kind === "done" ? { ...first, jobId } : first;
 }
 
-/** At the end of an entry: a parent ends with the last of its copies. */
+/** Ends parents whose last copy has ended. Called at the end of each log entry. */
 export function endParents(state: State): void {
   const { everyNode } = state;
   if (everyNode.ending.size === 0) return;

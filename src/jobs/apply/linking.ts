@@ -1,6 +1,5 @@
-// Owns: how a new job is tied to those that it runs after, or to the events that it tells. One that has ended before counts as if the new
-// job had been there: who is quicker makes no difference.
-// - Only jobs that are there can be named, and nobody comes to run after others later: so there are no circles.
+// Links a new job to its upstream jobs, or a new alert to its events. An upstream job that has already ended still counts, so there is no
+// race. Cycles are impossible, because dependencies must already exist and can't be added later.
 
 import { KEPT, type EndRef } from "../about.ts";
 import { lastEndingOf, type Ended } from "../definition.ts";
@@ -18,14 +17,13 @@ import { closeIfOver } from "./executions.ts";
 import { edgeAfter, isOver, release } from "./dependencies.ts";
 import { revive, reviveProblem } from "./revive.ts";
 
-/** The number of the job with this id, 0 when the table has none. */
+/** Returns a job's number, or 0 if it isn't in the table. */
 export type Find = (jobId: string) => number;
 
-/** Ties of the same batch that are made when all of its jobs are there: how many, and how many to each job. */
+/** Links that the same batch will add once all its jobs exist: the total, and the count per upstream job. */
 export type Ahead = { readonly edges: number; readonly followers: ReadonlyMap<number, number> };
 const nobody: Ahead = { edges: 0, followers: new Map() };
 
-/** Why a new job cannot be tied to what it names. */
 export function tieProblem(
   state: State,
   jobId: string,
@@ -67,7 +65,7 @@ function wrong(why: string): Reply {
   return refusedField("depends_on", why);
 }
 
-/** Its row is filled, and nothing makes it due yet. */
+/** Call this once the job's row is filled in, before it has a due time. */
 export function tie(state: State, job: number, when: AfterSpec | AlertSpec | undefined, find: Find): void {
   if (when === undefined) return;
   const { jobs, links, alerts, clockMs } = state;
@@ -94,23 +92,23 @@ function edgeTo(state: State, { jobId, on }: UpstreamSpec, find: Find): Edge {
   return edgeAfter(job, code, end, jobs.has(job, jobFlags.dead));
 }
 
-/** The end that a job that is over has left for a new follower. The arguments are those of its last record, which may be no run. */
+/** A finished job's outcome as a new dependent sees it. The arguments describe its last record, which may not be a run. */
 function lastEnd(state: State, jobId: string, ordinal: number, ending: number): EndRef {
   if (state.version < 3) return [ordinal, ending];
   const letter = findDeadLetter(state, jobId);
   if (letter !== undefined) return [letter.ordinal, letter.ending];
-  // Whether a result was kept is no longer known here: whoever starts the run looks.
+  // We can't tell here whether a result was kept, so assume it was. The node that starts the run will check.
   return [ordinal, endings[ending] === "completed" ? ending + KEPT : ending];
 }
 
-/** One that failed comes back into the table, where somebody waits for it from now on. */
+/** Brings a failed upstream job back into the table, so that the new job can wait for its redrive. */
 function edgeToEnded(state: State, jobId: string, on: number): Edge {
   const ended = findEnded(state, jobId) as Ended;
   const ordinal = state.version < 3 ? Math.max(1, ended.ordinal) : ended.ordinal;
   const isRedrivable = findDeadLetter(state, jobId) !== undefined;
   const edge = edgeAfter(0, on, lastEnd(state, jobId, ordinal, lastEndingOf(ended)), false);
   if (edge.ends.length > 0 || !isRedrivable) return edge;
-  // The new job, its batch or another upstream job may have taken the room that tieProblem() saw. Then nobody waits for a redrive.
+  // The new job, its batch or another upstream job may have used up the capacity since `tieProblem`. If so, don't wait.
   if (reviveProblem(state, ended) !== undefined) return edge;
   edge.upstream = revive(state, ended);
   state.jobs.mark(edge.upstream, jobFlags.held, true);

@@ -1,6 +1,6 @@
-// Owns: what the end of an alert's message means for its events, from state version 3 on. When the next one is due is alerting.ts's.
-// (M1) An event is in exactly one place: waiting in its alert, in one live message, delivered, or counted as dropped.
-//      So the dead letter of a message holds no events: they are back in the alert.
+// Tracks an alert's events when their message is delivered or fails. Since state version 3.
+// (M1) An event is in exactly one place: waiting in its alert, in one live message, delivered, or counted as dropped. So a failed message's
+//      events return to the alert instead of staying in its dead letter.
 
 import { utf8Text } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
@@ -16,13 +16,12 @@ import { isFailure, jobFlags } from "../tables/jobtable.ts";
 
 const COMPLETED = endings.indexOf("completed");
 
-/** Why the previous attempt of a live execution failed. */
 export function lastErrorOf({ cold }: State, sequence: number): string | undefined {
   const note = cold.get(coldKeys.note(sequence));
   return note && utf8Text(note);
 }
 
-/** An execution of this job has just ended: `state.record` is its record. */
+/** Called when one of the job's executions ends, with its history record in `state.record`. */
 export function noteMessage(state: State, job: number): void {
   if (state.version < 3 || !state.alerts.rows.has(job)) return;
   const { sequence, ending, note } = state.record;
@@ -39,17 +38,17 @@ function noteDelivered({ alerts, record, clockMs }: State, job: number, news: Ne
   const sinceMs = news.events[0]?.atMs ?? clockMs;
   const waitedMs = Math.max(0, clockMs - sinceMs);
   alerts.late++;
-  // A message that only queued behind a late one doesn't hide how long that one took.
+  // Don't let a message that merely queued behind a late one overwrite the longer delay.
   if (alert.late !== undefined && alert.late.atMs >= sinceMs && alert.late.waitedMs >= waitedMs) return;
   alerts.set(job, { ...alert, late: { atMs: clockMs, waitedMs, error } });
 }
 
-/** The alert's due time got a record instead of an execution. `how` is the record's ending and reason. */
+/** Called when an alert was due but didn't run. `how` is the status and reason from its history record. */
 export function noteUnsent(state: State, job: number, news: News | undefined, how: string): void {
   if (state.version > 2 && news !== undefined) putBack(state, job, news, news.undelivered?.error ?? `the message ended as ${how}`);
 }
 
-/** The older the events, the longer the next message waits, so that one that always fails backs off. */
+/** Requeues events. The older they are, the longer the next message waits, so a failing alert backs off. */
 function putBack(state: State, job: number, news: News, error: string): void {
   const { alerts, jobs, clockMs } = state;
   if (jobs.has(job, jobFlags.paused)) return alerts.drop(job, countOf(news));
@@ -63,7 +62,7 @@ export function wasPutBack(state: State, job: number, sequence: number): boolean
   return state.version > 2 && state.alerts.rows.has(job) && (sequence === 0 || messageOf(state, sequence) !== undefined);
 }
 
-/** Takes all that an alert has waiting, ahead of its due time. */
+/** Takes all of an alert's pending events without waiting for its due time. */
 export function takeNow(state: State, job: number): News | undefined {
   state.jobs.dueAtMs[job] = 0;
   state.armJob(job);
@@ -71,13 +70,13 @@ export function takeNow(state: State, job: number): News | undefined {
   return state.alerts.take(job, state.clockMs);
 }
 
-/** The state has just reached version 3. Until now, the events of a failed message stayed in its dead letter. */
+/** On the upgrade to state version 3, moves the events of failed messages from their dead letters back to their alerts. */
 export function recoverMessages(state: State): void {
   for (const job of state.alerts.rows.keys()) {
     const letter = state.jobs.has(job, jobFlags.dead) ? findDeadLetter(state, definitionOf(state, job).jobId) : undefined;
     const news = letter && messageOf(state, letter.sequence);
     if (letter === undefined || news === undefined) continue;
-    // The state doesn't know the messages before that one, only their number.
+    // Earlier failed messages can't be recovered, because the state only has their count.
     const earlier = letter.failures > 1 ? `; the alert's history has ${letter.failures - 1} more that failed and aren't resent` : "";
     putBack(state, job, news, letter.error + earlier);
   }

@@ -1,5 +1,4 @@
-// How an operation on many jobs treats the copies of a job that runs on every node. Lists show each copy as a job, so each counts as one.
-// If the parent is selected too, the leader names only the parent, which passes the change on. Otherwise it names the copy.
+// In a bulk operation, each copy counts as one job, as in lists. If its parent is also selected, the change goes through the parent.
 
 import { splitCopyId } from "../../definition/copies.ts";
 import { refused, type Reply } from "../reply.ts";

@@ -1,8 +1,6 @@
-// Owns: what the end of an execution means beyond its record: a dead letter when it failed for good, none any more when the next one did
-// not, and an event for the alerts that ask for such. Called with the record that was just written; of the first version of the state
-// nothing is noted. When an alert is due is alerting.ts's.
-// - Of an end that went well nothing is read but flags: what it costs, failures pay.
-// - What happens to an alert's own executions is told by no alert: two that fail would never end.
+// The side effects of a new history record: dead letters and alert events. Since state version 2.
+// - A successful run only checks flags, so only failures pay for the rest.
+// - An alert's own executions never raise events, or two failing alerts would trigger each other forever.
 
 import { executionId } from "../../base/token.ts";
 import { decodeAbout } from "../about.ts";
@@ -22,11 +20,11 @@ import { noteMessage } from "./messages.ts";
 const COMPLETED = endings.indexOf("completed");
 const UNKNOWN = endings.indexOf("unknown");
 const MISSED = endings.indexOf("missed");
-/** As `origin` in executions.ts. */
+/** Must match `origin` in executions.ts. */
 const SCHEDULED = 0;
 const REDRIVE = 2;
 
-/** An execution has ended. */
+/** Called when an execution ends. */
 export function noteExecution(state: State, job: number, leaving: Definition | undefined): void {
   const { jobs, record } = state;
   if (jobs.has(job, jobFlags.follows)) noteMessage(state, job);
@@ -47,7 +45,7 @@ export function noteExecution(state: State, job: number, leaving: Definition | u
   if (warned) tell(state, job, "warned", definition);
 }
 
-/** A due time became no execution. */
+/** Called when a due time is recorded as missed, skipped or unknown. */
 export function noteUnrun(state: State, job: number, leaving: Definition | undefined): void {
   const { record, jobs } = state;
   if (state.version === 1 || jobs.has(job, jobFlags.deleted)) return;
@@ -61,7 +59,7 @@ export function noteUnrun(state: State, job: number, leaving: Definition | undef
 
 function letterOf(state: State, job: number, jobId: string, wasDead: boolean): void {
   const { jobs, record } = state;
-  // A run from before the job ran on every node. A parent has no later run that would clear its dead letter.
+  // This run predates the switch to `every_node`. A parent has no later run that would clear its dead letter.
   if (state.version > 3 && state.everyNode.isParent(job)) return;
   const before = wasDead ? findDeadLetter(state, jobId) : undefined;
   const { sequence, ordinal, ending, note: error, jobType, attempts, scheduledAtMs, endAtMs: endedAtMs } = record;

@@ -1,7 +1,5 @@
-// Owns: a job that has ended and comes back into the table with its history, since its last execution is run again, or may be. It keeps
-// what it is: id, revision, the time of its making; only its number is another one.
-// (V1) The text of its class is made here, of what is stored: that a stored definition always gives the same text is checked by
-//      test/jobs/specform.test.ts.
+// Brings a finished job back into the table for a redrive, under a new number. It keeps its id, revision, creation time and history.
+// (V1) The class text is rebuilt from the stored definition, which must always give the same text (test/jobs/specform.test.ts).
 
 import { hashText } from "../../base/checksum.ts";
 import { assert } from "../../base/errors.ts";
@@ -21,7 +19,7 @@ export function reviveProblem(state: State, { definition }: Ended): Reply | unde
   return roomFor(state, state.classes.fits(classText(specOf(decodeDefinition(definition)).class)), true);
 }
 
-/** Returns its new number. Nothing makes it due. */
+/** Returns the job's new number. The job has no due time. */
 export function revive(state: State, ended: Ended): number {
   const { revision, lastScheduledAtMs, ordinal, definition: stored } = ended;
   const { jobs, classes } = state;

@@ -1,12 +1,11 @@
-// What a skip does to a due time when the plan comes to it. The leader may have planned before the skip or its undoing was applied,
-// so this is where it is decided, whatever the item says (H27).
+// Applies skips to planned due times. A skip may have been added or undone since planning, so this overrides the plan (H27).
 
 import type { PlanCursor } from "../items.ts";
 import { skipNote } from "../onerun.ts";
 import type { State } from "../state.ts";
 import { NEXT_RUN } from "../tables/skips.ts";
 
-/** The reason for the history if the job's next due time, `dueMs`, is to be skipped. The caller records it. */
+/** If the job's next due time, `dueMs`, should be skipped, returns the reason for the caller to record in the history. */
 export function takeSkip({ skips }: State, job: number, dueMs: number): string | undefined {
   const skip = skips.ofNext(job, dueMs);
   if (skip === undefined) return undefined;
@@ -14,7 +13,7 @@ export function takeSkip({ skips }: State, job: number, dueMs: number): string |
   return skipNote(skip);
 }
 
-/** Whether a range would swallow a skip. It is stale then, and the leader plans it again in pieces. */
+/** Whether a planned range contains a skip. If so, it is stale, and the leader replans it in pieces. */
 export function coversSkip({ skips }: State, { job, atMs, toMs }: PlanCursor): boolean {
   return toMs > atMs && skips.of(job).some((skip) => skip.atMs === NEXT_RUN || (skip.atMs >= atMs && skip.atMs <= toMs));
 }

@@ -1,18 +1,18 @@
-// Which of an alert's events are listed when there are too many, from state version 4 on. Repeats make room first, so a job that fails
-// every second can hide neither another job's failure nor its own recovery.
-// If a subject's newest event is a problem, it is listed last for that subject, or unlistedCount() is above zero.
+// Chooses which events an alert lists when there are too many (since state version 4). Repeats are evicted first, so a job that fails every
+// second can't hide another job's failure or its own recovery. If a subject's newest event is a problem, either it is listed last for that
+// subject, or unlistedCount() is above zero.
 
 import { limits } from "../../limits.ts";
 import type { News, StoredNewsEvent } from "../about.ts";
 
 export type Listing = Pick<News, "events" | "more" | "counted">;
 
-/** What an event is about. A recovery has the subject of the problem that it ends. */
+/** What an event is about. A recovery has the same subject as the problem that it resolves. */
 export function subjectOf({ event, jobId, text }: StoredNewsEvent): string {
   return jobId === undefined ? `cluster/${text}` : `${event === "recovered" ? "failed" : event}/${jobId}`;
 }
 
-/** How many of the events that were only counted may be problems that no listed event mentions. */
+/** How many omitted events may be problems that no listed event mentions. */
 export function unlistedCount({ more, counted }: Listing): number {
   return more - (counted?.repeats ?? 0) - (counted?.recoveries ?? 0);
 }
@@ -28,7 +28,7 @@ export function withEvent({ events: before, more, counted }: Listing, event: Sto
   return { events: before, more: more + 1, counted: event.event === "recovered" ? { repeats, recoveries: recoveries + 1 } : counted };
 }
 
-/** The events of both, oldest first. */
+/** Merges two event lists, oldest first. */
 export function merged(older: Listing, newer: Listing): Listing {
   const sum = (field: "repeats" | "recoveries"): number => (older.counted?.[field] ?? 0) + (newer.counted?.[field] ?? 0);
   const counted = (older.counted ?? newer.counted) && { repeats: sum("repeats"), recoveries: sum("recoveries") };
@@ -36,13 +36,13 @@ export function merged(older: Listing, newer: Listing): Listing {
   return events.reduce(withEvent, { events: [], more: older.more + newer.more, counted });
 }
 
-/** The position of the last event that is followed by one with the same subject, and if `isRepeat`, of the same kind. */
+/** The index of the last event that a later one supersedes: same subject and, if `isRepeat`, same kind. */
 function lastFollowed(events: readonly StoredNewsEvent[], isRepeat: boolean): number | undefined {
   for (let at = events.length - 2; at >= 0; at--) {
     const first = events[at] as StoredNewsEvent;
     for (let next = at + 1; next < events.length; next++) {
       const later = events[next] as StoredNewsEvent;
-      // Ids are compared first, because a storm comes through here for each of its events.
+      // Compare job ids first, because this is a hot path during a flood of events.
       if (later.jobId === first.jobId && (!isRepeat || later.event === first.event) && subjectOf(later) === subjectOf(first)) return at;
     }
   }

@@ -1,7 +1,5 @@
-// Owns: alerts: which events each of them tells, and what it has to tell next. In memory, since each failure asks for them; each is a
-// cold row besides, written once for an entry that changed it. Which events there are is apply/outcomes.ts's, when they are told
-// apply/alerting.ts's.
-// (N1) Of what an alert tells together a few events are kept whole, the others are counted: a storm costs a number.
+// Alerts and their pending events, kept in memory because every failure checks them. Changed rows are written once per log entry.
+// (N1) A message keeps a few events in full and only counts the rest, so a flood of events takes constant space.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
@@ -15,40 +13,40 @@ export type AlertRow = {
   readonly spec: AlertSpec;
   readonly events: readonly StoredNewsEvent[];
   readonly more: number;
-  /** When the first of these came; 0 while there is none. */
+  /** When the first pending event arrived, or 0 if there is none. */
   readonly sinceMs: number;
   readonly toldAtMs: number;
   readonly mutedUntilMs: number;
-  /** Executions that should have completed up to then were looked at. */
+  /** The overdue check has covered all deadlines up to this time. */
   readonly overdueSeenMs: number;
-  // The rest is absent before state version 3.
-  /** Those of the waiting events that came back from a message, and when they are sent again. */
+  // The remaining fields were added in state version 3.
+  /** The pending events that came back from a failed message, and when they will be resent. */
   readonly undelivered?: Undelivered | undefined;
   readonly resendAtMs?: number | undefined;
   readonly late?: LateMessage | undefined;
   /** Events dropped so far because the alert was muted or paused. */
   readonly dropped?: number | undefined;
-  /** From state version 4 on. */
+  /** Since state version 4. */
   readonly counted?: News["counted"];
 };
 
 type Now = { readonly clockMs: number; readonly version: number };
 
-/** When it got through, how long its oldest event had waited by then, and the last error before that. */
+/** When a late message was delivered, how long its oldest event had waited, and the last delivery error. */
 export type LateMessage = { readonly atMs: number; readonly waitedMs: number; readonly error?: string | undefined };
 
 const nothingWaits = { events: [], more: 0, counted: undefined, sinceMs: 0, undelivered: undefined, resendAtMs: undefined } as const;
 
-/** Whose events are matched. */
+/** The job that an alert's filter is matched against. */
 export type Subject = { readonly jobId: string; readonly spec: Pick<JobSpec, "namespace" | "labels"> };
 
 export class Alerts {
-  /** Messages that could not be delivered, in entries that this process applied. Not state. */
+  /** Counts undeliverable messages since this process started. Not replicated. */
   lost = 0;
-  /** Likewise: messages that were delivered late, and events that were dropped on purpose. */
+  /** Local counters of messages delivered late and of events dropped on purpose. */
   late = 0;
   dropped = 0;
-  /** By the number of the alert's job. */
+  /** Keyed by the alert's job number. */
   readonly rows = new Map<number, AlertRow>();
   private readonly cold: ColdRows;
   private readonly changed = new Set<number>();
@@ -57,13 +55,12 @@ export class Alerts {
     this.cold = cold;
   }
 
-  /** Whether somebody is told of such events at all. */
   hears(event: AlertEvent): boolean {
     for (const { spec } of this.rows.values()) if (spec.on.includes(event)) return true;
     return false;
   }
 
-  /** What came for the present message is kept when the alert itself is changed. */
+  /** Creates or updates an alert. An update keeps the pending events. */
   define(job: number, spec: AlertSpec, nowMs: number): void {
     const before = this.rows.get(job);
     const fresh = { events: [], more: 0, sinceMs: 0, toldAtMs: 0, mutedUntilMs: 0, overdueSeenMs: nowMs };
@@ -81,7 +78,7 @@ export class Alerts {
     this.cold.del(coldKeys.alert(job));
   }
 
-  /** One more event to tell (N1). */
+  /** Queues an event for the next message (N1). */
   add(job: number, event: StoredNewsEvent, { clockMs: nowMs, version }: Now): void {
     const alert = this.rows.get(job) as AlertRow;
     const sinceMs = alert.sinceMs === 0 ? nowMs : alert.sinceMs;
@@ -90,7 +87,6 @@ export class Alerts {
     this.set(job, isWhole ? { ...alert, sinceMs, events: [...alert.events, event] } : { ...alert, sinceMs, more: alert.more + 1 });
   }
 
-  /** What there is to tell; undefined for nothing. */
   take(job: number, nowMs: number): News | undefined {
     const alert = this.rows.get(job);
     if (alert === undefined || alert.events.length === 0) return undefined;
@@ -99,7 +95,7 @@ export class Alerts {
     return { events, more, ...(counted && { counted }), ...(undelivered && { undelivered }) };
   }
 
-  /** The events of a message that wasn't delivered wait again, oldest first (N1). */
+  /** Requeues the events of an undelivered message, oldest first (N1). */
   putBack(job: number, news: News, error: string, { clockMs: nowMs, version }: Now, resendAtMs: number): void {
     const alert = this.rows.get(job) as AlertRow;
     const events = [...news.events, ...alert.events].sort((a, b) => a.atMs - b.atMs).slice(0, limits.alertEventsMax);
@@ -109,7 +105,7 @@ export class Alerts {
     this.set(job, { ...alert, ...listing, sinceMs: alert.sinceMs || nowMs, undelivered, resendAtMs });
   }
 
-  /** Counts events that nobody will be told. */
+  /** Counts events that will never be sent. */
   drop(job: number, count: number): void {
     const alert = this.rows.get(job);
     if (alert === undefined || count === 0) return;
@@ -117,7 +113,7 @@ export class Alerts {
     this.set(job, { ...alert, dropped: (alert.dropped ?? 0) + count });
   }
 
-  /** What came is not told. Returns the number of those events. */
+  /** Discards the pending events and returns how many there were. */
   clear(job: number): number {
     const alert = this.rows.get(job);
     if (alert === undefined) return 0;
@@ -125,7 +121,7 @@ export class Alerts {
     return countOf(alert);
   }
 
-  /** The clock was ahead of this time, and goes on from it. */
+  /** Clamps timestamps after the clock was set back to `toMs`. */
   setBack(toMs: number): void {
     const least = (atMs: number): number => Math.min(atMs, toMs);
     for (const [job, alert] of this.rows) {
@@ -135,7 +131,7 @@ export class Alerts {
     }
   }
 
-  /** Stores what an entry changed, and returns whose alerts these are. */
+  /** Persists the alerts that this log entry changed, and returns their job numbers. */
   keep(): readonly number[] {
     if (this.changed.size === 0) return [];
     const changed = [...this.changed].sort((a, b) => a - b);
@@ -144,7 +140,6 @@ export class Alerts {
     return changed;
   }
 
-  /** Load: a row as it was stored. */
   restore(job: number, value: Uint8Array): void {
     this.rows.set(job, JSON.parse(utf8Text(value)) as AlertRow);
   }
@@ -155,7 +150,6 @@ function encodeAlert({ undelivered, resendAtMs, late, dropped, counted, ...alway
   return utf8Bytes(JSON.stringify({ ...always, undelivered, resendAtMs, late, dropped, counted }));
 }
 
-/** Whether all that is named fits. */
 export function matches({ namespace, jobId, labels = {} }: JobMatch, subject: Subject): boolean {
   if (namespace !== undefined && namespace !== subject.spec.namespace) return false;
   const { parentId = subject.jobId } = splitCopyId(subject.jobId) ?? {};
@@ -163,7 +157,7 @@ export function matches({ namespace, jobId, labels = {} }: JobMatch, subject: Su
   return Object.entries(labels).every(([name, value]) => Object.hasOwn(subject.spec.labels, name) && subject.spec.labels[name] === value);
 }
 
-/** * stands for any text, also none. */
+/** A * matches zero or more characters. */
 function fitsPattern(pattern: string, text: string): boolean {
   const [first = "", ...rest] = pattern.split("*");
   const last = rest.pop();

@@ -1,10 +1,10 @@
-// Why the latest retried attempts didn't succeed, by fencing token. The state keeps only a run's last error.
-// Like events, these aren't replicated state: a node remembers what it has applied since it started.
+// The errors of recently retried attempts, by fencing token; the state keeps only a run's last error. Like events, these aren't replicated:
+// a node only knows what it has applied since it started.
 
 import { limits } from "../../limits.ts";
 
 export class AttemptErrors {
-  // Two generations, so that forgetting costs nothing per attempt.
+  // Two generations, so that eviction costs nothing per attempt.
   private newer = new Map<number, string>();
   private older = new Map<number, string>();
 

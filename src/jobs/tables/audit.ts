@@ -1,8 +1,7 @@
-// Owns: the two books in which changes are written down: `access` has each change of who may do what and of the cluster, `work` those of
-// jobs. Each record names the one before it by its hash, so that one that is missing or was changed shows.
-// (B1) In `work` the first changes of one kind in a minute have a record each; the others are counted, and are one record when the minute
-//      is over. So who changes a million jobs writes no million rows.
-// - The oldest records go when there are too many, book by book: work cannot push out access.
+// The two audit logs: `access` for permission and cluster changes, and `work` for job changes. Records are hash-chained, so gaps and
+// tampering are detectable. Each log is trimmed separately, so job changes can't evict access records.
+// (B1) In `work`, only the first few changes of a kind per minute get their own records. The rest become one summary record, so changing a
+//      million jobs doesn't write a million rows.
 
 import { utf8Bytes, type ByteReader, type ByteWriter } from "../../base/bytes.ts";
 import { digest } from "../../base/checksum.ts";
@@ -27,7 +26,7 @@ export class Audit {
     access: { number: 0, hash: NOTHING_BEFORE },
     work: { number: 0, hash: NOTHING_BEFORE },
   };
-  /** By principal, action and namespace, of the present minute. */
+  /** The current minute's tallies, keyed by principal, action and namespace. */
   private readonly sums = new Map<string, Sum>();
   private minute = 0;
 
@@ -51,7 +50,7 @@ export class Audit {
     sum.last = event.target ?? "";
   }
 
-  /** What was only counted is written down when its minute is over (B1). */
+  /** Writes the summary records once their minute is over (B1). */
   turn(nowMs: number): void {
     const minute = Math.floor(nowMs / MINUTE_MS);
     if (minute === this.minute) return;
@@ -79,7 +78,7 @@ export class Audit {
     }
     out.f64(this.minute);
     const sums = [...this.sums].sort(([a], [b]) => (a < b ? -1 : 1));
-    // Lists, as the fields of an object that was laid back may stand in another order.
+    // Encoded as arrays, because a restored object's fields may be in a different order.
     out.string(JSON.stringify(sums.map(([key, { seen, first, more, last }]) => [key, seen, more, last, first ?? null])));
   }
 

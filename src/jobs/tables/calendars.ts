@@ -1,29 +1,27 @@
-// Owns: calendars: which days are days off. Few, so all are in memory; each is a cold row. What schedules make of them is
-// src/schedule/holidays.ts's, and decided by leaders alone.
-// (C1) After a change of a calendar the due times of the jobs that name it are looked at once, in the order of their numbers. How far this
-//      is, is a cold row too, so that the next leader goes on. Of several changes before that the last one counts.
-// (C2) Which schedules name a calendar, and which jobs one has left without due times, is known without a look at all of them; it follows
-//      from the rows, and is made anew at load.
+// Calendars of days off, held in memory and as one cold row each. Only the leader applies them to schedules (schedule/holidays.ts).
+// (C1) After a calendar changes, its jobs' due times are recomputed once, in job number order. Progress is stored, so the next leader can
+//      resume. If the calendar changes again meanwhile, the last change wins.
+// (C2) The indexes of schedules per calendar and of jobs left without due times avoid full scans. They are rebuilt at load.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
 
-/** `date` like 2026-12-25. */
+/** `date` is in the form 2026-12-25. */
 export type CalendarDate = { readonly date: string; readonly name?: string | undefined };
 
-/** What callers set of one: dates in their order, each once; days of the week as "SAT". */
+/** The fields that callers set. Dates are sorted and unique, and weekend days look like "SAT". */
 export type CalendarFields = { readonly dates: readonly CalendarDate[]; readonly weekend: readonly string[] };
 
 export type CalendarRow = CalendarFields & {
   readonly name: string;
-  /** Log index and time of its newest change. */
+  /** The log index and time of the last change. */
   readonly index: number;
   readonly atMs: number;
   readonly by: string;
 };
 
-/** Jobs from number `from` on were not looked at since the change (C1), the first one of them if there were several meanwhile. */
+/** Job numbers `from` and up still need recomputing (C1). If several changes overlap, `atMs` is the time of the first. */
 export type Refresh = { readonly name: string; readonly index: number; readonly atMs: number; readonly from: number };
 
 const none: ReadonlySet<number> = new Set();
@@ -31,9 +29,9 @@ const none: ReadonlySet<number> = new Set();
 export class Calendars {
   readonly rows = new Map<string, CalendarRow>();
   readonly refreshes = new Map<string, Refresh>();
-  /** References of the schedules that name each (C2). */
+  /** The schedules that use each calendar (C2). */
   private readonly schedules = new Map<string, Set<number>>();
-  /** Jobs that came to be without due times, the first of them (C2). Some may have some again. */
+  /** A capped set of jobs that were left without due times (C2). Entries may be stale. */
   readonly stopped = new Set<number>();
   private readonly cold: ColdRows;
 
@@ -54,7 +52,7 @@ export class Calendars {
     return this.schedules.get(name) ?? none;
   }
 
-  /** A schedule that names this calendar is used, or is so no more. */
+  /** Records that a schedule has started or stopped using this calendar. */
   names(name: string, schedule: number, isUsed: boolean): void {
     const known = this.schedules.get(name) ?? new Set<number>();
     if (isUsed) this.schedules.set(name, known.add(schedule));
@@ -65,7 +63,7 @@ export class Calendars {
     if (this.stopped.size < limits.stoppedJobsNoted) this.stopped.add(job);
   }
 
-  /** With `from` 0 all were looked at. */
+  /** Saves a refresh's progress. A `from` of 0 means that it is complete. */
   refresh(refresh: Refresh): void {
     const key = coldKeys.refresh(refresh.name);
     if (refresh.from === 0) {
@@ -76,12 +74,11 @@ export class Calendars {
     this.cold.put(key, utf8Bytes(JSON.stringify(refresh)));
   }
 
-  /** The clock was ahead of this time, and goes on from it. */
+  /** Clamps timestamps after the clock was set back to `toMs`. */
   setBack(toMs: number): void {
     for (const refresh of this.refreshes.values()) if (refresh.atMs > toMs) this.refresh({ ...refresh, atMs: toMs });
   }
 
-  /** Load: rows as they were stored. */
   restore(value: Uint8Array): void {
     const calendar = JSON.parse(utf8Text(value)) as CalendarRow;
     this.rows.set(calendar.name, calendar);

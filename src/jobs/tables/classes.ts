@@ -1,4 +1,4 @@
-// Owns: the policies that many jobs share, as firing needs them: parsed once for all jobs with the same text.
+// Job classes: policies that are parsed once and shared by all jobs with the same class text.
 
 import type { ClassSpec } from "../../definition/spec.ts";
 import type { ConcurrencyKey, Groups, QueueRow, Space } from "./groups.ts";
@@ -9,12 +9,12 @@ export type ShardClass = {
   readonly queue: QueueRow;
   readonly key: ConcurrencyKey | undefined;
   readonly space: Space;
-  /** Whether no more than ownMax() of a job run, however they came to be: who asks for such a limit wants it of triggers too. */
+  /** Whether the ownMax() limit applies to every run of a job. Users who set a limit expect it to cover triggered runs too. */
   readonly isStrict: boolean;
   readonly runs: Runs;
 };
 
-/** Attempts that run of all its jobs; and of those that ended lately, as this process has applied it, how many and how long they ran. */
+/** A class's running attempts, plus the count and total duration of those that this process has recently seen finish. */
 export type Runs = { running: number; ended: number; ranMs: number };
 const RUNS_KEPT = 4_096;
 

@@ -1,14 +1,13 @@
-// Owns: the rows of dead letters: by job id the newest execution of each job that failed for good, or of which nobody knows how it ended,
-// until somebody has decided about it. When there is one is for apply/outcomes.ts to say.
-// - A job in the table has the flag `dead` just while it has a row here.
-// - Jobs of the first version of the state that had failed have none: they become dead letters when they fail again.
+// Dead letters, by job id: a job's newest execution, if it failed permanently or its outcome is unknown, until someone handles it.
+// - A job in the table has the `dead` flag if and only if it has a row here.
+// - Jobs that failed in state version 1 get no dead letter until they fail again.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "./cold.ts";
 
 export type DeadLetterRow = {
-  /** 0 where nobody knows whether there was an execution. */
+  /** 0 if it is unknown whether the job ran. */
   readonly sequence: number;
   readonly ordinal: number;
   /** An index into `endings`. */
@@ -18,10 +17,10 @@ export type DeadLetterRow = {
   readonly attempts: number;
   readonly scheduledAtMs: number;
   readonly endedAtMs: number;
-  /** How many failed one after the other, and when the first of them ended. */
+  /** The number of consecutive failures, and when the first one ended. */
   readonly failures: number;
   readonly sinceMs: number;
-  /** What its trigger set. Retention drops the execution's own row of them while a dead letter can still be redriven. */
+  /** The trigger's inputs, copied here because retention may drop the execution's row before a redrive. */
   readonly inputs?: Readonly<Record<string, string>>;
 };
 
@@ -34,7 +33,6 @@ export function findDeadLetter(state: State, jobId: string): DeadLetterRow | und
   return stored && decodeDeadLetter(stored);
 }
 
-/** `isNew`: there is none of the job yet. */
 export function putDeadLetter(state: State, jobId: string, letter: DeadLetterRow, isNew: boolean): void {
   state.cold.put(coldKeys.deadLetter(jobId), utf8Bytes(JSON.stringify(letter)));
   if (isNew) state.deadLetters++;

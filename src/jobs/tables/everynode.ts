@@ -1,17 +1,17 @@
-// Which jobs run on every node (parents), and which jobs are their copies. In memory, and as one cold row each.
-// The maps fill in another order after a restart, so apply walks only the sorted lists that this table returns.
+// Every-node jobs (parents) and their copies, held in memory and as one cold row each. Map order differs after a restart, so the state
+// machine must only iterate over the sorted lists that this table returns.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
 
 export type ParentRow = {
-  /** Its schedule as JSON, to notice when that changes. */
+  /** The schedule as JSON, used to detect changes. */
   readonly schedule: string;
   readonly isAtBoot: boolean;
   /** Nodes whose copies have reached the end of this schedule, and the status of each. They get no new copy. */
   readonly ended: readonly (readonly [node: string, status: string])[];
-  /** The rest exists from state version 4 on. Nodes for whose copy there is no room, and since when. */
+  /** Nodes waiting for capacity for their copy, and since when. This and the fields below were added in state version 4. */
   readonly waiting?: ByNode | undefined;
   /** With `max_executions`: how many runs each node had when its copy ended or was dropped. */
   readonly runCounts?: ByNode | undefined;
@@ -26,7 +26,7 @@ export function valueOn(list: ByNode | undefined, node: string): number | undefi
   return list?.find(([each]) => each === node)?.[1];
 }
 
-/** Undefined removes the node's value. Workers can come under ever new names, so only the newest are kept. */
+/** Pass undefined to remove a node's value. Only the newest entries are kept, since workers keep appearing under new names. */
 export function withValueOn(list: ByNode | undefined, node: string, value: number | undefined): ByNode | undefined {
   const others = (list ?? []).filter(([each]) => each !== node);
   const all = value === undefined ? others : [...others, [node, value] as const].slice(-limits.copiesPerJobMax);
@@ -38,20 +38,20 @@ export type CopyRow = {
   readonly node: string;
   /** The leader has yet to compute the first due time after this instant; 0 once it has. */
   readonly undatedSinceMs: number;
-  /** When its node last came, or 0 if it was there before the copy. Due times up to then are for the misfire policy. */
+  /** When the node last came up, or 0 if it was up before the copy existed. The misfire policy handles runs due up to then. */
   readonly backAtMs: number;
 };
 
 export class EveryNodeTable {
   readonly parents = new Map<number, ParentRow>();
   readonly copies = new Map<number, CopyRow>();
-  /** Not state: rises whenever the leader may have something to do. */
+  /** Incremented whenever the leader may have work to do. Not replicated. */
   changes = 0;
-  /** Not state: true while apply passes a parent's change on to its copies. */
+  /** True while a parent's change is being applied to its copies. Not replicated. */
   isPassingOn = false;
-  /** Not state: parents of which a copy has ended in this entry. */
+  /** Parents with a copy that ended in this log entry. Not replicated. */
   readonly ending = new Set<number>();
-  /** Not state: finished copies that were redriven, and have ended again in this entry. */
+  /** Redriven copies that finished again in this log entry. Not replicated. */
   readonly redriven: string[] = [];
   private readonly byParent = new Map<number, Map<string, number>>();
   private readonly cold: ColdRows;
@@ -72,12 +72,12 @@ export class EveryNodeTable {
     return [...this.parents.keys()].toSorted((a, b) => a - b);
   }
 
-  /** By job number. */
+  /** Sorted by job number. */
   copiesOf(parent: number): number[] {
     return [...(this.byParent.get(parent)?.values() ?? [])].toSorted((a, b) => a - b);
   }
 
-  /** Doesn't sort, so `fits` must change nothing. */
+  /** The order isn't deterministic, so `fits` must have no side effects. */
   someCopy(parent: number, fits: (copy: number) => boolean): boolean {
     for (const copy of this.byParent.get(parent)?.values() ?? []) if (fits(copy)) return true;
     return false;
@@ -87,7 +87,7 @@ export class EveryNodeTable {
     return this.byParent.get(parent)?.size ?? 0;
   }
 
-  /** 0 if the node has none. */
+  /** Returns 0 if the node has no copy. */
   copyOn(parent: number, node: string): number {
     return this.byParent.get(parent)?.get(node) ?? 0;
   }
@@ -96,7 +96,7 @@ export class EveryNodeTable {
     return this.parents.get(parent)?.ended.some(([each]) => each === node) === true;
   }
 
-  /** Whether a job without a due time must stay in the table all the same. */
+  /** Whether a job must stay in the table even though it has no due time. */
   keeps(job: number, version: number): boolean {
     if (this.isEmpty) return false;
     const parent = this.parents.get(job);
@@ -105,7 +105,6 @@ export class EveryNodeTable {
     return copy !== undefined && (copy.undatedSinceMs !== 0 || this.parents.get(copy.parent)?.isAtBoot === true);
   }
 
-  /** The status with which a parent ends: "completed" only if every copy did. Undefined for other jobs. */
   statusOf(job: number): string | undefined {
     return this.isParent(job) ? statusOfAll(this.parents.get(job)?.ended.map(([, status]) => status) ?? []) : undefined;
   }
@@ -136,7 +135,7 @@ export class EveryNodeTable {
     this.putCopy(job, { ...(this.copies.get(job) as CopyRow), ...change });
   }
 
-  /** `status`: of a copy that has reached the end of its schedule. `runCount`: for the node's next copy. */
+  /** Pass `status` if the copy reached the end of its schedule. `runCount` carries over to the node's next copy. */
   removeCopy(job: number, status?: string, runCount?: number): void {
     const { parent, node } = this.copies.get(job) as CopyRow;
     const siblings = this.byParent.get(parent) as Map<string, number>;
@@ -151,13 +150,13 @@ export class EveryNodeTable {
     if (runCount !== undefined) this.changeParent(parent, { runCounts: withValueOn(row.runCounts, node, runCount) });
   }
 
-  /** A job leaves the job table with this status. */
+  /** Called when a job leaves the job table. */
   left(job: number, status: string, runCount: number | undefined): void {
     if (this.copies.has(job)) this.removeCopy(job, status, runCount);
     else this.removeParent(job);
   }
 
-  /** The clock was set back (H13). */
+  /** Clamps timestamps after the clock was set back (H13). */
   setBack(toMs: number): void {
     for (const [job, { undatedSinceMs, backAtMs }] of this.copies) {
       if (Math.max(undatedSinceMs, backAtMs) <= toMs) continue;
@@ -182,7 +181,6 @@ export class EveryNodeTable {
   }
 }
 
-/** "completed" only if all are. */
 export function statusOfAll(ofCopies: readonly string[]): string {
   const statuses = new Set(ofCopies);
   statuses.delete("completed");

@@ -1,17 +1,16 @@
-// Owns: whose a node's number was before, since workers come and go under ever new names and numbers are used again (nodes.ts, N1): records
-// of the history tell the node by its number.
-// - The newest of them are kept, in memory and as cold rows; of a record that is older than these nobody knows the node.
+// The previous holders of each node number. History records refer to nodes by number, and numbers are reused as workers come and go
+// (nodes.ts, N1). Only the newest entries are kept, so the node of an older record is unknown.
 
 import { limits } from "../../limits.ts";
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
 
-/** `until`: the newest record of the history when it lost its number. */
+/** `until` is the ordinal of the newest history record when the node lost its number. */
 type Former = { readonly number: number; readonly until: number; readonly id: string };
 
 export class FormerNodes {
   private readonly cold: ColdRows;
-  /** The oldest first. */
+  /** Oldest first. */
   private readonly all: Former[] = [];
   private readonly byNumber = new Map<number, Former[]>();
 
@@ -37,13 +36,13 @@ export class FormerNodes {
     else ofNumber.push(former);
   }
 
-  /** Rows come in the order of their keys, which is that in which they were added. */
+  /** Rows are loaded in key order, which is also the order they were added in. */
   restore(key: string, value: Uint8Array): void {
     const [until = "", number = ""] = key.split("/");
     this.keep({ until: Number.parseInt(until, 16), number: Number.parseInt(number, 16), id: utf8Text(value) });
   }
 
-  /** Who had this number when a record was written; undefined when its present holder had. */
+  /** The node that held this number when the record was written, or undefined if it was the current holder. */
   at(number: number, ordinal: number): string | undefined {
     return this.byNumber.get(number)?.find(({ until }) => ordinal <= until)?.id;
   }

@@ -1,43 +1,40 @@
-// Owns: what jobs share beyond their policies: queues and concurrency keys, and how many attempts run in each. Classes hold these objects,
-// so that a start counts itself without looking anything up.
-// (G1) All of it is derived from the rows and from the settings (settings.ts), but for when a queue with a rate may start its next one.
+// Queues, concurrency keys and namespaces, with their counters. Classes reference them directly, so counting a start needs no lookup.
+// (G1) Everything here is derived from rows and settings, except each rate-limited queue's next start time.
 
 import type { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import { DEFAULT_QUEUE, type ClassSpec } from "../../definition/spec.ts";
 
-/** More types of events than there are (eventlog.ts). */
+/** An upper bound on the number of event types in eventlog.ts. */
 const EVENT_TYPES_MAX = 32;
 
-/** `count` starts in any `perMs`, and `burst` more after a pause. */
+/** Allows `count` starts per `perMs`, plus `burst` more after an idle period. */
 export type Rate = { readonly count: number; readonly perMs: number; readonly burst: number };
 
 export type QueueSettings = {
-  /** Its share of the starts while others have something to start too. */
   readonly weight: number;
   readonly maxConcurrent?: number | undefined;
   readonly rate?: Rate | undefined;
 };
 
-/** Somebody has stopped new starts: of a queue, at a node, or everywhere. */
+/** An operator's pause of new starts in a queue, on a node, or in the whole cluster. */
 export type StoredHalt = { readonly reason: string; readonly by: string; readonly atMs: number };
 
 export class QueueRow {
   readonly name: string;
   running = 0;
-  /** Since this process has known it. */
+  /** Counted since this process first saw the queue. */
   starts = 0;
   settings: QueueSettings | undefined;
   halt: StoredHalt | undefined;
-  /** With a rate: when the next start is due if all come as evenly as it says (GCRA). */
+  /** The rate limiter's theoretical arrival time (GCRA): when the next start is due if starts are evenly spaced. */
   freeAtMs = 0;
-  /** Classes that have it. */
   classes = 0;
 
   constructor(name: string) {
     this.name = name;
   }
 
-  /** When it may start its next one, by its rate, behind `before` others that start at `nowMs`. */
+  /** The earliest start that the rate limit allows, if `before` other runs start at `nowMs`. */
   opensAtMs(before = 0, nowMs = 0): number {
     const rate = this.settings?.rate;
     if (rate === undefined) return 0;
@@ -45,13 +42,12 @@ export class QueueRow {
     return Math.ceil(freeAtMs + ((before - rate.burst) * rate.perMs) / rate.count);
   }
 
-  /** The rate or the clock is another one: nobody waits longer for the next start than by this rate, from now on. */
+  /** After a rate or clock change, caps the wait for the next start at what the current rate requires. */
   keepRate(nowMs: number): void {
     const rate = this.settings?.rate;
     if (rate !== undefined) this.freeAtMs = Math.min(this.freeAtMs, nowMs + ((rate.burst + 1) * rate.perMs) / rate.count);
   }
 
-  /** One started at `atMs`. */
   started(atMs: number): void {
     this.starts++;
     const rate = this.settings?.rate;
@@ -62,7 +58,6 @@ export class QueueRow {
 export class ConcurrencyKey {
   readonly name: string;
   running = 0;
-  /** Classes that have it. */
   classes = 0;
 
   constructor(name: string) {
@@ -70,14 +65,14 @@ export class ConcurrencyKey {
   }
 }
 
-/** Jobs of a namespace that have not ended, and how many there may be. */
+/** A namespace's count of unfinished jobs, and its quota. */
 export class Space {
   readonly name: string;
-  /** From 1 on, in this process. */
+  /** A process-local id, starting at 1. */
   readonly number: number;
   jobs = 0;
   most = Number.POSITIVE_INFINITY;
-  /** What happened to its executions, by type of event, since this process has known it. */
+  /** Execution events by type, counted since this process first saw the namespace. */
   readonly counts = new Float64Array(EVENT_TYPES_MAX);
 
   constructor(name: string, number: number) {
@@ -86,7 +81,7 @@ export class Space {
   }
 }
 
-/** `jobs`: those that have not ended. Those of the first version are counted for the default one. */
+/** `jobs` counts unfinished jobs. Jobs from state version 1 count toward the default namespace. */
 export type NamespaceView = { readonly name: string; readonly jobs: number; readonly jobsMax: number | undefined };
 
 export class Groups {
@@ -94,12 +89,12 @@ export class Groups {
   readonly queues = new Map<string, QueueRow>();
   readonly keys = new Map<string, ConcurrencyKey>();
 
-  /** Namespaces that may not have as many jobs as they like. */
+  /** The number of namespaces that have a job quota. */
   quotas = 0;
-  /** Runs that held later ones back while this process led (planner/claims.ts). Not state. */
+  /** Counts runs that held back later ones while this process was the leader (planner/claims.ts). Not replicated. */
   claims = 0;
 
-  /** Infinity takes the bound away. */
+  /** Sets a namespace's job quota. Infinity removes it. */
   limit(name: string, most: number): void {
     const space = this.space(name);
     this.quotas += Number(Number.isFinite(most)) - Number(Number.isFinite(space.most));
@@ -114,7 +109,7 @@ export class Groups {
     return made;
   }
 
-  /** Those that have jobs, or may not have as many as they like, by name. */
+  /** The namespaces that have jobs or a quota, sorted by name. */
   spacesInUse(): NamespaceView[] {
     const used = [...this.spaces.values()].filter(({ jobs, most }) => jobs > 0 || Number.isFinite(most));
     const views = used.map(({ name, jobs, most }) => ({ name, jobs, jobsMax: Number.isFinite(most) ? most : undefined }));
@@ -150,14 +145,14 @@ export class Groups {
     if (classes === 0 && settings === undefined && halt === undefined) this.queues.delete(name);
   }
 
-  /** For a class that begins to be in it. */
+  /** Returns a new class's queue and increments its reference count. */
   queueOf({ queue = DEFAULT_QUEUE }: ClassSpec): QueueRow {
     const found = this.queue(queue);
     found.classes++;
     return found;
   }
 
-  /** For a class that begins to have it. */
+  /** Returns a new class's concurrency key and increments its reference count. */
   keyOf({ concurrencyKey }: ClassSpec): ConcurrencyKey | undefined {
     if (concurrencyKey === undefined) return undefined;
     const key = this.keys.get(concurrencyKey) ?? new ConcurrencyKey(concurrencyKey);
@@ -166,14 +161,13 @@ export class Groups {
     return key;
   }
 
-  /** A class is gone that had these. */
   drop(queue: QueueRow, key: ConcurrencyKey | undefined): void {
     queue.classes--;
     this.forget(queue);
     if (key !== undefined && --key.classes === 0) this.keys.delete(key.name);
   }
 
-  /** What the rows and settings do not tell (G1). */
+  /** Encodes only the rate limiters, since everything else is derived (G1). */
   encode(out: ByteWriter): void {
     const rated = [...this.queues.values()].filter(({ settings }) => settings?.rate !== undefined);
     rated.sort((a, b) => (a.name < b.name ? -1 : 1));

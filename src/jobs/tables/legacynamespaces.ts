@@ -1,38 +1,38 @@
-// Owns: the namespaces of jobs of the first version, whose classes do not tell them. Their definitions are read once after a start, slowly
-// (src/cluster/answers/namespaces/legacyreader.ts). Memory of this process, not state: nothing that apply decides may read it.
-// - A job of which it is not known yet is in no namespace: it is counted for nobody but those who see all.
-// - A job that has taken the number of one of these since is newer, and its class tells: its generation is another one.
+// The namespaces of jobs from state version 1, whose classes don't include one. A slow background scan fills this in after startup
+// (cluster/answers/namespaces/legacyreader.ts). It isn't replicated, so the state machine's decisions must not depend on it.
+// - A job that hasn't been scanned yet has no namespace, and is counted only for callers who can see all of them.
+// - A newer job that reuses a job number has a different generation, so its class decides.
 
 import { Space } from "./groups.ts";
 
 const GENERATIONS = 0x10000;
 
 export class FirstSpaces {
-  /** All jobs up to this number are known. */
+  /** All jobs up to this number have been scanned. */
   upTo = 0;
   private readonly jobsMax: number;
   private readonly nowhere = new Space("", 0);
   private readonly spaces: Space[] = [this.nowhere];
-  /** By job: the place of its namespace above, and its generation; 0 for one that is where its class says. None while all are. */
+  /** Packs each job's index in `spaces` with its generation, or 0 if its class is right. Allocated on first use. */
   private places: Uint32Array | undefined;
 
   constructor(jobsMax: number) {
     this.jobsMax = jobsMax;
   }
 
-  /** `usual`: what its class says. */
+  /** `usual` is the namespace according to the job's class. */
   of(job: number, generation: number, usual: Space): Space {
     if (job > this.upTo) return this.nowhere;
     const found = this.places?.[job] ?? 0;
     return found === 0 || found % GENERATIONS !== generation ? usual : (this.spaces[Math.floor(found / GENERATIONS)] as Space);
   }
 
-  /** A definition was read, and says another namespace than its class does. */
+  /** Records a job whose definition has a different namespace than its class. */
   add(job: number, generation: number, space: Space): void {
     this.places ??= new Uint32Array(this.jobsMax + 1);
     let place = this.spaces.indexOf(space);
     if (place < 0) place = this.spaces.push(space) - 1;
-    // Of more namespaces than there are numbers for, the last ones stay where the class says.
+    // Beyond the packing limit, jobs fall back to their class's namespace.
     if (place < GENERATIONS) this.places[job] = place * GENERATIONS + generation;
   }
 }

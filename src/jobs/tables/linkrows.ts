@@ -1,36 +1,36 @@
-// Owns: the rows of links.ts and their stored forms. A row without run numbers keeps the form of state version 2.
+// The row types of links.ts and their encoding. A row without run numbers keeps the format of state version 2.
 
 import { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import { unnumbered, type DueSpan, type End } from "../spans.ts";
 
-/** One job that another one runs after. */
+/** A dependency on one upstream job. */
 export type Edge = {
-  /** Its number; 0 once no further end of it can come. */
+  /** The upstream job's number, or 0 once it can produce no more outcomes. */
   upstream: number;
   /** An index into `countingEnds`. */
   readonly on: number;
-  /** The ends that count and that no run has used, oldest first. Only a join keeps more than one. */
+  /** Matching outcomes that no run has consumed yet, oldest first. Only a join keeps more than one. */
   ends: readonly End[];
 };
 
-/** Where a job stands in its chain. */
+/** A job's position and progress in its chain. */
 export type Chain = {
-  /** The job at which all its paths begin, as "uid id"; "" if they begin at several, which makes the job a first job itself. */
+  /** The root job of all upstream paths, as "uid id". Empty if there are several roots, which makes this job a root itself. */
   readonly first: string;
-  /** One bit for each of `countingEnds` that some path asks of the first job. */
+  /** A bit mask over `countingEnds`: the conditions that the paths place on the root job. */
   readonly asks: number;
-  /** The newest run of the first job that it has used ends for. */
+  /** The newest root run for which this job has consumed outcomes. */
   done: number;
-  /** What its newest run was for. */
+  /** The span of this job's newest run. */
   last: DueSpan;
-  /** The oldest run that it has skipped since then; 0 for none. */
+  /** The oldest root run that was skipped since `last`, or 0 if none was. */
   skippedFrom: number;
 };
 
-/** A job that runs after others. Those from before version 3 get their `chain` when it is first needed. */
+/** A dependent job. Rows from before state version 3 get their `chain` on first use. */
 export type FollowerRow = { readonly edges: readonly Edge[]; chain: Chain | undefined };
 
-/** How far the followers of a job know of its ends: the first of them is being told, from the follower with this number on. */
+/** Outcomes still to be delivered to a job's dependents. Delivery of the first one resumes at job number `from`. */
 export type Telling = { from: number; readonly ends: End[]; isStored: boolean };
 
 export const noEnds: readonly End[] = [];

@@ -1,9 +1,7 @@
-// Owns: which jobs run after which, and what they still wait for. Kept in memory whole, since each end of a job asks for it; a row of a job
-// that runs after others is a cold row besides, from which all of it is laid back. What the ends do is apply/dependencies.ts's.
-// - A job is told of each end of those before it once, in the order of the ends, and remembers those that count until a run uses
-//   them: the newest of each, or a few of each if it is a join, which waits for ends that are for the same run (spans.ts).
-// - Many are told by several entries: how far they are is a row too, and followers stand in the order of their numbers, which no restart
-//   changes.
+// The dependency graph, and what each dependent still waits for. Kept in memory, as every finished run checks it, and in cold rows.
+// - A dependent receives each upstream outcome once, in order, and keeps matching ones until a run consumes them: the newest per upstream
+//   job, or a few for a join, which needs outcomes for the same root run (spans.ts).
+// - A large fan-out spans several log entries. Its progress is stored, and it goes by job number, which is stable across restarts.
 
 import { BugError } from "../../base/errors.ts";
 import { commonSpan, endFor, merged, noEnd, type DueSpan, type End } from "../spans.ts";
@@ -15,7 +13,7 @@ import { SortedNumbers } from "./sortednumbers.ts";
 const nobody = new SortedNumbers();
 const unlinked: FollowerRow = { edges: [], chain: undefined };
 
-/** The ends that a run uses, and what it is for; no span where the job is a first job. */
+/** The upstream outcomes that a run consumes, and its span. A root job has no span. */
 export type Used = { readonly ends: readonly End[]; readonly span: DueSpan | undefined };
 
 export class LinkTable {
@@ -23,17 +21,17 @@ export class LinkTable {
   private readonly rows = new Map<number, FollowerRow>();
   private readonly followers = new Map<number, SortedNumbers>();
   readonly tellings = new Map<number, Telling>();
-  /** What live executions of followed jobs are for, as their `about` rows say. Complete after `unnotedSequence`. Not state. */
+  /** Caches the spans of live executions that have dependents. Complete above `unnotedSequence`. Not replicated. */
   readonly spans = new Map<number, DueSpan>();
   unnotedSequence = 0;
   count = 0;
-  /** Unused ends beyond the first of each edge. */
+  /** The number of unconsumed outcomes, not counting the first on each edge. */
   extraEnds = 0;
-  /** Followers that the present entry may still tell. Set when an entry begins. */
+  /** How many more dependents the current log entry may notify. Reset for each entry. */
   budget = 0;
-  /** The newest execution whose result is kept. */
+  /** The newest execution with a stored result. */
   keptOf = 0;
-  /** Jobs whose followers are told next, while some are told. */
+  /** Jobs whose dependents will be notified next. Only set during a fan-out. */
   queue: number[] | undefined;
 
   constructor(cold: ColdRows) {
@@ -48,7 +46,7 @@ export class LinkTable {
     return this.rows.get(job);
   }
 
-  /** Whether the job runs after several others whose paths all begin at one job. */
+  /** Whether the job has several upstream jobs that all share one root. */
   isJoin(job: number): boolean {
     return isJoin(this.rows.get(job) ?? unlinked);
   }
@@ -57,22 +55,21 @@ export class LinkTable {
     return this.followers.get(job) ?? nobody;
   }
 
-  /** Jobs that run after others, and may again. */
+  /** The number of dependent jobs that can still run. */
   get size(): number {
     return this.rows.size;
   }
 
-  /** All that run after others. */
   jobs(): Iterable<number> {
     return this.rows.keys();
   }
 
-  /** Whether every job before it has had an end that counts; for a join, an end for the same run. */
+  /** Whether every upstream job has a matching outcome. For a join, they must all be for the same root run. */
   isReleased(job: number): boolean {
     return isReady(this.rows.get(job) ?? unlinked);
   }
 
-  /** Whether one before it can have no further end, and a run has used the last; or the last ends of a join have no run in common. */
+  /** Whether the job can never be released: an upstream job is exhausted, or a join's final outcomes share no root run. */
   isOver(job: number): boolean {
     const edges = this.edgesOf(job);
     if (edges.some(({ upstream, ends }) => upstream === 0 && ends.length === 0)) return true;
@@ -94,12 +91,12 @@ export class LinkTable {
     edge.ends = ends.length === 0 ? noEnds : ends;
   }
 
-  /** What was changed of its edges is stored. */
+  /** Persists the job's edges. */
   keep(job: number): void {
     this.cold.put(coldKeys.after(job), encodeFollower(this.rows.get(job) ?? unlinked));
   }
 
-  /** A released job uses its ends, and waits for others from then on. If that makes no run, its next run catches up on this one. */
+  /** Consumes a released job's upstream outcomes. If no run results, the job's next run catches up on this one. */
   use(job: number, isRun: boolean): Used {
     const follower = this.rows.get(job) ?? unlinked;
     const { edges, chain } = follower;
@@ -111,13 +108,13 @@ export class LinkTable {
     return { ends: used, span };
   }
 
-  /** No further end of the one before it can come. */
+  /** Unlinks an upstream job that can produce no more outcomes. */
   detach(job: number, edge: Edge): void {
     this.unfollow(edge.upstream, job);
     edge.upstream = 0;
   }
 
-  /** The job runs after nobody any more. Returns whom it followed until now. */
+  /** Removes all of a job's dependencies and returns its former upstream jobs. */
   remove(job: number): number[] {
     const edges = this.edgesOf(job);
     if (edges.length === 0) return [];
@@ -130,7 +127,7 @@ export class LinkTable {
     return left;
   }
 
-  /** One more end that followers have to know of. Of many that wait to be told the newest of each kind stands for all. */
+  /** Queues an outcome for the job's dependents. Queued outcomes of the same kind are merged into the newest. */
   tell(job: number, end: End): void {
     const telling = this.tellings.get(job);
     if (telling === undefined) {
@@ -142,7 +139,7 @@ export class LinkTable {
     telling.ends.push(earlier === undefined ? end : merged(earlier, end));
   }
 
-  /** All followers know of the first end. Returns whether they know of all. */
+  /** Dequeues the first outcome once all dependents have it. Returns true if none are left. */
   told(job: number): boolean {
     const telling = this.tellings.get(job) as Telling;
     telling.ends.shift();
@@ -152,7 +149,7 @@ export class LinkTable {
     return true;
   }
 
-  /** Stores how far a telling is that this entry does not finish. */
+  /** Persists the progress of a fan-out that this log entry can't finish. */
   keepTelling(job: number): void {
     const telling = this.tellings.get(job);
     if (telling === undefined) return;
@@ -165,7 +162,6 @@ export class LinkTable {
     this.tellings.delete(job);
   }
 
-  /** Load: a row as it was stored. */
   restoreEdges(job: number, value: Uint8Array): void {
     this.hold(job, decodeFollower(value));
   }
@@ -213,7 +209,7 @@ function readySpan({ edges, chain }: FollowerRow): DueSpan | undefined {
   );
 }
 
-/** Returns the span with what was skipped before it. */
+/** Returns the span, extended to cover any runs skipped before it. */
 function advance(chain: Chain, { from, to }: DueSpan, isRun: boolean): DueSpan {
   const span = { from: chain.skippedFrom === 0 ? from : Math.min(from, chain.skippedFrom), to };
   chain.done = Math.max(chain.done, to);

@@ -1,6 +1,5 @@
-// The cold rows of `pawl apply`: one for each set, one for each managed item, and a short one by which a set lists its items.
-// None of this is in a job's definition, so a copy or an export of a job is never managed.
-// The number of sets is a setting: where it is zero, nobody looks for a row.
+// The cold rows of `pawl apply`: one per set, one per managed item, and an index of each set's items. They are separate from job
+// definitions, so a cloned or exported job is never managed. The set count is a setting, and lookups are skipped while it is zero.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { hashText } from "../../base/checksum.ts";
@@ -47,7 +46,7 @@ export function putItem({ cold }: State, item: ManagedItem, row: ItemRow, source
   cold[write](listKey(row.set, item), utf8Bytes(row.mark === undefined ? "" : JSON.stringify([source, row.mark])));
 }
 
-/** Undefined for a job that isn't in the table, has ended, or is paused or resumed against what `text` says. */
+/** Undefined if the job isn't in the table, has ended, or has a different paused state than `text`. */
 export function markOf({ jobs }: State, job: number, text: string): JobMark | undefined {
   if (job === 0 || jobs.has(job, jobFlags.held)) return undefined;
   if (jobs.has(job, jobFlags.paused) !== (text.includes('"paused":true') && specFrom(utf8Bytes(text)).paused)) return undefined;
@@ -59,7 +58,7 @@ export function isUntouched({ jobs }: State, jobId: string, [job, generation, re
   return jobs.is(job, generation, revision) && ((jobs.flags[job] as number) & MARKED) === flags && jobs.idHash[job] === hashText(jobId);
 }
 
-/** Of a listed job that is as it was applied. */
+/** Returns a listed job's source digest, if the job hasn't changed since it was applied. */
 export function sourceIn(state: State, jobId: string, listed: Uint8Array): string | undefined {
   if (listed.length === 0) return undefined;
   const [source, mark] = JSON.parse(utf8Text(listed)) as [string, JobMark];
@@ -71,13 +70,13 @@ export function dropItem({ cold }: State, item: ManagedItem, set: string): void 
   cold.del(listKey(set, item));
 }
 
-/** The name under which this very job was applied, if it was. */
+/** The name of the set that manages this job, if any. The uid must match too. */
 export function managerOf(state: State, jobId: string, uid: number): string | undefined {
   const row = findItem(state, { kind: "job", id: jobId });
   return row?.uid === uid ? row.set : undefined;
 }
 
-/** Deleting a one-shot after its time has come is tidying up: it must not make the job run again. */
+/** Deleting a one-shot job after its due time is just cleanup, and must not make the next apply run it again. */
 export function hasRunOut({ status, lastScheduledAtMs, endedAtMs }: Ended, specJson: Uint8Array): boolean {
   if (status !== "cancelled") return true;
   const {
@@ -90,7 +89,7 @@ export function hasRunOut({ status, lastScheduledAtMs, endedAtMs }: Ended, specJ
   return everyNode === true ? !paused && schedule.atMs <= endedAtMs : lastScheduledAtMs !== 0;
 }
 
-/** Retention drops an ended job. Its row remembers the end, or the next apply would run the job again (H25d). */
+/** When retention drops a finished job, marks its item row as ended, so that the next apply doesn't rerun it (H25d). */
 export function rememberEnd(state: State, jobId: string, ended: Ended): void {
   const item = { kind: "job", id: jobId } as const;
   const row = findItem(state, item);

@@ -1,13 +1,12 @@
-// Owns: the places that an attempt takes while it runs: in its job, its queue and its concurrency key, and of what its node offers.
-// - What it took is what it leaves, whatever was changed meanwhile: a changed job takes its running attempts along into its new queue
-//   and key; of its node an attempt keeps what the definition says that it runs.
+// Counts running attempts against their job, queue, concurrency key and node. An attempt releases exactly what it holds: if its job
+// changes, it moves to the new queue and key, but keeps the node resources of its pinned definition.
 
 import type { ClassSpec } from "../../definition/spec.ts";
 import type { ShardClass } from "./classes.ts";
 import type { JobTable } from "./jobtable.ts";
 import type { NodeRow } from "./nodes.ts";
 
-/** `by`: 1 for an attempt that begins, -1 for one that ends. */
+/** `by` is 1 when an attempt starts and -1 when it ends. */
 export function countRunning(jobs: JobTable, job: number, { queue, key, isStrict, runs }: ShardClass, by: 1 | -1): void {
   runs.running += by;
   queue.running += by;
@@ -15,7 +14,6 @@ export function countRunning(jobs: JobTable, job: number, { queue, key, isStrict
   if (isStrict) jobs.running[job] = (jobs.running[job] as number) + by;
 }
 
-/** The job has `running` attempts and another class than before. */
 export function moveRunning(jobs: JobTable, job: number, running: number, from: ShardClass, to: ShardClass): void {
   from.runs.running -= running;
   to.runs.running += running;
@@ -26,7 +24,7 @@ export function moveRunning(jobs: JobTable, job: number, running: number, from: 
   jobs.running[job] = to.isStrict ? running : 0;
 }
 
-/** As countRunning(), of what the node offers. `pinned`: what the execution runs. */
+/** Like `countRunning`, for a node's slots and resources. Pass the execution's pinned spec. */
 export function countAt(node: NodeRow, { resources }: ClassSpec, by: 1 | -1): void {
   node.running += by;
   if (resources === undefined) return;

@@ -1,8 +1,6 @@
-// Owns: long work on many jobs, as it is remembered: what was asked for, how far it is, what became of it. Few rows, in memory, each a cold
-// row besides. What a step does is apply/applyoperations.ts's, which jobs are in it the leader's (cluster/upkeep/operations.ts).
-// - `at` is the place that the next step goes on from: a job's number; of a redrive the id that was looked at last, since jobs that have
-//   ended have no number; of a backfill how many due times have become executions.
-// (O2) Those that paused or resumed jobs stay for as long as the history of that time does: nothing else tells why a job did not run then.
+// Bulk operations with their progress and results, held in memory and as one cold row each.
+// - `at` is the next step's cursor: a job number, the last job id scanned (redrive), or the number of runs created (backfill).
+// (O2) Pause and resume operations are kept as long as the history, because nothing else explains why a job didn't run then.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
@@ -11,14 +9,14 @@ import { coldKeys, type ColdRows } from "./cold.ts";
 export const bulkActions = ["pause", "resume", "cancel", "trigger", "redrive"] as const;
 export type OperationAction = (typeof bulkActions)[number];
 
-/** All that is named must fit; nothing named is every job. */
+/** All given filters must match. An empty selection matches every job. */
 export type Selection = {
   readonly namespace?: string | undefined;
   readonly labels?: Readonly<Record<string, string>> | undefined;
   readonly prefix?: string | undefined;
-  /** From state version 3 on: an older leader would ignore it, and select every job. */
+  /** Requires state version 3, because an older leader would ignore it and select every job. */
   readonly search?: string | undefined;
-  /** These three need state version 3 too. `due` spans the next due time, as `start_time` of a list does. */
+  /** These three also need state version 3. `due` filters on the next due time, like a list's `start_time`. */
   readonly lastStatus?: string | undefined;
   readonly owner?: string | undefined;
   readonly due?: { readonly fromMs?: number | undefined; readonly toMs?: number | undefined } | undefined;
@@ -29,7 +27,7 @@ export type Selection = {
 
 export type RefusedChange = { readonly jobId: string; readonly code: string; readonly message: string };
 
-/** Of one job, whose due times are in a cold row of their own. */
+/** A backfill of one job. Its due times are in a separate cold row. */
 export type BackfillOf = {
   readonly jobId: string;
   readonly job: number;
@@ -37,49 +35,47 @@ export type BackfillOf = {
   readonly fromMs: number;
   readonly toMs: number;
   readonly count: number;
-  /** How many of its executions may live at once. */
+  /** The maximum number of live executions at a time. */
   readonly most: number;
 };
 
 export type OperationFields = {
   readonly action: OperationAction | "backfill";
   readonly select: Selection;
-  /** It began at state version 4 or later, so its search is by words. An upgrade never widens an operation that has begun. */
+  /** Matches the search by words (state version 4). Fixed at the start, so that an upgrade never widens a running operation. */
   readonly byWords?: true | undefined;
-  /** Jobs a second; undefined for as fast as it goes beside everything else. */
+  /** Jobs per second. Undefined means as fast as other work allows. */
   readonly rate?: number | undefined;
-  /** Nothing is changed: what would be is counted. */
   readonly isDry?: boolean | undefined;
-  /** Of a cancel: what runs is cancelled too, and so are those that run after a job. */
+  /** For a cancel: whether to also cancel running executions and dependent jobs. */
   readonly running?: "cancel" | undefined;
   readonly dependants?: "cancel" | undefined;
   readonly backfill?: BackfillOf | undefined;
   readonly by: { readonly number: number; readonly principal: string };
-  /** Jobs whose numbers were first used later are none of its. */
+  /** The size of the job table when the operation began. Rows added later are excluded. */
   readonly end: number;
   readonly at: string;
 };
 
 export type OperationRow = OperationFields & {
   readonly number: number;
-  /** Of the entry that began it: jobs that were made later are none of its. */
+  /** The log index at which the operation began. Jobs created later are excluded. */
   readonly index: number;
   readonly beganAtMs: number;
   readonly done: number;
   readonly refused: number;
-  /** The first of them. */
+  /** Only the first few refusals are kept. */
   readonly refusals: readonly RefusedChange[];
-  /** 0 while it goes on. */
+  /** 0 while the operation is running. */
   readonly endedAtMs: number;
-  /** Why it ended before its end. */
+  /** Why the operation stopped early. */
   readonly reason?: string | undefined;
 };
 
 export class Operations {
   readonly rows = new Map<number, OperationRow>();
-  /** How many have not ended. */
   running = 0;
-  /** Jobs that were changed, and refused, in entries that this process applied. Not state. */
+  /** Counts of jobs changed and refused since this process started. Not replicated. */
   changed = 0;
   refused = 0;
   private readonly cold: ColdRows;
@@ -88,7 +84,7 @@ export class Operations {
     this.cold = cold;
   }
 
-  /** The number of one that begins with this entry: higher than that of any other. */
+  /** The number for a new operation: at least the log index, and higher than any existing number. */
   next(index: number): number {
     return Math.max(index, ...[...this.rows.keys()].map((number) => number + 1));
   }
@@ -104,7 +100,7 @@ export class Operations {
     this.rows.set(operation.number, operation);
   }
 
-  /** Those that ended long ago go (O2); and the oldest, when there are too many. History is kept from `keptFromMs` on. */
+  /** Drops expired operations (O2), and the oldest finished ones if there are too many. History starts at `keptFromMs`. */
   forget(nowMs: number, keptFromMs: number): void {
     const ended = [...this.rows.values()].filter(({ endedAtMs }) => endedAtMs !== 0).sort((a, b) => a.number - b.number);
     const more = this.rows.size - limits.operationsKeptMax;
@@ -117,7 +113,6 @@ export class Operations {
     });
   }
 
-  /** Load: a row as it was stored. */
   restore(value: Uint8Array): void {
     this.lay(JSON.parse(utf8Text(value)) as OperationRow);
   }

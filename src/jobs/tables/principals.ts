@@ -1,7 +1,7 @@
-// Owns: users and tokens: who they are, what they were granted, and by what they are known. Few, so all are in memory; each is a cold row.
-// The admin's token is none of them: it is in a file of each node, and may do everything.
-// (P1) A number is never used again, so that what is remembered of somebody is of nobody else. A name may be.
-// (P2) A row says at which entry it last changed: what was judged by an older one does not count (apply/applyaccess.ts).
+// Users and tokens with their grants and credentials, held in memory and as one cold row each. The admin token isn't among them: it lives
+// in a file on each node and has every permission.
+// (P1) Numbers are never reused, so a stored reference can't point to someone else. Names can be reused.
+// (P2) A row records the log index of its last change. Commands authorized against an older row have no effect (apply/applyaccess.ts).
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { Rights } from "../access.ts";
@@ -9,37 +9,35 @@ import { coldKeys, type ColdRows } from "./cold.ts";
 
 export type Principal = {
   readonly number: number;
-  /** Log index of its newest change (P2). */
+  /** The log index of the row's last change (P2). */
   readonly index: number;
   readonly kind: "user" | "token" | "group";
   readonly name: string;
   readonly grants: readonly string[];
   readonly madeAtMs: number;
   readonly madeBy: string;
-  /** Requests a second at each node. */
+  /** The rate limit, in requests per second per node. */
   readonly rate?: number | undefined;
-  // Of tokens: by which it is looked up, the hash of all of it, until when it is good, and whose it is if it is a user's.
+  // Tokens only: the lookup id, the hash of the whole token, its expiry, and the user who owns it, if any.
   readonly id?: string | undefined;
   readonly hash?: string | undefined;
   readonly expiresAtMs?: number | undefined;
   readonly owner?: number | undefined;
-  // Of users: the hash of the password, a code that is good once for a new one, and which logins count.
+  // Users only: the password hash, a one-time password reset code, and which logins are still valid.
   readonly password?: string | undefined;
   readonly code?: { readonly hash: string; readonly expiresAtMs: number } | undefined;
   readonly loginsFrom?: number | undefined;
   readonly endedLogins?: readonly { readonly id: string; readonly untilMs: number }[] | undefined;
-  /** Of a user with a company login: a hash of issuer and subject, and the mapped groups. Apply derives `grants` from these (H19f). */
+  /** OIDC users only: a hash of issuer and subject, and the mapped groups, from which `grants` is derived (H19f). */
   readonly company?: { readonly subject: string; readonly groups: readonly string[] } | undefined;
 };
 
-/** What callers set of one. */
 export type PrincipalFields = Omit<Principal, "number" | "index" | "madeAtMs" | "madeBy">;
 
 export class Principals {
   readonly rows = new Map<number, Principal>();
-  /** The highest number that was ever given (P1). */
+  /** The highest number ever assigned (P1). */
   last = 0;
-  /** How often a row was changed. */
   changes = 0;
   private readonly cold: ColdRows;
   private readonly rights = new Map<number, Rights>();
@@ -53,7 +51,6 @@ export class Principals {
     return undefined;
   }
 
-  /** What somebody may do now; undefined when there is no such one any more. */
   rightsOf(number: number): Rights | undefined {
     const known = this.rights.get(number);
     if (known !== undefined) return known;
@@ -65,7 +62,7 @@ export class Principals {
     return made;
   }
 
-  /** The entry at which the rights of somebody last changed; 0 when there is no such one. */
+  /** The log index at which a principal's rights last changed, or 0 if it doesn't exist. */
   indexOf(number: number): number {
     const row = this.rows.get(number);
     const owner = row?.owner === undefined ? row : this.rows.get(row.owner);
@@ -77,7 +74,7 @@ export class Principals {
     this.hold(row);
   }
 
-  /** With the tokens that are a user's own. */
+  /** Removing a user also removes their tokens. */
   remove(number: number): void {
     for (const row of this.rows.values()) if (row.owner === number) this.remove(row.number);
     if (!this.rows.delete(number)) return;
@@ -85,7 +82,6 @@ export class Principals {
     this.changed();
   }
 
-  /** Load: a row as it was stored. */
   restore(value: Uint8Array): void {
     this.hold(JSON.parse(utf8Text(value)) as Principal);
   }

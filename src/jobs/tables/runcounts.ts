@@ -1,7 +1,5 @@
-// Owns: of jobs whose schedule may make only so many executions: how many it has made. A cold row each, changed when one is made; what asks
-// for no number has none.
-// (N1) What counts is an execution that a due time became, however it ends. What was missed or skipped became none, and what somebody
-//      started is beside the schedule.
+// Run counters for jobs with `max_executions`, one cold row each.
+// (N1) Every scheduled execution counts, whatever its outcome. Missed, skipped and manually started runs don't.
 
 import { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
@@ -12,7 +10,7 @@ export type RunCount = { readonly made: number; readonly most: number };
 
 const scratch = new ByteWriter(8);
 
-/** Undefined for a job that may run for ever. */
+/** Undefined for a job with no run limit. */
 export function runCountOf({ jobs, cold }: Rows, job: number): RunCount | undefined {
   const stored = jobs.has(job, jobFlags.counted) ? cold.get(coldKeys.runCount(job)) : undefined;
   if (stored === undefined) return undefined;
@@ -20,24 +18,23 @@ export function runCountOf({ jobs, cold }: Rows, job: number): RunCount | undefi
   return { made: input.u32(), most: input.u32() };
 }
 
-/** What passes to the row that takes over from this one. Before state version 4, nothing did. */
+/** The run count to carry over to this row's successor. Nothing is carried over before state version 4. */
 export function runsToCarry(rows: Rows & { readonly version: number }, job: number): number | undefined {
   return rows.version < 4 ? undefined : runCountOf(rows, job)?.made;
 }
 
-/** A row takes over from another that had `made` runs. */
+/** Raises the job's run count to that of its predecessor. */
 export function carryRuns(rows: Rows, job: number, made: number): void {
   const count = runCountOf(rows, job);
   if (count !== undefined && made > count.made) store(rows, job, { made, most: count.most });
 }
 
-/** Whether its schedule may make no further execution. */
 export function isUsedUp(rows: Rows, job: number): boolean {
   const count = runCountOf(rows, job);
   return count !== undefined && count.made >= count.most;
 }
 
-/** `most` undefined: for ever. What was made stays counted. */
+/** Sets the run limit and keeps the count so far. Undefined removes the limit. */
 export function limitRuns(rows: Rows, job: number, most: number | undefined): void {
   const before = runCountOf(rows, job);
   if (most === undefined && before === undefined) return;
@@ -46,7 +43,7 @@ export function limitRuns(rows: Rows, job: number, most: number | undefined): vo
   if (most !== undefined) store(rows, job, { made: before?.made ?? 0, most });
 }
 
-/** Counts one more. Returns whether it was the last. */
+/** Counts a run, and returns whether it was the last one allowed. */
 export function countRun(rows: Rows, job: number): boolean {
   const before = runCountOf(rows, job);
   if (before === undefined) return false;

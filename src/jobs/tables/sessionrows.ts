@@ -1,14 +1,12 @@
-// Owns: which live executions a session has been given, found by looking through all of them once for whoever asks in one entry: where many
-// nodes go together, a look for each of them held up the leader for half a second.
-// - Derived, and forgotten with the entry: nothing is kept up at each start, of which there are far more than of sessions that end.
-// - A row may have ended or moved since it was found: who asks looks at its session again.
+// Finds each session's live executions with one shared scan per log entry. A scan per session stalled the leader for half a second when
+// many nodes left at once. There is no permanent index, because starts far outnumber ended sessions. A row may have ended or moved since
+// the scan, so callers must recheck its session.
 
 import type { NumberPool } from "./numberpool.ts";
 
-/** Of the table of live executions. */
 type Given = { readonly pool: NumberPool; readonly session: Uint32Array };
 
-/** Rows in ascending order, by the session that has their newest attempt. */
+/** Groups rows, in ascending order, by the session that runs their newest attempt. */
 export function rowsBySession({ pool, session }: Given): Map<number, number[]> {
   const found = new Map<number, number[]>();
   for (let row = pool.nextUsed(0); row !== 0; row = pool.nextUsed(row)) {
@@ -22,12 +20,12 @@ export function rowsBySession({ pool, session }: Given): Map<number, number[]> {
 }
 
 export class SessionRows {
-  /** How often all were looked through. */
+  /** The number of full scans so far. */
   looks = 0;
   private found: Map<number, number[]> | undefined;
   private newestToken = 0;
 
-  /** In ascending order. `newestToken`: with another one more was started since the last look. */
+  /** Returns rows in ascending order. Rescans if `newestToken` has changed, because more attempts have started. */
   of(live: Given, session: number, newestToken: number): readonly number[] {
     if (this.found === undefined || this.newestToken !== newestToken) {
       this.found = rowsBySession(live);
@@ -37,7 +35,7 @@ export class SessionRows {
     return (this.found.get(session) ?? []).sort((one, other) => one - other);
   }
 
-  /** A session took over what an earlier one of its node has begun. */
+  /** Records that a session took over an attempt from its node's previous session. */
   moved(row: number, session: number): void {
     if (this.found === undefined) return;
     const rows = this.found.get(session);

@@ -1,7 +1,7 @@
-// Owns: what operators set for all nodes: of queues, of nodes, of the cluster. Few and small, so they are stored with the scalars.
-// - In the order of their names, whenever they were set: replicas store equal bytes.
-// (O2) When a queue last went on is remembered under the name of its pause, whether or not it has jobs now. Nobody can take that away, so
-//      it makes room, the oldest first, where there is none for what is set.
+// Replicated settings for queues, nodes and the cluster. They are few and small, so they are stored with the scalars, sorted by name so
+// that replicas write identical bytes.
+// (O2) A queue's last resume time is stored under its pause setting, even if it has no jobs. Users can't delete these entries, so the
+//      oldest is evicted when the table is full.
 
 import type { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
@@ -11,33 +11,32 @@ import type { NodeOffer, NodeRegistry } from "./nodes.ts";
 export const settingNames = {
   queue: (name: string): string => `queue/${name}`,
   queueHalt: (name: string): string => `halt/${name}`,
-  /** What a node has for jobs that say what they need. */
+  /** The resources that a node offers to jobs. */
   offer: (node: string): string => `offer/${node}`,
   nodeHalt: (node: string): string => `drain/${node}`,
   /** How many jobs a namespace may have. */
   namespace: (name: string): string => `namespace/${name}`,
-  /** Until when certificates of a node that was removed count no more. */
+  /** The cutoff time for revoking a removed node's certificates. */
   revoked: (node: string): string => `revoked/${node}`,
   halt: "pause",
-  /** What is wrong with members, as leaders see it: it is told by alerts when it begins and ends. */
+  /** Member problems that the leader has detected. Alerts report when each starts and ends. */
   trouble: "trouble",
   /** The fingerprint of the key that protects secrets. */
   key: "key",
-  /** Dashboard sessions of the admin that ended before their time. */
+  /** The admin's dashboard sessions that were logged out before they expired. */
   adminLogouts: "logouts",
-  /** Types of jobs that workers have offered to run, as a list. */
+  /** The job types that workers have offered to run. */
   types: "types",
 } as const;
 
 export type Trouble = { readonly name: string; readonly text: string };
 
 export class Settings {
-  /** Of the whole cluster. */
+  /** Set while the whole cluster is paused. */
   halt: StoredHalt | undefined;
-  /** When the cluster last went on. */
   resumedAtMs = 0;
   private readonly texts = new Map<string, string>();
-  /** By queue: when it last went on. */
+  /** When each queue was last resumed. */
   private readonly resumed = new Map<string, number>();
   private readonly groups: Groups;
   private readonly nodes: NodeRegistry;
@@ -47,7 +46,7 @@ export class Settings {
     this.nodes = nodes;
   }
 
-  /** Whether there is room for one of this name, if need be that of a queue which went on long ago (O2). */
+  /** Returns whether the setting fits, evicting the oldest queue resume time if necessary (O2). */
   makeRoom(name: string): boolean {
     if (this.texts.has(name) || this.texts.size < limits.settingsMax) return true;
     let oldest: string | undefined;
@@ -63,32 +62,32 @@ export class Settings {
     return this.texts.get(name) ?? "";
   }
 
-  /** An empty text takes it away. */
+  /** Empty text deletes the setting. */
   put(name: string, text: string): void {
     if (text === "") this.texts.delete(name);
     else this.texts.set(name, text);
     this.takeEffect(name, text === "" ? undefined : JSON.parse(text));
   }
 
-  /** Ends a halt of a queue or of the cluster, if there is one, and remembers when (H9). */
+  /** Resumes a paused queue or cluster, and records when (H9). */
   resume(name: string, atMs: number): void {
     const text = this.get(name);
     if (text !== "" && resumedIn(JSON.parse(text)) === 0) this.put(name, resumedText(atMs));
   }
 
-  /** When a queue last went on: what passed until then is as after any break; 0 when it was not paused. */
+  /** When a queue was last resumed, or 0 if it wasn't paused. For runs due before then, the pause counts as an outage. */
   resumedAtMsOf(queue: string): number {
     return this.resumed.get(queue) ?? 0;
   }
 
-  /** The clock was set back: nothing went on later than now, and no start waits for a time that was wrong (H13). */
+  /** Clamps resume times and rate limiters after the clock was set back, so that no start waits for a bogus time (H13). */
   setBack(toMs: number): void {
     if (this.resumedAtMs > toMs) this.put(settingNames.halt, resumedText(toMs));
     for (const [queue, atMs] of this.resumed) if (atMs > toMs) this.put(settingNames.queueHalt(queue), resumedText(toMs));
     this.groups.keepRates(toMs);
   }
 
-  /** A node comes for the first time: what was set of it before counts from now on. */
+  /** Applies any settings that were made for a node before it first joined. */
   nodeAdded(node: string): void {
     for (const name of [settingNames.offer(node), settingNames.nodeHalt(node)]) {
       const text = this.get(name);
@@ -139,7 +138,7 @@ function resumedText(atMs: number): string {
   return JSON.stringify({ resumedAtMs: atMs });
 }
 
-/** 0 for what is no end of a halt. */
+/** Returns 0 if the value isn't a resume record. */
 function resumedIn(value: unknown): number {
   return ((value ?? {}) as { readonly resumedAtMs?: number }).resumedAtMs ?? 0;
 }

@@ -1,10 +1,10 @@
-// The upcoming runs that somebody asked to skip: one cold row for each job that has any, all of them in memory too.
-// A skip belongs to an instant. If the job isn't due then any more, it has no effect, and goes once a later due time has its record.
+// Upcoming runs that users asked to skip, held in memory and as one cold row per job. A skip applies to one instant. If the job is no
+// longer due then, the skip has no effect and is dropped once a later due time is recorded.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
 
-/** In place of an instant: the job's next due time, wherever that moves. For intervals that count from the end. */
+/** Used instead of a time to mean the job's next run, whenever that is. For intervals that count from the end of a run. */
 export const NEXT_RUN = 0;
 
 export type SkipRow = { readonly atMs: number; readonly by: string; readonly reason: string; readonly askedAtMs: number };
@@ -16,9 +16,9 @@ export function isAhead(atMs: number, nowMs: number): boolean {
 const none: readonly SkipRow[] = [];
 
 export class Skips {
-  /** By job number, earliest first. */
+  /** Each job's skips, earliest first. */
   readonly rows = new Map<number, readonly SkipRow[]>();
-  /** Runs that were skipped on request, in entries that this process applied. Not state. */
+  /** Counts runs skipped on request since this process started. Not replicated. */
   recorded = 0;
   private readonly cold: ColdRows;
 
@@ -46,7 +46,7 @@ export class Skips {
     this.cold.put(coldKeys.skip(job), utf8Bytes(JSON.stringify(sorted)));
   }
 
-  /** The job's due times up to `lastMs` have their records. */
+  /** Drops the skips up to `lastMs`, once those due times are recorded. */
   pass(job: number, lastMs: number): void {
     if (!this.has(job) || (this.of(job)[0] as SkipRow).atMs > lastMs) return;
     this.set(

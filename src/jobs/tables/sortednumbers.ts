@@ -1,10 +1,10 @@
-// Owns: numbers in ascending order, of which a hundred thousand come and go one by one: in pieces, so that none moves all others.
+// A sorted set of up to about 100,000 numbers, split into chunks so that an insert or delete shifts only one chunk.
 
 const PIECE_MAX = 512;
 
 export class SortedNumbers {
   length = 0;
-  /** None is empty, but for the only one. */
+  /** A chunk is never empty, unless it is the only one. */
   private readonly pieces: number[][] = [[]];
 
   add(number: number): void {
@@ -15,7 +15,7 @@ export class SortedNumbers {
     if (piece.length > PIECE_MAX) this.pieces.splice(at + 1, 0, piece.splice(piece.length - (PIECE_MAX >> 2)));
   }
 
-  /** Returns whether it was there. */
+  /** Returns whether the number was in the set. */
   remove(number: number): boolean {
     const at = this.pieceOf(number);
     const piece = this.pieces[at] as number[];
@@ -27,14 +27,13 @@ export class SortedNumbers {
     return true;
   }
 
-  /** The first one from this one on; 0 when there is none. */
+  /** The smallest element >= `number`, or 0 if there is none. */
   from(number: number): number {
     const at = this.pieceOf(number);
     const piece = this.pieces[at] as number[];
     return piece[placeOf(piece, number)] ?? this.pieces[at + 1]?.[0] ?? 0;
   }
 
-  /** The first ones. */
   first(most: number): number[] {
     const found: number[] = [];
     for (const piece of this.pieces) {
@@ -48,7 +47,7 @@ export class SortedNumbers {
     return this.pieces.at(-1)?.at(-1);
   }
 
-  /** The piece in which a number stands, or would stand: the last that does not begin behind it. */
+  /** The index of the chunk where `number` belongs: the last one that starts at or below it. */
   private pieceOf(number: number): number {
     let [low, high] = [0, this.pieces.length - 1];
     while (low < high) {
@@ -60,7 +59,7 @@ export class SortedNumbers {
   }
 }
 
-/** The first place whose number is not less. */
+/** The index of the first element >= `number`. */
 function placeOf(numbers: readonly number[], number: number): number {
   let [low, high] = [0, numbers.length];
   while (low < high) {

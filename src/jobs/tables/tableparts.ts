@@ -1,12 +1,11 @@
-// Owns: what is known of parts of the job table, so that searches pass over those in which no row fits: how many jobs ended last in which
-// way, and how often definitions were written. Derived, and no replicated state: nothing that apply decides may read it.
-// (P1) Counts are exact: each change of a row's last ending passes through `moved`.
-// - It costs executions nothing while jobs go on ending as they did before.
+// Statistics that let searches skip whole parts of the job table: job counts by last outcome, and definition writes. They aren't
+// replicated, so the state machine's decisions must not depend on them. A run with the same outcome as the last costs nothing.
+// (P1) The counts are exact, because every change to a row's last outcome goes through `moved`.
 
-/** Rows of a part: as many as definitions can be read in well under a millisecond. */
+/** Small enough that a part's definitions can be read in well under a millisecond. */
 export const PART_ROWS = 256;
 const PART_SHIFT = 8;
-/** Endings, and none, which is -1. */
+/** Eight counters per part, enough for every ending plus "none" (-1). */
 const KINDS_SHIFT = 3;
 
 export function partOf(job: number): number {
@@ -14,18 +13,17 @@ export function partOf(job: number): number {
 }
 
 export class TableParts {
-  /** How often a definition in this part was written since the process began. */
+  /** The number of definition writes in each part since the process started. */
   readonly defined: Uint32Array;
   private readonly endings: Uint16Array;
 
-  /** For rows up to `capacity`. */
   constructor(capacity: number) {
     const parts = partOf(capacity) + 1;
     this.defined = new Uint32Array(parts);
     this.endings = new Uint16Array(parts << KINDS_SHIFT);
   }
 
-  /** (P1) The newest record of a job says another ending than the one before; -1 is none. */
+  /** Called when a job's last ending changes, where -1 means none (P1). */
   moved(job: number, from: number, to: number): void {
     const at = (partOf(job) << KINDS_SHIFT) + 1;
     if (from >= 0) this.endings[at + from] = (this.endings[at + from] as number) - 1;
@@ -37,7 +35,7 @@ export class TableParts {
     this.defined[part] = (this.defined[part] as number) + 1;
   }
 
-  /** The first row from `from` on whose part has a job that ended last so; `end` if there is none before it. */
+  /** The first row in [from, end) whose part has a job with this last ending, or `end` if there is none. */
   nextEnded(ending: number, from: number, end: number): number {
     for (let job = from; job < end; job = (partOf(job) + 1) << PART_SHIFT) {
       if (this.endings[(partOf(job) << KINDS_SHIFT) + 1 + ending] !== 0) return job;

@@ -1,5 +1,4 @@
-// Owns: what an execution is told, and what is told of it, beyond its row: whom it follows, what they gave back, what an alert tells.
-// - Ends are remembered by the ordinals of their records: ids come from the history of the node that is asked, which may lack one.
+// An execution's optional details, for executors and views. Upstream run ids come from this node's history, which may lack them.
 
 import { executionId } from "../../base/token.ts";
 import { utf8Text } from "../../base/bytes.ts";
@@ -22,7 +21,7 @@ export function aboutOf({ cold }: State, sequence: number): About | undefined {
   return stored && decodeAbout(stored);
 }
 
-/** What the executor is told of a start, as JSON of `upstream`, `news`, `secrets` and `checkpoint`; "" for most. */
+/** The executor's extra context as JSON: upstream runs, alert events, secrets, checkpoint and inputs. Usually "". */
 export function startAbout(state: State, slot: number, definition: Definition | undefined, recordOf: RecordOf): string {
   const { live } = state;
   if (definition === undefined) return "";
@@ -38,13 +37,13 @@ export function startAbout(state: State, slot: number, definition: Definition | 
 /** A shorter definition names so few upstream jobs that their results are no larger than a payload or two. */
 const WIDE_SPEC_BYTES = 2_048;
 
-/** What the start of a wide fan-in carries besides its definition, which can be megabytes. 0 for other jobs. */
+/** The size of a wide fan-in's start context, which can reach megabytes. Returns 0 for other jobs. */
 export function fanInBytes(state: State, slot: number, definition: Definition | undefined, recordOf: RecordOf): number {
   const isWide = definition !== undefined && definition.specJson.length > WIDE_SPEC_BYTES && isUntimed(definition.specJson);
   return isWide ? startAbout(state, slot, definition, recordOf).length : 0;
 }
 
-/** The secrets that a payload refers to, encrypted as they are now; a name without one is left out. */
+/** The current ciphertexts of the secrets that a payload references. Unknown names are left out. */
 function secretsFor(state: State, { specJson }: Definition): Record<string, string> | undefined {
   if (state.secrets === 0 || !utf8Text(specJson).includes('"$secret"')) return undefined;
   const { namespace, payload } = specFrom(specJson);
@@ -56,14 +55,14 @@ function secretsFor(state: State, { specJson }: Definition): Record<string, stri
   return found;
 }
 
-/** `{"$secret": "stripe"}` may stand for any value of a payload. */
+/** A reference like `{"$secret": "stripe"}` can appear anywhere in a payload. */
 export function secretNamesIn(value: unknown): string[] {
   if (typeof value !== "object" || value === null) return [];
   const name = (value as { readonly $secret?: unknown }).$secret;
   return typeof name === "string" ? [name] : Object.values(value).flatMap(secretNamesIn);
 }
 
-/** As `origin` in apply/executions.ts. */
+/** Must match `origin` in apply/executions.ts. */
 const TRIGGER = 1;
 const REDRIVE = 2;
 
@@ -80,14 +79,14 @@ function upstreamRuns(state: State, definition: Definition, after: NonNullable<A
     const result = sequence === 0 || ending < KEPT ? undefined : aboutOf(state, sequence)?.result;
     if (result !== undefined) return [{ ...run, result }];
     if (run.status !== "completed") return [run];
-    // KEPT alone proves no result: a job that is added after its upstream job has ended gets that mark in any case.
+    // `KEPT` doesn't prove that there was a result: it is always set for a job added after its upstream job ended.
     const isLost = record === undefined && ending >= KEPT;
     const resultOmitted = isLost ? "its run is no longer, or not yet, in this node's history" : omissionIn(record?.note ?? "");
     return [resultOmitted === undefined ? run : { ...run, resultOmitted }];
   });
 }
 
-/** The execution with what is known of it besides. `definition`: of its job, when there is one. */
+/** Adds the optional details to an execution's view. `definition` is its job's, if that still exists. */
 export function withAbout(
   state: State,
   execution: ExecutionView,

@@ -1,4 +1,4 @@
-// How a job that runs on every node fares: the state of each of its copies, and their sum, like "9 of 10, web7 failed".
+// The status of each copy of an every-node job, and a summary such as "9 of 10, web7 failed".
 
 import { copyId, splitCopyId } from "../../definition/copies.ts";
 import { limits } from "../../limits.ts";
@@ -16,7 +16,7 @@ import type { CopyView } from "./copyviews.ts";
 import { copyStatuses, type CopyStatus } from "./statuses.ts";
 
 // oxfmt-ignore
-/** What is said of one node, and of several. */
+/** The singular and plural phrase for each status. */
 const phrases: Readonly<Record<Exclude<CopyStatus, "completed">, readonly [string, string?]>> = {
   failed: ["failed"], unknown: ["has an unknown outcome", "have an unknown outcome"], missed: ["missed its run", "missed their runs"],
   no_copy: ["has no copy", "have no copy"], down: ["is down", "are down"], draining: ["is draining", "are draining"],
@@ -31,8 +31,8 @@ export function isParentView({ jobId, spec }: Pick<JobView, "jobId" | "spec">): 
 type Records = { record(ordinal: number): HistoryRow | undefined };
 
 /**
- * A parent shows the times and runs of its copies. `job`: 0 for one that has ended. Other jobs stay as they are.
- * With `history`, it also lists its nodes and their warnings. That reads a record for each, which is too much for a list of jobs.
+ * Adds the copies' times and runs to a parent's view; other jobs are unchanged. `job` is 0 if the parent has ended. With `history`, it also
+ * lists the nodes and their warnings. That reads a record per node, which is too slow for job lists.
  */
 export function withCopies(state: State, job: number, view: JobView, history?: Records): JobView {
   if (!isParentView(view) || view.status === "cancelled") return view;
@@ -44,7 +44,7 @@ export function withCopies(state: State, job: number, view: JobView, history?: R
   if (job === 0) return { ...view, copies };
   const live = state.everyNode.copiesOf(job);
   const dueTimes = live.map((copy) => jobs.dueAtMs[copy] as number).filter((dueMs) => dueMs !== 0);
-  // A copy whose node is down stays due, which says nothing of when the others run.
+  // Prefer future due times, because a copy whose node is down stays overdue.
   const ahead = dueTimes.filter((dueMs) => dueMs > state.clockMs);
   const lastMs = Math.max(0, ...live.map((copy) => jobs.lastAtMs[copy] as number));
   const hasBegun = lastMs !== 0 || state.everyNode.parents.get(job)?.ended.length !== 0;
@@ -58,7 +58,7 @@ export function withCopies(state: State, job: number, view: JobView, history?: R
   };
 }
 
-/** The workers of an at-boot job, or of one of its copies, that report no boot id. */
+/** For an at-boot job or one of its copies, the workers that report no boot id. */
 export function bootlessOf({ nodes }: State, { jobId, copies }: JobView): string[] {
   const ids = new Set(copies?.nodes?.map(({ nodeId }) => nodeId));
   const isOwn = ({ id }: NodeRow): boolean => ids.has(id) || jobId.endsWith(copyId("", id));
@@ -95,7 +95,7 @@ function statusOf({ jobs }: State, parent: number, copy: number, { session, halt
   return endings[jobs.lastEnding(copy)] ?? (jobs.liveCount[copy] === 0 ? "scheduled" : "running");
 }
 
-/** Undefined for one that never ran, was dropped from a recurring job, or belonged to an earlier job with the parent's id. */
+/** Undefined if the copy never ran, was dropped from a recurring job, or belonged to an earlier job with the parent's id. */
 function endedStatus(state: State, jobId: string, { uid, spec }: JobView): CopyStatus | undefined {
   if (findJob(state, jobId) !== 0) return "running";
   const ended = findEnded(state, jobId);
@@ -126,7 +126,7 @@ function listOf(names: readonly string[]): string {
   return shown.length === 0 ? `${last}` : `${shown.join(", ")} and ${last}`;
 }
 
-/** In place of those about placement: a parent needs copies, not a free node. */
+/** Replaces the usual placement blockers, because a parent needs copies rather than a free node. */
 export function parentBlockers({ spec, copies }: JobView, others: readonly Blocker[]): Blocker[] {
   const blockers = others.filter(({ kind }) => kind !== "placement");
   const { nodes = [] } = copies ?? {};

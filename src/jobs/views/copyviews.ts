@@ -1,4 +1,4 @@
-// The shapes in which the copies of a job that runs on every node are answered. copies.ts fills them.
+// View types for the copies of an every-node job.
 
 import type { CopyStatus } from "./statuses.ts";
 
@@ -8,11 +8,10 @@ export type CopyView = {
   readonly status: CopyStatus;
   /** Why the node has no copy. */
   readonly reason?: string | undefined;
-  /** Of its last run, which completed. */
   readonly warning?: string | undefined;
 };
 
-/** `nodes`: in the order of their names, where one job was asked for. */
+/** `nodes` is sorted by name, and is set only for single-job queries. */
 export type CopiesView = {
   readonly total: number;
   readonly completed: number;

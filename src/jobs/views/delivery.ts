@@ -1,4 +1,4 @@
-// Owns: whether an alert's messages get through: what is stuck and why, and whether one was late.
+// An alert's delivery status: which events are stuck and why, and whether a recent message was late.
 
 import { limits } from "../../limits.ts";
 import { countOf, type News } from "../about.ts";

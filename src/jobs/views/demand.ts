@@ -1,14 +1,14 @@
-// Owns: how many slots are wanted of machines with some tags: which jobs are counted, and the sum.
+// Estimates how many worker slots are needed for a given set of tags.
 
 import type { ClassSpec } from "../../definition/spec.ts";
 import type { ShardClass } from "../tables/classes.ts";
 import type { Interned } from "../tables/interned.ts";
 import type { NodeRow } from "../tables/nodes.ts";
 
-/** Machines with these tags, for jobs of these types; no types: of all. */
+/** Selects machines by tag and jobs by type. Without `types`, all job types count. */
 export type Wanted = { readonly tags: readonly string[]; readonly types?: readonly string[] | undefined };
 
-/** So many wait for a slot or a node, and ask for these tags. */
+/** The number of runs with these requirements that are waiting for a slot or a node. */
 export type WorkerNeed = {
   readonly tags: readonly string[];
   readonly mode: "any" | "all";
@@ -19,17 +19,17 @@ export type WorkerNeed = {
 export type DemandView = {
   readonly running: number;
   readonly waiting: number;
-  /** The most that are due in any stretch of time in which a slot is taken. */
+  /** The peak number of upcoming runs that fall due within the time that one run holds a slot. */
   readonly coming: number;
-  /** Slots of the members that may run such jobs, and how many workers may. */
+  /** The total slots on eligible members, and the number of eligible workers. */
   readonly members: number;
   readonly workers: number;
   readonly runTimeMs: number;
-  /** Slots. */
+  /** The number of worker slots needed. */
   readonly wanted: number;
 };
 
-/** Whether jobs ask for tags and are content with these; where none are named, whether they ask for none. */
+/** Whether the filter's tags satisfy the job's. Untagged jobs match only a filter without tags, and vice versa. */
 export function isWanted({ tags, mode, jobType }: Omit<WorkerNeed, "count">, wanted: Wanted): boolean {
   if (wanted.types !== undefined && !wanted.types.includes(jobType)) return false;
   if (tags.length === 0 || wanted.tags.length === 0) return tags.length === wanted.tags.length;
@@ -41,7 +41,7 @@ export function needOf({ placement: { tags, mode }, jobType }: ClassSpec): Omit<
   return { tags, mode, jobType };
 }
 
-/** What runs, and how long it takes: as long as those that ended lately, or `otherwiseMs` while none has. */
+/** Counts running attempts and averages recent run times. Falls back to `otherwiseMs` if no run has finished yet. */
 export function runsOf(classes: Interned<ShardClass>, wanted: Wanted, otherwiseMs: number): Pick<DemandView, "running" | "runTimeMs"> {
   let [running, ended, ranMs] = [0, 0, 0];
   classes.fitting(({ spec, runs }) => {
@@ -54,7 +54,7 @@ export function runsOf(classes: Interned<ShardClass>, wanted: Wanted, otherwiseM
   return { running, runTimeMs: ended === 0 ? otherwiseMs : Math.max(1, Math.round(ranMs / ended)) };
 }
 
-/** Who may run them now. */
+/** Counts the member slots and workers that can run these jobs now. */
 export function machinesFor(nodes: readonly NodeRow[], { tags, types }: Wanted): Pick<DemandView, "members" | "workers"> {
   const able = nodes.filter(({ session, halt, tags: own, offer }) => {
     const runs = types === undefined || offer?.types === undefined || types.some((type) => offer.types?.includes(type));
@@ -64,7 +64,7 @@ export function machinesFor(nodes: readonly NodeRow[], { tags, types }: Wanted):
   return { members: members.reduce((sum, { slots }) => sum + slots, 0), workers: able.length - members.length };
 }
 
-/** A slot serves several jobs that are shorter than the time within which all of it is to be done. */
+/** One slot can serve several runs if they are shorter than the target time, `withinMs`. */
 export function slotsFor({ running, waiting, coming, members, runTimeMs }: Omit<DemandView, "wanted">, withinMs: number): number {
   const busy = ((running + waiting + coming) * runTimeMs) / Math.max(runTimeMs, withinMs);
   return Math.max(0, Math.max(running, Math.ceil(busy)) - members);

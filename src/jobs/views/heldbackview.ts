@@ -1,10 +1,10 @@
-// Owns: the shape in which the live figures report runs that wait.
+// The view type for waiting runs in the live statistics.
 
 export type HeldBackView = {
-  /** How many runs wait, by what they wait for. Undefined while the leader isn't heard. */
+  /** Counts of waiting runs by reason. Undefined while the leader is unreachable. */
   readonly reasons: Readonly<Record<string, number>> | undefined;
-  /** The 99th percentile of the last minute, without jobs that a limit or a pause may have held back. */
+  /** The p99 start delay over the last minute, excluding jobs that a limit or a pause may have held back. */
   readonly lateMs: number | undefined;
-  /** Jobs that are due with no node that can run them, and the first few with the reason. */
+  /** The number of due jobs that no node can run, and the first few with the reason. */
   readonly stranded: { readonly count: number; readonly jobs: readonly { readonly jobId: string; readonly text: string }[] };
 };

@@ -1,6 +1,6 @@
-// Owns: when operations on many jobs have paused and resumed one of them. They write nothing down for each of millions (applyoperations.ts,
-// W4): it is worked out from what they remember of themselves, for as long as that is kept (tables/operations.ts, O2).
-// (M1) Which jobs were selected is judged by what they are today. An operation is left out where that may have been otherwise.
+// Infers when bulk operations paused or resumed a job. They write no per-job record (applyoperations.ts, W4), so this reads their own rows
+// while those last (tables/operations.ts, O2).
+// (M1) Selections are matched against the job as it is today, so an operation is left out if it may have matched differently then.
 
 import { everything, type Rights } from "../access.ts";
 import type { Turn } from "../past.ts";
@@ -11,7 +11,7 @@ import { matchesSearch, searchBy } from "./searchtext.ts";
 
 type Named = { readonly jobId: string; readonly uid: number; readonly spec: JobSpec };
 
-/** In their order; some may have found it paused, or resumed, already. `job`: 0 of one that has ended. */
+/** Oldest first. May include operations that found the job already paused or resumed. `job` is 0 if it has ended. */
 export function turnsByMany({ operations, principals, clockMs }: State, job: number, named: Named): Turn[] {
   const turns: Turn[] = [];
   for (const operation of operations.rows.values()) {
@@ -19,7 +19,7 @@ export function turnsByMany({ operations, principals, clockMs }: State, job: num
     if (action !== "pause" && action !== "resume") continue;
     const rights = by.number === 0 ? everything : principals.rightsOf(by.number);
     if (!hasReached(operation, job, named, rights) || rights?.may("jobs:write", named.spec.namespace) === false) continue;
-    // A job is changed at some time between: what was due before it was paused, or after it was resumed, has its record.
+    // The exact time is unknown, so assume the longest pause. Runs outside the real pause have their own records.
     const atMs = action === "pause" ? beganAtMs : endedAtMs || clockMs;
     turns.push({ atMs, did: action, by: by.principal, withOthers: operation.done > 1 });
   }
@@ -30,13 +30,13 @@ function hasReached(operation: OperationRow, job: number, { jobId, uid, spec }: 
   const { isDry, done, index, at, select, action } = operation;
   if (isDry === true || done === 0 || uid > index || job >= Number(at)) return false;
   const { status } = select;
-  // (M1)
+  // We can't tell whether these filters matched at the time (M1).
   if (select.lastStatus !== undefined || select.due !== undefined) return false;
   if (status !== undefined && status !== (action === "pause" ? "scheduled" : "paused")) return false;
   return isSelected(operation, jobId, spec, rights);
 }
 
-/** By all that does not change by itself. `rights` are those of whoever selects. */
+/** Checks only the filters on the job's id and definition. `rights` are the requester's. */
 export function isSelected({ select, byWords }: OperationRow, jobId: string, spec: JobSpec, rights: Rights | undefined): boolean {
   const { namespace, labels = {}, prefix = "", search, queue, jobType } = select;
   if (!matchesSearch(jobId, spec, searchBy(search, rights, byWords))) return false;

@@ -1,45 +1,44 @@
-// Owns: how nodes look to those who ask: members that run jobs, and workers that are no members.
-// (N1) Workers come and go under ever new names: one that has gone is listed for a while and then no more, whatever is kept of it.
+// Views of members and standalone workers.
+// (N1) Workers keep appearing under new names, so one that has left is listed only for a while, even if its row remains.
 
 import { limits } from "../../limits.ts";
 import type { ResourcesSpec } from "../../definition/spec.ts";
 import type { StoredHalt } from "../tables/groups.ts";
 import type { NodeRow } from "../tables/nodes.ts";
 
-/** "draining": it is given nothing new until it is resumed; "leaving": it ends what it runs, and goes. */
+/** A "draining" node gets no new work until it is resumed. A "leaving" node finishes its runs and exits. */
 export const nodeStates = ["up", "draining", "leaving", "down"] as const;
 export type NodeViewState = (typeof nodeStates)[number];
 
 export type NodeView = {
   readonly nodeId: string;
-  /** Absent for a member, as in tests. */
+  /** Absent means "member", as in tests. */
   readonly kind?: "member" | "worker" | undefined;
   readonly state: NodeViewState;
   readonly session: number;
   readonly slots: number;
   readonly running: number;
   readonly tags: readonly string[];
-  /** Undefined while it has not told. */
+  /** Undefined until the node has reported its job types. */
   readonly types?: readonly string[] | undefined;
   readonly version?: string | undefined;
-  /** It is given nothing new. */
+  /** Set while the node is draining. */
   readonly halt?: StoredHalt | undefined;
-  /** What it has for jobs that say what they need; undefined while it has not told. And what those have that run there. */
+  /** The node's total resources (undefined until reported), and how much its running jobs have reserved. */
   readonly offer?: ResourcesSpec | undefined;
   readonly reserved?: ResourcesSpec | undefined;
 };
 
-/** `leaving`: those of which the leader has heard that they leave: nothing else tells it. */
+/** `leaving` lists the nodes that are shutting down, which only the leader knows. */
 export function nodeState({ id, session, halt }: NodeRow, leaving: readonly string[] = []): NodeViewState {
   if (session === 0) return "down";
   if (leaving.includes(id)) return "leaving";
   return halt === undefined ? "up" : "draining";
 }
 
-/** The state. */
 type Known = { readonly nodes: { readonly rows: readonly NodeRow[] }; readonly elapsedMs: number; readonly clockMs: number };
 
-/** (N1) `wallMs`: the time now; the state's own stands still while nothing happens. */
+/** Hides workers that left long ago (N1). Needs `wallMs` because the state's clock stops while the cluster is idle. */
 export function listedNodes({ nodes, elapsedMs, clockMs }: Known, wallMs: number): readonly NodeRow[] {
   const nowMs = elapsedMs + Math.max(0, wallMs - clockMs);
   return nodes.rows.filter(({ session, worker }) => {

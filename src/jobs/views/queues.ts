@@ -1,12 +1,11 @@
-// Owns: how queues look: those that jobs are in, and those that somebody has set something of. Who may see some namespaces only is told
-// of the queues of their jobs, how many of these run and wait there, and what is set of them for all.
+// Views of the queues that have jobs or settings. Callers see only the queues and counts of the jobs in their own namespaces.
 
 import type { State } from "../state.ts";
 import { DEFAULT_QUEUE } from "../../definition/spec.ts";
 import { QueueRow } from "../tables/groups.ts";
 import type { Page, Query, QueueView, QueueWaits, WaitReason, Waits } from "../views.ts";
 
-/** `waits`: undefined when nobody knows them. `seen`: the queues that are told, and how many run in each; all of them without it. */
+/** `waits` is undefined if unknown. If given, `seen` maps the only queues that the caller may see to their running counts. */
 export function queuesIn(
   state: Pick<State, "groups">,
   waits: Waits | undefined,
@@ -24,12 +23,12 @@ export function queuesIn(
 function show({ name, settings, halt, ...all }: QueueRow, waits: Waits | undefined, running = all.running): QueueView {
   const own = waits && Object.hasOwn(waits.queues, name) ? waits.queues[name] : undefined;
   const waiting = waits && Math.round(own?.count ?? 0);
-  // Nothing waits for nothing; of what waits an older leader tells no reasons.
+  // An older leader reports no reasons, but with nothing waiting we know that there are none.
   const waitsFor = waiting === 0 ? {} : own?.reasons;
   return { name, settings, halt, running, waiting, waitsFor, oldestDueAtMs: own?.oldestDueAtMs };
 }
 
-/** Undefined where they are not known by namespace. */
+/** Sums the waits of the given namespaces. Undefined if there is no breakdown by namespace. */
 export function waitsOfSome(waits: Waits | undefined, names: readonly string[]): Waits | undefined {
   const { spaces } = waits ?? {};
   if (waits === undefined || spaces === undefined) return undefined;

@@ -1,5 +1,4 @@
-// Owns: the newest executions of a job as numbers, and back as what is shown. A page of jobs has thousands of them: as objects they took
-// longer on their way from the core to the face than all the rest of the page.
+// Packs recent runs into a flat array. Sending a page's runs to the main thread as objects took longer than the rest of the page.
 
 import { executionId } from "../../base/token.ts";
 import { endings, type HistoryRow } from "../history.ts";
@@ -7,10 +6,10 @@ import { liveStateNames } from "../tables/livetable.ts";
 import type { ExecutionViewStatus, RecentRun, RunRows } from "../views.ts";
 import { isWarned } from "../warnings.ts";
 
-/** Of each: its number, its scheduled time, its status, how long it took or -1. */
+/** Numbers per run: sequence, scheduled time, status, and duration (or -1). */
 export const RUN_NUMBERS = 4;
 
-/** In place of a status: completed, with a warning. */
+/** A pseudo-status for a run that completed with a warning. */
 const WARNED = -1;
 
 export function pushLive(out: number[], sequence: number, scheduledAtMs: number, state: number): void {

@@ -1,5 +1,5 @@
-// What a search for a text looks at in a job, and what counts as a match. Lists and operations both decide here, so they agree.
-// A URL or a command is part of the payload, and only counts for a caller who may see the payloads of the job's namespace.
+// Text search over jobs, shared by lists and bulk operations so that they agree. URLs and commands are part of the payload, so they are
+// searched only if the caller may see payloads in the job's namespace.
 
 import { utf8Text } from "../../base/bytes.ts";
 import type { JobSpec } from "../../definition/spec.ts";
@@ -7,10 +7,10 @@ import type { Rights } from "../access.ts";
 import type { Definition } from "../definition.ts";
 import type { JobFilter } from "../views.ts";
 
-/** Before this state version, a search is one literal text. Lists follow it too, so that they show what an operation would change. */
+/** Before this state version, a search is one literal string. Lists do the same, so they show what an operation would change. */
 export const WORDS_VERSION = 4;
 
-/** One field per line, after `foldText`, and as written. A search has no line break, so it never matches across two fields. */
+/** One field per line, both folded and as written. A search can't contain a line break, so it never spans two fields. */
 export type SearchedTexts = {
   readonly open: string;
   readonly payload: string;
@@ -18,7 +18,7 @@ export type SearchedTexts = {
   readonly writtenPayload: string;
   readonly namespace: string;
 };
-/** A job matches if one line of its texts contains all the terms. There is at least one, and none is empty unless the search is. */
+/** A job matches if one field contains all the terms. There is at least one term, and only an empty search has an empty one. */
 export type Search = { readonly terms: readonly string[]; readonly byWords: boolean };
 type Searched = Partial<Pick<JobSpec, "description" | "owner" | "labels" | "payload" | "namespace">>;
 
@@ -26,11 +26,11 @@ const PAYLOAD_KEYS = ["url", "image", "entrypoint", "argv", "command"] as const;
 const HAS_MORE_THAN_ID = new RegExp(`"(?:description|owner|labels|${PAYLOAD_KEYS.join("|")})":`);
 
 const NOT_ASCII = /[\u0080-\uffff]/;
-/** Without U+0338, which is the stroke of "≠". */
+/** Combining accents, except U+0338, which is the stroke in "≠". */
 const ACCENTS = /[\u0300-\u0337\u0339-\u036f]/g;
 const TERM = /(?<!\S)"([^"]+)"(?!\S)|\S+/g;
 
-/** A sigma becomes one of two small letters, depending on what follows it. */
+/** Greek sigma has two lowercase forms, depending on its position, so map both to one. */
 function foldCase(text: string): string {
   const lower = text.toLowerCase();
   return lower.includes("ς") ? lower.replaceAll("ς", "σ") : lower;
@@ -54,7 +54,7 @@ export function isWithin(narrow: Search, broad: Search): boolean {
   return narrow.byWords === broad.byWords && broad.terms.every((term) => narrow.terms.some((own) => own.includes(term)));
 }
 
-/** Texts that the `open` or the `payload` of every match contains. Of a literal search, only ASCII is sure to survive `foldText`. */
+/** Substrings that every match has in `open` or `payload`. In a literal search, only ASCII is sure to survive `foldText`. */
 export function requiredTexts({ terms, byWords }: Search): readonly string[] {
   return byWords ? terms : terms.flatMap((term) => term.split(NOT_ASCII));
 }
@@ -68,7 +68,7 @@ export function searchedTexts(jobId: string, { description, owner, labels, paylo
   return { open: foldText(open), payload: foldText(writtenPayload), writtenOpen: open, writtenPayload, namespace };
 }
 
-/** Faster than by `specOf`, because it needs no schedule or policies, and parses nothing if the job only has an id. */
+/** Faster than `specOf`: it skips the schedule and policies, and parses nothing if only the id is searchable. */
 export function storedTexts({ jobId, specJson }: Definition): SearchedTexts {
   const json = utf8Text(specJson);
   return searchedTexts(jobId, HAS_MORE_THAN_ID.test(json) ? (JSON.parse(json) as Searched) : {});
@@ -85,7 +85,7 @@ function payloadText(payload: unknown): string {
   return text;
 }
 
-/** The part of a filter that searches on behalf of a caller. Without rights, the caller is unknown and sees no payload. */
+/** Builds the search fields of a filter for a caller. Without `rights`, no payloads are searched. */
 export function searchBy(
   search: string | undefined,
   rights: Rights | undefined,
@@ -96,7 +96,7 @@ export function searchBy(
   return { search, byWords, payloadsIn: spaces === undefined ? "all" : [...spaces].sort() };
 }
 
-/** `search` is `searchOf` the filter. */
+/** The second argument must be the result of `searchOf` for the same filter. */
 export function containsText(texts: SearchedTexts, { terms, byWords }: Search, { payloadsIn = [] }: JobFilter): boolean {
   if (hasTerms(byWords ? texts.open : foldCase(texts.writtenOpen), terms)) return true;
   if (payloadsIn !== "all" && !payloadsIn.includes(texts.namespace)) return false;

@@ -1,6 +1,6 @@
-// Owns: the statuses that jobs and executions are shown with. Part of views.ts.
+// The statuses shown for jobs and executions.
 
-/** "waiting": it has no due times of its own, and nothing has made it due. */
+/** A "waiting" job has no schedule of its own, and nothing has made it due yet. */
 export type JobViewStatus = "scheduled" | "waiting" | "paused" | "completed" | "cancelled";
 export type ExecutionViewStatus =
   | "queued"
@@ -15,7 +15,7 @@ export type ExecutionViewStatus =
   | "unknown";
 
 // oxfmt-ignore
-/** Of the copy of a job for one node: how its last run ended, or what keeps it from running. The worst come first. */
+/** A per-node copy's status: how its last run ended, or why it can't run. Ordered from worst to best. */
 export const copyStatuses = [
   "failed", "unknown", "missed", "no_copy", "down", "draining", "cancelled", "skipped", "paused", "running", "scheduled", "completed",
 ] as const;

@@ -1,5 +1,4 @@
-// Owns: what a job that runs after others knows of them, for those who ask. Names come from its definition, in whose order its edges stand
-// (tables/links.ts).
+// Views of a job's upstream dependencies. Job ids come from the definition, which lists them in the same order as the edges.
 
 import { executionId } from "../../base/token.ts";
 import { findJob } from "../apply/applychanges.ts";
@@ -16,7 +15,7 @@ import type { Edge } from "../tables/linkrows.ts";
 import type { ExecutionViewStatus, WaitingFor } from "../views.ts";
 import type { AwaitedRunView, UpstreamView } from "./chainviews.ts";
 
-/** `job`: 0 of one that has ended. */
+/** `job` is 0 if the job has ended. */
 export function upstreamsOf(state: State, job: number, { schedule }: JobSpec): UpstreamView[] | undefined {
   if (schedule.kind !== "after") return undefined;
   const edges = state.links.edgesOf(job);
@@ -35,7 +34,7 @@ function lastStatusOf(state: State, job: number, jobId: string): ExecutionViewSt
   return endings[ended === undefined ? state.jobs.lastEnding(job) : lastEndingOf(ended)];
 }
 
-/** For whom a job waits that is not due, and what would go on with it. */
+/** Explains which upstream job this job is waiting for, and how to unblock it. */
 export function waitsForUpstream(state: State, job: number): WaitingFor | undefined {
   const { jobs, links } = state;
   const edges = links.edgesOf(job);
@@ -52,7 +51,7 @@ export function waitsForUpstream(state: State, job: number): WaitingFor | undefi
   return { reason: "upstream", text: `waits for ${jobId}${run}${way}` };
 }
 
-/** The newest run that a join has an end for, while it isn't ready; else 0. */
+/** The newest root run for which a waiting join has an outcome. Returns 0 for any other job. */
 function awaitedNumber({ links }: State, job: number): number {
   if (!links.isJoin(job) || links.isReleased(job)) return 0;
   return Math.max(...links.edgesOf(job).map(({ ends }) => ends.at(-1)?.to ?? 0));
@@ -68,7 +67,6 @@ export function awaitedRunOf(state: State, job: number): AwaitedRunView | undefi
   return { executionId: executionId(state.idSpace, run), jobId: isNamed ? jobId : undefined };
 }
 
-/** A test for the edges that a job still waits for. */
 export function unmetIn(state: State, job: number): (edge: Edge) => boolean {
   const run = awaitedNumber(state, job);
   return ({ ends }) => (run === 0 ? ends.length === 0 : endFor(ends, run) === undefined);

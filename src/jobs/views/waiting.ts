@@ -1,6 +1,4 @@
-// Owns: why something that is due does not start, in words: read from the rows, so that any node can say it. What may start is decided by
-// apply/admission.ts; here its answer is told.
-// - Nothing is said of what is about to start.
+// Explains why a due run is blocked, following apply/admission.ts. It reads only replicated rows, so it works on any node.
 
 import { formatInstant } from "../../base/time.ts";
 import { hasRoom, isFull, mayRun, placeable, runsMost, sharedObstacle, takes, type Obstacle } from "../apply/admission.ts";
@@ -28,7 +26,7 @@ export const obstacleReason: Readonly<Record<Obstacle, WaitReason>> = {
   cluster_paused: "paused",
 };
 
-/** Of a job: why its due time, which has come, is no execution yet; else what its newest execution waits for. */
+/** Why a due job has no execution yet or, if it isn't due, what its newest execution is waiting for. */
 export function jobWaitsFor(state: State, job: number): WaitingFor | undefined {
   const { jobs } = state;
   const dueMs = jobs.dueAtMs[job] as number;
@@ -42,7 +40,6 @@ export function jobWaitsFor(state: State, job: number): WaitingFor | undefined {
   return waitsForOwn(jobs.liveCount[job] as number, ownMax(shared.spec));
 }
 
-/** Of an execution that is queued, or whose next attempt is due. */
 export function executionWaitsFor(state: State, slot: number): WaitingFor | undefined {
   const { live, jobs } = state;
   const isReady = live.state[slot] === liveState.queued || live.state[slot] === liveState.retrying;
@@ -50,7 +47,7 @@ export function executionWaitsFor(state: State, slot: number): WaitingFor | unde
   const job = live.job[slot] as number;
   const shared = state.classOf(job);
   if (runsMost(state, slot, shared)) return waitsForOwn(jobs.running[job] as number, ownMax(shared.spec));
-  // Where it may run is said by the job as it is now, what it takes there by what it runs.
+  // Placement comes from the job's current definition, but resource needs come from the pinned one.
   const wait = sharedWait(state, shared, { ...state.classOfLive(slot), placement: shared.spec.placement });
   if (wait !== undefined || !isSuspect(state, slot)) return wait;
   const text = `waits for its turn: it was lost with its node ${live.lostNodes(slot)} times, and such runs are retried apart`;
@@ -106,13 +103,13 @@ function obstacleText({ settings: { halt } }: State, { queue, key, spec }: Shard
   }
 }
 
-/** "paused by alice: backup". */
+/** For example, "paused by alice: backup". */
 export function haltText(word: string, halt: StoredHalt | undefined): string {
   if (halt === undefined) return word;
   return `${word} by ${halt.by}${halt.reason === "" ? "" : `: ${halt.reason}`}`;
 }
 
-/** Nodes that may run it once there is room: they are up, take new work, and have the tags and as much as it needs in all. */
+/** Nodes that are up, aren't draining, and have the right tags and enough total resources, regardless of current load. */
 export function rightNodes({ nodes }: State, spec: ClassSpec): NodeRow[] {
   return nodes.rows.filter((node) => node.session !== 0 && mayRun(node, spec) && offers(node, spec.resources));
 }
@@ -144,7 +141,7 @@ function hasTags(node: NodeRow, placement: PlacementSpec): boolean {
   return placeable({ ...node, halt: undefined }, placement);
 }
 
-/** What the nodes lack that have a job's tags, those that are up first. Undefined if no node has the tags. */
+/** Explains why the nodes with the job's tags can't run it, live nodes first. Undefined if no node has the tags. */
 function unfitText(state: State, spec: ClassSpec): string | undefined {
   const tagged = listedNodes(state, state.clockMs).filter((node) => hasTags(node, spec.placement));
   if (tagged.length === 0) return undefined;
@@ -158,7 +155,7 @@ function unfitText(state: State, spec: ClassSpec): string | undefined {
   return `no available node has ${tagText(spec.placement)} (${lacks})`;
 }
 
-/** It doesn't name the namespaces that a worker serves: they may be another team's. */
+/** Doesn't reveal the namespaces that a worker serves, because they may belong to another team. */
 function lackOf(node: NodeRow, spec: ClassSpec): string {
   if (node.session === 0) return "is down";
   if (!takes({ ...node, worker: undefined }, spec)) return `doesn't run ${spec.jobType} jobs`;

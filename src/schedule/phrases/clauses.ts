@@ -1,5 +1,4 @@
-// The grammar of typed schedules: a phrase is a series of clauses in any order, and each clause fills in some fields of `Stated`.
-// What the fields mean together is decided in rules.ts. A word that no clause matches is refused by name.
+// The grammar of English schedules. A phrase is a series of clauses in any order, each of which fills in fields of `Stated`.
 
 import { nearest } from "../../base/didyoumean.ts";
 import { WEEKDAYS } from "../expression.ts";
@@ -35,7 +34,7 @@ import {
 
 /** A local date and time, as if its zone were UTC. */
 export type StatedMoment = { readonly localMs: number; readonly hasTime: boolean; readonly zone: string | undefined };
-/** `isOnlyBound`: written as Pawl shows the start of a window, which says nothing about when an interval is due. */
+/** `isOnlyBound` marks the "from ... on" form that Pawl prints, which starts the window but doesn't anchor an interval. */
 export type StatedStart = StatedMoment & { readonly isOnlyBound: boolean };
 
 export type Stated = {
@@ -51,16 +50,16 @@ export type Stated = {
   /** Items of cron's two day fields. */
   dates?: readonly string[];
   weekdays?: readonly string[];
-  /** Whether a day must match both of those fields, or one is enough. */
+  /** Whether a day must match both `dates` and `weekdays`, or just one of them. */
   join?: "both" | "either";
   months?: readonly number[];
   /** Dates that belong to one month each, like "1 March and 15 September". */
   daysOfYear?: readonly (readonly [date: number, month: number])[];
   period?: "day" | "week" | "month" | "year";
-  /** Some word shows that it runs more than once: "every", "Mondays", "of the month". */
+  /** Set if a word shows that the schedule recurs: "every", "Mondays", "of the month". */
   repeats?: true;
   zone?: string;
-  /** The zone follows a comma, as in every schedule that Pawl shows. */
+  /** Set if the time zone follows a comma, as in every schedule that Pawl prints. */
   isShownForm?: true;
   day?: number | "today" | "tomorrow";
   delayMs?: number;
@@ -80,11 +79,11 @@ type Clause = readonly [pattern: string, read: (...groups: string[]) => ClauseFi
 
 const ON = "(?:on )?(?:the )?";
 const ZONE = "(?:[a-z]+(?:/[\\w+-]+)+|utc|(?:est|mst|hst) \\(utc-\\d+ all year\\))";
-/** Any other word is a zone only where Pawl shows one: at the end of a part. */
+/** An arbitrary word counts as a time zone only at the end of a part, where Pawl prints one. */
 const MOMENT = `(?:(${WEEKDAY}) )?(${DATE})(?:(?: at |[ T])(${TIME})(?: (${ZONE}|(?!on$)[\\w+-]+(?=(?: on)?$)))?)?`;
 const NTH_WEEKDAYS = `(${listOf(NTH)}) (${listOf(WEEKDAY)})${OF_MONTH}`;
 const FROM_END = `(?:last day|(${ORDINAL}(?= day before)|(?:${ORDINAL}|second|third)(?: to |[ -]|-to-)last)(?: day before the last| day))`;
-/** Towns that give zones their names, and that mean something else in a schedule. */
+/** These islands have time zones named after them, but in a schedule the words mean holidays. */
 const HOLIDAYS = /^(?:christmas|easter)$/i;
 const PERIODS = { daily: "day", nightly: "day", weekly: "week", monthly: "month", yearly: "year", annually: "year" } as const;
 
@@ -131,7 +130,7 @@ function namedWeekdays(every: string | undefined, list: string): Stated {
 
 function dayOfYear(date: string, month: string): Stated {
   const [day, number] = [numberIn(date, scales.date), numberIn(month, scales.month)];
-  // 2000 was a leap year.
+  // Validate against a leap year, so that 29 February is allowed.
   if (new Date(Date.UTC(2000, number - 1, day)).getUTCDate() !== day) throw unreadable(`${month} has no day ${day}`);
   return { daysOfYear: [[day, number]] };
 }
@@ -153,7 +152,7 @@ const bounds: readonly Clause[] = [
   ],
   [`(?:until|ending(?: on)?) ${MOMENT}`, (...parts) => ({ end: moment(...parts) })],
   [`always the same time later, (${DURATION}) at most`, (most) => ({ jitterMs: durationMs(most) })],
-  // Anything else after it may make it a rate: "3 times daily".
+  // Only these words may follow, because others could make it a rate, as in "3 times daily".
   [`(\\d{1,10}) times(?=$|,? (?:until|ending|starting|beginning|from ${DATE}|(?:in )?${ZONE}))`, (count) => ({ runsMax: Number(count) })],
   ["once (?:an?|per) (day|week|month|year)", (unit) => ({ period: unit.toLowerCase() as "day" })],
   ["once (?:an?|per) (hour|minute)", (unit) => ({ everyMs: durationMs(unit) })],
@@ -226,7 +225,7 @@ const times: readonly Clause[] = [
   ["(?:(?:at|on|after) (?:each |every )?(?:re)?boot|@reboot)", () => ({ atBoot: true })],
   ["hourly", () => ({ everyMs: UNIT_MS["h"] as number })],
   ["every other (day|week)", (unit) => ({ everyMs: 2 * durationMs(unit), repeats: true })],
-  // "Every second Monday" is no interval of a second.
+  // Don't read "every second Monday" as a one-second interval.
   [`(?:every|each) (?!second (?:${WEEKDAY}|day|week|month)${END}(?!s))(${INTERVAL})`, (interval) => ({ everyMs: durationMs(interval) })],
   [
     `of every (?:(${ORDINAL}) )?(minute|hour)`,
@@ -262,7 +261,7 @@ const grammar = [...bounds, ...oneOff, ...days, ...times, ...zones].map(([patter
 const ADDED: ReadonlySet<string> = new Set(["dates", "weekdays", "months", "daysOfYear"]);
 const REPEATED: ReadonlySet<string> = new Set(["repeats", "join"]);
 
-/** Reads one schedule: a text with single spaces and without semicolons. */
+/** Parses one schedule. The text must have single spaces and no semicolons. */
 export function statedIn(text: string): Stated {
   const stated: Record<string, unknown> = {};
   let lastAdded: string | undefined;
@@ -307,7 +306,7 @@ function mayNarrow(name: string, earlier: unknown, later: unknown): boolean {
   return String(earlier) !== String(later) && added.some((item) => old.includes(item));
 }
 
-/** Refuses words about how often it runs that the other clauses would overrule. */
+/** Rejects frequency words that contradict the other clauses. */
 function checkFrequency(text: string, fields: ClauseFields): void {
   const { timeTexts, windowTexts, isNight, everyMs, seconds, minutes, hours, dates, weekdays, months, daysOfYear } = fields;
   const isWithinDay = (everyMs ?? seconds ?? minutes) !== undefined && timeTexts === undefined;
@@ -339,7 +338,7 @@ function clauseAt(text: string, at: number): { readonly length: number; readonly
   const rest = text.slice(at);
   const filler = /^(?:[ ,]+|and )/i.exec(rest)?.[0];
   if (filler !== undefined) return { length: filler.length, read: {} };
-  // People who write EST mostly mean New York, which has DST. Some zones are named like everyday words.
+  // People who write EST usually mean New York, which has DST. Some zone names are also everyday words.
   const isNoZone = /\b(?:est|mst|hst)\b|^(?:wake|midway|center)$/i.test(rest) || HOLIDAYS.test(rest) || /\band $/i.test(text.slice(0, at));
   const zone = isNoZone ? undefined : zoneNamed(rest.replace(/^in /i, "").replace(/ time$/i, ""));
   if (zone !== undefined) return { length: rest.length, read: { zone } };

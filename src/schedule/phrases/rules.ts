@@ -1,4 +1,4 @@
-// What the clauses of a recurring phrase mean together: cron expressions, or an interval. Where people could mean two things, it refuses.
+// Turns the clauses of a recurring phrase into cron expressions or an interval, and rejects ambiguous phrases.
 
 import { formatDuration, formatInstant } from "../../base/time.ts";
 import { limits } from "../../limits.ts";
@@ -6,7 +6,7 @@ import { instantOfLocal } from "../zone.ts";
 import type { Stated, StatedMoment, StatedStart } from "./clauses.ts";
 import { unreadable } from "./vocabulary.ts";
 
-/** One schedule, in the API's words. */
+/** One schedule in its API form. */
 export type PhraseRule = { readonly cron?: string; readonly every?: string; readonly anchor?: string; readonly timezone?: string };
 
 const MINUTE_MS = 60_000;
@@ -19,13 +19,13 @@ export function instantOf({ localMs, zone }: StatedMoment, otherwise: string | u
   return formatInstant(instantOfLocal(localMs, zone ?? otherwise ?? "UTC"));
 }
 
-/** `zone`: the phrase's own, or else the one that came with it. `start`: of the whole phrase. */
+/** `zone` is the phrase's time zone, or else the one given with it. `start` applies to the whole phrase. */
 export function rulesOf(stated: Stated, zone: string | undefined, start: StatedStart | undefined): PhraseRule[] {
   const first = start?.isOnlyBound === false ? start : undefined;
   return byMonth(stated).flatMap((each) => rulesOfDays(each, zone, first));
 }
 
-/** One expression has all of its dates in all of its months, so months with different dates need one each. */
+/** A cron expression applies all its dates to all its months, so months with different dates need separate expressions. */
 function byMonth({ daysOfYear, ...stated }: Stated): Stated[] {
   if (daysOfYear === undefined) return [stated];
   const months = [...new Set(daysOfYear.map(([, month]) => month))];
@@ -41,7 +41,7 @@ function byMonth({ daysOfYear, ...stated }: Stated): Stated[] {
   return [...groups].map(([dates, own]) => ({ ...stated, months: own, dates: [...(stated.dates ?? []), ...dates.split(",")] }));
 }
 
-/** An interval's first run is the moment from which it starts. Undefined if that is so anyway. */
+/** Anchors an interval so that its first run is at `start`. Returns undefined if no anchor is needed. */
 function startedRule(stated: Stated, zone: string | undefined, start: StatedMoment, isBare: boolean): PhraseRule | undefined {
   const { everyMs = 1, times, weekdays } = stated;
   const isDays = everyMs % DAY_MS === 0;
@@ -50,7 +50,7 @@ function startedRule(stated: Stated, zone: string | undefined, start: StatedMome
     if (!isDays && !(stated.window ?? stated.minutes ?? stated.seconds) && start.hasTime && start.localMs % everyMs !== 0) {
       throw unreadable('on named days, an interval counts from midnight. Give its hours, like "every 2 hours from 9:00 to 23:00"');
     }
-    // "Every 2 weeks at 9:00, starting 2027-01-04".
+    // For example, "every 2 weeks at 9:00, starting 2027-01-04".
     const isSeveral = isDays && everyMs !== DAY_MS && !(everyMs === WEEK_MS && weekdays !== undefined);
     return isSeveral && (times !== undefined || start.hasTime) ? everyDaysRule({ ...stated, firstDay: start }, zone) : undefined;
   }
@@ -73,7 +73,7 @@ function rulesOfDays(stated: Stated, zone: string | undefined, start: StatedMome
   if (started !== undefined) return [started];
   const isDays = everyMs !== undefined && everyMs % DAY_MS === 0;
   if (everyMs !== undefined && isBare && (zone === undefined || !(isDays || fitsTheClock(everyMs)))) {
-    // The anchor is named so that a change doesn't keep the job's old one.
+    // Set the anchor explicitly, so that an update doesn't keep the job's old one.
     return [{ every: formatDuration(everyMs), anchor: formatInstant(0) }];
   }
   if (firstDay !== undefined || (isDays && everyMs !== DAY_MS && everyMs !== WEEK_MS)) return [everyDaysRule(stated, zone)];
@@ -87,7 +87,7 @@ function rulesOfDays(stated: Stated, zone: string | undefined, start: StatedMome
 
 type Clauses = Omit<Stated, "everyMs"> & { readonly everyMs?: number | undefined };
 
-/** Whether one cron expression has this interval. */
+/** Whether a single cron expression can express this interval. */
 function fitsTheClock(everyMs: number): boolean {
   return [
     [1000, MINUTE_MS],
@@ -130,7 +130,7 @@ function dayFields({ dates, weekdays, months, join, period, repeats, isShownForm
   if (dates === undefined || weekdays === undefined) return `${date} ${month} ${weekday}`;
   if (join === "either") return [date, weekday].includes("*") ? `* ${month} *` : `${date} ${month} ${weekday}`;
   if (join === undefined) throw unreadable('write "the 1st, and every Monday" for either day, or "the first Monday of the month"');
-  // Cron only requires both if one of them begins with a star, and a star always includes the 1st, or Sunday.
+  // Cron requires both day fields to match only if one begins with a star, and a star always includes the 1st or Sunday.
   if ([date, weekday].includes("*")) return `${date} ${month} ${weekday}`;
   if (dates.includes("1")) return `*/31,${date} ${month} ${weekday}`;
   if (weekdays.includes("0")) return `${date} ${month} */7,${weekday}`;
@@ -144,7 +144,7 @@ function dayField(items: readonly string[] | undefined, lowest: number, highest:
   return plain[0] === "*" ? "*" : [...plain, ...new Set(items.filter((item) => Number.isNaN(Number(item))))].join(",");
 }
 
-/** The fields in front of the days, for as many expressions as it takes. */
+/** The second, minute and hour fields of each cron expression that is needed. */
 function timeFields(stated: Clauses): string[] {
   const { times, everyMs, window, seconds, minutes, hours } = stated;
   if (times === undefined) {
@@ -215,7 +215,7 @@ function fieldsOf(second: string, ofDay: readonly number[], hasSteps: boolean): 
   return [...hoursByMinutes].map(([minute, hours]) => `${second === "0" ? "" : `${second} `}${minute} ${fieldOf(hours, 0, 23, hasSteps)}`);
 }
 
-/** "*", "1-5,9", or with `hasSteps` a star with a step. */
+/** Formats values as a cron field: "*", a list such as "1-5,9", or a step if `hasSteps` is set. */
 function fieldOf(unsorted: readonly number[], lowest: number, highest: number, hasSteps = false): string {
   const values = [...new Set(unsorted)].sort((a, b) => a - b);
   const step = (highest - lowest + 1) / values.length;

@@ -1,5 +1,5 @@
-// The small words of typed schedules: patterns for times of day, dates, weekdays, months and durations, and what each one stands for.
-// Patterns have no capturing groups, so that clauses.ts can combine them. They match text with single spaces, in any case.
+// Patterns and parsers for the times, dates, weekdays, months and durations in English schedules. The patterns have no capturing groups, so
+// that clauses.ts can combine them. They expect single spaces and ignore case.
 
 import { PawlError } from "../../base/errors.ts";
 import { parseLocalTime } from "../../base/time.ts";
@@ -34,12 +34,12 @@ export const DURATION = `${AMOUNT}(?:(?: and | )?${AMOUNT}){0,4}`;
 export const INTERVAL = `(?:${DURATION}|(?:other |half )?${UNIT})`;
 export const OF_MONTH = " of (?:the|each|every) month";
 
-/** "a, b and c". */
+/** A pattern for lists such as "a, b and c". */
 export function listOf(item: string): string {
   return `${item}${END}(?:${AND}${item}${END})*`;
 }
 
-/** "a, b to d and f". */
+/** A pattern for lists with ranges, such as "a, b to d and f". */
 export function rangesOf(item: string): string {
   return listOf(`${item}(?:${TO}${item})?`);
 }
@@ -96,7 +96,7 @@ export function secondOfDay(text: string): number {
   return (half === undefined ? hour : (hour % 12) + (half === "p" ? 12 : 0)) * 3600 + minute * 60 + second;
 }
 
-/** 1:00 to 12:59 without am, pm or a leading zero. By itself it is on the 24-hour clock, but its neighbours can put that in doubt. */
+/** Matches 1:00 to 12:59 without am, pm or a leading zero. Alone it is a 24-hour time, but context can make it ambiguous. */
 function isLoose(text: string): boolean {
   return /^(?:[1-9]|1[0-2])(?:[:.]\d\d)+$/.test(text);
 }
@@ -105,7 +105,7 @@ function inDoubt(text: string): Error {
   return unreadable(`${JSON.stringify(text)} could be morning or evening here: write ${text}am or ${text}pm`);
 }
 
-/** The times of a list, or both ends of a range. `isNight`: the phrase says that it runs at night. */
+/** Parses a list of times, or the two ends of a range. `isNight` is set for phrases such as "every night". */
 export function secondsOfDay(texts: readonly string[], isRange: boolean, isNight = false): number[] {
   if (!isRange && texts.some((text, at) => text === "00" && /^\d+$/.test(texts[at - 1] ?? ""))) {
     throw unreadable('"00" could be minutes or midnight: write times with a colon, like 18:00');
@@ -117,7 +117,7 @@ export function secondsOfDay(texts: readonly string[], isRange: boolean, isNight
     if (!isLoose(text)) return own;
     if (isNight && own >= 8 * HOUR_S) return (own + NOON_S) % (2 * NOON_S);
     if (isNight && own >= 6 * HOUR_S) throw inDoubt(text);
-    // "1:00 to 5:00 pm" shares its pm, but "9:00 to 5:00 pm" can't.
+    // The pm applies to both ends of "1:00 to 5:00 pm", but can't in "9:00 to 5:00 pm".
     const next = seconds[texts.findIndex((other, place) => place > at && hasHalf(other))];
     if (next !== undefined && own >= NOON_S !== next >= NOON_S && own % NOON_S <= next % NOON_S) throw inDoubt(text);
     const before = texts[at - 1];
@@ -144,7 +144,7 @@ export function capitalized(word: string): string {
   return word.charAt(0).toUpperCase() + word.slice(1);
 }
 
-/** Of a text that `INTERVAL` matched. */
+/** Parses text that `INTERVAL` matched. */
 export function durationMs(text: string): number {
   const short = /\d+M(?![a-zA-Z])/.exec(text)?.[0];
   if (short !== undefined) throw unreadable(`"${short}" could be minutes or months: write "minutes", or name the months`);

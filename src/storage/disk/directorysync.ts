@@ -1,6 +1,6 @@
-// Owns: when a directory has to be synced after a write, by the time of its last change.
-// (Y1) File systems count that time in ticks of some milliseconds, so that two changes may have one time. A change is therefore synced
-//      twice: by the write that sees it, and by the next one, which would not see another change of the same tick.
+// Uses a directory's change time to decide whether it must be synced after a write.
+// (Y1) File system timestamps have a granularity of a few milliseconds, so two changes can share one. Each change is therefore synced
+//      twice: by the write that notices it, and by the next write, which couldn't detect another change in the same tick.
 
 export class DirectorySync {
   private changedNs: bigint;
@@ -10,12 +10,11 @@ export class DirectorySync {
     this.changedNs = changedNs;
   }
 
-  /** To be asked after each write. */
+  /** Call this after each write. */
   isNeeded(changedNs: bigint): boolean {
     return !this.isSettled || changedNs !== this.changedNs;
   }
 
-  /** The directory was synced after it had been changed at that time. */
   synced(changedNs: bigint): void {
     this.isSettled = changedNs === this.changedNs;
     this.changedNs = changedNs;

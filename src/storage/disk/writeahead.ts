@@ -1,7 +1,6 @@
-// Reads a closed database from LevelDB's write-ahead file, so that a full segment of the log needs no memory and no second write.
-// This works for a database that started empty and got one value per write, in the order of the keys. LevelDB's doc/log_format.md
-// describes the file. Its size must match what was written here to the byte, or it isn't used.
-// LevelDB's checksums aren't checked: every value of the log carries a seal of its own.
+// Reads a closed database straight from LevelDB's write-ahead file (its doc/log_format.md), so that a full log segment needs no memory and
+// no second write. The database must have started empty and received one value per write, in key order. The file is used only if its size
+// is exactly as expected. LevelDB's checksums are ignored, because every log value has its own.
 
 import { close, openSync, readdirSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -15,7 +14,7 @@ const LENGTH_AT = 4;
 const TYPE_AT = 6;
 const WHOLE = 1;
 const LAST = 4;
-/** A sequence number, the number of operations, and the tag of the only one. */
+/** A sequence number, the operation count, and the tag of the single operation. */
 const BATCH_HEAD_BYTES = 13;
 
 export type Put = Extract<KvOp, { put: string }>;
@@ -23,13 +22,13 @@ export type Put = Extract<KvOp, { put: string }>;
 /** Consecutive batches that are read together: about a block of them, or a single large one. */
 type Span = { readonly firstKey: string; readonly offset: number };
 
-/** Follows the writes of a database, and works out where they are in its write-ahead file. */
+/** Tracks a database's writes and computes their offsets in its write-ahead file. */
 export class WriteAheadIndex {
   private spans: Span[] | undefined = [];
   private bytes = 0;
   private lastKey = "";
 
-  /** `put` is undefined for any other kind of batch. */
+  /** `put` is undefined if the batch wasn't a single put. */
   wrote(put: Put | undefined): void {
     if (this.spans === undefined) return;
     if (put === undefined || put.put <= this.lastKey) {
@@ -43,7 +42,7 @@ export class WriteAheadIndex {
     this.bytes = endOfBatch(this.bytes, BATCH_HEAD_BYTES + withLength(Buffer.byteLength(key)) + withLength(value.length));
   }
 
-  /** Undefined unless the write-ahead file in `folder` holds the whole database. No write may be in flight, or follow. */
+  /** Undefined unless the write-ahead file in `folder` holds the whole database. Call this only after the final write is done. */
   reader(folder: string): WriteAheadReader | undefined {
     const [name, ...others] = readdirSync(folder).filter((each) => /\.(?:log|ldb|sst)$/.test(each));
     if (this.spans === undefined || name === undefined || others.length > 0) return undefined;
@@ -73,7 +72,7 @@ export class WriteAheadReader {
     return value;
   }
 
-  /** Beside the loop: if the file is unlinked by now, this frees its blocks. */
+  /** Closes asynchronously, because closing an unlinked file frees its blocks, which could stall the event loop. */
   close(): Promise<void> {
     return promisify(close)(this.file);
   }
@@ -88,12 +87,12 @@ export class WriteAheadReader {
   }
 }
 
-/** The size of a key or value together with its length, which takes a byte for every seven bits. */
+/** The size of a key or value, including its varint length prefix. */
 function withLength(bytes: number): number {
   return bytes + Math.max(1, Math.ceil((32 - Math.clz32(bytes)) / 7));
 }
 
-/** The end of a block is left empty if the head of a fragment doesn't fit. */
+/** The end of a block is left empty if a fragment header doesn't fit. */
 function paddingAt(offset: number): number {
   const left = BLOCK_BYTES - (offset % BLOCK_BYTES);
   return left < FRAGMENT_HEAD_BYTES ? left : 0;

@@ -1,15 +1,14 @@
-// Owns: where in a database so much was deleted that the room is worth taking back. LevelDB gives room back only as it merges files, and
-// where keys come in order, as those that are made of a time do, it goes on merging behind the newest ones and never returns to the oldest:
-// what is deleted there would stay for ever.
-// - Keys are counted by their first letters: a region that goes as a whole stands out among many keys that are deleted here and there.
-// - Counted is what is gone for good: of a checkpoint that is durable.
+// Finds key ranges with enough deleted data to be worth compacting. With ascending keys such as timestamps, LevelDB compacts only near the
+// newest ones, so it would never reclaim space from the oldest.
+// - Deletions are grouped by key prefix, so that a region deleted in bulk stands out from scattered deletions.
+// - Only deletions in a durable checkpoint are counted.
 
 import { limits } from "../../limits.ts";
 
-/** From the first to the last key that was deleted, and how many bytes such keys and their values had. */
+/** The first and last deleted key, and the total size of the deleted keys and values. */
 export type DeadRange = { readonly from: string; readonly to: string; readonly bytes: number };
 
-/** Behind the name of the table: a time in hexadecimal digits keeps these for fifty days. */
+/** The prefix length after the table name. A hex timestamp keeps the same first four digits for fifty days. */
 const LETTERS = 4;
 
 export class DeadRanges {
@@ -19,13 +18,13 @@ export class DeadRanges {
     this.join(regionOf(key), { from: key, to: key, bytes: bytes + key.length });
   }
 
-  /** Those of a later time come to these. */
+  /** Merges in more recent deletions. */
   take(later: DeadRanges): void {
     for (const [region, range] of later.ranges) this.join(region, range);
     if (this.ranges.size > limits.deadRegionsMax) this.thin();
   }
 
-  /** The one with the most, if it is worth it; it is counted anew from now on. */
+  /** Removes and returns the range with the most deleted bytes, if it is worth compacting. */
   worst(): DeadRange | undefined {
     let found: readonly [string, DeadRange] | undefined;
     for (const each of this.ranges) if (each[1].bytes > (found?.[1].bytes ?? limits.deadBytesMin)) found = each;
@@ -40,7 +39,7 @@ export class DeadRanges {
     this.ranges.set(region, joined);
   }
 
-  /** Only regions stay of which more is gone than of most. */
+  /** Keeps only the regions with more deleted bytes than average. */
   private thin(): void {
     const all = [...this.ranges];
     const mean = all.reduce((sum, [, { bytes }]) => sum + bytes, 0) / all.length;
@@ -48,7 +47,7 @@ export class DeadRanges {
   }
 }
 
-/** Keys begin with the letter of their sort and the name of their table: "x/ended/...". */
+/** Keys start with a one-letter kind and a table name, as in "x/ended/...". */
 function regionOf(key: string): string {
   return key.slice(0, key.indexOf("/", key.indexOf("/") + 1) + 1 + LETTERS);
 }

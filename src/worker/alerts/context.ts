@@ -1,5 +1,5 @@
-// An alert's news together with what is found out when its message is sent: where the failed runs ran, their last output, and whether
-// the message is late. None of this goes through the log, so two attempts to deliver a message can differ.
+// An alert's events plus the details gathered at send time: where the failed runs ran, their last output, and whether the message is late.
+// The details aren't replicated, so they can differ between delivery attempts.
 
 import type { News, StoredNewsEvent } from "../../jobs/about.ts";
 import { limits } from "../../limits.ts";
@@ -9,16 +9,16 @@ export type FailedRun = {
   readonly nodeId?: string | undefined;
   /** The last lines, safe to show (output-tail.ts). Empty if the run wrote nothing; absent if there is an error or the setting is off. */
   readonly output?: string | undefined;
-  /** Why there is no output. It completes "The output ...". */
+  /** Why there is no output, phrased to complete the sentence "The output ...". */
   readonly outputError?: string | undefined;
 };
 
-/** What a member knows beyond the news. */
+/** The details that a member adds to an alert's events. */
 export type Findings = {
   readonly runs?: readonly FailedRun[] | undefined;
-  /** Without a slash at the end. */
+  /** Has no trailing slash. */
   readonly dashboardUrl?: string | undefined;
-  /** For readable times; UTC if absent. */
+  /** The time zone for displayed times. Defaults to UTC. */
   readonly timeZone?: string | undefined;
 };
 
@@ -27,12 +27,12 @@ export type Late = { readonly ageMs: number; readonly attempt: number };
 
 export type Briefing = News & Findings & { readonly late?: Late | undefined };
 
-/** Looks up the findings for an execution of an alert. Resolves after about `withinMs` at most, with undefined if it has none. */
+/** Fetches the details for an alert's execution within about `withinMs`. Resolves to undefined if there are none. */
 export type Investigate = (executionId: string, withinMs: number) => Promise<Findings | undefined>;
 
 export type FailedEvent = StoredNewsEvent & { readonly jobId: string; readonly executionId: string };
 
-/** Whether an event is about a run whose output is worth a look. */
+/** Whether the event is about a run whose output is worth including. */
 export function isOfRun({ event }: StoredNewsEvent): boolean {
   return event === "failed" || event === "warned";
 }

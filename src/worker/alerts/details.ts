@@ -1,12 +1,11 @@
-// The detailed text of an alert's message, for people: readable times, and for failed runs the node, the last output and the next step.
-// The text never exceeds its style's length. Output lines are set apart, so they can't pass for the message's own words.
+// Formats an alert's detailed message: readable times, and each failed run's node, last output and next step. The text never exceeds the
+// style's length limit. Output is quoted, so that it can't pose as part of the message.
 
 import { limits } from "../../limits.ts";
 import type { StoredNewsEvent } from "../../jobs/about.ts";
 import { isOfRun, type Briefing, type FailedRun } from "./context.ts";
 import { counted, cutTo, lineOf, linkTo, logsCommand, notesOf } from "./message.ts";
 
-/** How a destination takes text. */
 export type TextStyle = {
   readonly maxChars: number;
   escape(text: string): string;
@@ -31,9 +30,9 @@ export const discordStyle: TextStyle = {
   link: (url) => `<${url}>`,
 };
 
-/** A run gets details only if there is this much room for each. */
+/** Each run with details needs at least this many characters. */
 const RUN_MIN_CHARS = 1_400;
-/** What runs with details leave for the other events. */
+/** The fraction of the message that is reserved for events without details. */
 const OTHERS_SHARE = 0.25;
 const LINE_MIN_CHARS = 160;
 const COUNT_CHARS = 40;
@@ -95,7 +94,7 @@ function headline(event: StoredNewsEvent, { timeZone = "UTC" }: Briefing, style:
   return style.escape(lineOf(event, (atMs) => readableTime(atMs, timeZone)));
 }
 
-/** "03:10:00 CET on Sun 20 Dec 2026". A worker may not know a time zone that its member knows, and then uses UTC. */
+/** For example, "03:10:00 CET on Sun 20 Dec 2026". Falls back to UTC if a worker doesn't know its member's time zone. */
 function readableTime(atMs: number, timeZone: string): string {
   const parts = (formatIn(timeZone) ?? formatIn("UTC"))?.formatToParts(atMs) ?? [];
   const named = Object.fromEntries(parts.map(({ type, value }) => [type, value]));
@@ -103,7 +102,7 @@ function readableTime(atMs: number, timeZone: string): string {
   return `${hour}:${minute}:${second} ${timeZoneName} on ${weekday} ${day} ${month} ${year}`;
 }
 
-/** Making a format is slow, and a node uses one time zone. */
+/** Caches the last formatter, because creating one is slow and a node uses only one time zone. */
 let last: { readonly timeZone: string; readonly format: Intl.DateTimeFormat } | undefined;
 
 function formatIn(timeZone: string): Intl.DateTimeFormat | undefined {

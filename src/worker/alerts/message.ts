@@ -1,7 +1,6 @@
-// Owns: how the news of an alert reads: a title of one line, a text of a few lines, and the events themselves as JSON. Where these go in a
-// payload is templates.ts's business.
-// - Title and text are short enough for every place that people send them to, however much there is to tell.
-// - An error may hold anything. In the text it has no line breaks and no control characters, in the title it is not at all.
+// Formats an alert as a one-line title, a short text and JSON.
+// - The title and text fit the limits of every common receiver, however many events there are.
+// - A job's error can contain anything, so the text strips its line breaks and control characters, and the title omits it.
 
 import { formatInstant } from "../../base/time.ts";
 import type { News, StoredNewsEvent, Undelivered } from "../../jobs/about.ts";
@@ -9,9 +8,8 @@ import { unlistedCount } from "../../jobs/tables/alertevents.ts";
 import { limits } from "../../limits.ts";
 import { isOfRun, type Briefing } from "./context.ts";
 
-/** Whether there is something to do about it. */
 export function severityOf(news: News): "error" | "warning" | "info" {
-  // Events that were only counted may be failures.
+  // Events that were counted but not listed may be failures.
   if (unlistedCount(news) > 0) return "error";
   const bad = news.events.filter(({ event }) => event !== "recovered" && event !== "test");
   if (bad.length === 0) return "info";
@@ -27,7 +25,7 @@ export function titleOf(news: News): string {
   return others <= 0 ? head : `${head}, and ${counted(others)} more`;
 }
 
-/** A line for each event that there is room for; the others are counted. */
+/** One line per event, as many as fit, then a count of the rest. */
 export function textOf(news: Briefing): string {
   const { events, more } = news;
   const notes = notesOf(news);
@@ -45,7 +43,7 @@ export function textOf(news: Briefing): string {
   return [...lines, ...(others === 0 ? [] : [`and ${counted(others)} more`]), ...notes].join("\n");
 }
 
-/** Lines about the message itself. */
+/** Notes about late or failed delivery of the alert itself. */
 export function notesOf({ late, undelivered }: Briefing): readonly string[] {
   const notes: string[] = [];
   if (late !== undefined) {
@@ -64,7 +62,7 @@ function ageText(ageMs: number): string {
   return minutes < 60 ? `${minutes} min` : `${Math.floor(minutes / 60)} h ${minutes % 60} min`;
 }
 
-/** So many events have their line however long their errors are. */
+/** The number of events that always get a line, however long their errors are. */
 const LINES_SURE = 10;
 const LAST_LINE_CHARS = 40;
 const OWNER_CHARS = 40;
@@ -73,7 +71,7 @@ export function counted(count: number): string {
   return count.toLocaleString("en-US");
 }
 
-/** What happened, without the words of others. */
+/** Describes the event without quoting the job's error. */
 function headOf(news: StoredNewsEvent): string {
   const { event, jobId, text } = news;
   if (event === "test") return "Test alert";
@@ -84,15 +82,15 @@ function headOf(news: StoredNewsEvent): string {
 }
 
 /**
- * An unknown outcome is reported as `failed`. Before state version 4, an event has only its text, and "restore" can be a job's own error,
- * unless there was no run. Undefined if it could be either.
+ * An unknown outcome is reported as `failed`. Before state version 4, the only sign of one is the text "restore", which could also be a
+ * run's own error. Returns undefined if that is ambiguous.
  */
 function hasUnknownOutcome({ event, isUnknown, text, executionId }: StoredNewsEvent): boolean | undefined {
   if (isUnknown !== undefined || event !== "failed" || text !== "restore") return isUnknown === true;
   return executionId === undefined ? true : undefined;
 }
 
-/** The reasons that Pawl stores as a single word. */
+/** Explanations for the reasons that Pawl stores as a single word. */
 const UNKNOWN_BECAUSE: ReadonlyMap<string, string> = new Map([
   ["restore", "a backup was restored, and the job may have run before that"],
   ["forced", "the cluster was recovered by force, and the job may have run before that"],
@@ -126,7 +124,7 @@ export function plain(text: string): string {
     .trim();
 }
 
-/** Whole characters only. */
+/** Never splits a surrogate pair. */
 export function cutTo(text: string, maxChars: number): string {
   return text.length <= maxChars ? text : `${text.slice(0, maxChars - 3).replace(/[\uD800-\uDBFF]$/, "")}...`;
 }
@@ -141,12 +139,11 @@ export function linkTo({ dashboardUrl }: Briefing, executionId: string): string 
 
 type NewsForm = { readonly events: readonly object[]; readonly more: number; readonly undelivered?: Undelivered };
 
-/** As the API shows it. */
 export function newsForm({ events, more, undelivered }: News): NewsForm {
   return { events: events.map(eventForm), more, ...(undelivered && { undelivered }) };
 }
 
-/** As a webhook or a command gets it, with what was found out when it was sent. */
+/** The JSON that a webhook or command receives, including details looked up at send time. */
 export function messageForm(news: Briefing): NewsForm & { readonly late?: object } {
   const { events, late } = news;
   const detailed = events.map((event) => ({ ...eventForm(event), ...runForm(event, news) }));

@@ -10,7 +10,7 @@ type Part = { readonly stream: OutputStream; readonly text: string };
 /** The order between streams isn't kept. Errors come last, so they survive when a short message drops lines from the top. */
 const ORDER: readonly OutputStream[] = ["stdout", "response", "log", "stderr"];
 
-/** What follows ESC in a terminal's control sequences, in its commands such as links, and in a change of character set. */
+/** Matches what follows ESC in a terminal control sequence, an OSC command (such as a link) or a character set switch. */
 const ESCAPES = /(?:\[[0-?]*[ -/]*[@-~]|\][^\p{Cc}]*\p{Cc}?|\\|\([A-Z0-9])/uy;
 const INVISIBLE = /[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu;
 const ESC = "\u001b";

@@ -12,11 +12,11 @@ export type IncidentEvent =
 
 const KEY_MAX_CHARS = 255;
 
-/** In the order of sending, which is the same for every attempt. `executionId` is the message's. */
+/** Returns the events in sending order, which is the same on every attempt. `executionId` identifies the alert's own run. */
 export function incidentEvents(news: Briefing, executionId: string): readonly IncidentEvent[] {
   const whole = { action: "trigger", key: executionId, news } as const;
   if (news.events.some(({ event }) => event === "test")) return [whole];
-  // Where problems were only counted, one incident stands for the whole storm.
+  // If there are too many problems to list, a single incident covers them all.
   const isStorm = unlistedCount(news) > 0;
   const triggers: IncidentEvent[] = isStorm ? [whole] : [];
   const resolves: IncidentEvent[] = [];

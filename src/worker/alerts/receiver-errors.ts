@@ -1,5 +1,5 @@
-// Finds out why the receiver of an alert refused its message: chat and paging services say that in the response's body.
-// More people can read an error than a payload or output, so a reason never repeats the request's secrets or a run's output.
+// Extracts from the response body why a chat or paging service rejected an alert. More people can read an error than a payload or output,
+// so the reason never includes the request's secrets or a run's output.
 
 import { limits } from "../../limits.ts";
 import { failedWith, type RunContext, type RunOutcome } from "../executor.ts";
@@ -7,7 +7,7 @@ import { cutTo, plain } from "./message.ts";
 import type { HttpRequest } from "../request.ts";
 import { serviceOf } from "./webhook.ts";
 
-/** The Teams connectors refuse with status 200. */
+/** Teams connectors report errors with status 200. */
 const TEAMS_REFUSAL = /Microsoft Teams endpoint returned HTTP error|^Webhook message delivery failed/;
 /** Shorter parts of a URL or header are words like "hooks" or "Bearer". */
 const SECRET_MIN_CHARS = 8;
@@ -21,7 +21,7 @@ export class BodyReason {
     this.bytes += chunk.length;
   }
 
-  /** `outcome` is what the status says. */
+  /** `outcome` is based on the HTTP status alone. */
   explain(outcome: RunOutcome, request: HttpRequest, { payload, news }: RunContext): RunOutcome {
     const { body } = payload as { readonly body?: { readonly routing_key?: unknown } | null };
     const service = serviceOf(body);
@@ -29,7 +29,7 @@ export class BodyReason {
     const fields = jsonIn(text);
     const isRefused = (service === "teams" && TEAMS_REFUSAL.test(text)) || (service === "slack" && fields?.["ok"] === false);
     if (outcome.ok && !isRefused) return outcome;
-    // Any other receiver may answer with the request that it got.
+    // An unknown receiver may echo the request in its response.
     const mayShowOutput = service === undefined && news?.runs?.some(({ output = "" }) => output !== "") === true;
     const reason = mayShowOutput || text.startsWith("<") ? "" : (fields && reasonIn(fields)) || text;
     const quoted = JSON.stringify(cutTo(plain(withoutSecrets(reason, request, body?.routing_key)), limits.alertReasonMaxChars));

@@ -1,7 +1,6 @@
-// Owns: the places in a payload that an alert fills: {{text}}, {{details}}, {{title}}, {{severity}} and {{execution_id}}. Their texts
-// come from message.ts and details.ts. Each executor decides which fields can have such places.
-// - All are filled at once: what comes from an event is never read as a place itself.
-// - Each field says how a word must be written there, so that none ends what it stands in.
+// Fills an alert's placeholders in a payload: {{text}}, {{details}}, {{title}}, {{severity}} and {{execution_id}}.
+// - Substitution is a single pass, so event text is never treated as a placeholder.
+// - Each field supplies its own escaping, so a value can't break out of the surrounding syntax.
 
 import { limits } from "../../limits.ts";
 import type { Briefing } from "./context.ts";
@@ -17,7 +16,6 @@ export function wordsOf(news: Briefing, executionId: string): TemplateValues {
   return { text: textOf(news), details: detailedText(news), title: titleOf(news), severity: severityOf(news), execution_id: executionId };
 }
 
-/** The name of the first place in a text; undefined where there is none. */
 export function placeIn(text: string): keyof TemplateValues | undefined {
   return [...text.matchAll(PLACES)][0]?.[1] as keyof TemplateValues | undefined;
 }
@@ -30,7 +28,7 @@ export class Template {
     this.words = words;
   }
 
-  /** The value with the places in all of its texts filled; names of fields stay as they are. */
+  /** Fills the placeholders in every string within `value`. Object keys are left alone. */
   fill(value: unknown, write: (word: string) => string = (word) => word): unknown {
     if (typeof value === "string") return value.replace(PLACES, (_, name: keyof TemplateValues) => this.take(write(this.words[name])));
     if (Array.isArray(value)) return value.map((part) => this.fill(part, write));

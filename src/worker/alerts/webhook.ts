@@ -1,4 +1,4 @@
-// Owns: the request by which an alert tells its news. Its texts stay texts in whatever they stand in: a URL, a header, JSON, a form.
+// Builds the HTTP request that delivers an alert, escaping its text for the URL, headers, JSON or form.
 
 import { isDeepStrictEqual } from "node:util";
 import { isDiscordUrl, serviceBodies, withDiscordVersion, type Service } from "../../base/alertservices.ts";
@@ -12,13 +12,13 @@ import { incidentEvents } from "./pagerduty.ts";
 
 const styles: Readonly<Record<Service, TextStyle>> = { slack: slackStyle, teams: plainStyle, discord: discordStyle, pagerduty: plainStyle };
 
-/** The service for which Pawl wrote this body; undefined for a user's own. */
+/** Returns the service that Pawl generated this body for, or undefined for a custom body. */
 export function serviceOf(body: unknown): Service | undefined {
   const key = (body as { readonly routing_key?: unknown } | null | undefined)?.routing_key;
   return (Object.keys(styles) as Service[]).find((name) => isDeepStrictEqual(body, serviceBodies[name](key)));
 }
 
-/** The requests of one message, in order. There is one, except for PagerDuty, which takes one for each incident. */
+/** Returns the requests for one alert, in order: one per incident for PagerDuty, otherwise just one. */
 export function toldPayloads(payload: unknown, news: Briefing, executionId: string): readonly unknown[] {
   const fields = payload as { readonly body?: unknown };
   if (serviceOf(fields.body) !== "pagerduty") return [toldPayload(payload, news, executionId)];
@@ -32,7 +32,7 @@ export function toldPayloads(payload: unknown, news: Briefing, executionId: stri
   });
 }
 
-/** The payload of the job with its places filled; without a body of its own it sends all that there is to tell. */
+/** Fills the placeholders in the job's payload. If it has no body, the whole alert is sent as JSON. */
 export function toldPayload(payload: unknown, news: Briefing, executionId: string): unknown {
   const { url, headers, body, ...others } = payload as Readonly<Record<string, unknown>>;
   const words = wordsOf(news, executionId);
@@ -47,7 +47,7 @@ export function toldPayload(payload: unknown, news: Briefing, executionId: strin
   };
 }
 
-/** Unless it is asked to wait, Discord answers 204 even for a message that it then doesn't save. With it, the status is 200. */
+/** Without wait=true, Discord returns 204 even for a message that it then drops. With it, success is 200. */
 function urlFor(url: string, body: unknown, expected: unknown): string {
   if (!isDiscordUrl(url)) return url;
   const waits = serviceOf(body) === "discord" && expected === undefined && !/[?&]wait=|#/.test(url);
@@ -55,8 +55,8 @@ function urlFor(url: string, body: unknown, expected: unknown): string {
 }
 
 /**
- * A body that Pawl wrote for a service gets the details in place of the short text. A user's own body for Discord may put the text in a
- * code block, where escapes would show, so only its links are broken up.
+ * A body that Pawl generated for a service gets the details instead of the short text. A custom Discord body may put the text in a code
+ * block, where escapes would show, so only its links are broken up.
  */
 function wordsFor(url: string, body: unknown, news: Briefing, words: TemplateValues): TemplateValues {
   const service = serviceOf(body);
@@ -66,7 +66,7 @@ function wordsFor(url: string, body: unknown, news: Briefing, words: TemplateVal
   return { ...words, text, details: detailedText(news, { ...discordStyle, maxChars: limits.alertTextMaxChars }) };
 }
 
-/** A text that is JSON is filled as such: a quotation mark in an error does not end it. */
+/** A JSON string is parsed before it is filled, so a quote in an error can't break it. */
 function filledBody(body: unknown, isOfForm: boolean, template: Template): unknown {
   if (typeof body !== "string") return template.fill(body);
   if (isOfForm) return template.fill(body, encodeURIComponent);
@@ -78,7 +78,7 @@ function isForm(headers: unknown): boolean {
   return types.some(([, type]) => String(type).toLowerCase().startsWith("application/x-www-form-urlencoded"));
 }
 
-/** One line, of characters that a header may have. */
+/** Reduces a value to one line of characters that are valid in a header. */
 function headerWord(word: string): string {
   return word.replaceAll("\n", "; ").replace(/[^\x20-\x7e\xa0-\xff]/g, "?");
 }

@@ -1,25 +1,25 @@
-// Owns: archives (tar) as an engine takes them into a container and gives them out: one folder with small files, and the first file of any.
-// (A1) What a container wrote is not believed: a size is held against its bound before anything is read.
+// Minimal tar support for copying files into and out of a container: writes a folder of small files, reads an archive's first file.
+// (A1) A container's files are untrusted, so the size is checked against the limit before anything is read.
 
 import { limits } from "../../limits.ts";
 import type { WrittenText } from "../output/job-files.ts";
 
-/** Without a text it is a folder. */
+/** An entry without `text` is a directory. */
 export type ArchiveEntry = { readonly name: string; readonly mode: number; readonly text?: string };
 
-/** The first file of an archive; `changed` differs once it was written to again. */
+/** `changed` is a stamp (mtime and size) for detecting that the file was rewritten. */
 export type ArchivedFile = { readonly written: WrittenText; readonly changed: string };
 
 const BLOCK = 512;
 // oxfmt-ignore
-/** Where the fields of a header begin, and their lengths. */
+/** The offset and length of each header field. */
 const fields = {
   name: [0, 100], mode: [100, 8], owner: [108, 8], group: [116, 8], size: [124, 12], time: [136, 12], sum: [148, 8], type: [156, 1],
   magic: [257, 8],
 } as const;
 const FILE = "0";
 const FOLDER = "5";
-/** These have something to say of the entry behind them. */
+/** Extended header types, which hold metadata for the next entry. */
 const ADDITIONS: ReadonlySet<string> = new Set(["x", "g", "L", "K"]);
 
 export function archiveOf(entries: readonly ArchiveEntry[]): Buffer {
@@ -40,7 +40,7 @@ function headerOf(name: string, mode: number, type: string, size: number): Buffe
   number("size", size);
   put("type", type);
   put("magic", "ustar\u000000");
-  // The sum counts its own field as spaces.
+  // The checksum is computed with its own field filled with spaces.
   put("sum", " ".repeat(fields.sum[1]));
   put(
     "sum",
@@ -56,7 +56,7 @@ function padding(size: number): number {
   return (BLOCK - (size % BLOCK)) % BLOCK;
 }
 
-/** `archive` may end behind what is read of it. Undefined when there is nothing in it. */
+/** Returns undefined if the archive is empty. It may be truncated after the first file. */
 export function firstFileIn(archive: Buffer): ArchivedFile | undefined {
   let longSize: string | undefined;
   for (let at = 0; at + BLOCK <= archive.length;) {
@@ -72,14 +72,14 @@ export function firstFileIn(archive: Buffer): ArchivedFile | undefined {
       if (field("name") === "") return undefined;
       return { written: textAt(archive, content, type, Number(longSize ?? size)), changed: `${number("time")} ${size}` };
     }
-    // One of 8 GiB does not fit into its field.
+    // A size of 8 GiB or more doesn't fit the size field, so it comes in an extended header.
     longSize = /\d+ size=(\d+)\n/.exec(archive.toString("latin1", content, content + size))?.[1] ?? longSize;
     at = content + size + padding(size);
   }
   return undefined;
 }
 
-/** (A1) */
+/** Checks the entry's type and size before reading it (A1). */
 function textAt(archive: Buffer, at: number, type: string, size: number): WrittenText {
   if (type !== FILE) return { problem: "is not a regular file" };
   if (!(size <= limits.responseMaxBytes)) return { problem: `is too large (${size} bytes)` };

@@ -1,4 +1,4 @@
-// Owns: finding the Docker or Podman of this machine when a node or worker starts, and making the executor that uses it.
+// Finds the local Docker or Podman when a node or worker starts, and creates the container executor.
 
 import { existsSync } from "node:fs";
 import { messageOf } from "../../base/errors.ts";
@@ -9,13 +9,13 @@ import { Engine } from "./engine.ts";
 import { ownerIn, removeLeft } from "./owner.ts";
 
 export type ContainerSettings = {
-  /** Of the engine; the usual place of Docker or Podman when undefined. */
+  /** The engine's socket. Defaults to the standard Docker or Podman path. */
   readonly socket?: string | undefined;
-  /** Folders below which a job may name one to mount. */
+  /** Jobs may only mount paths under these directories. */
   readonly mounts: readonly string[];
 };
 
-/** Removes what an earlier process of this node left running. Gives back why there is no executor where nobody answers. */
+/** Also removes containers left by this node's previous process. Returns an error message if the engine is unreachable. */
 export async function openEngine(
   { socket = usualSocket(), mounts }: ContainerSettings,
   dataDir: string,
@@ -40,7 +40,7 @@ export async function openEngine(
   return containerExecutor({ system, engine, owner, folders: mounts, logger });
 }
 
-/** What a process has left that used this folder and has ended. */
+/** Removes the containers left by an exited process that used this data directory. */
 export async function removeAllOf(dataDir: string, socket: string, system: System): Promise<void> {
   const engine = new Engine(socket, system);
   if (await engine.answers()) await removeLeft(engine, ownerIn(dataDir, system));

@@ -1,17 +1,15 @@
-// Owns: speaking to the Docker or Podman of this machine by the Docker Engine API on its unix socket. What is asked of it, and what its
-// answers mean for a job, is the business of container.ts.
-// (N1) Each request has a connection of its own: none is lost to one that the engine just closed, and none is sent twice.
-// (N2) Every answer is waited for with a bound, but that of what lasts as long as the work: a pull, the output, the end.
+// A client for the Docker Engine API on the Unix socket of the local Docker or Podman.
+// (N1) Each request uses its own connection, so none is lost on a connection the engine just closed, and none is sent twice.
+// (N2) Every request has a timeout, except those that last as long as the work: pull, attach and wait.
 
 import { Agent, request, type Dispatcher } from "undici";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 
-/** The API that this was written for. An older engine gets its newest, and one that has dropped this API gets its oldest. */
+/** The preferred API version. If the engine doesn't support it, the closest supported version is used. */
 const API_MINOR_USUAL = 44;
 const API_MINOR_MIN = 40;
 
-/** What the engine says when it does not do what it was asked for. */
 export class EngineError extends Error {
   readonly status: number;
 
@@ -24,7 +22,7 @@ export class EngineError extends Error {
 export type Ask = {
   readonly method?: "GET" | "POST" | "PUT" | "DELETE";
   readonly query?: Readonly<Record<string, string>>;
-  /** Sent as JSON; bytes as an archive. */
+  /** An object is sent as JSON, bytes as a tar archive. */
   readonly body?: object | Uint8Array;
   readonly headers?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal;
@@ -39,11 +37,11 @@ export class Engine {
   constructor(socket: string, system: System) {
     this.socket = socket;
     this.system = system;
-    // (N1)
+    // `pipelining: 0` disables keep-alive (N1).
     this.agent = new Agent({ connect: { socketPath: socket }, pipelining: 0, headersTimeout: 0, bodyTimeout: 0, allowH2: false });
   }
 
-  /** Whether there is an engine that can be spoken to. */
+  /** Pings the engine and negotiates the API version. Returns whether the engine is usable. */
   async answers(): Promise<boolean> {
     try {
       return await this.bounded(limits.engineHelloMs, async (signal) => {
@@ -60,11 +58,11 @@ export class Engine {
 
   private async oldestMinor(signal: AbortSignal): Promise<number> {
     const text = await textOf((await this.send("/version", { signal })).body);
-    // A proxy in front of the socket may refuse this path with any text.
+    // A proxy in front of the socket may reject this path with a body that isn't JSON.
     return minorOf(/"MinAPIVersion"\s*:\s*"([^"]*)"/.exec(text)?.[1]);
   }
 
-  /** An answer of a moment, as JSON; undefined for an empty one. Throws EngineError, or what undici throws. */
+  /** Returns the JSON response to a short request, or undefined if it is empty. Throws EngineError or an undici error. */
   ask(path: string, ask: Ask = {}): Promise<unknown> {
     return this.bounded(limits.engineAnswerMs, async (signal) => {
       const text = await textOf(await this.stream(path, { ...ask, signal }));
@@ -72,7 +70,7 @@ export class Engine {
     });
   }
 
-  /** An answer that comes bit by bit; until `signal` aborts. Throws EngineError, or what undici throws. */
+  /** Streams the response until `signal` aborts. Throws EngineError or an undici error. */
   async stream(path: string, ask: Ask): Promise<AsyncIterable<Uint8Array>> {
     const { statusCode, body } = await this.send(this.version + path, ask);
     if (statusCode < 400) return body;
@@ -80,7 +78,7 @@ export class Engine {
     throw new EngineError(statusCode, wordsIn(text));
   }
 
-  /** Of an answer that may be long: `maxBytes` at least, where it has so many. What comes behind them is not waited for. */
+  /** Reads the start of a response, stopping as soon as at least `maxBytes` have arrived. */
   beginningOf(path: string, ask: Ask, maxBytes: number): Promise<Buffer> {
     return this.bounded(limits.engineAnswerMs, async (signal) => firstBytes(await this.stream(path, { ...ask, signal }), maxBytes));
   }
@@ -101,7 +99,7 @@ export class Engine {
     });
   }
 
-  /** (N2) */
+  /** Runs `act` with a timeout (N2). */
   private async bounded<T>(timeoutMs: number, act: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const controller = new AbortController();
     const timer = this.system.after(timeoutMs, () => controller.abort(new EngineError(504, `no response within ${timeoutMs / 1_000} s`)));
@@ -117,12 +115,10 @@ function minorOf(version: string | readonly string[] | undefined): number {
   return Number(/^1\.(\d+)$/.exec(String(version))?.[1] ?? API_MINOR_MIN);
 }
 
-/** Gives each piece to `take`, to the end of the answer. */
 export async function read(answer: AsyncIterable<Uint8Array>, take: (piece: Uint8Array) => void): Promise<void> {
   for await (const piece of answer) take(piece);
 }
 
-/** What comes bit by bit is in lines of JSON. */
 export async function* linesOf(answer: AsyncIterable<Uint8Array>): AsyncIterable<string> {
   const decoder = new TextDecoder();
   let rest = "";
@@ -153,7 +149,7 @@ async function textOf(body: AsyncIterable<Uint8Array>): Promise<string> {
   return bytes.toString();
 }
 
-/** Its errors are {"message": "..."}. */
+/** Engine errors have the form {"message": "..."}. */
 function wordsIn(text: string): string {
   try {
     const { message } = JSON.parse(text) as { readonly message?: unknown };

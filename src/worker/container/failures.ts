@@ -1,12 +1,11 @@
-// Owns: what people read when Docker or Podman does not do what a job needs: Pawl's words, with those of the engine behind them.
+// Turns Docker and Podman failures into readable error messages.
 
 import { limits } from "../../limits.ts";
 import { EngineError } from "./engine.ts";
 
-/** A step that failed: its text is the error of the attempt. */
+/** A failed step. Its message becomes the attempt's error. */
 export class StepError extends Error {}
 
-/** What `act` gives; fails with `what`, and why. */
 export async function step<T>(what: string, act: Promise<T>, explain = reasonOf): Promise<T> {
   try {
     return await act;
@@ -15,7 +14,7 @@ export async function step<T>(what: string, act: Promise<T>, explain = reasonOf)
   }
 }
 
-/** In Pawl's words, where they are known. */
+/** Rewords well-known engine errors and passes the rest through. */
 export function reasonOf(error: unknown): string {
   if (!(error instanceof EngineError)) return "Docker or Podman didn't send a complete response";
   const words = error.message.replaceAll(/[\p{Cc}\s]+/gu, " ").trim();
@@ -27,7 +26,7 @@ export function reasonOf(error: unknown): string {
   return words.slice(0, limits.engineWordsMaxChars) || `Docker or Podman returned status ${error.status}`;
 }
 
-/** As reasonOf(), for a pull: the only step that a registry takes part in. */
+/** Like `reasonOf`, but for a pull, the only step that involves a registry. */
 export function pullReasonOf(error: unknown): string {
   const words = error instanceof EngineError ? error.message : "";
   // "permission denied" on its own comes from this machine's kernel.

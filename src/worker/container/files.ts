@@ -1,6 +1,6 @@
-// Owns: the files $PAWL_RESULT and $PAWL_CHECKPOINT of one attempt in its container. What becomes of their text is output/job-files.ts's business.
-// - They are in the container itself, and the engine carries them in and out: it may be anywhere, and they go with the container.
-// (P2) Whoever the program runs as may write them, and put another file in their place.
+// Manages an attempt's $PAWL_RESULT and $PAWL_CHECKPOINT files inside its container.
+// - They are copied through the engine's API, so the engine can be anywhere, and they are deleted with the container.
+// (P2) The program can write or replace them whichever user it runs as.
 
 import type { RunContext, RunOutcome } from "../executor.ts";
 import { limits } from "../../limits.ts";
@@ -18,7 +18,6 @@ const RESULT = `/${FOLDER}/result`;
 const UPSTREAM = `/${FOLDER}/upstream`;
 const CHECKPOINT = `/${FOLDER}/checkpoint`;
 
-/** What their variables say. */
 export function fileNamesFor({ keepsResult, upstream }: RunContext): OwnFiles {
   return { result: keepsResult === true ? RESULT : undefined, checkpoint: CHECKPOINT, upstream: upstream && UPSTREAM };
 }
@@ -38,24 +37,24 @@ export class ContainerFiles {
     this.progress = new ProgressSaver(context);
   }
 
-  /** Before the container starts. */
+  /** Copies the initial files in before the container starts. */
   async begin(): Promise<void> {
     const { checkpoint, upstream } = this.context;
     const text = checkpoint === undefined ? undefined : textOfCheckpoint(checkpoint);
     const file = text === undefined ? [] : [{ name: CHECKPOINT.slice(1), mode: 0o666, text }];
     const followed = upstream === undefined ? [] : [{ name: UPSTREAM.slice(1), mode: 0o444, text: upstreamJson(upstream) }];
-    const body = archiveOf([{ name: FOLDER, mode: 0o777 }, ...file, ...followed]); // (P2)
+    const body = archiveOf([{ name: FOLDER, mode: 0o777 }, ...file, ...followed]); // writable by any user (P2)
     await this.engine.ask(`/containers/${this.container}/archive`, { method: "PUT", query: { path: "/" }, body });
     if (text !== undefined) this.seen = stampOf(firstFileIn(archiveOf(file)));
   }
 
-  /** Saves how far it has got, where it says something new. What cannot be read now is read at the end. */
+  /** Saves the checkpoint if it has changed. Read errors are ignored, since `end` tries again. */
   look(): Promise<void> {
     this.looking = this.take().catch(() => undefined);
     return this.looking;
   }
 
-  /** The container has ended with `outcome`. Gives it back with what the program did. */
+  /** After the container exits, adds its result to a successful outcome, or saves the last checkpoint of a failed one. */
   async end(outcome: RunOutcome): Promise<RunOutcome> {
     await this.looking;
     if (outcome.ok) return this.context.keepsResult === true ? keepingWarning(outcome, await this.withResult(outcome)) : outcome;
@@ -79,10 +78,9 @@ export class ContainerFiles {
     }
   }
 
-  /** Undefined when there is none. */
   private async read(path: string): Promise<ArchivedFile | undefined> {
     try {
-      const maxBytes = 2 * limits.responseMaxBytes; // with what an archive says besides
+      const maxBytes = 2 * limits.responseMaxBytes; // allows for tar overhead
       return firstFileIn(await this.engine.beginningOf(`/containers/${this.container}/archive`, { query: { path } }, maxBytes));
     } catch (error) {
       if (error instanceof EngineError && error.status === 404) return undefined;

@@ -1,5 +1,5 @@
-// Owns: taking apart what a container writes: the engine sends both of its streams as one, in frames. A frame has 8 bytes before its
-// text: the number of the stream, three times 0, and the length.
+// Splits a container's multiplexed output into stdout and stderr. Each frame starts with an 8-byte header: the stream number, three zero
+// bytes and the length.
 
 import type { OutputSink } from "../executor.ts";
 
@@ -16,7 +16,7 @@ export class OutputDemuxer {
     this.output = output;
   }
 
-  /** Passes on what is there of a text at once: nothing but an unfinished head is kept. */
+  /** Forwards output immediately. Only an incomplete header is buffered. */
   write(piece: Uint8Array): void {
     for (let at = 0; at < piece.length;) {
       if (this.left === 0) {

@@ -1,6 +1,6 @@
-// Owns: whose a container is, as its labels say, and removing those that nobody watches any more (H6h).
-// - Only what is surely left behind is removed: what has the id of this data directory, which one process has at a time, before that
-//   process starts anything; and what a process made that was seen from here and has ended. Others share the engine.
+// Labels containers with their owner, and removes orphaned containers (H6h). The engine is shared, so only definite orphans are removed:
+// - containers with this data directory's id, before its one process has started any;
+// - containers whose creating process was visible from here and has exited.
 
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, readlinkSync, statSync, writeFileSync } from "node:fs";
@@ -12,7 +12,7 @@ import { processTable } from "../shell/processes.ts";
 import type { Engine } from "./engine.ts";
 
 export type Labels = Readonly<Record<string, string>>;
-/** `id`: of the data directory. `maker`: the boot of the machine, what processes this one sees, its number and its start. */
+/** `id` identifies the data directory. `maker` identifies the process by boot id, PID namespace, PID and start time. */
 export type Owner = { readonly id: string; readonly maker: string };
 
 const OWNER = "pawl.owner";
@@ -28,7 +28,7 @@ export function randomId(system: System): string {
     .padStart(12, "0");
 }
 
-/** The id of a data directory is drawn once and stays in it. */
+/** A data directory's id is generated once and stored in it. */
 export function ownerIn(dataDir: string, system: System): Owner {
   const file = join(dataDir, "containers");
   // A full disk may have left the file empty.
@@ -68,7 +68,7 @@ function makerFromPs(pid: number): string | undefined {
   return [bootSession, process.platform, pid, ...startedAt].join(" ");
 }
 
-/** Undefined when the process that made a container can't be seen from here. */
+/** Undefined if the process that created the container isn't visible from here. */
 function isMakerAlive(labels: Labels, own: Owner): boolean | undefined {
   const maker = labels[MAKER] ?? "";
   const [boot = "", space = "", pid] = maker.split(" ");
@@ -86,8 +86,8 @@ function isLeft(labels: Labels, own: Owner, mayBeCopy: boolean): boolean {
 type Listed = { readonly Id: string; readonly Labels: Labels | null };
 
 /**
- * To be called before `own` starts anything. Returns the executions whose containers were removed. `mayBeCopy`: the directory may be a
- * copy of one that a running node uses, with the same id.
+ * Call before `own` starts any container. Returns the executions whose containers were removed. Set `mayBeCopy` if the directory could be a
+ * copy of a running node's, and so share its id.
  */
 export async function removeLeft(engine: Engine, own: Owner, mayBeCopy = false): Promise<RunLogFields[]> {
   const filters = JSON.stringify({ label: [OWNER] });
@@ -97,7 +97,7 @@ export async function removeLeft(engine: Engine, own: Owner, mayBeCopy = false):
   return left.map(({ Labels: labels }) => ({ jobId: labels?.[JOB], executionId: labels?.[EXECUTION] ?? "" }));
 }
 
-/** For a container that the engine may or may not have made for `own`. */
+/** Cleans up after a create request whose outcome is unknown. */
 export async function removeIfOwn(engine: Engine, name: string, own: Owner): Promise<void> {
   try {
     const { Config: config } = (await engine.ask(`/containers/${name}/json`)) as { readonly Config?: Pick<Listed, "Labels"> };
@@ -107,7 +107,7 @@ export async function removeIfOwn(engine: Engine, name: string, own: Owner): Pro
   }
 }
 
-/** Ends it if it runs. One that has gone, or is going, is no failure. */
+/** Kills the container if it is running. It isn't an error if it is already gone or being removed. */
 export async function removeContainer(engine: Engine, name: string): Promise<void> {
   try {
     await engine.ask(`/containers/${name}`, { method: "DELETE", query: { force: "true", v: "true" } });

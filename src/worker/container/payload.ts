@@ -1,6 +1,6 @@
-// Owns: what the payload of a "container" job must hold, and what it says of one attempt. Running it is the business of container.ts.
-// (O1) Nothing in a payload gives a container more of its machine than the settings of the node open: no field names networks, devices,
-//      capabilities or users, and a folder counts by where it really is, behind all links.
+// Parses and validates the payload of a "container" job.
+// (O1) A payload can't get more host access than the node's settings allow: there are no fields for networks, devices, capabilities or
+//      users, and mounts are checked after resolving symlinks.
 
 import { realpathSync } from "node:fs";
 import { isAbsolute, normalize, relative } from "node:path";
@@ -16,7 +16,7 @@ export type RegistryLogin = { readonly user: string; readonly password: string }
 
 export type ContainerOrder = {
   readonly image: string;
-  /** That of the image when undefined. */
+  /** Defaults to the image's command. */
   readonly command: readonly string[] | undefined;
   readonly entrypoint: readonly string[] | undefined;
   readonly cwd: string | undefined;
@@ -24,7 +24,7 @@ export type ContainerOrder = {
   readonly mounts: readonly Mount[];
   readonly memoryMib: number | undefined;
   readonly cpu: number | undefined;
-  /** Undefined for one that is only checked. */
+  /** Undefined when the payload is only being validated. */
   readonly login: RegistryLogin | undefined;
 };
 
@@ -33,7 +33,7 @@ const HOST = "[A-Za-z0-9](?:[A-Za-z0-9.-]*[A-Za-z0-9])?(?::[0-9]{1,5})?";
 const IMAGE = new RegExp(`^(?:${HOST}/)?${PART}(?:/${PART})*(?::[A-Za-z0-9_][A-Za-z0-9_.-]{0,127})?(?:@sha256:[a-f0-9]{64})?$`);
 const VOLUME = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,127}$/;
 
-/** Holds on every node. */
+/** Runs the checks that don't depend on a node's settings. */
 export function checkOrder(payload: unknown, isAlert = false): void {
   parseOrder(payload);
   if (isAlert) refuseTold(payload);
@@ -55,7 +55,7 @@ export function parseOrder(payload: unknown, secretOf?: SecretOf): ContainerOrde
   };
 }
 
-/** Of an alert's payload: what it tells comes in variables alone. */
+/** Rejects placeholders, because a container receives an alert only through environment variables. */
 function refuseTold(payload: unknown): void {
   const place = placeIn(JSON.stringify(payload) ?? "");
   if (place === undefined) return;
@@ -116,7 +116,7 @@ function numberIn(value: unknown, field: string, low: number, high: number, step
   return value;
 }
 
-/** A password is never in a payload itself. */
+/** The login must be a secret, so that the password never appears in a payload. */
 function parseLogin(value: unknown, secretOf: SecretOf | undefined): RegistryLogin | undefined {
   const field = "payload.registry";
   if (typeof value !== "object") throw unprocessable(field, 'expected a secret with user:password, like {"$secret": "ghcr"}');
@@ -127,7 +127,7 @@ function parseLogin(value: unknown, secretOf: SecretOf | undefined): RegistryLog
   return { user: text.slice(0, at), password: text.slice(at + 1) };
 }
 
-/** With each folder as where it really is (O1). Throws for one that this node does not open. */
+/** Resolves each directory to its real path (O1). Throws if this node doesn't allow mounting it. */
 export function openedMounts(mounts: readonly Mount[], folders: readonly string[]): Mount[] {
   const open = folders.flatMap((folder) => realPathOf(folder) ?? []);
   return mounts.map((mount, at) => {
@@ -135,7 +135,7 @@ export function openedMounts(mounts: readonly Mount[], folders: readonly string[
     const field = `payload.mounts.${at}.source`;
     const source = realPathOf(mount.source);
     if (source !== undefined && open.some((folder) => isWithin(source, folder))) return { ...mount, source };
-    // Whether it exists is told of open folders alone.
+    // Reveal whether a path exists only within the allowed directories.
     const name = normalize(mount.source);
     if (source === undefined && folders.some((folder) => isWithin(name, normalize(folder)))) {
       throw unprocessable(field, `${mount.source} doesn't exist on this node`);

@@ -1,17 +1,17 @@
-// Owns: when it is looked how far running containers have got. What is looked at is files.ts's business.
-// (R1) One after the other, and with a rest: one look may cost an engine a quarter of a second of a processor, however many containers run.
+// Schedules the checkpoint polls of running containers.
+// (R1) However many containers run, polls go one at a time with a pause between, since each can cost the engine 250 ms of CPU.
 
 import { limits } from "../../limits.ts";
 import type { System, Timer } from "../../system.ts";
 
 export type Look = () => Promise<void>;
 
-/** Between two looks there is so many times what the last one took. */
+/** The minimum pause between polls, as a multiple of the last poll's duration. */
 const REST_TIMES = 10;
 
 export class Rounds {
   private readonly system: System;
-  /** What was looked at longest ago comes first. */
+  /** Least recently polled first. */
   private readonly looks = new Set<Look>();
   private timer: Timer | undefined;
   private isLooking = false;
@@ -20,7 +20,7 @@ export class Rounds {
     this.system = system;
   }
 
-  /** `look` does not throw. */
+  /** `look` must not throw. */
   add(look: Look): void {
     this.looks.add(look);
     this.plan(0);

@@ -1,11 +1,10 @@
-// Owns: getting an image that this machine does not have.
-// - A login goes with the pull alone: into no file, no container and no command line.
+// Pulls a missing image. Credentials are sent only with the pull, and never reach a file, container or command line.
 
 import type { RunContext } from "../executor.ts";
 import { EngineError, linesOf, type Engine } from "./engine.ts";
 import type { RegistryLogin } from "./payload.ts";
 
-/** Resolves when it is there. Throws EngineError; ends at once when the attempt does. */
+/** Throws EngineError if the pull fails. Stops immediately if the attempt is aborted. */
 export async function pull(engine: Engine, image: string, login: RegistryLogin | undefined, context: RunContext): Promise<void> {
   context.output.write("log", `info pulling ${image}\n`);
   const { name, tag } = partsOf(image);
@@ -23,7 +22,7 @@ export async function pull(engine: Engine, image: string, login: RegistryLogin |
   }
 }
 
-/** Without a tag the engine would pull every one of them. */
+/** The tag defaults to "latest", because without one the engine would pull every tag. */
 export function partsOf(image: string): { readonly name: string; readonly tag: string } {
   const [named = "", digest] = image.split("@");
   const at = named.lastIndexOf(":");
@@ -31,16 +30,16 @@ export function partsOf(image: string): { readonly name: string; readonly tag: s
   return { name: hasTag ? named.slice(0, at) : named, tag: digest ?? (hasTag ? named.slice(at + 1) : "latest") };
 }
 
-/** For the registry that the image is named after; without one that is Docker's own. */
+/** Encodes the credentials for the registry in the image name, or for Docker Hub if there is none. */
 function loginText({ user, password }: RegistryLogin, name: string): string {
   const [host = ""] = name.split("/");
   const isHost = name.includes("/") && (/[.:]/.test(host) || host === "localhost");
   const login = { username: user, password, serveraddress: isHost ? host : "https://index.docker.io/v1/" };
-  // With the = at the end, which Node leaves away in "base64url" and the engine wants.
+  // The engine requires the "=" padding, which Node's "base64url" omits.
   return Buffer.from(JSON.stringify(login)).toString("base64").replaceAll("+", "-").replaceAll("/", "_");
 }
 
-/** The news of a pull are lines of JSON, its failure among them. */
+/** A pull reports both progress and failure as JSON lines. */
 function lineOf(line: string): { readonly error?: string } {
   if (line.trim() === "") return {};
   const { error } = JSON.parse(line) as { readonly error?: unknown };

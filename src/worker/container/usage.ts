@@ -1,5 +1,5 @@
-// Owns: what one container takes of its machine, as the engine tells every few seconds. Of one that has ended no engine tells anything, so
-// that the last moments are missing, and all of what ends at once.
+// Tracks a container's CPU and memory from the statistics that the engine streams every few seconds. Engines report nothing after exit, so
+// the last moments are missed, and very short runs aren't measured at all.
 
 import type { Usage } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
@@ -20,12 +20,11 @@ export class Meter {
   private cpuNs = 0;
   private memoryBytes = 0;
 
-  /** Of a container that has begun. */
+  /** The container must have started. */
   constructor(engine: Engine, container: string, system: System) {
     this.timer = system.after(limits.containerUsageAfterMs, () => void this.follow(engine, container));
   }
 
-  /** Undefined where nothing was told. */
   end(): Usage | undefined {
     this.timer.cancel();
     this.reading.abort();
@@ -39,7 +38,7 @@ export class Meter {
       const answer = await engine.stream(`/containers/${container}/stats`, { query: { stream: "true" }, signal: this.reading.signal });
       for await (const line of linesOf(answer)) if (line.trim() !== "") this.take(JSON.parse(line) as Told);
     } catch {
-      // It has ended, or this engine does not tell.
+      // The container has exited, or this engine doesn't report statistics.
       return;
     }
   }
@@ -47,7 +46,7 @@ export class Meter {
   private take({ cpu_stats: cpu, memory_stats: memory }: Told): void {
     const { inactive_file: idle, total_inactive_file: allIdle } = memory?.stats ?? {};
     this.cpuNs = Math.max(this.cpuNs, cpu?.cpu_usage?.total_usage ?? 0);
-    // Without what the system keeps of files until somebody needs the room, as `docker stats` counts.
+    // Exclude the reclaimable page cache, as `docker stats` does.
     this.memoryBytes = Math.max(this.memoryBytes, (memory?.usage ?? 0) - (allIdle ?? idle ?? 0));
   }
 }

@@ -1,5 +1,4 @@
-// Owns: opening the TCP connection to the mail server. Nodemailer would ask DNS before /etc/hosts; this resolves the name as every other
-// program on the machine does.
+// Connects to the mail server using the system resolver, because Nodemailer's own would query DNS before /etc/hosts.
 
 import dns from "node:dns";
 import { connect, type LookupFunction, type Socket } from "node:net";
@@ -13,9 +12,9 @@ type Connected = (error: Error | null, opened?: { readonly connection: Socket })
 /** Node's default of 250 ms gives up on a distant server's first address too early. */
 const ADDRESS_TIMEOUT_MS = limits.emailConnectTimeoutMs / 4;
 
-/** Errors have the codes that Nodemailer would give them, which failures.ts knows. */
+/** Errors use Nodemailer's codes so that failures.ts recognizes them. */
 export function connector({ host, port }: Address): (options: unknown, done: Connected) => void {
-  // A look-up that hangs takes a thread from LevelDB's pool, so there is only one at a time.
+  // A hung lookup ties up a thread in the pool that LevelDB uses, so allow only one at a time.
   const names = new NameResolver({ system: realSystem, resolve: dns.lookup, ownMax: 1 });
   const lookup: LookupFunction = (name, options, found) => {
     names.find(name, { ...options, all: true }, (error, addresses) => found(error, error === null ? [...addresses] : []));

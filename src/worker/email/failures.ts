@@ -1,16 +1,15 @@
-// Owns: the words for mail that was not taken: what happened, and which setting or field to look at. What the server answered is quoted,
-// since only its own people know what it means.
+// Error messages for undelivered mail. They quote the server's response, since only its operators may know what it means.
 
 import { failureWords } from "../http/failures.ts";
 
 export type MailFailure = Error & {
   readonly code?: string;
-  /** Of the system or of TLS, where `code` only says in which part it happened. */
+  /** The underlying system or TLS error code, when `code` only identifies the stage. */
   readonly originalCode?: string;
   readonly command?: string;
   readonly response?: string;
   readonly responseCode?: number;
-  /** Where the server refuses one recipient. */
+  /** Set when the server rejects a single recipient. */
   readonly recipient?: string;
 };
 
@@ -27,7 +26,7 @@ const WORDS: Readonly<Record<string, string>> = {
 
 type Login = "password" | "oauth" | undefined;
 
-/** Replies that the general advice gets wrong, mostly those of Microsoft 365 and Gmail. The first match counts. */
+/** Responses for which the general advice would be wrong, mostly from Microsoft 365 and Gmail. The first match wins. */
 const KNOWN_REPLIES: readonly (readonly [reply: RegExp, advice: string])[] = [
   [/SmtpClientAuthentication is disabled/i, "SMTP AUTH is off in Microsoft 365: an admin must turn on Authenticated SMTP for the mailbox"],
   [
@@ -55,7 +54,7 @@ const NO_TLS_FOR_LOGIN =
   "the server refused STARTTLS, so the login wasn't sent: use a port with TLS, or set ?tls=never in email.url to send it unencrypted";
 const TOKEN_REJECTED = "the server rejected the access token: check email.oauth_scope, and that the client may send as email.oauth_user";
 
-/** `place`: host and port. */
+/** `place` is the server's host and port. */
 export function mailFailureText(error: unknown, place: string, login?: Login): string {
   if (!(error instanceof Error)) return `${place}: the message could not be sent`;
   const { code = "", originalCode = code, command = "", response } = error as MailFailure;
@@ -67,12 +66,12 @@ function knownCause({ code, command, response = "", responseCode = 0 }: MailFail
   if (command === "EHLO" || command === "HELO" || /\(EHLO\)|Helo command rejected/i.test(response)) return GREETING;
   if (command === "STARTTLS" && responseCode >= 500 && login !== undefined) return NO_TLS_FOR_LOGIN;
   const isTokenRejected = login === "oauth" && code === "EAUTH" && responseCode >= 500 && responseCode !== 530 && responseCode !== 538;
-  // Google answers a bad token like a bad password.
+  // Google responds to a bad token the same way as to a bad password.
   if (isTokenRejected && !/\b5\.7\.139\b/.test(response)) return TOKEN_REJECTED;
   return KNOWN_REPLIES.find(([reply]) => reply.test(response))?.[1] ?? (isTokenRejected ? TOKEN_REJECTED : undefined);
 }
 
-/** What a reply says regardless of the command that it answers: a server may bring these up at the sender or at a recipient. */
+/** Recognizes causes that aren't tied to one command: a server may report them at MAIL FROM or at RCPT TO. */
 function causeIn({ responseCode = 0, response = "", command = "" }: MailFailure): string | undefined {
   if (responseCode === 538 || (responseCode === 530 && /TLS|encrypt/i.test(response))) {
     return "the server requires TLS: remove ?tls=never from email.url, or use smtps://";

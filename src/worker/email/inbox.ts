@@ -1,7 +1,7 @@
-// Owns: the inbox: a folder that catches the mail of email jobs instead of a mail server. Several processes may share it.
-// (I1) A mail is one file, N.json. It is written under another name and then linked, so readers never see half a mail, and two writers
-//      never get the same number.
-// (I2) Only the newest limits.inboxMailsMax mails are kept, each cut to a bounded size.
+// A folder that catches the mail of email jobs in place of a mail server. Several processes may share it.
+// (I1) Each message is one file, N.json, written under a temporary name and then hard-linked. Readers never see a partial message, and two
+//      writers never get the same number.
+// (I2) Only the newest limits.inboxMailsMax messages are kept, each truncated to a size limit.
 
 import { linkSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
@@ -16,7 +16,7 @@ import { messageOf, parseEmail } from "./message.ts";
 
 export type InboxSettings = { readonly folder: string; readonly from: MailAddress };
 
-/** As it is stored, and as the API returns it. */
+/** A caught message, in both its stored and its API format. */
 export type CaughtMail = {
   readonly mail_id: number;
   readonly received_at: string;
@@ -36,7 +36,7 @@ export class Inbox {
     this.folder = folder;
   }
 
-  /** Returns the number of the new mail. */
+  /** Returns the new message's id. */
   add(mail: Omit<CaughtMail, "mail_id">): number {
     mkdirSync(this.folder, { recursive: true, mode: 0o700 });
     const drafts = mkdtempSync(join(this.folder, "draft-"));
@@ -66,7 +66,7 @@ export class Inbox {
     }
   }
 
-  /** Undefined if there is no such mail, or if a power cut has left its file incomplete. */
+  /** Returns undefined if there is no such message, or if a power failure left its file incomplete. */
   async get(id: number): Promise<CaughtMail | undefined> {
     try {
       return { mail_id: id, ...(JSON.parse(await readFile(this.fileOf(id), "utf8")) as Omit<CaughtMail, "mail_id">) };

@@ -1,6 +1,6 @@
-// Owns: what the payload of an "email" job says, checked, and the message that it becomes. Sending it is email.ts's business.
-// - Nothing of a payload can end one header and begin another: a subject is one line, addresses are base/mailaddress.ts's.
-// - All attempts of an execution send their message under the same id, so that a second delivery can be recognised.
+// Validates the payload of an "email" job and builds its message.
+// - A payload can't inject headers: the subject is one line, and addresses are validated.
+// - All attempts of an execution use the same Message-ID, so duplicates can be recognized.
 
 import { parseMailAddress, splitMailAddresses, type MailAddress } from "../../base/mailaddress.ts";
 import { formatInstant } from "../../base/time.ts";
@@ -38,14 +38,14 @@ function refuseAddress(text: string): never {
   throw unprocessable("payload.to", `${JSON.stringify(text)} isn't an address like "ops@example.com" or "Ops <ops@example.com>"`);
 }
 
-/** The message of one execution. `from`: whose domain its id has. */
+/** Builds an execution's message. `from` supplies the domain of its Message-ID. */
 export function messageOf(context: RunContext, from: MailAddress): EmailMessage {
   const email = parseEmail(context.payload);
   const { subject, text } = toldOf(email, context);
   return { to: email.to, subject, text, messageId: `<${context.executionId}@${from.address.split("@")[1]}>` };
 }
 
-/** What a payload leaves out is said by what the job is: an alert, one that runs after others, or one with a due time. */
+/** A missing subject or text defaults to the alert, the upstream outcomes or the due time, depending on the job. */
 function toldOf({ subject, text }: Email, context: RunContext): { subject: string; text: string } {
   const { jobId, news, upstream, scheduledAtMs, executionId } = context;
   if (news !== undefined) {

@@ -1,5 +1,5 @@
-// Gets the access tokens with which a node logs in to its mail server (XOAUTH2). RFC 6749, sections 4.4 and 6.
-// Nodemailer only ever gets an access token: it lacks the client credentials grant, and would send a refresh token to Google by default.
+// Fetches the access tokens for logging in to the mail server with XOAUTH2 (RFC 6749, sections 4.4 and 6).
+// Nodemailer is only given an access token: it lacks the client credentials grant, and would send a refresh token to Google by default.
 
 import { Agent, request } from "undici";
 import type { MailOAuth } from "../../base/mailoauth.ts";
@@ -12,7 +12,7 @@ import { quotedReply } from "./failures.ts";
 
 type TokenResponse = { readonly status: number; readonly fields: Readonly<Record<string, unknown>> };
 
-/** The message is complete, and contains no secret. */
+/** The message can be shown as is, and contains no secrets. */
 export class TokenFailure extends Error {}
 
 const ADVICE: ReadonlyMap<unknown, string> = new Map([
@@ -46,7 +46,7 @@ export class AccessTokens {
     return this.fetching;
   }
 
-  /** A token carries the permissions of its time, so one that was rejected isn't tried again. */
+  /** Drops a rejected token. Its permissions were fixed when it was issued, so retrying it wouldn't help. */
   forget(): void {
     this.cached = undefined;
   }
@@ -57,7 +57,7 @@ export class AccessTokens {
     const { access_token: token, refresh_token: rotated, expires_in: seconds } = fields;
     if (status !== 200 || typeof token !== "string" || token === "") throw this.refusal({ status, fields });
     if (this.refreshToken !== undefined && typeof rotated === "string" && rotated !== "") this.refreshToken = rotated;
-    // Half of its life leaves room for a slow mail server. A token of unknown lifetime is used once.
+    // Cache the token for half its lifetime, to allow for a slow mail server. If the lifetime is unknown, use it once.
     this.cached = { token, untilMs: askedAtMs + (Number(seconds) || 0) * 500 };
     return token;
   }

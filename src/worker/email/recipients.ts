@@ -1,5 +1,5 @@
-// Owns: which recipients of a message already have it. The execution's checkpoint carries that from one attempt to the next, on any node.
-// It holds positions in payload.to and not addresses, which could be too long for a checkpoint, or come from a secret.
+// Tracks which recipients already have a message, across attempts and nodes, in the execution's checkpoint. It stores indexes into
+// payload.to, because the addresses could be too long for a checkpoint or come from a secret.
 
 import { domainToASCII } from "node:url";
 import type { MailAddress } from "../../base/mailaddress.ts";
@@ -26,12 +26,11 @@ export class Recipients {
     return this.delivered.size;
   }
 
-  /** The addresses that the message must still go to. */
   get pending(): string[] {
     return this.all.filter((_, position) => !this.delivered.has(position)).map(({ address }) => address);
   }
 
-  /** The server has taken the message for these addresses, and not for all. */
+  /** Records the addresses that the server accepted in a partial delivery. */
   noteDelivered(accepted: readonly string[]): void {
     const mailboxes = new Set(accepted.map(mailboxOf));
     for (const [position, { address }] of this.all.entries()) if (mailboxes.has(mailboxOf(address))) this.delivered.add(position);
@@ -39,7 +38,7 @@ export class Recipients {
   }
 }
 
-/** The same text for an address as it was written and as it was sent, with its local part quoted or its domain in Punycode. */
+/** Normalizes an address, since it may be sent with its local part quoted or its domain in Punycode. */
 function mailboxOf(address: string): string {
   const [local = "", domain = ""] = address.split("@");
   return `${local.replaceAll('"', "")}@${domainToASCII(domain) || domain.toLowerCase()}`;

@@ -1,4 +1,4 @@
-// Decides how a session with the mail server begins: the name in the greeting, and whether TLS is a must.
+// Chooses the host name for the SMTP greeting, and decides whether TLS is required.
 
 import { isIP } from "node:net";
 import { domainToASCII } from "node:url";
@@ -11,7 +11,7 @@ export function greetingName(hostname: string, from: MailAddress): string | unde
   return names.find((name) => name.includes(".") && isIP(name) === 0 && !/^localhost\.|\.local(?:domain)?$/.test(name));
 }
 
-/** Without this, anybody on the path could strip the offer of STARTTLS and read the login. */
+/** A login requires TLS, or an attacker on the network could strip the STARTTLS offer and read the credentials. */
 export function requiresTls({ host, tls }: { readonly host: string; readonly tls: string }, hasLogin: boolean): boolean {
   return tls === "required" || (tls === "offered" && hasLogin && !isLoopback(host));
 }

@@ -1,14 +1,14 @@
-// Owns: which targets of http jobs are given a rest, since nothing answers there: a circuit breaker for each origin, of this node alone.
-// - What counts is that no connection comes about: refused, no way there, no answer. Any answer, whatever its status, ends the count.
-// (B2) After limits.circuitFailures in a row attempts are given back, unsent, until the rest is over. Then one goes through; while it is on
-//      its way the others are given back for the shortest rest. If it fails too, the next rest is twice as long.
-// - Who fails this seldom that limits.circuitForgetMs pass in between is counted from the beginning.
+// A per-origin circuit breaker for http jobs, local to this node.
+// - Only failures to connect count (refused, unreachable, timed out). Any response resets the count, as does a gap of
+//   limits.circuitForgetMs between failures.
+// (B2) After limits.circuitFailures in a row, attempts are handed back unsent during a cooldown. Then one goes through as a probe while the
+//      others wait the minimum cooldown. If the probe fails, the cooldown doubles.
 
 import type { buildConnector } from "undici";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 
-/** Nobody answered in time. */
+/** The connection attempt timed out. */
 export class NoAnswerError extends Error {}
 
 const UNREACHABLE = new Set(["ECONNREFUSED", "EHOSTUNREACH", "ENETUNREACH", "EHOSTDOWN", "ETIMEDOUT"]);
@@ -17,21 +17,21 @@ type Circuit = {
   failures: number;
   failedAtMs: number;
   restMs: number;
-  /** Attempts are given back until then. */
+  /** The end of the cooldown. */
   untilMs: number;
   isTrying: boolean;
 };
 
 export class Circuits {
   private readonly system: System;
-  /** Only of those that fail; the one that failed first comes first. */
+  /** Failing origins only, oldest first. */
   private readonly circuits = new Map<string, Circuit>();
 
   constructor(system: System) {
     this.system = system;
   }
 
-  /** How long an attempt has to wait, 0 when it may go. Who may go does so: it may be the one that tries (B2). */
+  /** Returns how long an attempt must wait. If that is 0, the caller must send it, since it may be the probe (B2). */
   restMs(origin: string): number {
     const circuit = this.circuits.get(origin);
     if (circuit === undefined || circuit.untilMs === 0) return 0;
@@ -47,7 +47,7 @@ export class Circuits {
     if (this.circuits.size > 0) this.circuits.delete(origin);
   }
 
-  /** The connector, with an eye on what becomes of its connections. */
+  /** Wraps a connector to record which connections succeed and fail. */
   watching(connect: buildConnector.connector): buildConnector.connector {
     return (target, callback) =>
       connect(target, (...answer) => {
@@ -64,7 +64,7 @@ export class Circuits {
     if (nowMs - circuit.failedAtMs > limits.circuitForgetMs) Object.assign(circuit, unbroken);
     circuit.failedAtMs = nowMs;
     circuit.failures++;
-    // Those that were on their way when the rest began say nothing new.
+    // Attempts already in flight when the circuit opened don't extend the cooldown.
     if (circuit.failures < limits.circuitFailures || (circuit.untilMs > 0 && !circuit.isTrying)) return;
     circuit.isTrying = false;
     circuit.restMs = Math.min(limits.circuitRestMaxMs, Math.max(limits.circuitRestMinMs, 2 * circuit.restMs));
@@ -79,7 +79,6 @@ export class Circuits {
     return circuit;
   }
 
-  /** Targets that are given a rest now. */
   get openCount(): number {
     const sinceMs = this.system.monotonicMs() - limits.circuitForgetMs;
     return [...this.circuits.values()].filter(({ untilMs, failedAtMs }) => untilMs > 0 && failedAtMs >= sinceMs).length;

@@ -1,25 +1,23 @@
-// Owns: the connections that requests of http jobs leave on: kept ones, which one request at a time uses, and those for one request alone.
-// Dialling and what may be reached is guard.ts's business.
-// (C1) A connection for one request dials once: undici dials again for what it believes unsent, this one cannot (H6j).
-// (C2) Of a request that left on a kept connection it is known whether anything came back on it.
-// (C3) Beyond limits.connectionsAtOnce to one origin, requests queue for whichever comes first: a connection that is free again, or a new
-//      one. Each turn of the event loop serves at least limits.requestsPerTurn of them, so none waits for the answer to another.
+// Connections for http jobs: keep-alive connections that carry one request at a time, and single-use ones.
+// (C1) A single-use connection dials only once, so undici can't resend a request that it believes was never sent (H6j).
+// (C2) A keep-alive connection tracks whether its current request received any bytes.
+// (C3) Beyond limits.connectionsAtOnce per origin, requests queue for a freed or new connection, whichever comes first. Each event loop
+//      turn serves at least limits.requestsPerTurn of them, so none waits for another's response.
 
 import type { Socket } from "node:net";
 import { Client, type buildConnector } from "undici";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 
-/** undici's own timers are off: the attempt's signal is the only clock. */
+/** undici's timeouts are disabled, so only the attempt's signal can time out a request. */
 const common = { allowH2: false, headersTimeout: 0, bodyTimeout: 0, connectTimeout: 0 } as const;
 
-/** Why a client is destroyed. Nobody reads it, and without it undici would make an error with a stack trace each time. */
+/** A shared reason for destroying a client. Without it, undici would create an error and stack trace every time. */
 export const unneeded = new Error("the connection is no longer needed");
 
-/** A connection that serves one request after another. */
 export class KeptConnection {
   readonly client: Client;
-  /** The newest one; it may have ended. */
+  /** The latest socket, which may have closed. */
   private socket: Socket | undefined;
   /** The socket that the current request found open, and how much had been read from it by then. */
   private reused: Socket | undefined;
@@ -44,7 +42,7 @@ export class KeptConnection {
     return this;
   }
 
-  /** Whether the request left on a socket that others had used before, which then ended without a byte of an answer (C2). */
+  /** Whether the request was sent on a reused socket that closed before any response bytes arrived (C2). */
   get wasFutile(): boolean {
     const { socket } = this;
     return socket !== undefined && socket === this.reused && socket.destroyed && socket.bytesRead === this.readBytes;
@@ -57,15 +55,15 @@ type Waiting = { readonly signal: AbortSignal; readonly use: (connection: KeptCo
 type Line = {
   readonly origin: string;
   readonly all: Set<KeptConnection>;
-  /** The last one is taken first, so that surplus connections time out. */
+  /** Used last in, first out, so that surplus connections time out. */
   readonly idle: KeptConnection[];
   readonly waiting: Waiting[];
-  /** Requests that have left the queue in this turn. */
+  /** Requests dequeued in this event loop turn. */
   served: number;
   isTurnDue: boolean;
 };
 
-/** undici's own pool searches all its connections for every request, and opens one for every request that finds none free. */
+/** Replaces undici's pool, which scans all connections on every request and opens a new one whenever none is free. */
 export class KeptConnections {
   private readonly system: System;
   private readonly connect: buildConnector.connector;
@@ -77,7 +75,7 @@ export class KeptConnections {
     this.connect = connect;
   }
 
-  /** Calls `use`, now or later (C3), unless the signal aborts first. It must send one request, and `discard()` if that breaks off. */
+  /** Calls `use` now or later (C3), unless aborted first. `use` must send one request, and call `discard()` if it is cut off. */
   lend(origin: string, signal: AbortSignal, use: Waiting["use"]): void {
     const line = this.lines.get(origin) ?? this.newLine(origin);
     const idle = line.idle.pop();
@@ -96,7 +94,7 @@ export class KeptConnections {
     this.forgetIfUnused(line);
   }
 
-  /** Requests under way fail with `reason`, and later ones fail at once. */
+  /** In-flight requests fail with `reason`, and later ones fail immediately. */
   close(reason: Error): void {
     this.isClosed = true;
     for (const { all } of this.lines.values()) for (const { client } of all) void client.destroy(reason);
@@ -118,7 +116,7 @@ export class KeptConnections {
     line.all.add(connection);
     client.on("drain", () => this.release(line, connection));
     client.on("disconnect", () => {
-      // With a request that hasn't left yet, undici dials again.
+      // If a request is still unsent, undici reconnects.
       if (client.stats.size === 0) this.discard(line.origin, connection);
     });
     if (this.isClosed) void client.destroy(unneeded);
@@ -152,7 +150,7 @@ function nextOf(line: Line): Waiting | undefined {
   return next;
 }
 
-/** A new connection for one request (C1). To be destroyed after it. */
+/** Creates a connection for a single request (C1). The caller must destroy it afterwards. */
 export function singleConnection(origin: string, connect: buildConnector.connector): Client {
   let dialled = false;
   return new Client(origin, {

@@ -1,10 +1,8 @@
-// Owns: the addresses of names that http jobs go to. They are the system's own answers (getaddrinfo), so that /etc/hosts, search domains
-// and nsswitch hold. Which of them may be reached is guard.ts's business, the process apart is namehelper.ts.
-// A call of getaddrinfo cannot be stopped, and takes a thread of the pool that LevelDB, files and the nodes' own links use as well.
-// (N1) All who want a name at the same time share one look-up; none waits longer than limits.nameTimeoutMs.
-// (N2) At most `ownMax` look-ups run in this process. When others wait for slow ones, a process apart is started, which takes all from then
-//      on: names that hang stop nobody.
-// (N3) A process apart in which too many hang is given up, and they with it; what others wait for is asked again.
+// Resolves host names for http jobs with getaddrinfo, so /etc/hosts, search domains and nsswitch apply. Such a call can't be cancelled, and
+// it occupies a thread in the pool shared with LevelDB, file I/O and peer links.
+// (N1) Concurrent requests for a name share one lookup, and none waits longer than limits.nameTimeoutMs.
+// (N2) At most `ownMax` lookups run in this process. When slow ones hold up the queue, a helper process takes over all lookups.
+// (N3) A helper with too many hung lookups is killed, and lookups that still have callers are retried.
 
 import dns from "node:dns";
 import type { LookupAddress, LookupAllOptions } from "node:dns";
@@ -16,7 +14,7 @@ export type NamesOptions = {
   readonly system: System;
   readonly resolve: Resolver;
   readonly ownMax: number;
-  /** `ready`: it answers from now on; `ended`: it will not answer any more. Without it all is done here. */
+  /** Starts a helper process, calling `ready` when it is up and `ended` when it exits. If absent, all lookups run in-process. */
   readonly startApart?: ((ready: () => void, ended: () => void) => NamesApart) | undefined;
 };
 
@@ -31,7 +29,7 @@ type Lookup = {
 };
 type Apart = { names: NamesApart | undefined; isReady: boolean; hanging: number };
 
-/** Of libuv's threads so many look names up at a time; the launcher starts enough of them to leave one for the links of the nodes. */
+/** The most libuv threads used for lookups at once. The launcher sizes the pool to leave one free for peer links. */
 const OWN_MAX = 4;
 const POOL_THREADS_DEFAULT = 4;
 
@@ -44,10 +42,10 @@ export function systemNames(system: System): NameResolver {
 export class NameResolver {
   private readonly options: NamesOptions;
   private readonly pending = new Map<string, Lookup>();
-  /** Not begun yet, oldest first; some may be given up already. */
+  /** Lookups that haven't started, oldest first. Some may already have timed out. */
   private queue: Lookup[] = [];
   private ownCount = 0;
-  /** Of those that run here. */
+  /** The number of slow lookups running in this process. */
   private slowCount = 0;
   private apart: Apart | undefined;
   private idle: Timer | undefined;
@@ -136,7 +134,7 @@ export class NameResolver {
     this.getHelp();
   }
 
-  /** Not by itself when a process apart ends: where none can be started, that would go on without end. */
+  /** Starts a helper if the queue is stuck. Not called when a helper exits, which would loop forever if none can start. */
   private getHelp(): void {
     const isStuck = this.queue.length > 0 && (this.slowCount > 0 || this.queue[0]?.isSlow === true);
     if (isStuck && this.apart === undefined) this.startApart();
@@ -157,12 +155,12 @@ export class NameResolver {
     try {
       apart.names = startApart(ready, ended);
     } catch {
-      // A machine without memory for another process: the look-ups go on here.
+      // There is no memory for another process, so lookups stay in this one.
       this.apart = undefined;
     }
   }
 
-  /** (N3) */
+  /** Kills the helper and requeues its pending lookups (N3). */
   private leaveApart(): void {
     const { apart } = this;
     this.apart = undefined;

@@ -1,5 +1,5 @@
-// One request and its response, on undici's handler interface: no stream and no chain of promises is built for the body.
-// An exchange ends exactly once. When it breaks off, the caller must destroy the client, which is what stops the request.
+// One request and its response, using undici's handler interface to avoid creating streams and promises for the body. An exchange ends
+// exactly once. If it ends early, the caller must destroy the client to stop the request.
 
 import type { Client, Dispatcher } from "undici";
 import { PawlError, messageOf } from "../../base/errors.ts";
@@ -32,7 +32,7 @@ export class Exchange implements Dispatcher.DispatchHandler {
   private value: BodyValue | undefined;
   private reason: BodyReason | undefined;
 
-  /** The attempt's signal must not have aborted yet. From here on it ends the exchange, even before `send()`. */
+  /** The attempt's signal must not be aborted yet. A later abort ends the exchange, even before `send()`. */
   constructor(sending: Sending, ended: Ended) {
     this.sending = sending;
     this.ended = ended;
@@ -46,7 +46,7 @@ export class Exchange implements Dispatcher.DispatchHandler {
     client.dispatch({ path: url.pathname + url.search, method, headers, body }, this);
   }
 
-  /** The signal has aborted. */
+  /** Called when the signal aborts. */
   handleEvent(): void {
     this.end(failedWith(messageOf(this.sending.context.signal.reason)), false);
   }
@@ -84,7 +84,7 @@ export class Exchange implements Dispatcher.DispatchHandler {
     if (error instanceof PawlError && error.cause !== undefined) {
       logger.warn({ jobId, executionId, reason: messageOf(error.cause) }, "a request was refused");
     }
-    // A status on which the job gives up counts even if the body breaks off.
+    // A status that the job doesn't retry is final even if the body is cut off.
     const hasGivenUp = !this.outcome.ok && this.outcome.isFinal === true;
     this.end(hasGivenUp ? this.outcome : failedWith(failureText(error, request.url)), false);
   }

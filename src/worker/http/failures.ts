@@ -1,6 +1,5 @@
-// Owns: the words for requests that did not get a whole answer: where it happened, what it was, and what to do. What a whole answer means
-// is response.ts's business.
-// - Of the URL only host and port are told: its path and query may hold a secret. A library's words are not passed on, since they may.
+// Error messages for requests that got no complete response. They show only the URL's host and port and never quote a library's message,
+// because the path and query may contain a secret.
 
 import { PawlError, messageOf } from "../../base/errors.ts";
 import { isUnknownAuthority } from "./trusted-cas.ts";
@@ -31,7 +30,7 @@ const UNKNOWN_AUTHORITY =
 const CERTIFICATE_NAMES_SHOWN = 3;
 
 export function failureText(error: unknown, url: URL): string {
-  // Pawl's own refusals say all themselves.
+  // Pawl's own errors already have complete messages.
   if (error instanceof PawlError || !(error instanceof Error) || !("code" in error)) return messageOf(error);
   const several = error instanceof AggregateError ? (error.errors as readonly unknown[]) : [error];
   const texts = several.map((each) => failureWords(each instanceof Error ? each : error));
@@ -45,7 +44,7 @@ export function failureWords(error: Error): string {
 }
 
 function detailOf(code: string, error: Error): string {
-  // The same code for two things that only people can tell apart.
+  // This code means either an unknown CA or an incomplete chain, and we can't tell which.
   if (code === "UNABLE_TO_VERIFY_LEAF_SIGNATURE") return "; if it is a public CA, the target isn't sending its full certificate chain";
   if (code !== "ERR_TLS_CERT_ALTNAME_INVALID" || !("cert" in error)) return "";
   const { subjectaltname = "" } = error.cert as { readonly subjectaltname?: string };

@@ -1,6 +1,5 @@
-// Owns: the process apart that looks names up, with a pool of threads of its own: what hangs there is nobody's business here, and ends when
-// the process is killed. When it is needed, and what is asked of it, is decided by dns.ts.
-// - It ends with this process, however that ends: it sees its channel close. Signals that are meant for all of a terminal do not end it.
+// A helper process that resolves names in its own thread pool, so hung lookups don't affect the node and can be killed. It ignores terminal
+// signals and exits when its IPC channel closes, however the parent dies.
 
 import { spawn } from "node:child_process";
 import dns from "node:dns";
@@ -10,10 +9,7 @@ export type Resolved = (error: Error | null, found: readonly dns.LookupAddress[]
 export type Resolver = (hostname: string, options: dns.LookupAllOptions, done: Resolved) => void;
 export type NamesApart = { readonly find: Resolver; close(): void };
 
-/**
- * Plain Node without a file of its own: it starts in half the time. It says `null` when it is ready, with its threads, which the first
- * look-up makes.
- */
+/** An inline script, which halves startup time. It sends `null` when ready, after a first lookup has created its threads. */
 const PROGRAM = `
 process.title = "pawl-names";
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGUSR1", "SIGUSR2"]) process.on(signal, () => {});
@@ -25,7 +21,7 @@ process.on("message", ([id, name, options]) => {
 lookup("localhost", () => process.send(null));
 `;
 
-/** libuv lets half of them look up names. */
+/** libuv uses up to half of its threads for lookups. */
 const THREADS = 128;
 
 type Answer = readonly [id: number, code: string | null, found: dns.LookupAddress[]] | null;
@@ -53,7 +49,7 @@ export function startNamesApart(ready: () => void, ended: () => void): NamesApar
       const id = ++lastId;
       asked.set(id, { hostname, done });
       const question = [id, hostname, { ...options, order: dns.getDefaultResultOrder() }];
-      // That it is gone is told by its end.
+      // Ignore send errors, since the "exit" event reports a dead helper.
       child.send(question, () => undefined);
     },
     close() {
@@ -63,7 +59,7 @@ export function startNamesApart(ready: () => void, ended: () => void): NamesApar
   };
 }
 
-/** As dns.lookup gives it. */
+/** Builds the same error as dns.lookup. */
 function failure(hostname: string, code: string): Error {
   return Object.assign(new Error(`getaddrinfo ${code} ${hostname}`), { code, hostname });
 }

@@ -1,7 +1,5 @@
-// Owns: what the answer of a target means: whether its status is as expected, what it says about the next attempt, and its text for the
-// output. Reading it is http.ts's business.
-// - A Location may hold a token, so only its scheme, its host and the plain words of its path are shown.
-// Grammar: RFC 9110, sections 8.3.2, 10.2.3 and 15.4.
+// Interprets a target's response: its status, Retry-After and body (RFC 9110, sections 8.3.2, 10.2.3 and 15.4). A Location header may
+// contain a token, so only its scheme, its host and the plain words in its path are shown.
 
 import { TextDecoder } from "node:util";
 import { DateTime } from "luxon";
@@ -15,11 +13,11 @@ import { statusOutcome } from "../exit-codes.ts";
 export type AnswerHeaders = Dispatcher.ResponseData["headers"];
 
 const REDIRECTS = [301, 302, 303, 307, 308];
-/** Up to four words, each perhaps with a short number: "daily-report", "v2", "Login.aspx". */
+/** Up to four words, each optionally followed by a short number: "daily-report", "v2", "Login.aspx". */
 const PLAIN_SEGMENT = /^(?:[A-Z]?[a-z]{0,14}\d{0,4})(?:[._-][A-Z]?[a-z]{0,14}\d{0,4}){0,3}$/;
 const PATH_SHOWN_CHARS = 100;
 
-/** The error text when the status is not as expected; undefined when it is. `waitMs`: what the target asks for, 0 for nothing. */
+/** Returns an error message if the status is unexpected. `waitMs` is the Retry-After delay, or 0. */
 export function statusError(request: HttpRequest, status: number, headers: AnswerHeaders, waitMs: number): string | undefined {
   if (isExpected(request, status)) return undefined;
   const text = `HTTP ${status}, expected ${request.expected?.join(", ") ?? "200-299"}`;
@@ -27,7 +25,7 @@ export function statusError(request: HttpRequest, status: number, headers: Answe
   return remarks === "" ? text : `${text}: ${remarks}`;
 }
 
-/** What the answer means for the attempt. `codes`: the job's `status_codes`. */
+/** `codes` is the job's `status_codes`. */
 export function answerOutcome(request: HttpRequest, status: number, headers: AnswerHeaders, waitMs: number, codes?: string): RunOutcome {
   if (codes === undefined) {
     const error = statusError(request, status, headers, waitMs);
@@ -53,7 +51,6 @@ function remarkOn(request: HttpRequest, status: number, headers: AnswerHeaders):
   return `redirects are not followed${place === undefined ? "" : ` (to ${place})`}`;
 }
 
-/** Of a header that is there several times the first; "" where it is missing. */
 function valueOf(headers: AnswerHeaders, name: string): string {
   const value = headers[name] ?? "";
   return typeof value === "string" ? value : (value[0] ?? "");
@@ -71,10 +68,7 @@ function placeOf(location: string, from: URL): string | undefined {
   return origin + (path.length > PATH_SHOWN_CHARS ? `${path.slice(0, PATH_SHOWN_CHARS)}...` : path);
 }
 
-/**
- * How long the target asks to be left alone by Retry-After, 0 when it does not. A date is compared with the target's own clock where it
- * tells it.
- */
+/** Returns the Retry-After delay, or 0. A date is measured against the response's Date header, if there is one. */
 export function askedWaitMs(headers: AnswerHeaders, wallMs: number): number {
   const asked = valueOf(headers, "retry-after").trim();
   if (asked === "") return 0;
@@ -89,7 +83,7 @@ function dateMs(text: string): number | undefined {
   return date.isValid ? date.toMillis() : undefined;
 }
 
-/** Writes the beginning of a body to the output, as UTF-8 where its charset is known and another one. */
+/** Writes the start of a body to the output, converting any known charset to UTF-8. */
 export class BodyText {
   private readonly output: OutputSink;
   private readonly decoder: TextDecoder | undefined;
@@ -108,7 +102,7 @@ export class BodyText {
   }
 }
 
-/** Of a body that is kept as what the execution gives back. */
+/** Collects a body to store as the execution's result. */
 export class BodyValue {
   private readonly decoder: TextDecoder;
   private text = "";
@@ -136,7 +130,7 @@ function decoderFor(headers: AnswerHeaders): TextDecoder | undefined {
     const decoder = new TextDecoder(charset);
     return decoder.encoding === "utf-8" ? undefined : decoder;
   } catch {
-    // Nobody knows that charset: the bytes stay as they are.
+    // Unknown charset, so leave the bytes unchanged.
     return undefined;
   }
 }

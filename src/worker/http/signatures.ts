@@ -1,6 +1,5 @@
-// Owns: the signatures of a request, by which its target knows who sent it. Format: the Standard Webhooks specification, version 1.
-// - That specification leaves the fencing token unsigned, so it has a signature of its own. What is signed there begins with "fence:",
-//   and no execution id has a colon: neither signature passes for the other.
+// Signs requests according to Standard Webhooks, version 1. That doesn't cover the fencing token, so the token is signed separately with
+// the prefix "fence:". Execution ids contain no colon, so neither signature can pass for the other.
 
 import { createHmac } from "node:crypto";
 import type { RunContext } from "../executor.ts";
@@ -11,7 +10,7 @@ import { signedInputs } from "../inputs.ts";
 const SECRET = /^whsec_([A-Za-z0-9+/]+={0,2})$/;
 const KEY_BYTES = { min: 24, max: 64 } as const;
 
-/** None for a request that nobody signs. Throws for a secret that cannot sign. */
+/** Returns no headers for an unsigned request. Throws if a secret isn't a valid signing key. */
 export function signatureHeaders(
   { signers, body = "" }: Pick<HttpRequest, "signers" | "body">,
   { executionId, token, inputs }: Pick<RunContext, "executionId" | "token" | "inputs">,

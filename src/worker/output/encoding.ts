@@ -1,4 +1,4 @@
-// Owns: turning the stdout and stderr of a job that names an `output_encoding` into UTF-8, before anything stores or shows them.
+// Converts stdout and stderr from a job's `output_encoding` to UTF-8 before they are stored or shown.
 
 import { TextDecoder } from "node:util";
 import type { OutputSink, OutputStream } from "../executor.ts";
@@ -16,7 +16,7 @@ export class DecodedOutput implements OutputSink {
   private readonly output: OutputSink;
   private readonly decoders: ReadonlyMap<OutputStream, TextDecoder>;
 
-  /** A build that doesn't know the encoding leaves the bytes as they are: that is no reason to fail the job. */
+  /** If this build doesn't support the encoding, the bytes pass through unchanged rather than failing the job. */
   constructor(encoding: string, output: OutputSink) {
     const streams: readonly OutputStream[] = isEncoding(encoding) ? ["stdout", "stderr"] : [];
     this.output = output;
@@ -27,7 +27,7 @@ export class DecodedOutput implements OutputSink {
     this.output.write(stream, typeof data === "string" ? data : (this.decoders.get(stream)?.decode(data, { stream: true }) ?? data));
   }
 
-  /** Writes what is left of a character that was cut off. */
+  /** Flushes any incomplete trailing character. */
   end(): void {
     for (const [stream, decoder] of this.decoders) {
       const rest = decoder.decode();

@@ -1,10 +1,9 @@
-// Owns: what attempts wrote, in files of this node: all of it, for as long as there is room, so that it outlives a restart. What of it is
-// shown is outputs.ts's.
-// (F1) Files are segments of frames, each with its checksum. Nothing is synced: a power cut may take the last seconds, and a frame that it
-//      tore, with whatever stands behind it in its segment, is cut off at the start, or passed over by readers.
-// (F2) Together they have at most `maxBytes`: segments go whole, as segments.ts decides, before more is written.
-// (F3) Nobody waits for a disk. What it does not take in time, or has no room for, is dropped and counted; the work goes on.
-// (F4) One reader at a time, since each has a whole segment in memory, and few that wait. Frames of others are passed over unchecked.
+// Stores the full output of attempts on this node's disk, as space allows, so that it survives a restart.
+// (F1) Segment files hold checksummed frames. Nothing is synced, so a power failure can lose the last few seconds. A torn frame and the
+//      rest of its segment are truncated at startup or skipped by readers.
+// (F2) The total stays within `maxBytes`: whole segments are evicted before more is written.
+// (F3) Jobs never wait for the disk. If it is too slow or full, output is dropped and counted.
+// (F4) Reads load whole segments, so they run one at a time with a short queue. Other executions' frames are skipped unchecked.
 
 import fs from "node:fs";
 import path from "node:path";
@@ -24,13 +23,13 @@ export type StoredOutputFrame = {
   readonly data: Uint8Array;
 };
 
-/** The order is part of the stored form. */
+/** Indexes into this list are stored on disk, so don't reorder it. */
 const streams: readonly OutputStream[] = ["stdout", "stderr", "response", "log"];
 const HEAD_BYTES = 8;
-/** In a body: behind stream, attempt and the length of the execution's id. */
+/** The offset of the execution id in a frame body, after the stream, attempt and id length. */
 const ID_AT = 7;
 
-/** Frames that wait for the disk, and how much of them is output. */
+/** Frames waiting to be written. `dataBytes` excludes the framing. */
 type Waiting = { readonly out: ByteWriter; dataBytes: number };
 type Lot = { readonly untilMs: number; readonly bytes: Uint8Array; readonly dataBytes: number };
 
@@ -39,17 +38,16 @@ export type OutputFilesOptions = {
   readonly maxBytes: number;
   readonly system: System;
   readonly logger: Logger;
-  /** Free on the disk of that folder. */
   readonly freeSpace?: (folder: string) => Promise<FreeSpace>;
 };
 
 export class OutputFiles {
-  /** Bytes that were not written down, or that were deleted before their job's `keep_output` was over. */
+  /** Bytes that were never written, or were deleted before their job's `keep_output` expired. */
   droppedBytes = 0;
   private readonly options: OutputFilesOptions;
   private readonly segments: OutputSegments;
   private readonly plain: Waiting = { out: new ByteWriter(), dataBytes: 0 };
-  /** By when it expires. */
+  /** Keyed by expiry time. */
   private readonly timed = new Map<number, Waiting>();
   private waitingBytes = 0;
   private writing: Promise<void> | undefined;
@@ -61,7 +59,7 @@ export class OutputFiles {
   private isStarted = false;
   private expiry: { readonly atMs: number; readonly timer: Timer } | undefined;
 
-  /** What is there is taken up; what the last writer left torn is cut off. Throws when the folder cannot be used. */
+  /** Picks up existing segments and truncates a torn tail. Throws if the folder is unusable. */
   constructor(options: OutputFilesOptions) {
     const { folder, maxBytes } = options;
     this.options = options;
@@ -74,7 +72,7 @@ export class OutputFiles {
     this.cutNewest();
   }
 
-  /** Bytes in files. */
+  /** Bytes on disk. */
   get size(): number {
     return this.segments.bytes;
   }
@@ -91,7 +89,7 @@ export class OutputFiles {
     await this.settle();
   }
 
-  /** `untilMs`: when it expires, from expiryOf(); 0 keeps it for as long as there is room. */
+  /** `untilMs` is the expiry time from `expiryOf`, or 0 to keep the output as long as there is space. */
   append({ executionId, attempt, stream, data }: StoredOutputFrame, untilMs = 0): void {
     if (this.waitingBytes + data.length > limits.outputWaitingMaxBytes) return void (this.droppedBytes += data.length);
     const waiting = untilMs === 0 ? this.plain : this.waitingUntil(untilMs);
@@ -115,14 +113,14 @@ export class OutputFiles {
     return waiting;
   }
 
-  /** Calls `take` with what an execution wrote, in order. Rejects with PawlError "overloaded" when too many wait (F4). */
+  /** Calls `take` with each of an execution's frames, in order. Rejects with "overloaded" if the queue is full (F4). */
   read(executionId: string, take: (frame: StoredOutputFrame, untilMs: number) => void): Promise<void> {
     if (this.readers >= limits.outputReadersMax) return Promise.reject(tooMany());
     this.readers++;
     const read = this.reading.then(async () => {
       await this.writing;
       for (const segment of this.segments.readable(this.options.system.wallMs())) {
-        // One that was dropped meanwhile is gone.
+        // The segment may have been deleted in the meantime.
         const bytes = await fs.promises.readFile(this.fileOf(segment)).catch(() => new Uint8Array(0));
         for (const frame of framesIn(bytes, executionId)) take(frame, segment.untilMs);
       }
@@ -131,12 +129,11 @@ export class OutputFiles {
     return read;
   }
 
-  /** All that was written is in files. */
   async settle(): Promise<void> {
     while (this.writing !== undefined) await this.writing;
   }
 
-  /** What comes in one turn of the loop, and while the disk is busy, is written together. Only this loop changes files. */
+  /** Batches the output that arrives in one event loop turn or while the disk is busy. Only this loop modifies files. */
   private async write(): Promise<void> {
     await new Promise<void>((resolve) => this.options.system.soon(resolve));
     do {
@@ -159,7 +156,7 @@ export class OutputFiles {
   }
 
   private async put(bytes: Uint8Array, untilMs: number): Promise<boolean> {
-    const gone = this.segments.makeRoom(bytes.length); // (F2)
+    const gone = this.segments.makeRoom(bytes.length); // stay within maxBytes (F2)
     if (gone.length > 0) await this.evict(gone);
     const segment = this.segments.segmentFor(untilMs, bytes.length);
     try {
@@ -168,7 +165,7 @@ export class OutputFiles {
       return true;
     } catch (error) {
       this.warn(messageOf(error));
-      // What was written of it is torn: nobody would find what comes behind it.
+      // Remove the partial write, or later frames would be unreachable.
       await fs.promises.truncate(this.fileOf(segment), segment.bytes).catch(() => undefined);
       return false;
     }
@@ -187,7 +184,7 @@ export class OutputFiles {
     }
   }
 
-  /** Timers count monotonic time, so a long wait is cut short to look at the wall clock again. */
+  /** Timers use monotonic time, so long waits are capped in order to recheck the wall clock. */
   private watchExpiry(): void {
     const atMs = this.isStarted ? this.segments.nextExpiryMs : undefined;
     if (atMs === this.expiry?.atMs) return;
@@ -202,7 +199,7 @@ export class OutputFiles {
     this.expiry = { atMs, timer };
   }
 
-  /** The last of a disk is kept for what must go on (F3). */
+  /** Leaves the last of the disk space for essential writes (F3). */
   private async hasRoom(): Promise<boolean> {
     const { system, folder, freeSpace = freeSpaceOf } = this.options;
     const nowMs = system.monotonicMs();
@@ -233,7 +230,7 @@ export class OutputFiles {
   }
 }
 
-/** Undefined where it is switched off, or the folder cannot be used: then memory has to do. */
+/** Returns undefined if output files are disabled or the folder is unusable. Output then stays in memory. */
 export function openOutputFiles(options: OutputFilesOptions): OutputFiles | undefined {
   if (options.maxBytes === 0) return undefined;
   try {
@@ -244,7 +241,7 @@ export function openOutputFiles(options: OutputFilesOptions): OutputFiles | unde
   }
 }
 
-/** The frames with their checksums, which are computed together. */
+/** Fills in the checksum of every frame. */
 function sealed(bytes: Uint8Array): Uint8Array {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   for (let at = 0; at < bytes.length;) {
@@ -255,7 +252,7 @@ function sealed(bytes: Uint8Array): Uint8Array {
   return bytes;
 }
 
-/** Walks over frames by their lengths: where the body of each begins and ends. */
+/** Yields the start and end offset of each frame's body. */
 function* placesIn(bytes: Uint8Array): Generator<readonly [from: number, to: number]> {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   for (let at = 0; at + HEAD_BYTES <= bytes.length;) {
@@ -272,7 +269,7 @@ function isGood(bytes: Uint8Array, from: number, to: number): boolean {
   return checksum(bytes.subarray(from, to)) === told;
 }
 
-/** Up to the first bad frame (F1). */
+/** Returns the length up to the first corrupt frame (F1). */
 function goodBytes(bytes: Uint8Array): number {
   let good = 0;
   for (const [from, to] of placesIn(bytes)) {
@@ -282,7 +279,7 @@ function goodBytes(bytes: Uint8Array): number {
   return good;
 }
 
-/** (F4) Behind a bad frame no other is found. */
+/** Yields one execution's frames, stopping at the first that is corrupt (F4). */
 function* framesIn(bytes: Uint8Array, executionId: string): Generator<StoredOutputFrame> {
   const id = Buffer.from(executionId);
   for (const [from, to] of placesIn(bytes)) {

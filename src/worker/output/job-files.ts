@@ -1,22 +1,18 @@
-// Owns: what becomes of what a program wrote into the files $PAWL_RESULT and $PAWL_CHECKPOINT, wherever these lie.
-// (F1) A program reads what the one before it wrote, to the letter, but for white space around JSON.
-// - An empty file is one that is being written.
+// Interprets what a program wrote to $PAWL_RESULT and $PAWL_CHECKPOINT. An empty file is assumed to be mid-write.
+// (F1) An attempt reads exactly the checkpoint that the previous one wrote, apart from whitespace around JSON.
 
 import { messageOf } from "../../base/errors.ts";
 import { checkpointText } from "../checkpoints.ts";
 import type { RunContext, RunOutcome } from "../executor.ts";
 import { jsonOrText, resultOmitted, succeededWith } from "./result.ts";
 
-/** The text of a file, or what is wrong with it. */
 export type WrittenText = { readonly text: string } | { readonly problem: string };
 
-/** Of work that is done. */
 export function resultIn(written: WrittenText, context: RunContext): RunOutcome {
   if ("problem" in written) return resultOmitted(`$PAWL_RESULT ${written.problem}`, context);
   return succeededWith(jsonOrText(written.text), context);
 }
 
-/** How far one attempt says that it has got. */
 export class ProgressSaver {
   private readonly context: Pick<RunContext, "save" | "output">;
   private told = "";
@@ -25,7 +21,7 @@ export class ProgressSaver {
     this.context = context;
   }
 
-  /** What `read` throws is no failure of the work either. */
+  /** If `read` throws, this logs a warning and the attempt continues. */
   take(read: () => WrittenText): void {
     try {
       const written = read();
@@ -42,7 +38,7 @@ export class ProgressSaver {
   }
 }
 
-/** (F1) */
+/** Parses the text as JSON only if it would round-trip exactly (F1). */
 function valueOf(text: string): unknown {
   try {
     const value = JSON.parse(text) as unknown;
@@ -52,7 +48,7 @@ function valueOf(text: string): unknown {
   }
 }
 
-/** A checkpoint as the next attempt finds it in its file. */
+/** Formats a checkpoint for the next attempt's file. */
 export function textOfCheckpoint(checkpoint: string): string {
   const value = JSON.parse(checkpoint) as unknown;
   return typeof value === "string" ? value : `${JSON.stringify(value)}\n`;

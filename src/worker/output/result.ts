@@ -1,5 +1,4 @@
-// Owns: what an execution gives back, where its job keeps that: as JSON, within its bound. What that is, is each executor's business.
-// - Work that is done stays done: a result that cannot be kept is left out, and the run gets a warning that says so.
+// Serializes an execution's result as size-limited JSON. If it can't be stored, the run still succeeds, with a warning.
 
 import { omissionWarning } from "../../jobs/warnings.ts";
 import { limits } from "../../limits.ts";
@@ -7,7 +6,7 @@ import type { RunContext, RunOutcome } from "../executor.ts";
 
 type Success = Extract<RunOutcome, { ok: true }>;
 
-/** `value`: undefined for nothing. */
+/** An undefined `value` means there is no result. */
 export function succeededWith(value: unknown, context: Pick<RunContext, "output">): Success {
   try {
     const result = JSON.stringify(value) as string | undefined;
@@ -26,7 +25,7 @@ export function resultOmitted(why: string, { output }: Pick<RunContext, "output"
   return { ok: true, warning };
 }
 
-/** JSON as what it says, anything else as a text; undefined for nothing at all. */
+/** Parses JSON, and returns anything else as a string. Returns undefined for blank text. */
 export function jsonOrText(text: string): unknown {
   if (text.trim() === "") return undefined;
   try {

@@ -1,10 +1,10 @@
-// Which files of output a node has, which one is written next, and which one goes. It touches no disk: files.ts does.
-// Output of a job with `keep_output` lies in timed segments, whose names say when they expire. All other output lies in plain ones.
-// When room is short, the oldest plain segment goes. Timed ones go early only while they take more than half of the room.
+// Tracks a node's output segments and decides which to write and evict, without doing I/O. Jobs with `keep_output` use timed segments,
+// named after their expiry, and all others use plain ones. When space runs out, the oldest plain segment is evicted, unless timed segments
+// take up more than half of the space.
 
 import { limits } from "../../limits.ts";
 
-/** `untilMs` is 0 in a plain segment. Nothing more is written to one that `isClosed`. */
+/** `untilMs` is 0 for a plain segment. A closed segment takes no more writes. */
 export type OutputSegment = { readonly number: number; readonly untilMs: number; bytes: number; isClosed: boolean };
 
 const NAME = /^(\d{8})(?:-until-(\d{1,15}))?\.out$/;
@@ -14,7 +14,7 @@ export function segmentName({ number, untilMs }: OutputSegment): string {
   return `${String(number).padStart(8, "0")}${untilMs === 0 ? "" : `-until-${untilMs}`}.out`;
 }
 
-/** Undefined for any other file. A timed segment of an earlier process may end in a torn frame, so it is closed. */
+/** Returns undefined if the file isn't a segment. An existing timed segment may end in a torn frame, so it is closed. */
 export function segmentNamed(name: string, sizeOf: (name: string) => number): OutputSegment | undefined {
   const [, number, until] = NAME.exec(name) ?? [];
   if (number === undefined) return undefined;
@@ -22,8 +22,8 @@ export function segmentNamed(name: string, sizeOf: (name: string) => number): Ou
 }
 
 /**
- * When output that is written now expires. It is rounded up by at most an eighth of `keepMs`, or a second, to a power of two, so that all
- * jobs together share a few hundred expiry times.
+ * The expiry time for output written now. It is rounded up to a power-of-two step of at most an eighth of `keepMs` (at least a second), so
+ * that all jobs share a few hundred expiry times.
  */
 export function expiryOf(nowMs: number, keepMs: number): number {
   let stepMs = SECOND_MS;
@@ -34,7 +34,7 @@ export function expiryOf(nowMs: number, keepMs: number): number {
 export class OutputSegments {
   private readonly maxBytes: number;
   private readonly segmentMaxBytes: number;
-  /** Each in the order in which they go. */
+  /** Both lists are in eviction order. */
   private readonly plain: OutputSegment[] = [];
   private readonly timed: OutputSegment[] = [];
   private plainBytes = 0;
@@ -63,12 +63,12 @@ export class OutputSegments {
     return this.timed[0]?.untilMs;
   }
 
-  /** In this order, an execution's frames come as they were written: they are all plain or all timed, and later ones expire later. */
+  /** Preserves the order of an execution's frames, since they are all plain or all timed, and later ones expire later. */
   readable(nowMs: number): readonly OutputSegment[] {
     return [...this.plain, ...this.timed.filter(({ untilMs }) => untilMs > nowMs)];
   }
 
-  /** Takes out the segments that must go before `bytes` more are written. */
+  /** Removes and returns the segments to evict so that `bytes` more will fit. */
   makeRoom(bytes: number): readonly OutputSegment[] {
     const gone: OutputSegment[] = [];
     while (this.bytes + bytes > this.maxBytes && this.plain.length + this.timed.length > 0) {
@@ -84,7 +84,7 @@ export class OutputSegments {
     return gone;
   }
 
-  /** Where `bytes` that expire at `untilMs` are to be written. */
+  /** Returns the segment to append to, starting a new one if necessary. */
   segmentFor(untilMs: number, bytes: number): OutputSegment {
     const list = this.listOf(untilMs);
     const at = list.findLastIndex((each) => each.untilMs <= untilMs);
@@ -95,7 +95,6 @@ export class OutputSegments {
     return segment;
   }
 
-  /** Its file has grown, or was cut. */
   resize(segment: OutputSegment, bytes: number): void {
     this.count(segment, bytes - segment.bytes);
     segment.bytes = bytes;

@@ -1,13 +1,11 @@
-// Owns: the worker's end of its attachment to the cluster: its lease, what it runs, and results until they are in the log. The connection
-// itself is connection.ts's, the other end cluster/attachedworkers.ts's. Pure but for the clock that it is handed: simulated workers use it too.
-// (T1) It obeys only the connection of its last hello, from the moment it says it: what an earlier member still sends starts nothing.
-// (T2) Its lease counts from when it sent the beat that was answered, by its own clock: it lapses before the leader's does. Without one
-//      nothing begins; what runs goes on (H6, H7).
-// - What it runs, and each result that the cluster has not taken down, is told to every new member.
-// (T4) A member that says nothing, or what cannot be, is left for another one.
-// (T5) What is not its own any more it ends: all, when somebody else has its name, or when it comes to another cluster, which counts from
-//      the beginning.
-// (T6) Where its work is to be left alone for long, it says at once what has reached it: the rest is not (dispatch/unconfirmed.ts).
+// The worker's side of its attachment to the cluster: its lease, running attempts and uncommitted results. It reports the last two to each
+// new member. It does no I/O, so simulated workers use it too.
+// (T1) The worker obeys only the connection of its latest hello. Late messages from an earlier member start nothing.
+// (T2) The lease counts from when the acknowledged heartbeat was sent, on the worker's clock, so it expires before the leader's. Without a
+//      lease nothing starts, but running attempts continue (H6, H7).
+// (T4) The worker switches members if its member goes silent or violates the protocol.
+// (T5) It stops all attempts if another worker takes its name, or if it joins a different cluster, where tokens start over.
+// (T6) With a long `lostAfterMs` it confirms starts at once, since only confirmed ones get that grace (dispatch/unconfirmed.ts).
 
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
@@ -15,14 +13,13 @@ import type { ResultBatch, StartBatch, StopBatch } from "../types.ts";
 import type { AttachRefusal, MemberFrame, WorkerFrame, WorkerHello } from "./messages.ts";
 
 export type AttachmentIo = {
-  /** On the present connection. */
   send(frame: WorkerFrame): void;
   start(batch: StartBatch): void;
   stop(batch: StopBatch): void;
-  /** It belongs to this cluster now, whose members are these. */
+  /** The cluster has accepted the worker. `servers` lists its members. */
   welcomed(clusterId: string, servers: readonly string[]): void;
   refused(refusal: AttachRefusal): void;
-  /** The member is silent: another one is to be asked (T4). */
+  /** The member has gone silent, so the worker should try another (T4). */
   silent(): void;
 };
 
@@ -39,7 +36,7 @@ export class Attachment {
   private readonly system: Pick<System, "monotonicMs" | "wallMs">;
   private readonly about: Omit<WorkerHello, "turn" | "newest" | "held">;
   private readonly io: AttachmentIo;
-  /** Tokens by the numbers of their executions, and results by token. */
+  /** `running` maps execution sequence numbers to tokens. `ended` maps tokens to results. */
   private readonly running = new Map<number, number>();
   private readonly ended = new Map<number, Ended>();
   private cluster: string | undefined;
@@ -61,7 +58,7 @@ export class Attachment {
     return this.running.size;
   }
 
-  /** Results that are not in the log, as far as is known here. */
+  /** The number of results not yet known to be committed. */
   get unsettled(): number {
     return this.ended.size;
   }
@@ -70,7 +67,7 @@ export class Attachment {
     return this.isWelcome;
   }
 
-  /** There is a connection: from here on it is the one that counts (T1). */
+  /** Sends hello on a new connection, which supersedes all earlier ones (T1). */
   connected(): void {
     this.isConnected = true;
     this.isWelcome = false;
@@ -87,15 +84,15 @@ export class Attachment {
     this.isWelcome = false;
   }
 
-  /** Called each limits.workerBeatMs. */
+  /** Called every limits.workerBeatMs. */
   beat(): void {
     if (!this.isConnected) return;
     const nowMs = this.system.monotonicMs();
-    if (nowMs - this.heardAtMs > (this.isWelcome ? limits.workerMemberSilenceMs : limits.workerWelcomeMs)) return this.io.silent(); // (T4)
+    if (nowMs - this.heardAtMs > (this.isWelcome ? limits.workerMemberSilenceMs : limits.workerWelcomeMs)) return this.io.silent();
     this.io.send({ kind: "beat", atMs: nowMs, wallMs: this.system.wallMs(), leaving: this.leaving, newest: this.newest });
   }
 
-  /** From now on it takes nothing new. */
+  /** Tells the cluster to send no more work. */
   leave(): void {
     this.leaving = true;
     this.beat();
@@ -113,7 +110,7 @@ export class Attachment {
         return this.io.refused(frame.refusal);
       case "lease":
         this.heardAtMs = this.system.monotonicMs();
-        this.leaseUntilMs = Math.max(this.leaseUntilMs, Math.min(frame.atMs, this.heardAtMs) + limits.leaseNodeMs); // (T2)
+        this.leaseUntilMs = Math.max(this.leaseUntilMs, Math.min(frame.atMs, this.heardAtMs) + limits.leaseNodeMs); // from send time (T2)
         return;
       case "start":
         return this.start(frame.batch);
@@ -135,7 +132,7 @@ export class Attachment {
     this.cluster = cluster;
   }
 
-  /** (T5) */
+  /** Stops all attempts and discards their results (T5). */
   private letGo(): void {
     const [sequences, tokens] = [[...this.running.keys()], [...this.running.values()]];
     this.running.clear();
@@ -144,20 +141,20 @@ export class Attachment {
   }
 
   private start(batch: StartBatch): void {
-    // They come in the order of their tokens, each once.
+    // Tokens must be strictly increasing. Anything else is a protocol violation (T4).
     if (batch.tokens.some((token, i) => token <= (i === 0 ? this.newest : (batch.tokens[i - 1] as number)))) return this.io.silent();
     for (let i = 0; i < batch.count; i++) this.running.set(batch.sequences[i] as number, batch.tokens[i] as number);
     this.newest = batch.tokens.at(-1) ?? this.newest;
     const notAfterMs = Math.min(this.leaseUntilMs, this.system.monotonicMs() + batch.notAfterMs);
     this.io.start({ ...batch, notAfterMs });
-    if (this.about.lostAfterMs > limits.leaseLeaderMs) this.beat(); // (T6)
+    if (this.about.lostAfterMs > limits.leaseLeaderMs) this.beat(); // confirm the starts at once (T6)
   }
 
-  /** What became of attempts here. */
+  /** Sends the results of finished attempts, and keeps them until they are committed. */
   results(batch: ResultBatch): void {
     for (let i = 0; i < batch.count; i++) {
       const [sequence, token] = [batch.sequences[i] as number, batch.tokens[i] as number];
-      // Others have it by now (T5), or a newer attempt has begun here.
+      // The attempt was abandoned (T5), or a newer one has started here.
       if (this.running.get(sequence) !== token) continue;
       this.running.delete(sequence);
       this.ended.set(token, {

@@ -1,4 +1,4 @@
-// Owns: what the connections of workers need of the node behind them, as api/workers/websockets.ts is handed it.
+// The node services that worker connections depend on.
 
 import type { SavedProgress } from "../../jobs/about.ts";
 import type { Investigate } from "../alerts/context.ts";
@@ -6,13 +6,13 @@ import type { OutputSink } from "../executor.ts";
 import type { FromWorker, ToWorker } from "./messages.ts";
 
 export interface WorkerDoor {
-  /** Throws why workers cannot be given what their jobs need: this node stops, or has not the cluster's key. */
+  /** Throws if this node can't serve workers because it is stopping or lacks the cluster key. */
   needReady(): void;
   tell(messages: readonly FromWorker[]): void;
-  /** `take` hears what is for workers, `heard` that somebody says an attempt is alive. */
+  /** `take` receives messages for workers. `heard` is called when an attempt's heartbeat arrives. */
   listen(take: (messages: readonly ToWorker[]) => void, heard: (executionId: string, token: number) => void): void;
   openSecret(namespace: string, name: string, ciphertext: string): string | undefined;
-  /** Resolves when a majority has it. */
+  /** Resolves once the checkpoint is committed. */
   save(executionId: string, token: number, progress: SavedProgress): Promise<void>;
   output(executionId: string, attempt: number, keepMs?: number): OutputSink;
   readonly investigate: Investigate;

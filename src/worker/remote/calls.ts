@@ -1,5 +1,5 @@
-// What a member's main thread (api/workers/) and its core (cluster/httpworkers.ts) tell each other about the calls of HTTP workers.
-// Tokens are counters here, not the decimal texts that workers see.
+// Messages about HTTP workers' calls, passed between a member's main thread (api/workers/) and its core (cluster/httpworkers.ts). Tokens
+// are counters here, not the decimal strings that workers see.
 
 import type { AttachFields } from "../../jobs/attach.ts";
 import type { StartBatch } from "../types.ts";
@@ -13,7 +13,7 @@ export const callOutcomes = ["completed", "failed", "timeout", "declined", "inte
 export type CallResult = {
   readonly token: number;
   readonly outcome: (typeof callOutcomes)[number];
-  /** As JSON. */
+  /** JSON-encoded. */
   readonly result?: string | undefined;
   /** The warning for a result that is too large, in case its job keeps results. */
   readonly omission?: string | undefined;
@@ -38,11 +38,11 @@ export type TakeCall = {
 
 export type CallMessage =
   | { readonly kind: "call"; readonly id: number; readonly call: TakeCall }
-  /** The caller is gone, so its call is no sign of life any more. */
+  /** The caller has disconnected, so its call no longer counts as a heartbeat. */
   | { readonly kind: "hang_up"; readonly id: number }
   /** Asks which of these attempts are the worker's, before their output and checkpoints are stored. */
   | { readonly kind: "describe"; readonly id: number; readonly worker: CallingWorker; readonly tokens: readonly number[] }
-  /** Some member has heard that an attempt is alive. */
+  /** A member has received a heartbeat for this attempt. */
   | { readonly kind: "alive"; readonly token: number }
   /** Sent a few times a second while a call is open: the core keeps no timer for calls. */
   | { readonly kind: "tick" };
@@ -57,7 +57,7 @@ export type OwnAttempt = {
 };
 
 export type CallVerdict =
-  /** Every result of the call is in the log, or counts no more. The starts' notAfterMs counts from when the call was sent. */
+  /** All of the call's results are committed or obsolete. `starts.notAfterMs` is relative to when the call was sent. */
   | { readonly kind: "taken"; readonly starts: StartBatch | undefined; readonly cancel: readonly number[]; readonly mayLeave: boolean }
   | { readonly kind: "described"; readonly attempts: readonly OwnAttempt[] }
   /** The call names a token that this member hasn't applied: the member is behind, or the token is another cluster's. */
@@ -68,6 +68,6 @@ export type CallReply = { readonly id: number } & CallVerdict;
 
 export interface CallDoor {
   tell(message: CallMessage): void;
-  /** `heard`: some member was told that an attempt is alive. */
+  /** `heard` is called when any member receives a heartbeat for an attempt. */
   listen(take: (reply: CallReply) => void, heard: (token: number) => void): void;
 }

@@ -1,6 +1,6 @@
-// Owns: the connection of a worker to the cluster: to which member, and that there is always one. What is said on it is attachment.ts's.
-// - All members are tried, for ever: first those that were named, then those that the cluster tells. Only who may not come in gives up.
-// (L2) Who is refused for a while, since its name is taken or the cluster has no room, asks again more slowly, and says so once.
+// Keeps a worker connected to a cluster member. It cycles through the configured servers, then those learned from the cluster, and gives up
+// only if it is permanently rejected.
+// (L2) After a temporary rejection (name taken, cluster full) it retries more slowly and warns once.
 
 import type { Readable } from "node:stream";
 import { WebSocket, type ClientOptions } from "ws";
@@ -15,19 +15,18 @@ import { bootId } from "../../base/bootid.ts";
 
 export type LineOptions = {
   readonly servers: readonly string[];
-  /** Read anew for each connection, since it may be renewed. */
+  /** Called for each connection, since the token may be rotated. */
   readonly token: () => string;
-  /** Certificates (PEM) of authorities that the cluster's may be of. */
+  /** CA certificates (PEM) for verifying the cluster's certificate. */
   readonly ca: string | undefined;
   readonly system: System;
-  /** Opens a connection, where it is no real one. */
+  /** Lets tests substitute a fake connection. */
   readonly dial?: ((url: URL, options: ClientOptions) => Socket) | undefined;
 };
 
-/** Of a server that opens no connection. */
+/** The HTTP response of a server that refuses the WebSocket upgrade. */
 type Answer = Readable & { readonly statusCode?: number | undefined };
 
-/** What is used of a WebSocket. */
 export interface Socket {
   readonly readyState: number;
   on(event: "open" | "close" | "pong", listener: () => void): unknown;
@@ -45,9 +44,9 @@ export interface LineUser {
   connected(server: string): void;
   disconnected(): void;
   received(data: Uint8Array): void;
-  /** The member has taken all that was sent before the last ping. */
+  /** The member has processed everything sent before the last ping. */
   answered?(): void;
-  /** It may never come in. */
+  /** The worker was permanently rejected. */
   failed(error: PawlError): void;
   warn(text: string): void;
 }
@@ -65,7 +64,7 @@ export class MemberLine {
   private delayMs: number = limits.workerReconnectMinMs;
   private timer: Timer | undefined;
   private isClosed = false;
-  /** Since it was attached last (L2). */
+  /** Warnings logged since the worker last attached (L2). */
   private readonly warned = new Set<string>();
 
   constructor(options: LineOptions, user: LineUser) {
@@ -74,10 +73,10 @@ export class MemberLine {
     this.next = Math.floor(options.system.random() * options.servers.length);
   }
 
-  /** The cluster's members, which speak as the named servers do. */
+  /** Records the cluster's members. An address without a scheme gets that of the first configured server. */
   learn(servers: readonly string[]): void {
     const { protocol } = new URL(this.options.servers[0] as string);
-    // A member that has just started knows of none yet.
+    // A member that has just started may send an empty list.
     if (servers.length > 0) this.told = servers.map((server) => (server.includes("://") ? server : `${protocol}//${server}`));
     this.delayMs = limits.workerReconnectMinMs;
     this.warned.clear();
@@ -145,7 +144,7 @@ export class MemberLine {
     this.delayMs = Math.min(2 * this.delayMs, limits.workerReconnectMaxMs);
   }
 
-  /** (L2) */
+  /** Gives up if the hello was invalid, and otherwise retries slowly (L2). */
   refused({ code, text }: AttachRefusal): void {
     if (code === "invalid") {
       void this.close();
@@ -159,7 +158,7 @@ export class MemberLine {
     this.later("the cluster", text);
   }
 
-  /** To another member, now. */
+  /** Drops the connection and moves on to the next member. */
   leaveMember(why = "it stopped responding"): void {
     const { socket } = this;
     this.socket = undefined;
@@ -176,12 +175,12 @@ export class MemberLine {
     if (this.isOpen) this.socket?.send(encodeWorkerFrame(frame));
   }
 
-  /** Is answered, if the connection does not end before. */
+  /** The member responds with a pong unless the connection closes first. */
   ping(): void {
     if (this.isOpen) this.socket?.ping();
   }
 
-  /** Resolves when what was said last has left. */
+  /** Resolves once pending frames have been sent and the socket has closed. */
   close(): Promise<void> {
     this.isClosed = true;
     this.timer?.cancel();

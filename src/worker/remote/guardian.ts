@@ -1,6 +1,5 @@
-// Owns: a small process beside a worker that runs commands or containers: when the worker is gone, however it ended, it ends what that
-// left running (H6h). A member has its data directory for that and does it at its next start; a worker may never start here again.
-// - It lives as long as the pipe to its worker, which the system closes with the worker's process.
+// A small companion process that kills a worker's leftover commands and containers when the worker dies (H6h). Members do this at their
+// next start, but a worker may never start here again. It waits on a pipe, which the OS closes when the worker exits.
 
 import { rmSync } from "node:fs";
 import { join } from "node:path";
@@ -13,14 +12,14 @@ import { processTable } from "../shell/processes.ts";
 
 const [, , folder = "", socket = ""] = process.argv;
 
-// A signal is meant for the worker, which may still have something to do.
+// Ignore signals: they are meant for the worker, which may still be finishing up.
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGUSR1", "SIGUSR2"] as const) process.on(signal, () => undefined);
 
 process.stdin.resume().once("end", () => void clearUp().finally(() => process.exit(0)));
 
 async function clearUp(): Promise<void> {
   killLeftovers(new Journal(join(folder, "shell")), processTable(), realSystem);
-  // Nobody else is there to be told; the next worker on this machine looks for them too.
+  // There is nowhere to report an error, and the next worker on this machine removes orphaned containers too.
   if (socket !== "") await removeAllOf(folder, socket, realSystem).catch(() => undefined);
   try {
     removeResults(join(folder, "pipes"));

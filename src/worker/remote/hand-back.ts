@@ -1,12 +1,12 @@
-// A worker doesn't get the members' settings, so it can be given a run that only others may do. It hands that back uncounted.
-// In case no node may do it, late attempts count again, and the run fails with the name of the worker's option.
+// Hands back, without using up an attempt, a run that this worker's settings don't allow but other nodes' might. In case no node allows it,
+// attempts eventually count again, and the run fails with an error that names the worker's option.
 
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import { failedWith, type Executor, type RunContext, type RunOutcome } from "../executor.ts";
 
-/** Errors that come before any work is done, each with the worker's name for its setting. Anchored, so that no target can imitate one. */
+/** Errors raised before any work is done, each with the worker's name for the setting. Anchored so a target can't fake one. */
 const REMEDIES: readonly (readonly [onMember: RegExp, onWorker: string])[] = [
   [
     /^((?:HTTP jobs may not reach \S+|\S+ has an address that HTTP jobs may not reach): [\w, ]+) http\.allow_addresses/,
@@ -25,7 +25,7 @@ export function handingBack(executor: Executor, worker: string, system: Pick<Sys
       if (outcome.ok || remedy === undefined) return outcome;
       const error = `on the worker ${worker}: ${outcome.error.replace(...remedy)}`;
       if (context.mayGiveBack !== true || context.attempt > limits.unfitGivenBackMax) return failedWith(error);
-      // Nodes are taken in turn, so runs that came back in step could meet the same worker every time.
+      // Add jitter: nodes are picked round-robin, so runs that return in lockstep could hit the same worker every time.
       return { ok: false, error, isGivenBack: true, waitMs: Math.ceil(limits.unfitGivenBackMs * (1 + system.random())) };
     },
   };

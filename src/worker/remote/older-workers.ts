@@ -1,6 +1,6 @@
-// Keeps jobs away from a worker whose Pawl would ignore some of their fields without a word, and for example retry what must not be
-// retried. Its member gives such a start back, so it uses up no attempt and goes to another node, or waits for the upgrade.
-// A worker tells what it knows in a header of its connection: released members refuse a hello with a field that they don't know.
+// Keeps jobs away from older workers that would silently ignore some of their fields and, say, retry what must not be retried. The member
+// hands the start back without using up an attempt, so the run goes to another node or waits for the upgrade. Workers send their version in
+// a header, because released members reject a hello with unknown fields.
 
 import { ByteWriter } from "../../base/bytes.ts";
 import { resultOutcome } from "../../jobs/items.ts";
@@ -43,7 +43,7 @@ export function siftForOlder(batch: StartBatch, worker: string, wallMs: number):
   return { starts: only(batch, taken), givenBack };
 }
 
-/** What an older worker would misread in a start; undefined for nothing. */
+/** Names the feature of a start that an older worker doesn't support, if any. */
 function newIn({ details, sequences, typeNames, types }: StartBatch, i: number): string | undefined {
   const { codes, keepOutputMs, inputs, payload, news } = detailsOf(details, i, sequences[i] as number) ?? {};
   const type = typeNames[types[i] as number];

@@ -1,7 +1,7 @@
-// Owns: what the attempts of a worker write, on its way to the cluster, which keeps the beginning and the end of each stream (outputs.ts).
-// (O1) What comes while the line is busy waits in a store like that of a member: who writes faster than the line carries loses the middle,
-//      and not this machine's memory.
-// (O2) What an attempt wrote leaves before its result: nobody takes it afterwards.
+// Uploads a worker's output to the cluster, which keeps the head and tail of each stream.
+// (O1) While the connection is busy, output waits in a bounded store. A job that writes too fast loses the middle of its output instead of
+//      exhausting memory.
+// (O2) An attempt's output is sent before its result, because it isn't accepted afterwards.
 
 import { parseExecutionId } from "../../base/token.ts";
 import type { System } from "../../system.ts";
@@ -9,7 +9,6 @@ import type { OutputSink } from "../executor.ts";
 import { OutputStore } from "../outputs.ts";
 import type { OutputFrame } from "./messages.ts";
 
-/** An execution of which something waits. */
 type Waiting = Pick<OutputFrame, "executionId" | "keepMs">;
 
 export class OutgoingOutputs {
@@ -17,7 +16,7 @@ export class OutgoingOutputs {
   private readonly send: (outputs: readonly OutputFrame[], isAnswered: boolean) => void;
   private readonly store = new OutputStore();
   private readonly waiting = new Map<number, Waiting>();
-  /** Some are on their way: `left` says when a member has taken them. */
+  /** A batch is in flight until `left()` is called. */
   private isBusy = false;
 
   constructor(system: Pick<System, "soon">, send: (outputs: readonly OutputFrame[], isAnswered: boolean) => void) {
@@ -59,13 +58,13 @@ export class OutgoingOutputs {
     return this.store.take(waiting.executionId).map((written) => ({ kind: "output", ...waiting, ...written }));
   }
 
-  /** A member has taken what was sent last (O1). */
+  /** Called when a member has acknowledged the last batch (O1). */
   left(): void {
     this.isBusy = false;
     if (this.waiting.size > 0) this.go();
   }
 
-  /** (O2) */
+  /** Flushes the output of finished attempts ahead of their results (O2). */
   ended(sequences: Iterable<number>): void {
     if (this.waiting.size === 0) return;
     const outputs = [...sequences].flatMap((sequence) => this.take(sequence));

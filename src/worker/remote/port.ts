@@ -1,4 +1,4 @@
-// Owns: what the thread that speaks to the cluster and the one that runs executions say to each other.
+// Messages between a worker's connection thread and its main thread, which runs the executions.
 
 import type { ErrorCode } from "../../base/errors.ts";
 import type { MemberFrame, OutputFrame, WorkerFrame, WorkerHello } from "./messages.ts";
@@ -12,12 +12,12 @@ export type ThreadOptions = {
 };
 
 export type ToThread =
-  /** Where they are to be answered, "outputs_left" says that a member has taken them. */
+  /** If `isAnswered` is set, the thread responds with "outputs_left" once a member has received the output. */
   | { readonly kind: "outputs"; readonly outputs: readonly OutputFrame[]; readonly isAnswered: boolean }
   | Extract<WorkerFrame, { kind: "results" | "save" | "investigate" }>
-  /** It takes nothing new. */
+  /** The worker takes no new work. */
   | { readonly kind: "leaving" }
-  /** Nothing runs any more: what has ended is to reach the log within this time. Answered by "left". */
+  /** All attempts have ended. The thread waits up to `patienceMs` for their results to commit, then responds with "left". */
   | { readonly kind: "leave"; readonly patienceMs: number };
 
 export type FromThread =
@@ -26,5 +26,5 @@ export type FromThread =
   | { readonly kind: "outputs_left" }
   | { readonly kind: "warn"; readonly text: string }
   | { readonly kind: "failed"; readonly code: ErrorCode; readonly message: string }
-  /** Results that no member has acknowledged. */
+  /** `unsettled` counts the results that no member has acknowledged. */
   | { readonly kind: "left"; readonly unsettled: number };

@@ -1,4 +1,4 @@
-// Owns: asking members whether they would let a worker connect. It says no hello, so the cluster lists no worker and sends no work.
+// Checks whether a worker could connect. It sends no hello, so the cluster neither lists a worker nor sends work.
 
 import { PawlError } from "../../base/errors.ts";
 import type { System } from "../../system.ts";

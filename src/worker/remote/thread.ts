@@ -1,5 +1,4 @@
-// Owns: the thread in which a worker speaks to the cluster, so that no handler delays its signs of life (H7). The executors run on the main
-// thread, as those of a member do.
+// A worker's connection thread. Executors run on the main thread, so a busy handler can't delay heartbeats (H7).
 
 import { parentPort, workerData } from "node:worker_threads";
 import { PawlError } from "../../base/errors.ts";
@@ -17,7 +16,7 @@ const { servers, token, tokenFile, ca, about } = workerData as ThreadOptions;
 const post = (message: FromThread): void => parentPort?.postMessage(message);
 const BIRTHS = 2 ** 48 - 1;
 
-/** Whether the present member has offered to find out about failed runs. */
+/** Whether the current member supports looking up the details of failed runs. */
 let investigates = false;
 
 const line = new MemberLine(
@@ -56,7 +55,7 @@ const attachment = new Attachment({ ...about, birth: 1 + Math.floor(realSystem.r
   silent: () => line.leaveMember(),
 });
 
-/** A member that cannot be understood is left for another one: that must not end the program in which this worker runs. */
+/** Switches members if a frame can't be decoded, rather than crashing the program that embeds this worker. */
 function readable(data: Uint8Array): MemberFrame | undefined {
   try {
     return decodeMemberFrame(data);
@@ -79,7 +78,7 @@ function beat(): void {
   attachment.beat();
 }
 
-/** What has ended is in the log, or nobody answers in time; then nobody waits for this worker any more. */
+/** Waits up to `patienceMs` for results to commit, then says goodbye so the cluster stops waiting for this worker. */
 async function leave(patienceMs: number): Promise<void> {
   const untilMs = realSystem.monotonicMs() + patienceMs;
   while (attachment.unsettled > 0 && realSystem.monotonicMs() < untilMs) {

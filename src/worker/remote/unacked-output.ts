@@ -1,12 +1,12 @@
-// Owns: what a worker has sent of its attempts' output and no member has taken yet. Who writes it, and how much of it, is output-upload.ts's.
-// (U1) A member answers a ping once it has taken all that came before it. What it has not goes to the next one: a member that loses its
-//      power is noticed only seconds later. What it took and could not answer any more is there twice.
-// (U2) Beyond what a member keeps the oldest goes: being alone costs this machine no memory without end.
+// Buffers the output that a worker has sent until a member acknowledges it.
+// (U1) A pong acknowledges everything sent before the ping. The rest is resent to the next member, since it takes seconds to notice that a
+//      member lost power. If only the pong was lost, the output is duplicated.
+// (U2) The buffer holds no more than a member would keep, and drops the oldest output first.
 
 import { limits } from "../../limits.ts";
 import type { OutputFrame } from "./messages.ts";
 
-/** `isAnswered`: whoever sent them waits until they have left. */
+/** `isAnswered` means the sender is waiting for an acknowledgement. */
 export type Outputs = { readonly outputs: readonly OutputFrame[]; readonly isAnswered: boolean };
 
 export type UnheardIo = {
@@ -18,7 +18,7 @@ export type UnheardIo = {
 
 export class UnheardOutputs {
   private readonly io: UnheardIo;
-  /** The oldest first; the first `asked` of them are those that the last ping was sent after. */
+  /** Oldest first. The outstanding ping covers the first `asked` entries. */
   private readonly waiting: Outputs[] = [];
   private asked = 0;
   private bytes = 0;
@@ -34,13 +34,13 @@ export class UnheardOutputs {
     if (this.io.isOpen()) this.send([message]);
   }
 
-  /** To a member that has just been told what runs here. */
+  /** Resends everything to a new member, right after the hello. */
   connected(): void {
     this.asked = 0;
     this.send(this.waiting);
   }
 
-  /** The ping came back. */
+  /** Called when the pong arrives. */
   answered(): void {
     for (let left = this.asked; left > 0; left--) this.drop();
     this.ask();

@@ -1,7 +1,6 @@
-// Owns: how a worker and its member write down what they say: a byte for its kind, then JSON, or columns where there may be thousands a
-// second.
-// (R1) What does not read is refused whole: neither end trusts the other.
-// (R2) Starts are cut into frames that a slow line carries without holding up a lease for long.
+// The wire format between a worker and its member: a kind byte, then JSON, or binary for high-volume frames.
+// (R1) A malformed frame is rejected entirely, since neither end trusts the other.
+// (R2) Starts are split into frames small enough not to hold up a lease for long on a slow link.
 
 import { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import { PawlError } from "../../base/errors.ts";
@@ -74,7 +73,7 @@ export function decodeWorkerFrame(data: Uint8Array): WorkerFrame {
   });
 }
 
-/** In several frames where there is much to start (R2). */
+/** A large start batch becomes several frames (R2). */
 export function encodeMemberFrame(frame: MemberFrame): Uint8Array[] {
   if (frame.kind === "start") return startFrames(frame.batch);
   const out = new ByteWriter(64);
@@ -113,7 +112,7 @@ function unreadable(): PawlError {
   return new PawlError("invalid", "received an unrecognized message; the other end may be running a different version of Pawl");
 }
 
-/** (R1) */
+/** Turns any decoding failure into an "invalid" error (R1). */
 function readable<T>(read: () => T): T {
   try {
     return read();
@@ -152,7 +151,7 @@ function resultsIn(items: Uint8Array): ResultBatch {
   return { count: rows.length, sequences, tokens, outcomes, startAtMs, endAtMs, retryAtMs, texts: rows.map((row) => row[6]) };
 }
 
-/** Each frame has the batch's head, then some of its starts. */
+/** Each frame has the batch's header, followed by some of its starts. */
 function startFrames(batch: StartBatch): Uint8Array[] {
   const frames: Uint8Array[] = [];
   const out = new ByteWriter(4096);

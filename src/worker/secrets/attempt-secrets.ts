@@ -1,4 +1,4 @@
-// Owns: the secrets of one attempt: opened for its executor, and masked in all that leaves it.
+// Decrypts an attempt's secrets for its executor, and masks them in its output, result and error.
 
 import type { OutputSink, RunOutcome } from "../executor.ts";
 import { unprocessable } from "../payload.ts";

@@ -1,36 +1,34 @@
-// Owns: that what an attempt writes and answers does not show its secrets: each is replaced by its name, also where it stands in base64 or
-// percent-encoded.
-// (M1) What may be the beginning of a secret is held back until more comes: it does not show when several writes bring it.
-// (M2) At the end a beginning of some length is masked as well: somebody may have cut the rest.
+// Replaces secrets with their names in an attempt's output and result, even if they are base64- or percent-encoded.
+// (M1) A possible prefix of a secret is held back until more arrives, so a secret split across writes is still masked.
+// (M2) A long enough prefix at the very end is masked too, since the rest may have been truncated.
 
 import type { OutputSink, OutputStream } from "../executor.ts";
 
-/** A shorter beginning of a secret tells nothing. */
+/** A prefix this short reveals nothing useful about a secret. */
 const SHOWN_MAX_CHARS = 3;
 
 type Needle = { readonly text: string; readonly mask: string };
 
-/** Works on bytes, as texts with one character for each. */
+/** Operates on bytes, represented as Latin-1 strings. */
 export class Mask {
   private readonly needles: readonly Needle[];
-  /** The first characters of all. */
+  /** The first character of each needle. */
   private readonly beginnings: ReadonlySet<number>;
 
   constructor(secrets: ReadonlyMap<string, string>) {
     const found = new Map<string, string>();
     for (const [name, value] of secrets) for (const text of formsOf(value)) if (!found.has(text)) found.set(text, `[secret ${name}]`);
-    // Of several that begin at the same place the longest is meant.
+    // Longest first, so the longest match at a position wins.
     this.needles = [...found].map(([text, mask]) => ({ text, mask })).sort((a, b) => b.text.length - a.text.length);
     this.beginnings = new Set(this.needles.map(({ text }) => text.charCodeAt(0)));
   }
 
-  /** A whole text. */
   text(value: string): string {
     const { shown, held } = this.cut(latin1(value));
     return utf8(shown + this.end(held));
   }
 
-  /** What may be shown of it, and what has to wait for more (M1). Each secret is looked for once, however often the others are there. */
+  /** Splits the text into a masked part and a suffix to hold back (M1). It is scanned only once per needle. */
   cut(text: string): { readonly shown: string; readonly held: string } {
     const places = this.needles.map((needle) => text.indexOf(needle.text));
     let shown = "";
@@ -47,7 +45,7 @@ export class Mask {
     }
   }
 
-  /** What is shown of a rest that was held back (M2). */
+  /** Masks the held-back suffix at the end of the stream (M2). */
   end(held: string): string {
     let shown = "";
     let rest = held;
@@ -61,7 +59,7 @@ export class Mask {
     return shown;
   }
 
-  /** Which one comes first from `at` on; -1 for none. `places`: where each was found last. */
+  /** Returns the index of the first needle found at or after `at`, or -1. `places` caches each needle's last match. */
   private first(places: number[], text: string, at: number): number {
     let first = -1;
     let least = text.length;
@@ -75,7 +73,7 @@ export class Mask {
     return first;
   }
 
-  /** Where the longest rest begins that a secret may begin with, and that is not all of it; the length of the text when none does. */
+  /** Returns the start of the longest suffix that could be an incomplete secret, or the text's length if there is none. */
   private tail(text: string, at: number): number {
     const longest = this.needles[0]?.text.length ?? 0;
     for (let from = Math.max(at, text.length - longest + 1); from < text.length; from++) {
@@ -89,7 +87,6 @@ export class Mask {
   }
 }
 
-/** The output of one attempt, masked. */
 export class MaskedOutput implements OutputSink {
   private readonly mask: Mask;
   private readonly output: OutputSink;
@@ -121,7 +118,7 @@ function utf8(text: string): string {
   return Buffer.from(text, "latin1").toString();
 }
 
-/** How a value may stand in a text: as it is, in JSON, in a URL or a form, and within base64, wherever it begins there. */
+/** The encodings a secret may appear in: raw, JSON, URL, form, and base64 at each alignment. */
 function formsOf(value: string): string[] {
   const bytes = Buffer.from(value);
   const encoded = encodeURIComponent(value);
@@ -131,7 +128,7 @@ function formsOf(value: string): string[] {
     const text = Buffer.concat([Buffer.alloc(before), bytes])
       .toString("base64")
       .replace(/=+$/, "");
-    // Characters at both ends that depend on what stands beside the value.
+    // Drop the characters at either end that depend on neighbouring bytes.
     const whole = text.slice(before === 0 ? 0 : before + 1, (bytes.length + before) % 3 === 0 ? undefined : -1);
     return [whole, whole.replaceAll("+", "-").replaceAll("/", "_")];
   });

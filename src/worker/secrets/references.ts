@@ -1,15 +1,15 @@
-// Owns: what stands for a secret in a payload, {"$secret": "stripe", "prefix": "Bearer "}: what it may say, and where it may stand.
+// Parses secret references such as {"$secret": "stripe", "prefix": "Bearer "}, and checks where a payload may use them.
 
 import { limits } from "../../limits.ts";
 import { unprocessable } from "../payload.ts";
 
-/** The value of a secret that a payload refers to. Throws PawlError("unprocessable") that names it when it cannot be had. */
+/** Returns a secret's value. Throws PawlError("unprocessable") with its name if it is unavailable. */
 export type SecretOf = (name: string) => string;
 
-/** For a payload that is only checked. */
+/** A stand-in for validating a payload without reading its secrets. */
 export const uncheckedSecret: SecretOf = () => "";
 
-/** For one that refers to nothing that is there. */
+/** A stand-in for a run with no secrets available. */
 export const missingSecret: SecretOf = (name) => {
   throw unprocessable("payload", `the secret ${name} doesn't exist: create it with \`pawl secret set\``);
 };
@@ -30,22 +30,22 @@ function referenceIn(value: object, field: string): Reference {
   return { $secret, prefix };
 }
 
-/** A text, or what a reference stands for; anything else is returned as it is, for others to refuse. */
+/** Resolves a secret reference. A non-object is returned unchanged for the caller to validate. */
 export function revealed(value: unknown, field: string, secretOf: SecretOf): unknown {
   if (typeof value !== "object" || value === null) return value;
   const { $secret, prefix } = referenceIn(value, field);
   return prefix + secretOf($secret);
 }
 
-/** Fields of payloads by job type, in which executors look for references. */
+/** The payload fields that may contain secret references, by job type. */
 const places: Readonly<Record<string, readonly string[]>> = { http: ["headers", "sign"], shell: ["env"], container: ["env", "registry"] };
 
-/** What `$secret` means in payloads of other types is for their handlers to say. */
+/** For other job types, the handler decides what `$secret` means. */
 export function mayRefer(jobType: string): boolean {
   return Object.hasOwn(places, jobType);
 }
 
-/** Throws for a reference where none is looked for: it would be sent as it is. */
+/** Rejects references in unsupported fields, where they would be sent literally. */
 export function checkReferences(jobType: string, payload: unknown): void {
   if (typeof payload !== "object" || payload === null) return;
   if (!mayRefer(jobType)) return;
@@ -64,7 +64,7 @@ function refuseReferences(value: unknown, field: string): void {
   for (const [name, part] of Object.entries(value)) refuseReferences(part, `${field}.${name}`);
 }
 
-/** What `sign` refers to: one secret, or several while one takes the place of another. */
+/** Returns the secret names in `sign`: one, or several during a rotation. */
 export function signersIn(value: unknown): readonly string[] {
   if (value === undefined) return [];
   const field = "payload.sign";

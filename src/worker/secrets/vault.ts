@@ -1,7 +1,6 @@
-// Owns: how secrets are encrypted for the log, and decrypted for an attempt. Where they are kept is src/jobs/apply/applyaccess.ts's,
-// which key the cluster has src/cluster/members/clusterkey.ts's.
-// (V1) The log, answers and backups have only what is encrypted: AES-256-GCM by a key that is made from the cluster's. Namespace and name
-//      are authenticated with it, so that no secret can be given out as another one.
+// Encrypts secrets for the log and decrypts them for attempts.
+// (V1) The log, responses and backups contain only ciphertext: AES-256-GCM with a key derived from the cluster key. The namespace and name
+//      are authenticated too, so one secret can't be passed off as another.
 
 import { createCipheriv, createDecipheriv, hkdfSync } from "node:crypto";
 import { digest } from "../../base/checksum.ts";
@@ -12,12 +11,12 @@ export const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 const FORM = "1";
 
-/** `id`: what its fingerprint in the state begins with; apply takes no secret with another one. */
+/** `id` is a prefix of the key's fingerprint in the state. The state machine rejects secrets with any other id. */
 type Key = { readonly id: string; readonly bytes: Uint8Array };
 
 export class Vault {
   private keys: readonly Key[] = [];
-  /** The cluster's key, then those before it; none until this node has the one that counts. */
+  /** The current cluster key, then earlier ones. Empty until this node has the current key. */
   clusterKeys: readonly string[] = [];
 
   take(clusterKeys: readonly string[]): void {
@@ -32,7 +31,7 @@ export class Vault {
     return this.keys.length > 0;
   }
 
-  /** Throws upgrade_pending while there is none. */
+  /** Throws upgrade_pending if there is no key yet. */
   needKey(): Key {
     const [key] = this.keys;
     if (key !== undefined) return key;
@@ -40,7 +39,7 @@ export class Vault {
     throw new PawlError("upgrade_pending", `${why}; \`pawl cluster status\` shows which are missing`);
   }
 
-  /** `nonce`: random, and never used before. */
+  /** `nonce` must be random and never reused. */
   encrypt(namespace: string, name: string, value: string, nonce: Uint8Array): string {
     const key = this.needKey();
     const cipher = createCipheriv(CIPHER, key.bytes, nonce).setAAD(aboutOf(namespace, name));
@@ -48,12 +47,11 @@ export class Vault {
     return `${FORM}.${key.id}.${bytes.toString("base64url")}`;
   }
 
-  /** Whether it was encrypted by the key that the cluster has now. */
   isNewest(ciphertext: string): boolean {
     return ciphertext.split(".")[1] === this.keys[0]?.id;
   }
 
-  /** Undefined when it was encrypted by a key that this cluster has not, or for another name. */
+  /** Returns undefined if the secret was encrypted with an unknown key or under a different name. */
   decrypt(namespace: string, name: string, ciphertext: string): string | undefined {
     const [form, keyId, text = ""] = ciphertext.split(".");
     const key = this.keys.find((each) => each.id === keyId);

@@ -1,22 +1,21 @@
-// Owns: control groups (version 2 of Linux), one for each run of a command, where this process may make them. Nothing leaves one by
-// itself, and all of it ends in one step. Where there are none, process-tree.ts finds what it can.
-// - A real process tests once whether there are any. Later failures are silent: processes are then found by their environment.
+// Gives each command its own Linux cgroup (v2), where permitted, so that all of its processes can be killed in one step. Support is probed
+// once with a real process. Later failures are silent, and process-tree.ts then finds processes by their environment.
 
 import { spawnSync } from "node:child_process";
 import fs from "node:fs";
 import path from "node:path";
 import { processTable, textOf } from "./processes.ts";
 
-/** What a process writes into to enter a group. */
+/** A process joins a cgroup by writing to this file. */
 const PROCS = "cgroup.procs";
 const KILL = "cgroup.kill";
-/** The folders that this file makes, and what is in them. */
+/** Matches the cgroups that Pawl creates, and their descendants. */
 const OWN = /\/pawl-\d+-\d+(\/|$)/;
 const table = processTable("linux");
 const TRIED_MAX_MS = 2_000;
 
 export class Cgroups {
-  /** Of this process: its number and start time are in the name, so that it is no other's, sooner or later. */
+  /** Named after this process's PID and start time, so it stays unique even if the PID is reused. */
   private readonly folder: string;
   private made = 0;
 
@@ -24,7 +23,7 @@ export class Cgroups {
     this.folder = folder;
   }
 
-  /** Undefined where this process may make none. */
+  /** Returns undefined if this process can't create cgroups. */
   static tried(): Cgroups | undefined {
     const own = process.platform === "linux" ? ownGroup() : undefined;
     if (own === undefined) return undefined;
@@ -38,7 +37,6 @@ export class Cgroups {
     return works ? groups : undefined;
   }
 
-  /** A new group; undefined when the system refuses it. */
   make(): string | undefined {
     const group = path.join(this.folder, String(++this.made));
     try {
@@ -58,7 +56,7 @@ export function entryOf(group: string): string {
   return path.join(group, PROCS);
 }
 
-/** Kills what is in a group: "killed". "ended" when it was used and nothing is left, "unused" when nothing ever entered it. */
+/** Returns "killed" if the cgroup had processes, "ended" if they had all exited, or "unused" if none ever joined. */
 export function killCgroup(group: string): "killed" | "ended" | "unused" {
   try {
     if (!/^populated 0$/m.test(fs.readFileSync(path.join(group, "cgroup.events"), "utf8"))) {
@@ -67,30 +65,29 @@ export function killCgroup(group: string): "killed" | "ended" | "unused" {
     }
     return /^usage_usec 0$/m.test(fs.readFileSync(path.join(group, "cpu.stat"), "utf8")) ? "unused" : "ended";
   } catch {
-    // Somebody has removed it. What was in it before is not known.
+    // The cgroup was removed externally, so we can't tell what was in it.
     return "unused";
   }
 }
 
-/** What all that ever ran in a group took of the processors; undefined where that is not told. */
 export function cpuMsOf(group: string): number | undefined {
   const usec = /^usage_usec (\d+)$/m.exec(textOf(path.join(group, "cpu.stat")))?.[1];
   return usec === undefined ? undefined : Math.round(Number(usec) / 1_000);
 }
 
-/** With those that a command has made in it. What still holds a process stays. */
+/** Also removes nested cgroups that the command created. A cgroup that still has a process stays. */
 export function removeCgroup(group: string): void {
   if (!OWN.test(group)) return;
   try {
     for (const each of fs.readdirSync(group, { withFileTypes: true })) if (each.isDirectory()) removeCgroup(path.join(group, each.name));
     fs.rmdirSync(group);
   } catch {
-    // It is gone, or is removed by the next start.
+    // The cgroup is already gone, or will be removed at the next start.
     return;
   }
 }
 
-/** Those of nodes that have ended. */
+/** Removes the cgroups of nodes that have exited. */
 function removeEmpty(own: string): void {
   for (const name of fs.readdirSync(own)) {
     const [, pid, startedAt] = /^pawl-(\d+)-(\d+)$/.exec(name) ?? [];
@@ -98,7 +95,7 @@ function removeEmpty(own: string): void {
   }
 }
 
-/** The folder of the group that this process is in. */
+/** The directory of this process's cgroup. */
 function ownGroup(): string | undefined {
   try {
     const inside = /^0::(.*)$/m.exec(fs.readFileSync("/proc/self/cgroup", "utf8"))?.[1];
@@ -106,7 +103,7 @@ function ownGroup(): string | undefined {
       .readFileSync("/proc/self/mountinfo", "utf8")
       .split("\n")
       .map((line) => line.split(" "));
-    // number, parent, device, root, where, options, ids..., "-", type
+    // Fields: id, parent, device, root, mount point, options, optional fields..., "-", type
     const mount = mounts.find((fields) => fields[fields.indexOf("-") + 1] === "cgroup2");
     if (inside === undefined || mount === undefined) return undefined;
     const [, , , root = "/", where = ""] = mount;

@@ -1,5 +1,4 @@
-// Owns: the file by which a command tells how far it has got, and hears how far the attempt before it did. Where it lies is pipes.ts's,
-// what becomes of its text output/job-files.ts's.
+// The $PAWL_CHECKPOINT file, where a command saves its progress and finds the previous attempt's.
 
 import fs from "node:fs";
 import { limits } from "../../limits.ts";
@@ -16,7 +15,7 @@ export class CheckpointFile {
   private readonly system: System;
   private readonly account: Account | undefined;
   private timer: Timer | undefined;
-  /** How it looked when it was read last. */
+  /** The file's inode, mtime and size when it was last read. */
   private seen = "";
 
   constructor(name: string, context: Pick<RunContext, "save" | "output" | "checkpoint">, system: System, account: Account | undefined) {
@@ -27,7 +26,7 @@ export class CheckpointFile {
     this.account = account;
   }
 
-  /** Throws when it cannot be written. */
+  /** Throws if the file can't be written. */
   begin(): void {
     if (this.checkpoint !== undefined) {
       writeOwnFile(this.name, textOfCheckpoint(this.checkpoint), this.account);
@@ -36,7 +35,7 @@ export class CheckpointFile {
     this.watch();
   }
 
-  /** The command has ended; `hasFailed`: another one may go on from there. */
+  /** Removes the file. After a failure, first saves the last checkpoint for the next attempt. */
   end(hasFailed: boolean): void {
     this.timer?.cancel();
     if (hasFailed) this.take();

@@ -1,6 +1,6 @@
-// Owns: what the payload of a "shell" job must hold. Running it is the business of shell.ts.
-// (C1) Parameters reach a command as arguments, environment and input only, never by putting texts together: an argv runs without a shell.
-// (C2) What leaves here can be started: the system takes each argument and variable.
+// Parses and validates the payload of a "shell" job.
+// (C1) Parameters reach a command only as arguments, environment or stdin, never by concatenation. An argv runs without a shell.
+// (C2) Every argument and variable of a parsed command is one that the OS accepts.
 
 import os from "node:os";
 import { limits } from "../../limits.ts";
@@ -14,11 +14,10 @@ export type ShellCommand = {
   readonly argv: readonly string[];
   readonly env: Environment;
   readonly cwd: string;
-  /** What it reads from its standard input; nothing when undefined. */
   readonly stdin: string | undefined;
 };
 
-/** `home`: that of the user as whom it will run; that of this process when undefined. */
+/** `home` is the home directory of the user the command will run as. Defaults to this process's user. */
 export function parseCommand(payload: unknown, secretOf: SecretOf = uncheckedSecret, home?: string): ShellCommand {
   const { argv, command, env = {}, cwd = os.tmpdir(), stdin } = payloadFields(payload, "shell");
   if ((argv === undefined) === (command === undefined)) throw unprocessable("payload.argv", "set either argv or command");
@@ -31,7 +30,7 @@ export function parseCommand(payload: unknown, secretOf: SecretOf = uncheckedSec
   };
 }
 
-/** The command of one execution: an alert's with its news in the variables and the input that have places for them (C1). */
+/** Builds an execution's command. An alert's placeholders are filled only in `env` and `stdin` (C1). */
 export function commandOf(
   { payload, news, executionId, secretOf = missingSecret }: Pick<RunContext, "payload" | "news" | "executionId" | "secretOf">,
   home?: string,
@@ -44,7 +43,7 @@ export function commandOf(
   return parseCommand(filled, secretOf, home);
 }
 
-/** Of an alert's payload: an error that stood in a command would be run with it. */
+/** Rejects alert placeholders in fields where a job's error text could end up being executed. */
 export function refusePlaces(payload: unknown): void {
   const { command, argv, cwd } = payload as Readonly<Record<string, unknown>>;
   for (const [field, value] of Object.entries({ command, argv, cwd })) {
@@ -56,7 +55,7 @@ export function refusePlaces(payload: unknown): void {
   }
 }
 
-/** "~" is the home folder: the job's own, or that of the user of this process, as for a command of cron. */
+/** Expands "~" to the job's home directory, or else to that of this process's user, as under cron. */
 function folderOf(cwd: string, home: string | undefined): string {
   return /^~(?:\/|$)/.test(cwd) ? `${home ?? userOfProcess().homedir}${cwd.slice(1)}` : cwd;
 }
@@ -70,7 +69,6 @@ function parseArgv(value: unknown): string[] {
   return argv;
 }
 
-/** The variables that a payload declares. */
 export function parseEnvironment(value: unknown, secretOf: SecretOf): Record<string, string> {
   const entries = Object.entries(recordOf(value, "payload.env"));
   if (entries.length > limits.environmentMax) throw unprocessable("payload.env", `at most ${limits.environmentMax} are allowed`);
@@ -84,7 +82,7 @@ export function parseEnvironment(value: unknown, secretOf: SecretOf): Record<str
   );
 }
 
-/** A text that the system passes on to a program, behind `prefix` (C2). */
+/** Checks that the OS can pass `prefix` plus the value as one argument or environment variable (C2). */
 export function passedText(value: unknown, field: string, prefix = ""): string {
   const text = textOf(value, field);
   if (text.includes("\0")) throw unprocessable(field, "contains a NUL character");

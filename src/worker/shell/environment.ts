@@ -1,5 +1,5 @@
-// Owns: the environment of a command: what cron would give it, what its job declares, and who it is.
-// (V1) Of this process's own environment only PATH and TZ get into it; of a command of another user only TZ.
+// Builds a command's environment from cron's defaults, the job's variables and the PAWL_* variables.
+// (V1) Only PATH and TZ are inherited from this process, and only TZ if the command runs as another user.
 
 import fs from "node:fs";
 import os from "node:os";
@@ -14,7 +14,7 @@ export type Environment = Readonly<Record<string, string>>;
 const DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 const ZONES = "/usr/share/zoneinfo";
 
-/** As cron sets it, for the user of this process or another one, in the time zone of this process. */
+/** The environment that cron would set for `account` (default: this process's user), plus this process's time zone. */
 export function cronEnvironment(account?: { readonly name: string; readonly home: string }): Environment {
   const { username, homedir } = account === undefined ? userOfProcess() : { username: account.name, homedir: account.home };
   const zone = process.env["TZ"] ?? zoneOfSystem();
@@ -29,7 +29,6 @@ export function cronEnvironment(account?: { readonly name: string; readonly home
   };
 }
 
-/** Where the command may write what it gives back, and how far it has got; and where it finds the runs that it follows. */
 export type OwnFiles = Readonly<Partial<Record<"result" | "checkpoint" | "upstream", string | undefined>>>;
 
 export function environmentOf(base: Environment, declared: Environment, context: RunContext, files: OwnFiles = {}): Environment {
@@ -57,7 +56,7 @@ function newsVariables({ news, executionId }: RunContext): Environment {
   return { PAWL_TEXT: text, PAWL_DETAILS: details, PAWL_TITLE: title, PAWL_SEVERITY: severity, PAWL_EVENTS: events };
 }
 
-/** A container may run as a number that no user has. */
+/** A container may run under a uid that has no passwd entry. */
 export function userOfProcess(): Pick<os.UserInfo<string>, "username" | "homedir"> {
   try {
     return os.userInfo();
@@ -66,7 +65,7 @@ export function userOfProcess(): Pick<os.UserInfo<string>, "username" | "homedir
   }
 }
 
-/** Undefined where programs would not know its name, and find the zone as they do without. */
+/** Returns undefined if the zone has no zoneinfo file, so that programs use their default instead. */
 function zoneOfSystem(): string | undefined {
   const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
   return timeZone === "UTC" || fs.existsSync(`${ZONES}/${timeZone}`) ? timeZone : undefined;

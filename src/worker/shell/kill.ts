@@ -1,22 +1,20 @@
-// Owns: ending all that runs of commands have started: wherever it went, whoever its parents are.
-// (E1) A run has ended when its control group was used and is empty. Without one, when a look that missed nobody finds none of its
-//      processes.
-// - Only what belongs to the run is signalled, a moment after it was seen to.
-// - Looks are shared by all runs that end: there is a pause between two, ten times as long as the first took, but never long.
+// Kills every process that a run started, even if it was detached or reparented.
+// (E1) A run has ended when its cgroup was used and is empty or, without one, when a complete scan finds none of its processes.
+// - A process is signalled only right after a scan has shown that it belongs to the run.
+// - Runs share scans. Each scan is followed by a pause ten times its duration, up to a cap.
 
 import type { System, Timer } from "../../system.ts";
 import { limits } from "../../limits.ts";
 import { killCgroup } from "./cgroups.ts";
 import type { Families, Run } from "./process-tree.ts";
 
-/** A run, and the control group that it is in, if any. */
 export type Endable = Run & { readonly cgroup: string | undefined };
 
 type Waiting = { readonly untilMs: number; readonly resolve: (hasEnded: boolean) => void };
 
 const REST_TIMES = 10;
 const REST_MAX_MS = 50;
-/** After a kill the kernel takes this long, or longer on a busy machine. */
+/** How long the kernel takes to kill a process. A busy machine takes longer. */
 const LOOK_AGAIN_MS = 1;
 
 export class Endings {
@@ -31,7 +29,7 @@ export class Endings {
     this.system = system;
   }
 
-  /** Kills all that is left of a run. False when something of it does not end within limits.killGraceMs. */
+  /** Kills a run's remaining processes. Resolves to false if any outlive limits.killGraceMs. */
   end(run: Endable): Promise<boolean> {
     return new Promise((resolve) => {
       this.waiting.set(run, { untilMs: this.system.monotonicMs() + limits.killGraceMs, resolve });
@@ -39,7 +37,7 @@ export class Endings {
     });
   }
 
-  /** The same without giving way, for the end of this process and before its work begins. Returns those of which something still lives. */
+  /** A blocking version of `end`, for startup and exit. Returns the runs that still have live processes. */
   endAtOnce(runs: readonly Endable[]): readonly Endable[] {
     const untilMs = this.system.monotonicMs() + limits.killAtOnceMs;
     let left = runs;
@@ -73,14 +71,14 @@ export class Endings {
   }
 }
 
-/** Tells every process of a run to end: its first group as one, the others one by one. */
+/** Sends SIGTERM to the run's original process group, then to each of its processes outside that group. */
 export function terminate(run: Run, families: Families): void {
   families.look(new Set([run]));
   if (run.session !== undefined) signal(-run.session, "SIGTERM");
   for (const pid of families.of(run)) if (families.table.read(pid)?.group !== run.session) signal(pid, "SIGTERM");
 }
 
-/** Kills what is found of these runs. Returns those that have not surely ended (E1). */
+/** Kills the processes found for these runs. Returns the runs that may still be alive (E1). */
 function killed(runs: readonly Endable[], families: Families): readonly Endable[] {
   const states = new Map(runs.map((run) => [run, run.cgroup === undefined ? "unused" : killCgroup(run.cgroup)]));
   const sought = runs.filter((run) => states.get(run) !== "ended");
@@ -93,7 +91,7 @@ function killed(runs: readonly Endable[], families: Families): readonly Endable[
   });
 }
 
-/** Signals a process, or a group by its negative number. False when there is none, or none that this user may signal. */
+/** Signals a process, or a group if `pid` is negative. Returns false if it doesn't exist or permission is denied. */
 export function signal(pid: number, name: NodeJS.Signals): boolean {
   try {
     return process.kill(pid, name);

@@ -1,5 +1,5 @@
-// Owns: how a command's process comes about: a shell that waits until the command may begin, and as whom it runs.
-// - As another user the command enters its folder itself: what this process may enter, that one may not.
+// Builds the wrapper shell that waits for the go-ahead and then execs a command. For another user, the shell changes directory itself, so
+// that user's permissions apply.
 
 import fs from "node:fs";
 import type { SpawnOptions } from "node:child_process";
@@ -9,7 +9,7 @@ import type { ShellCommand } from "./command.ts";
 
 type Launcher = { readonly argv: readonly string[]; readonly options: Pick<SpawnOptions, "cwd" | "uid" | "gid"> };
 
-/** Enters its control group, waits for one line on descriptor 3, closes it and becomes the command: same process, same start time (S1). */
+/** Joins the cgroup, waits for a line on fd 3, closes it and execs the command, keeping the PID and start time (S1). */
 const LAUNCHER = '{ echo 0 >"$1"; } 2>/dev/null; shift; read -r PAWL_GO <&3 || exit 125; exec 3<&-; exec "$@"';
 const LAUNCHER_OF_OTHERS = 'read -r PAWL_GO <&3 || exit 125; exec 3<&-; cd -- "$1" || exit 126; shift; exec "$@"';
 const NO_CGROUP = "/dev/null";
@@ -21,10 +21,7 @@ export function launcherFor({ argv, cwd }: ShellCommand, cgroup: string | undefi
   return { argv: ["-c", LAUNCHER_OF_OTHERS, "sh", cwd, ...argv], options: { cwd: "/", uid: account.uid, gid: account.gid } };
 }
 
-/**
- * Puts a process of another user, who may not do it himself, into its control group. False where there is none that it can enter: what it
- * starts is then found by session, parents and environment.
- */
+/** Another user's process can't join its cgroup itself. If this fails, descendants are found by session, parent or environment. */
 export function enterCgroup(pid: number, cgroup: string | undefined, account: Account | undefined): boolean {
   if (account === undefined || cgroup === undefined) return false;
   try {

@@ -1,7 +1,7 @@
-// Owns: holding commands to the memory that their jobs may use, by looking again and again at what runs in their control groups. The
-// system's own limit would need a tree of groups in which no other process is, this one included.
-// (M1) Memory that several processes share counts once. To tell it takes long: it is asked for only where the plain sum is too much.
-// - One timer for all commands. A look takes a few milliseconds at most; where it did not reach all, the next one goes on from there.
+// Enforces commands' memory limits by polling their cgroups. The kernel's limit would need a cgroup tree with no other processes in it, not
+// even this one.
+// (M1) Shared memory counts once. Measuring that (PSS) is slow, so it is done only when the RSS total exceeds the limit.
+// - All commands share one timer. A poll stops after a few milliseconds, and the next resumes where it left off.
 
 import path from "node:path";
 import { limits } from "../../limits.ts";
@@ -12,12 +12,12 @@ import { textOf } from "./processes.ts";
 type Held = { readonly maxKib: number; highestKib: number; usedMore: boolean };
 
 const KIB_PER_MIB = 1_024;
-/** Between two looks there is so many times what the last one took. */
+/** The minimum pause between polls, as a multiple of the last poll's duration. */
 const REST_TIMES = 20;
 
 export class MemoryWatch {
   private readonly system: System;
-  /** By control group; the one that was looked at longest ago comes first. */
+  /** Keyed by cgroup, least recently polled first. */
   private readonly held = new Map<string, Held>();
   private timer: Timer | undefined;
 
@@ -25,18 +25,18 @@ export class MemoryWatch {
     this.system = system;
   }
 
-  /** From now on all that runs in a group is killed when it uses more. */
+  /** Starts watching a cgroup, and kills it if it exceeds `maxMib`. */
   hold(group: string, maxMib: number): void {
     this.held.set(group, { maxKib: maxMib * KIB_PER_MIB, highestKib: 0, usedMore: false });
     this.timer ??= this.system.after(limits.memoryLookMs, () => this.look());
   }
 
-  /** Whether it was killed for that. */
+  /** Whether the cgroup was killed for exceeding its limit. */
   usedMore(group: string): boolean {
     return this.held.get(group)?.usedMore === true;
   }
 
-  /** Returns the highest use that was seen; undefined when it was not held, or ended before the first look. */
+  /** Stops watching a cgroup and returns its peak usage in MiB, or undefined if it was never measured. */
   release(group: string): number | undefined {
     const { highestKib = 0 } = this.held.get(group) ?? {};
     this.held.delete(group);
@@ -62,14 +62,14 @@ export class MemoryWatch {
   }
 }
 
-/** Up to `maxKib` what is shared may count several times. */
+/** Results up to `maxKib` may count shared memory more than once. */
 function usedKib(group: string, maxKib: number): number {
   const pids = textOf(entryOf(group))
     .split("\n")
     .filter((pid) => pid !== "");
   const sum = (file: string, fields: RegExp): number => pids.reduce((kib, pid) => kib + kibOf(path.join("/proc", pid, file), fields), 0);
   const most = sum("status", /^Rss(?:Anon|Shmem):\s+(\d+) kB$/gm);
-  return most <= maxKib ? most : sum("smaps_rollup", /^Pss_(?:Anon|Shmem):\s+(\d+) kB$/gm); // (M1)
+  return most <= maxKib ? most : sum("smaps_rollup", /^Pss_(?:Anon|Shmem):\s+(\d+) kB$/gm); // PSS only if needed (M1)
 }
 
 function kibOf(file: string, fields: RegExp): number {

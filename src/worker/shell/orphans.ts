@@ -1,6 +1,6 @@
-// Owns: ending what an earlier process of this node left running, by what its journal says (H6h).
-// (L1) Only what is surely ours is killed. The session that a record names is, while its first process has the recorded start time or, that
-//      gone, a member carries the recorded ids in its environment. A number that was given to strangers meanwhile is left alone.
+// Kills the commands that this node's previous process left running, according to its journal (H6h).
+// (L1) A recorded session is killed only if its leader has the recorded start time or, if the leader is gone, a member has the recorded ids
+//      in its environment. A PID reused by an unrelated process is left alone.
 
 import path from "node:path";
 import type { System } from "../../system.ts";
@@ -11,10 +11,9 @@ import { Endings, type Endable } from "./kill.ts";
 import { Families } from "./process-tree.ts";
 import type { ProcessTable } from "./processes.ts";
 
-/** The runs that were killed, and those that could not be. */
 export type Leftovers = { readonly killed: readonly RunLogFields[]; readonly living: readonly RunLogFields[] };
 
-/** Kills what the journal names, and forgets what has ended. */
+/** Kills the journal's commands, and removes the records of those that have ended. */
 export function killLeftovers(journal: Journal, table: ProcessTable, system: System): Leftovers {
   const records = journal.records();
   if (records.length === 0) return { killed: [], living: [] };
@@ -30,7 +29,7 @@ export function killLeftovers(journal: Journal, table: ProcessTable, system: Sys
   const living = new Set(new Endings(families, system).endAtOnce(runs.map(({ run }) => run)));
   for (const { record } of runs.filter(({ run }) => !living.has(run))) {
     journal.remove(record.group);
-    // Its own, then the one that the ended process had for all.
+    // Removes both the command's cgroup and the old process's parent cgroup.
     if (record.cgroup !== undefined) removeCgroup(path.dirname(record.cgroup));
   }
   const idsOf = (isLiving: boolean): RunLogFields[] =>
@@ -38,7 +37,7 @@ export function killLeftovers(journal: Journal, table: ProcessTable, system: Sys
   return { killed: idsOf(false), living: idsOf(true) };
 }
 
-/** What is known of a recorded command now (L1). `members` are the processes of the session that has its number. */
+/** Checks a journal record against the live processes (L1). `members` are those now in the session with the recorded id. */
 function runOf(record: CommandRecord, members: readonly number[], table: ProcessTable): Endable {
   const { group, executionId, startedAt } = record;
   const tokens = members
@@ -49,6 +48,6 @@ function runOf(record: CommandRecord, members: readonly number[], table: Process
   const token = record.token === "" ? (tokens[0] ?? "") : record.token;
   const first = table.read(group);
   const isOurs = first === undefined ? tokens.includes(token) : first.startedAt === startedAt;
-  // Its control group is killed too, but may have been left: it says nothing here about the end.
+  // The cgroup is killed separately. Processes may have escaped it, so it can't prove that the run has ended.
   return { session: isOurs ? group : undefined, startedAt, executionId, token, cgroup: undefined };
 }

@@ -1,28 +1,26 @@
-// Owns: which processes belong to which run of a command. Ending them is the business of kill.ts.
-// (F1) A process is a run's when it is in the session that the run began, or its parent is the run's. When its parent ends, a process gets
-//      another: one of those that this node descends from, or the node itself. Of a child of these its environment tells whose it is.
-//      What has left session, parents and environment is known only by its control group (cgroups.ts).
-// (F2) What was a run's once stays its. What is nobody's is not looked at again for a second: within that no number is given out anew.
-// (F3) What ended while it was looked at may have left a child behind that is not on the list: then there is another pass, up to a bound,
-//      as strangers come and go all the time. What is about to become another program tells nobody whose it is: such a look is not sure.
+// Works out which processes belong to which run of a command.
+// (F1) A process belongs to a run if it is in the run's session or its parent belongs to the run. Orphans are reparented to this node or
+//      one of its ancestors, and identified by their environment. Only a cgroup can catch a process that escapes all three.
+// (F2) Once a process belongs to a run, it always does. Unrelated processes are skipped for a second, too short for PID reuse.
+// (F3) A process that exits mid-scan may leave an unlisted child, so the scan repeats, up to a limit since unrelated processes exit all the
+//      time. A process in the middle of exec can't be identified, which makes the scan incomplete.
 
 import type { System } from "../../system.ts";
 import type { Process, ProcessTable } from "./processes.ts";
 
-/** One run of a command, by what tells its processes from all others. */
 export type Run = {
-  /** Number of the session that it began, which is that of its first process; undefined when that may be somebody else's by now. */
+  /** The run's session id, which is its first process's PID. Undefined if that PID may have been reused. */
   readonly session: number | undefined;
-  /** Of its first process. */
+  /** The start time of the run's first process. */
   readonly startedAt: string;
   readonly executionId: string;
   readonly token: string;
 };
 
-/** What is nobody's, or another run's, is looked at again after so long, or later: it may take a tenth of the time. */
+/** The minimum interval between full rescans. It grows so that they take at most a tenth of the time. */
 const AGAIN_MS = 1_000;
 const AGAIN_TIMES = 10;
-/** What does not tell who it is for so long never will: it is hidden from this user, or has wiped its environment. */
+/** After this long, an unidentified process must be hidden from this user or have cleared its environment. */
 const SILENT_MS = 250;
 const PASSES_MAX = 4;
 
@@ -32,20 +30,20 @@ export class Families {
   private readonly sought: "here" | "everywhere";
   private readonly bySession = new Map<number, Run>();
   private readonly byIds = new Map<string, Run>();
-  /** By number, with the start time, as numbers are given out anew. */
+  /** Keyed by PID. The start time detects PID reuse. */
   private readonly members = new Map<number, { readonly run: Run; readonly startedAt: string }>();
   private readonly strangers = new Set<number>();
-  /** This process and those that it descends from: who takes over orphans is among them (F1). */
+  /** This process and its ancestors, one of which adopts orphans (F1). */
   private readonly forebears = new Set<number>();
   private readonly silentSinceMs = new Map<number, number>();
   private againAtMs = Number.NEGATIVE_INFINITY;
-  /** When the first process of the oldest run started: what is older is nobody's. */
+  /** The start time of the oldest run. Older processes can't belong to any run. */
   private oldestAt = 0;
-  /** Of this pass (F3). */
+  /** Whether the current pass saw a process exit, or failed to identify one (F3). */
   private hasOneEnded = false;
   private isOneUntold = false;
 
-  /** `sought` says where orphans may be: those of an earlier node may have gone to whom that descended from, hence to anybody. */
+  /** `sought` is where to look for orphans. An earlier node's orphans went to its ancestors, which could be any process. */
   constructor(table: ProcessTable, system: System, sought: "here" | "everywhere" = "here") {
     this.table = table;
     this.system = system;
@@ -62,12 +60,12 @@ export class Families {
     this.byIds.delete(idsText(run));
   }
 
-  /** The processes of a run that lived at the last look. */
+  /** The run's processes that were alive at the last scan. */
   of(run: Run): number[] {
     return [...this.members].filter(([, member]) => member.run === run).map(([pid]) => pid);
   }
 
-  /** Looks for the processes of these runs. False when it may have missed one (F3). */
+  /** Scans for the processes of these runs. Returns false if it may have missed one (F3). */
   look(runs: ReadonlySet<Run>): boolean {
     for (let passes = 1; ; passes++) {
       this.hasOneEnded = false;
@@ -98,11 +96,11 @@ export class Families {
     strangers.clear();
     forebears.clear();
     for (let pid = process.pid; pid > 0 && !forebears.has(pid); pid = this.table.read(pid)?.parent ?? 0) forebears.add(pid);
-    // Whoever began this node is nobody's to end, even if that was one of its commands.
+    // Never kill this node's ancestors, even if one of its own commands started it.
     for (const pid of forebears) strangers.add(pid);
   }
 
-  /** Finds out whose a process is. Returns that while it lives. */
+  /** Classifies a process, and returns its run if the process is still alive. */
   private judge(pid: number): Run | undefined {
     const seen = this.table.read(pid);
     const known = this.members.get(pid);
@@ -119,20 +117,20 @@ export class Families {
     return undefined;
   }
 
-  /** (F1) */
+  /** Finds a process's run by session, then parent, then environment (F1). "untold" means it can't be determined yet. */
   private ownerOf(pid: number, seen: Process): Run | undefined | "untold" {
     if (Number(seen.startedAt) < this.oldestAt) return undefined;
     const kin = this.sessionOf(pid, seen) ?? this.runOfParent(seen.parent);
     if (kin !== undefined) return kin;
     if (this.sought === "here" && !this.forebears.has(seen.parent)) {
-      // A parent that is nobody's says so; one that ended a moment ago leaves its child to another, which tells more.
+      // The child of an unrelated process is unrelated. If the parent just exited, wait until the child is reparented.
       return seen.parent === 0 || this.strangers.has(seen.parent) ? undefined : "untold";
     }
     const ids = seen.hasEnded ? "untold" : this.table.idsOf(pid);
     return typeof ids === "object" ? this.byIds.get(idsText(ids)) : ids;
   }
 
-  /** A first process with another start time has begun a session of its own, under a number that was free again. */
+  /** A session leader with a different start time is an unrelated process that reused the PID. */
   private sessionOf(pid: number, { session, startedAt }: Process): Run | undefined {
     const run = this.bySession.get(session);
     if (run === undefined || pid !== session || startedAt === run.startedAt) return run;

@@ -1,6 +1,4 @@
-// Owns: reading the table of the machine's processes, as far as it tells what a command has started. Which command that was is said by
-// process-tree.ts.
-// - Where there is /proc, a process also tells its environment, so that one that left session and parents is still known.
+// Reads the OS process table. With /proc it also reads environments, which identify processes that left their session and parent.
 
 import fs from "node:fs";
 import { spawnSync } from "node:child_process";
@@ -8,27 +6,25 @@ import { spawnSync } from "node:child_process";
 export type Process = {
   readonly parent: number;
   readonly group: number;
-  /** Number of its session; where that is not told, of its process group. */
+  /** The session id, or the process group id if that isn't available. */
   readonly session: number;
-  /** As the system tells it: ticks after boot on Linux. With the number it names one process of this boot. */
+  /** In the OS's format (ticks since boot on Linux). Together with the PID, it is unique within a boot. */
   readonly startedAt: string;
-  /** It runs no more, whether or not its parent has taken note. */
+  /** The process has exited, whether or not it has been reaped. */
   readonly hasEnded: boolean;
 };
 
-/** What Pawl puts into the environment of a command, and what its children inherit. */
+/** The ids that Pawl puts in a command's environment, which its children inherit. */
 export type RunIds = { readonly executionId: string; readonly token: string };
 
 export interface ProcessTable {
-  /** False where ids are never told, and a look takes long. */
+  /** False if `idsOf` is unsupported and scans are slow. */
   readonly tellsIds: boolean;
-  /** The numbers of all processes, as they are now. */
   list(): readonly number[];
-  /** Start time of a process, without a look at the others; "" when there is none. */
+  /** Returns a process's start time without a full scan, or "" if it doesn't exist. */
   startOf(pid: number): string;
-  /** Undefined when there is no such process any more. */
   read(pid: number): Process | undefined;
-  /** "untold" while the process is about to become another program: what it carries is told a moment later. */
+  /** Returns "untold" if the process is in the middle of exec, when its environment is briefly unreadable. */
   idsOf(pid: number): RunIds | undefined | "untold";
 }
 
@@ -36,7 +32,7 @@ export function processTable(platform: NodeJS.Platform = process.platform): Proc
   return platform === "linux" ? procTable : new PsTable();
 }
 
-/** Fields of /proc/<pid>/stat behind the name, which is in parentheses and may hold anything. */
+/** Field indexes in /proc/<pid>/stat, counted after the name, which is in parentheses and may contain anything. */
 const field = { state: 0, parent: 1, group: 2, session: 3, flags: 6, threads: 17, startedAt: 19 } as const;
 const OF_THE_KERNEL = 0x20_0000;
 const EXECUTION = "\0PAWL_EXECUTION_ID=";
@@ -58,14 +54,14 @@ const procTable: ProcessTable = {
         group: Number(fields[field.group]),
         session: Number(fields[field.session]),
         startedAt: fields[field.startedAt] ?? "",
-        // A first thread that has ended looks like a dead process while others still run.
+        // A process whose main thread has exited looks like a zombie, even though other threads still run.
         hasEnded: /[ZX]/.test(fields[field.state] ?? "") && Number(fields[field.threads]) <= 1,
       }
     );
   },
   idsOf(pid) {
     const environ = (): string => textOf(`/proc/${pid}/environ`);
-    // Between two programs a process has neither environment nor arguments.
+    // During exec, a process has neither an environment nor arguments.
     const text = environ() || (textOf(`/proc/${pid}/cmdline`) && `\0${environ()}`);
     if (text === "") return Number(statOf(pid)?.[field.flags]) & OF_THE_KERNEL ? undefined : "untold";
     const executionId = valueIn(`\0${text}`, EXECUTION);
@@ -83,10 +79,10 @@ function valueIn(environ: string, name: string): string | undefined {
   return at < 0 ? undefined : environ.slice(at + name.length).split("\0", 1)[0];
 }
 
-/** Most files of /proc fit into it; Node's own way to read them takes 64 KiB anew for each. */
+/** A reused buffer that fits most /proc files. readFileSync would allocate 64 KiB for each. */
 const room = Buffer.allocUnsafe(4096);
 
-/** The text of a file, "" when it cannot be read: processes end while they are looked at. */
+/** Returns "" if the file can't be read, since a process can exit at any moment. */
 export function textOf(file: string): string {
   let fd: number | undefined;
   try {
@@ -104,7 +100,7 @@ export function textOf(file: string): string {
   }
 }
 
-/** Without /proc: what `ps` tells. */
+/** Falls back to `ps` on systems without /proc. */
 class PsTable implements ProcessTable {
   readonly tellsIds = false;
   private rows = new Map<number, Process>();

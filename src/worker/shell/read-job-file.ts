@@ -1,6 +1,5 @@
-// Owns: reading what a command wrote into a file whose name it was given.
-// - It is read only as a plain file: a link or a pipe that a command put there instead is nothing. Of a command of another user it must
-//   be that user's own: this process may read more than he may.
+// Safely reads and writes the files shared with a command. Links and pipes are rejected. If the command runs as another user, that user
+// must own the file, because this process can read more than they can.
 
 import fs from "node:fs";
 import { limits } from "../../limits.ts";
@@ -8,7 +7,7 @@ import type { WrittenText } from "../output/job-files.ts";
 
 const { O_RDONLY, O_NOFOLLOW, O_NONBLOCK } = fs.constants;
 
-/** Its text, or what is wrong with it. Throws what the system says, as when it is not there. */
+/** Returns the file's text or why it was rejected. Throws system errors such as ENOENT. */
 export function readOwnFile(file: string, owner: number | undefined): WrittenText {
   const fd = fs.openSync(file, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
   try {
@@ -24,7 +23,7 @@ export function readOwnFile(file: string, owner: number | undefined): WrittenTex
 
 /** Creates a file that only the command's user can read. */
 export function writeOwnFile(name: string, text: string, owner: { readonly uid: number; readonly gid: number } | undefined): void {
-  // Another command may have put a link under this name, to a file that only this process can write.
+  // Another command may have planted a link here that points to a file only this process can write.
   fs.rmSync(name, { force: true });
   const fd = fs.openSync(name, "wx", 0o600);
   try {

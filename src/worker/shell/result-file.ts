@@ -1,4 +1,4 @@
-// Owns: the file into which a command writes what it gives back. Where it lies is pipes.ts's business, how it is read read-job-file.ts's.
+// Collects the result that a command wrote to $PAWL_RESULT.
 
 import fs from "node:fs";
 import { messageOf } from "../../base/errors.ts";
@@ -7,7 +7,7 @@ import { resultOmitted } from "../output/result.ts";
 import { resultIn } from "../output/job-files.ts";
 import { readOwnFile } from "./read-job-file.ts";
 
-/** The outcome with what the file says; the file is gone then. */
+/** Adds the file's contents to a successful outcome, and deletes the file. */
 export function takeResult(file: string, outcome: RunOutcome, context: RunContext, owner?: number): RunOutcome {
   try {
     return outcome.ok ? resultIn(readOwnFile(file, owner), context) : outcome;

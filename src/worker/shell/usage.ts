@@ -1,4 +1,4 @@
-// Owns: what attempts of commands or containers took of this node, for whoever asks for them soon: the newest limits.usagesKept.
+// Keeps the resource usage of this node's most recent command and container attempts, up to limits.usagesKept.
 
 import type { Usage } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";

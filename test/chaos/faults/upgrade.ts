@@ -1,5 +1,5 @@
-// Owns: nodes that are killed and come back with another build (`--from DIR`, a folder in which an older Pawl was built): one after the
-// other, and the second one goes back for a while, as somebody does who saw something odd.
+// A rolling upgrade from an older build (`--from DIR`). Nodes are killed and restarted one by one, and the second is rolled back for a
+// while, as a cautious operator might do.
 
 import { root } from "../../support/processes.ts";
 import type { ChaosNode } from "../node.ts";
@@ -27,5 +27,5 @@ async function next({ nodes, options }: Stage): Promise<Stroke> {
 
 export const upgrades: readonly Fault[] = [{ name: "upgrade", needs: "older", holdMs: DOWN_MS, strike: next }];
 
-/** Until all run this build. */
+/** The number of restarts until every node runs this build, including the rollback. */
 export const upgradeSteps = (nodes: number): number => nodes + 2;

@@ -1,4 +1,4 @@
-// Schedules of EventBridge and Quartz, whose work can't be imported: each is named with the command that keeps its times.
+// EventBridge and Quartz jobs can't be imported, so the import suggests a command with the same schedule for each.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// A crontab as a machine has it after some years: each line is a job that does what cron did, or is named with its reason.
+// Importing realistic crontabs: each line becomes a job that does what cron did, or is rejected with a reason.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -148,7 +148,7 @@ test("a line knows the id that the last release gave it", () => {
     const { jobs, formerIdsAt } = readCrontab(line, { ...options, ...more });
     return [jobs.at(-1)?.job.job_id, ...(formerIdsAt?.(line.split("\n").length) ?? [])];
   };
-  // As the commit of state version 2 named them.
+  // The former ids are the ones that the state version 2 build generated.
   assert.deepEqual(idsOf("0 3 * * * $HOME/bin/backup.sh >> log 2>&1").slice(0, 2), ["backup-141a38", "log-141a38"]);
   assert.deepEqual(idsOf("0 3 * * * $HOME/bin/backup.sh >> $HOME/backup.log 2>&1").slice(0, 2), ["backup-441713", "2-441713"]);
   assert.ok(idsOf("5 4 * * * gup /opt/gup/update", { userColumn: true }).includes("gup-bfeab3"));

@@ -1,4 +1,4 @@
-// A Dkron job keeps its work, its times and its nodes. What would differ is refused or noted.
+// An imported Dkron job keeps its command, schedule and placement. Any difference is rejected or noted.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// Pawl's jobs in YAML, and formats that are refused by name.
+// Importing Pawl jobs from YAML, and recognizing unsupported formats.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// What people bring, from the file to the cluster and back: the same jobs whatever the file looks like, and no second time.
+// Import and export round trips: every file format yields the same jobs, and a second import creates no duplicates.
 
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
@@ -14,7 +14,7 @@ import { folder, ranWith, type Ran } from "../helpers.ts";
 type Cluster = {
   readonly backend: FakeBackend;
   readonly run: (argv: readonly string[], input?: string) => Promise<Ran>;
-  /** Writes it to a file, and imports that. */
+  /** Writes the content to a file and imports it. */
   readonly bring: (content: string | Uint8Array, ...flags: readonly string[]) => Promise<Ran>;
 };
 

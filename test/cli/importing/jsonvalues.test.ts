@@ -1,4 +1,4 @@
-// JSON as people lay it out becomes one job on each line, in whatever pieces it comes; what does not end is named with its line.
+// JSON in any layout or chunking is split into one job per line. An unterminated value is reported with its line number.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

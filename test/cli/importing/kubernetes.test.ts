@@ -1,4 +1,4 @@
-// A Kubernetes CronJob becomes a container job. What would differ is refused or noted.
+// A Kubernetes CronJob becomes a container job. Any difference in behavior is rejected or noted.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// `pawl job import` of what a machine has: where the jobs run, what a second import finds, and what the dry run shows.
+// `pawl job import` of a machine's own files: placement, repeated imports and dry runs.
 
 import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";

@@ -21,7 +21,7 @@ test("Kubernetes, Dkron and ofelia", () => {
   }
 });
 
-/** Runs `pawl job add` with the flags of a message, and returns the schedule that it sends. */
+/** Runs `pawl job add` with the flags that an error message suggested, and returns the schedule that it sends. */
 async function scheduleSent(flags: string, { env, asked }: FakeServer): Promise<unknown> {
   const words = [...flags.matchAll(/'([^']*)'|"([^"]*)"|\S+/g)].map(([word, single, double]) => single ?? double ?? word);
   const { code, stderr } = await ranWith(["job", "add", "--json", ...words, "--", "date"], { env });
@@ -42,7 +42,7 @@ test("the command that an import suggests for Quartz and EventBridge", async (t)
   }
 });
 
-/** What a user ends up with who types the expression, and follows the advice if it is refused. */
+/** The times a user gets by typing this expression and, if it is rejected, following the error's advice. */
 function timesIfTyped(cron: string, after: string): string | undefined {
   try {
     return nextTen({ cron }, after);

@@ -1,4 +1,4 @@
-// An imported line runs at the times that its own tool gave (recorded/), or is refused with its reason.
+// An imported line runs at the times recorded from its original tool (see recorded/), or is rejected with a reason.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

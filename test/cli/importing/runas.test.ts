@@ -1,4 +1,4 @@
-// --run-as: a wrapped command does what the crontab's line did, behind a sudo that drops what the real one drops.
+// With --run-as, a wrapped command behaves like the crontab line. A fake sudo strips the environment as the real one does.
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";

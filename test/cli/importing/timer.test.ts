@@ -1,4 +1,4 @@
-// A systemd timer with its service: the job runs what systemd ran, and every setting that is left behind is named.
+// Importing a systemd timer and its service: the job runs what systemd ran, and every dropped setting is reported.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -21,7 +21,7 @@ async function read(text: string, file = "-", place?: ImportPlace): Promise<Brou
   return readTimers(await unitsOf(text, file, async (path) => readFileSync(path, "utf8")), { ...options, place });
 }
 
-/** As `systemctl cat` prints them. */
+/** Imports a timer and a service in `systemctl cat` format. */
 function pair(timer: string, service = ONESHOT, place?: ImportPlace): Promise<Brought> {
   return read(`# /etc/systemd/system/a.timer\n[Timer]\n${timer}\n\n# /etc/systemd/system/a.service\n${service}\n`, "-", place);
 }

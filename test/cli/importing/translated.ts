@@ -14,7 +14,7 @@ export function read(content: unknown, serverZone?: string, name = "/srv/My Shop
   return readDocuments(text, name, { serverZone, prefix: "", nowMs: NOW_MS });
 }
 
-/** The one job of a file, with the file's notes. */
+/** Asserts that the file yields exactly one job, and returns it with the notes. */
 export function onlyJob(content: unknown, serverZone?: string): { job: Record<string, unknown>; notes: string } {
   const { jobs, refused, notes } = read(content, serverZone);
   assert.deepEqual([jobs.length, refused], [1, []]);
@@ -42,7 +42,7 @@ export function recorded(name: string): string[][] {
   return rows.map((row) => row.split("\t"));
 }
 
-/** As the tables write them. */
+/** Returns the next ten due times, formatted as in the recorded tables. */
 export function nextTen(schedule: unknown, after: string): string {
   const compiled = compileSchedule(scheduleSpecOf(schedule as Schedule));
   const times: string[] = [];

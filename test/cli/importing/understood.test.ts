@@ -1,4 +1,4 @@
-// Files and settings are taken as their author meant them, or refused with a reason that helps.
+// Files and settings are read as their author intended, or rejected with a helpful reason.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-// A YAML value is taken as its author meant it, or refused with its line. Both readers agree.
+// A YAML value is read as its author intended, or rejected with its line number. The fast and full readers agree.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

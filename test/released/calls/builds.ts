@@ -1,5 +1,5 @@
-// Owns: the two builds that a script of calls is played on: a released commit, with a process for each command, and today's code, whose
-// commands run in this process, which is a hundred times quicker.
+// The builds that recorded calls run against. A released commit uses one process per command. The current code runs commands in-process,
+// which is a hundred times faster.
 
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";

@@ -1,4 +1,4 @@
-// Owns: every command of the command line as a script calls it: its arguments, what it prints as JSON, and its exit code.
+// Calls every CLI command as a script would, and records its JSON output and exit code.
 
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -6,13 +6,13 @@ import { replaced } from "../kept.ts";
 import type { World } from "./world.ts";
 
 type Row = {
-  /** Arguments behind `pawl`, with placeholders as World.filled() knows them. */
+  /** The arguments after `pawl`. See `World.filled()` for placeholders. */
   readonly argv: readonly string[];
   readonly input?: string;
   readonly after?: readonly string[];
   /** A field of the output that differs from run to run. */
   readonly varying?: string;
-  /** Instead of PAWL_SERVER and PAWL_TOKEN. */
+  /** Environment variables to use instead of PAWL_SERVER and PAWL_TOKEN. */
   readonly env?: Readonly<Record<string, string>>;
 };
 
@@ -103,7 +103,7 @@ const others: readonly Row[] = [
   { argv: words(`start ${config} --check`) },
 ];
 
-/** It measures for seconds: other calls go on meanwhile. */
+/** The benchmark takes seconds, so it runs in parallel with other calls. */
 export async function callBench(world: World): Promise<void> {
   await callRows(world, [{ argv: words("bench --rate 5 --duration 1s --schedules 2 --payload 10 --clients 2") }]);
 }
@@ -132,7 +132,7 @@ async function callRows(world: World, rows: readonly Row[]): Promise<void> {
   }
 }
 
-/** What is not JSON is for people. */
+/** Returns "" for output that isn't JSON, because human-readable text may change. */
 function jsonIn(text: string): unknown {
   try {
     return JSON.parse(text);

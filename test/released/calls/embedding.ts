@@ -1,5 +1,4 @@
-// A program as it is written against the first release, with a node inside: every option, a handler and a plugin. As program.ts, it is
-// never changed.
+// A program written for the first release that embeds a node, with every option, a handler and a plugin. Never change its code.
 
 import type { Client, ClientOptions, EmbeddedNode, EmbedOptions, ErrorCode, Handler, HandlerContext, Outcome, Plugin } from "pawl";
 
@@ -37,7 +36,7 @@ export async function runEmbedding(of: Package, dataDir: string, keep: (call: st
     });
     for await (const { type } of client.events({ after: "1.0" })) if (type === "execution.completed") break;
     const { status, retries, execution_id: id } = await client.jobs.get("greeting");
-    // Later releases add the stack of what was thrown, which has this machine's paths.
+    // Strip the stack trace that later releases add, because it contains local paths.
     const output = await client.executions.logs(id ?? "");
     const logs = output.map((each) => ({ ...each, text: each.text.replace(/^.*Error: not yet\n[^]*/m, "") }));
     keep("createNode: a handler", { handled, status, retries, logs: logs.filter(({ text }) => text !== "") });

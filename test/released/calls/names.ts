@@ -1,5 +1,4 @@
-// Owns: what programs name without calling it: exports of the package, functions of its client, commands with their flags, routes with
-// their parameters and fields as the API describes itself, metrics.
+// Records the public names: package exports, client functions, commands and flags, OpenAPI routes and their fields, and metrics.
 
 import type { World } from "./world.ts";
 
@@ -9,7 +8,7 @@ function fieldsOf(value: unknown): Fields {
   return typeof value === "object" && value !== null ? (value as Fields) : {};
 }
 
-/** "function", or the same of what is in an object. */
+/** Replaces each value with its `typeof`, recursing into objects. */
 function shapeOf(value: unknown): unknown {
   if (typeof value !== "object" || value === null) return typeof value;
   return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, shapeOf(each)]));
@@ -21,7 +20,7 @@ async function helpOf(world: World, path: readonly string[]): Promise<string> {
   return stdout;
 }
 
-/** Flags of a help text, each with what follows it: "<" is needed, "[" may be left out. */
+/** Maps each flag in a help text to "<" if its value is required, "[" if it is optional, or "" if it takes none. */
 function flagsIn(help: string): Fields {
   const flags = [...help.matchAll(/^ {2}(?:-\w, )?(--[a-z-]+)(?: ([<[]))?/gm)];
   return Object.fromEntries(flags.map(([, name, value = ""]) => [name, value]));
@@ -35,7 +34,7 @@ async function keepCommands(world: World, path: readonly string[] = []): Promise
   for (const name of inner) if (name !== "help") await keepCommands(world, [...path, name]);
 }
 
-/** What a generated client goes by. Schemas may be named elsewhere in the document. */
+/** Extracts the parts of each route that a generated client depends on, resolving `$ref`s. */
 function routesIn(document: Fields): Fields {
   const resolved = (schema: unknown): Fields => {
     const { $ref: ref } = fieldsOf(schema);

@@ -1,7 +1,7 @@
-// Owns: answers without what differs from run to run: ids, tokens, places in the log, instants of the run, addresses, and texts for people.
+// Normalizes responses by masking what varies between runs: ids, tokens, log positions, times, addresses and human-readable text.
 
 // oxfmt-ignore
-/** Fields that differ, whatever they hold. */
+/** Fields that are always masked. */
 const varying = new Set([
   "cluster_id", "term", "commit_index", "applied_index", "match_index", "lag", "clock_skew_ms", "fencing_token", "lateness_ms", "session",
   "cursor", "bytes", "index", "tokens_above", "prefix", "last_index", "checkpoint_index", "per_second", "p50_ms", "p95_ms", "p99_ms",
@@ -12,7 +12,7 @@ const EXECUTION_ID = /^[a-z0-9]{8}-[a-z0-9]{1,3}$/;
 const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
 export type Run = {
-  /** What stands for a text of this run: [the text, its name]. */
+  /** Strings specific to this run, as [text, placeholder] pairs. */
   readonly names: readonly (readonly [string, string])[];
   readonly fromMs: number;
   readonly toMs: number;
@@ -22,7 +22,7 @@ export function normal(value: unknown, run: Run): unknown {
   if (typeof value === "string") return textOf(value, run);
   if (Array.isArray(value)) return value.map((each) => normal(each, run));
   if (typeof value !== "object" || value === null) return value;
-  // A refusal is its code; how it says that to people becomes better.
+  // Errors are compared by code, so that their wording can improve.
   const isRefusal = "code" in value;
   const fields = Object.entries(value).filter(([name]) => !isRefusal || !["message", "detail", "title", "errors"].includes(name));
   return Object.fromEntries(fields.map(([name, each]) => [name, fieldOf(name, each, run)]));

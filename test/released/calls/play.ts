@@ -1,4 +1,4 @@
-// Owns: the whole script of calls, played on one build of Pawl in a folder of its own.
+// Runs all compatibility calls against one build of Pawl, in its own folder.
 
 import { join } from "node:path";
 import { TOKEN } from "../../support/processes.ts";
@@ -10,7 +10,7 @@ import { callRoutes } from "./routes.ts";
 import { callSettings } from "./settings.ts";
 import { World, type Build } from "./world.ts";
 
-/** Answers by call, without what differs from run to run. */
+/** Returns the normalized response to each call. */
 export async function play(build: Build, folder: string): Promise<Readonly<Record<string, unknown>>> {
   const world = await World.open(build, folder);
   try {

@@ -1,5 +1,5 @@
-// A program as it is written against the first release: every function of its client, with every option and type that there is. It is
-// compiled with the types of today and played on a node of today; whatever it needs stays, so nothing in it is ever changed.
+// A program written for the first release that uses every client function, option and type. It must still compile with the current types
+// and run against a current node, so never change its code.
 
 import type {
   CancelledExecution,
@@ -53,7 +53,7 @@ export type Package = typeof import("pawl/client");
 export type Place = {
   readonly server: string;
   readonly token: string;
-  /** Id of an event before those of this program. */
+  /** The id of an event from before this program started. */
   readonly event: string;
   ended(jobId: string): Promise<void>;
 };
@@ -168,7 +168,7 @@ async function callCluster({ cluster, nodes, schedules, request }: Client, keep:
   keep("client.request", await request(call));
 }
 
-/** What a program decides by, of a call that fails. */
+/** Returns the error fields that a program would branch on when the call fails. */
 async function refusal(call: Promise<unknown>): Promise<object> {
   const error = await call.then(
     () => undefined,
@@ -195,7 +195,7 @@ async function* paused(): AsyncGenerator<Uint8Array> {
   yield Buffer.from('{"status":"paused","job_id":"x"}');
 }
 
-/** A program that brings its own way to the server: what it is handed, and what it may say. */
+/** Uses a custom transport, to record the requests it receives and how its responses and errors are handled. */
 async function callByItself({ createClient, TransportError: Failure }: Package, keep: Keep): Promise<void> {
   const sent: TransportRequest[] = [];
   const transport: Transport = {

@@ -1,16 +1,16 @@
-// Owns: every route of the HTTP API as a program calls it: what is sent, in an order in which each has something to answer.
+// Calls every route of the HTTP API, ordered so that each call has data to return.
 
 import type { Request } from "../dated.ts";
 import type { World } from "./world.ts";
 
 type Row = {
-  /** "POST /api/v1/jobs", with placeholders as World.filled() knows them. */
+  /** For example "POST /api/v1/jobs". See `World.filled()` for placeholders. */
   readonly call: string;
-  /** What is special about it, where a route is called more than once. */
+  /** A label that distinguishes repeated calls to the same route. */
   readonly as?: string;
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>> | undefined;
-  /** Jobs whose newest execution must have ended before. */
+  /** Wait for the latest run of these jobs to end first. */
   readonly after?: readonly string[];
 };
 
@@ -159,7 +159,7 @@ const others: readonly Row[] = [
   { call: "DELETE /api/v1/nodes" },
 ];
 
-/** Headers of answers by which programs go on; whether the others are there says enough. */
+/** Response headers whose values programs rely on. For those in `present`, only their presence is recorded. */
 const telling = ["content-type", "link", "allow"];
 const present = ["pawl-applied-index", "pawl-staleness-ms", "retry-after", "www-authenticate"];
 
@@ -176,14 +176,14 @@ export async function callRoutes(world: World): Promise<void> {
   await callEvents(world);
 }
 
-/** Bytes are not compared, and the order of jobs says nothing. */
+/** Ignores the contents of a backup and the order of the job list. */
 function bodyOf(call: string, body: unknown): unknown {
   if (call.endsWith("/backup")) return typeof body;
   if (call !== `GET ${jobs}`) return body;
   return (body as readonly { job_id: string }[]).toSorted((a, b) => (a.job_id < b.job_id ? -1 : 1));
 }
 
-/** A stream goes on after an event that was seen; of the next one the names of its lines are kept. */
+/** Resumes the event stream from a known id, and records the SSE field names of the next event. */
 async function callEvents(world: World): Promise<void> {
   const headers = { "last-event-id": await world.newestEvent() };
   const response = await world.node.send({ method: "GET", path: "/api/v1/events", headers });

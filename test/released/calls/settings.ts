@@ -1,11 +1,10 @@
-// Owns: the settings of a node as people write them: each in the file, as a flag and as a variable. That a wrong value is refused shows
-// that the name is read.
+// Passes each node setting in a file, as a flag and as an environment variable. Rejecting a bad value proves that the name is read.
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { World } from "./world.ts";
 
-/** [table and key, its value in the file, the same as text, a text that is refused] */
+/** [setting, TOML value, value as a flag or variable, invalid value] */
 const settings = [
   ["node.id", '"node-a"', "node-a", "a b"],
   ["node.data_dir", '"data"', "data", " "],

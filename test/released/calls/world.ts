@@ -1,5 +1,4 @@
-// Owns: what a script of calls plays on: a running node of some build, the package and the command line of that build, and the answers so
-// far, without what differs from run to run.
+// The environment for compatibility calls: a running node, the package and CLI of the same build, and the normalized responses so far.
 
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
@@ -8,14 +7,14 @@ import { TOKEN, until } from "../../support/processes.ts";
 import { DatedNode } from "../dated.ts";
 import { normal } from "./normal.ts";
 
-/** A Saturday. All that is called is called within the next half hour of the node's clock. */
+/** A Saturday. By the node's clock, all calls happen within half an hour of this time. */
 export const calledAtMs = Date.parse("2026-11-21T09:30:00Z");
 const SPAN_MS = 30 * 60_000;
 const ENDED_MAX_MS = 30_000;
 
 export type Said = { readonly code: number | null; readonly stdout: string; readonly stderr: string };
 export type RunOptions = { readonly env?: Readonly<Record<string, string>>; readonly input?: string };
-/** One build of Pawl, as programs and people meet it. */
+/** The public interfaces of one build of Pawl. */
 export type Build = {
   readonly folder: string;
   readonly pawl: typeof import("pawl");
@@ -50,7 +49,7 @@ export class World {
     await this.node.end("SIGKILL");
   }
 
-  /** For the command line. */
+  /** Environment variables that point the CLI at the node. */
   get env(): Readonly<Record<string, string>> {
     return { PAWL_SERVER: this.node.api, PAWL_TOKEN: TOKEN };
   }
@@ -67,7 +66,7 @@ export class World {
     this.answers[call] = normal(answer, { names, fromMs: calledAtMs, toMs: calledAtMs + SPAN_MS });
   }
 
-  /** Its id: whoever resumes after it sees what comes from now on. */
+  /** Returns an event id from which a stream can resume to see only future events. */
   async newestEvent(): Promise<string> {
     const { body } = await this.node.ask({ method: "GET", path: "/api/v1/cluster" });
     return `${(body as { commit_index: number }).commit_index}.0`;
@@ -80,7 +79,7 @@ export class World {
     });
   }
 
-  /** "{api}", "{peer}", "{folder}", "{target}" and "{execution:JOB}", the newest one of a job, in a text. */
+  /** Expands "{api}", "{folder}", "{target}" and "{execution:JOB}" (the job's latest execution id). */
   async filled(text: string): Promise<string> {
     const [, jobId] = /\{execution:([^}]+)\}/.exec(text) ?? [];
     const plain = text.replaceAll("{api}", this.node.api).replaceAll("{folder}", this.folder).replaceAll("{target}", this.target.url());

@@ -1,4 +1,4 @@
-// Plays the script of commands on one build, and keeps what a script can rely on: the exit code, the JSON, and the error's code.
+// Runs the command script against one build, and records what scripts rely on: the exit code, the JSON output and the error code.
 
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -55,7 +55,7 @@ function answerOf({ compare }: Call, { code, stdout, stderr }: Said): unknown {
   return { code, stdout: stable(jsonIn(stdout)), stderr: stable(jsonIn(stderr.trim().split("\n").at(-1) ?? "")) };
 }
 
-/** The notes that `pawl dev` and `pawl start` leave. Only the first note of each home leads to the node. */
+/** Writes the discovery files of `pawl dev` and `pawl start`. In each home folder, only the first one points at the real node. */
 function writeHomes({ folder, node, target }: World): void {
   const own = { pid: process.pid, servers: [node.api], tokenFile: join(folder, "admin.token") };
   const other = { ...own, servers: [new URL(target.url()).origin], id: "other", members: [] };

@@ -1,6 +1,6 @@
-// Records what the commands of a release do, in its folder's commands.json.
-//   node test/released/commands/record.ts NUMBER CHECKOUT
-// NUMBER is a row of versions.ts, and CHECKOUT a built checkout of its commit. Calls that are recorded already keep their answers.
+// Records the output of a release's commands in its commands.json. Calls that are already recorded keep their output.
+// Usage: node test/released/commands/record.ts NUMBER CHECKOUT
+// NUMBER is a version from versions.ts, and CHECKOUT is a built checkout of its commit.
 
 import assert from "node:assert/strict";
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";

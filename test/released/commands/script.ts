@@ -2,7 +2,7 @@
 // A release is recorded with the calls whose command and flags it has. Add calls freely, but don't change one that is recorded.
 
 export type Call = {
-  /** What follows `pawl`. Single quotes keep words together. `{saved}` is what `save` kept; see World.filled() for other placeholders. */
+  /** The arguments after `pawl`, with single quotes for grouping. `{saved}` comes from `save`; see also `World.filled()`. */
   readonly line: string;
   readonly input?: string;
   /** Waits until this job's newest run has ended. Put it on a command that every release has. */
@@ -11,7 +11,7 @@ export type Call = {
   readonly save?: string;
   /** `text`: called without --json, and the text is compared. `code`: the output depends on the machine or on timing. */
   readonly compare?: "text" | "code";
-  /** Names no server and no token, and finds what this home folder holds (see play.ts). */
+  /** Runs without a server or token, so the CLI must discover them in this home folder (see play.ts). */
   readonly home?: "nothing" | "dev" | "dev-and-node" | "two-nodes" | "login" | "init";
 };
 

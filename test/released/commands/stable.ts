@@ -8,10 +8,10 @@ const UNSTABLE: ReadonlySet<string> = new Set([
 ]);
 /** Lists that may grow. */
 const SETS: ReadonlySet<string> = new Set(["may", "may_everywhere"]);
-/** An hour, or whole days, after a call: calls are made between 09:30 and 10:00. */
+/** Matches times that are an hour or whole days after a call. Calls happen between 09:30 and 10:00. */
 const AFTER_CALL = /^\d{4}-\d\d-\d\dT(?:09|10):[345]/;
 
-/** One JSON value, or a list if there is one on each line. Anything else is text for people. */
+/** Parses JSON, or NDJSON as an array. Returns undefined for any other text. */
 export function jsonIn(text: string): unknown {
   const lines = text.trim().split("\n").map(parsed);
   return parsed(text) ?? (lines.includes(undefined) ? undefined : lines);
@@ -37,7 +37,7 @@ function stableField(name: string, value: unknown): unknown {
   if (value === null) return value;
   if (UNSTABLE.has(name)) return Array.isArray(value) ? "<list>" : `<${typeof value}>`;
   if (SETS.has(name) && Array.isArray(value)) return Object.fromEntries(value.map((each) => [each, true]));
-  // A one-time login code, not an error's.
+  // Mask one-time login codes, but not error codes.
   if (name === "code" && typeof value === "string" && /^[A-Za-z0-9]{20}$/.test(value)) return "<code>";
   if (name === "schedule" && typeof value === "string") return "<string>";
   return stable(value);

@@ -1,5 +1,5 @@
-// Faults of one node on a small machine: somebody switches it off several times a day, for minutes or hours, and its clock is what it is
-// after each start, until the network comes, which knows the right time. Hours without power pass at once (world.skip).
+// Faults of a single node on an edge device. It loses power several times a day, for minutes or hours, and its clock may be wrong after
+// each boot until the network sets it. `world.skip` jumps over the outages.
 
 import type { World } from "../world.ts";
 import type { SimNode } from "../node.ts";
@@ -8,11 +8,11 @@ import type { Fault, Field } from "./fault.ts";
 
 const HOUR_MS = 3_600_000;
 const YEAR_MS = 365 * 24 * HOUR_MS;
-/** What callers were told is to be there at the end, which is weeks later. */
+/** Long enough to keep every acknowledged change until the final check, which is weeks later. */
 const RETENTION_DAYS = 400;
-/** Of power, between two cuts. */
+/** The range of uptime between two power cuts. */
 const ON_MS = [4_000, 16_000] as const;
-/** What the machine's clock shows after a start, from what it would show if it were right. */
+/** The clock's error after a boot, in ms, for each kind of clock. */
 const clocks = {
   "of a battery": () => 0,
   "from 1970": (trueMs: number) => -trueMs,
@@ -58,7 +58,7 @@ class Life implements Fault {
     });
   }
 
-  /** The network is heard some seconds after a start. */
+  /** Sets the clock for a boot. If the device is online, the network corrects it a few seconds later. */
   private starts({ world }: Field, node: SimNode, offMs: number): void {
     node.setWall(clocks[this.clock](world.wallMs, offMs, world), 0);
     if (this.isOnline) world.at(world.between(0, 5_000), () => node.setWall(0, 0));
@@ -69,7 +69,7 @@ class Life implements Fault {
   }
 }
 
-/** With such cuts at any operation of the disk, which are over at once. */
+/** Power cycles, sometimes combined with brief crashes at arbitrary disk operations. */
 export function edgeFaults(world: World): readonly Fault[] {
   return [new Life(world), ...[aimedCrashes, fuses, crashLoops].filter(() => world.chance(0.5)).map((each) => each.draw(world))];
 }

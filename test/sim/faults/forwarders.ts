@@ -1,11 +1,11 @@
-// Faults of what stands between the nodes: a forwarder, a proxy or a firewall ends connections and makes new ones fail, while the nodes
-// live. With refused dials in both directions, that is false evidence that a node has exited.
+// Faults in a port forwarder, proxy or firewall, which drops connections and fails new ones while the nodes stay up. Refusals in both
+// directions are false evidence that a node has exited.
 
 import type { SimNode } from "../node.ts";
 import type { DialFailure } from "../sockets.ts";
 import { recurring, target, type FaultClass, type Field } from "./fault.ts";
 
-/** Connections of `others` to the node fail for a while. With "both", so do its own connections to them. */
+/** Makes connections from `others` to the node fail for `ms`. With "both", the reverse direction fails too. */
 export function reject(field: Field, node: SimNode, others: readonly SimNode[], ways: "to" | "both", how: DialFailure, ms: number): void {
   for (const other of others.filter((each) => each !== node)) {
     field.sockets.reject(other, node, how, ms);

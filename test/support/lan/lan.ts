@@ -1,5 +1,5 @@
-// Machines made of Linux namespaces, each with the real systemd as process 1, on a network that has no route to anywhere else. One more,
-// without systemd, is the admin's computer, where `ssh` and `scp` are stand-ins that enter the namespaces. Everybody is root.
+// Test machines built from Linux namespaces, each with real systemd as PID 1, on an isolated network. An extra machine without systemd is
+// the admin's computer, where `ssh` and `scp` are stubs that enter the namespaces. Everything runs as root.
 
 import { execFile, execFileSync, spawn, spawnSync, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
@@ -28,7 +28,7 @@ function cgroupMount(): string | undefined {
   return /^\S+ (\S+) cgroup2 rw/m.exec(readFileSync("/proc/mounts", "utf8"))?.[1];
 }
 
-/** Why this machine can't run them, if it can't. */
+/** Returns why this host can't run the test machines, or undefined if it can. */
 export function lanObstacle(): string | undefined {
   if (process.platform !== "linux" || process.getuid?.() !== 0) return "namespaces need root on Linux";
   const missing = [SYSTEMD, "/usr/sbin/useradd", "/usr/bin/nsenter", "/usr/bin/setpriv"].find((file) => !existsSync(file));
@@ -84,7 +84,7 @@ export class Lan {
       .map((line) => JSON.parse(line) as Mail);
   }
 
-  /** A file of a machine, as this process reaches it. */
+  /** Returns the host path of a file on a test machine. */
   path(machine: string, path: string): string {
     return `/proc/${this.pids.get(machine)}/root${path}`;
   }
@@ -109,7 +109,7 @@ export class Lan {
   }
 
   async stop(): Promise<void> {
-    // The admin's computer has no process 1 whose end would take the rest with it.
+    // The admin's computer has no PID 1 whose exit would kill its other processes, so kill them here.
     const network = networkOf(String(this.pids.get(ADMIN)));
     if (network !== undefined && network !== networkOf("self")) {
       const left = readdirSync("/proc").filter((pid) => /^\d+$/.test(pid) && networkOf(pid) === network);
@@ -122,7 +122,7 @@ export class Lan {
     rmdirSync(this.mountPoint);
   }
 
-  /** Returns the pid of its systemd. */
+  /** Boots a machine and returns the pid of its systemd. */
   private async boot(name: string): Promise<number> {
     const cgroup = join(this.cgroup, name);
     mkdirSync(cgroup);
@@ -134,7 +134,7 @@ export class Lan {
     return until(`systemd runs on ${name}`, 20_000, () => existsSync(scope) && members(scope).find(isInit));
   }
 
-  /** The process is killed when this one ends, however that happens. */
+  /** Spawns a process that is killed when the test process exits, even on a crash. */
   private async spawned(argv: readonly string[]): Promise<{ readonly pid: number; readonly output: () => string }> {
     const child = spawn("setpriv", ["--pdeathsig", "KILL", ...argv], { env: { PATH } });
     this.children.push(child);

@@ -1,5 +1,4 @@
-// The mail server of a test network, and the process that keeps its namespace alive. It prints each mail as a line of JSON, and ends with
-// its standard input.
+// The test network's mail server, which also keeps its namespace alive. Prints each email as a JSON line, and exits when stdin closes.
 
 import { text } from "node:stream/consumers";
 import { SMTPServer } from "smtp-server";

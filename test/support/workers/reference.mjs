@@ -23,7 +23,7 @@ async function run({ token, payload, checkpoint }) {
   return results.push({ token, ...result });
 }
 
-/** Undefined if the call has to be repeated. */
+/** Polls for work. Returns undefined if the request should be retried. */
 async function call() {
   const wait = mistake === "never-waits" ? "0s" : running.size > 0 ? "100ms" : "5s";
   const held = [...running].map(([token, { checkpoint }]) => ({ token, checkpoint }));

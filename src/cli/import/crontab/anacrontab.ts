@@ -17,7 +17,7 @@ type AnacronStart = { readonly startMinutes: number; readonly randomMinutes: num
 /** Debian's timer first starts anacron at 07:30. Where START_HOURS_RANGE exists, cron.hourly starts it at one minute past. */
 const USUAL_START_MINUTES = 7 * 60 + 30;
 const DAY_MINUTES = 24 * 60;
-/** A fixed day to count periods from, so that a file reads the same whenever it is imported. */
+/** Periods count from a fixed day, so the result doesn't depend on when a file is imported. */
 const FIRST_DAY = "2024-01-01";
 const days: ReadonlyMap<string, string> = new Map([
   ["1", "* * *"],
@@ -71,7 +71,7 @@ export function readAnacrontab(text: string, { timezone, prefix }: CrontabOption
   return { jobs, refused, notes: [...notes, ...NOTES.slice(0, jobs.length)] };
 }
 
-/** Without comments and blank lines. A backslash at the end continues a line. */
+/** Joins lines that end in a backslash, and drops comments and blank lines. */
 function linesOf(text: string): SourceLine[] {
   const lines: SourceLine[] = [];
   let open: SourceLine | undefined;

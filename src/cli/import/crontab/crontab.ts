@@ -1,8 +1,6 @@
-// Owns: the reading of a crontab, a user's or one of /etc, as cron reads it: which jobs its lines are, and what Pawl does not take over.
-// Names of jobs are the business of import/derive-ids.ts, the parts of a line of line.ts, its times of time-fields.ts.
-// (T1) A job does what cron did: its command runs in the same shell with the same variables and input, once, without a second attempt,
-//      without a time limit, also beside an earlier run.
-// - Each line that would run something is a job or is refused with its reason; none is passed over.
+// Converts a user or system crontab into jobs, and reports anything that can't be imported.
+// (T1) Jobs behave as they did in cron: same shell, variables and input, no retries, no time limit, and overlapping runs allowed.
+// - Every command line becomes a job or is rejected with a reason. None is silently skipped.
 
 import type { NewJob } from "../../../client/index.ts";
 import type { Brought, BroughtJob, RefusedEntry, SourceLine } from "../imported-jobs.ts";
@@ -17,19 +15,17 @@ import { NEEDS_A_PLACE, type ImportPlace } from "../placement.ts";
 import { RUN_AS_ADVICE } from "../run-as.ts";
 
 export type CrontabOptions = {
-  /** Of the machine whose crontab it is. */
+  /** The time zone of the machine that the crontab came from. */
   readonly timezone: string;
-  /** The zone that --tz names, for the files of other schedulers. */
+  /** The --tz value, used for other schedulers' files. */
   readonly namedZone?: string | undefined;
-  /** Whether a user stands before each command; undefined: look. */
+  /** Whether each command is preceded by a user. Detected automatically if undefined. */
   readonly userColumn: boolean | undefined;
-  /** Stands before each id. */
   readonly prefix: string;
-  /** Without it, lines with more than five time fields are refused. */
+  /** If unset, lines with more than five time fields are rejected. */
   readonly sixth?: SixthField | undefined;
-  /** Without it, what runs at boot is refused. import/source.ts gives it to the jobs. */
+  /** If unset, @reboot lines are rejected. */
   readonly place?: ImportPlace | undefined;
-  /** import/source.ts gives it to the jobs. */
   readonly runAs?: string | undefined;
 };
 
@@ -38,7 +34,7 @@ const DETACHES = /\bscreen\s+(?:-\S+\s+)*-\w*d|\btmux\s+new\S*\s.*-d\b|\s--(?:da
 const STOPS_DAEMONS = "Pawl stops whatever a command leaves running in the background; start a daemon as a service instead";
 const WAITS_FOR_DAEMONS = "Pawl runs this in the foreground, and stops it after 30 days; if it's a daemon, leave it out of the import";
 
-/** Whether the first line that says something is one of a crontab, and some line runs a command. */
+/** True if the first non-comment line is a cron entry or setting, and at least one line runs a command. */
 export function isCrontab(text: string): boolean {
   const lines = text
     .split("\n")
@@ -68,7 +64,7 @@ class Reader {
   private readonly options: CrontabOptions;
   private readonly formerIdsAt: (line: number) => readonly string[];
   private ownZone: string | undefined;
-  /** Comments right above the next line. */
+  /** The comments directly above the next entry, which become its description. */
   private remark: string[] = [];
 
   constructor(options: CrontabOptions, formerIdsAt: (line: number) => readonly string[]) {
@@ -97,7 +93,7 @@ class Reader {
     return { jobs, refused, notes: [...new Set(notes), ...(users.size === 0 ? [] : [asUser])], formerIdsAt };
   }
 
-  /** A command that was switched off and the heads of the columns say nothing of the next line. */
+  /** Ignores commented-out entries and column headers, since they don't describe the next line. */
   private comment(text: string): void {
     if (!/\p{L}/u.test(text) || cronLineOf(text) !== undefined || /^m\s+h\s/.test(text)) this.remark = [];
     else this.remark.push(text);
@@ -126,7 +122,7 @@ class Reader {
     const user = userColumn === true ? firstWord(rest) : "";
     const written = rest.slice(user.length).trimStart();
     const jobId = this.idOf(time, user, written);
-    // A random time stays the one that an earlier release chose.
+    // Seed with the legacy id, so random times match those that earlier releases chose.
     const seed = time.some((field) => field.includes("~")) ? (this.formerIdsAt(origin.line)[0] ?? jobId) : "";
     const timezone = this.ownZone ?? this.options.timezone;
     const schedule = cronScheduleOf(time, { timezone, sixth, seed, note: (text) => this.notes.push(text) });
@@ -153,7 +149,7 @@ class Reader {
     this.jobs.push({ ...origin, job, hasDefaultZone });
   }
 
-  /** A kind of time that earlier releases didn't read is hashed too, so that it never takes the id of another line with its command. */
+  /** Schedule kinds that earlier releases didn't support are part of the hash, so they can't take an existing job's id. */
   private idOf(time: readonly string[], user: string, written: string): string {
     const { run, input } = withInput(written);
     const kind = /^@(?:reboot$|every |(?=\d))/i.exec(time[0] ?? "")?.[0].toLowerCase() ?? (time.length > 5 ? "more fields" : "");

@@ -1,12 +1,11 @@
-// The ids that earlier releases gave to the lines of a crontab, so that importing the file again finds those jobs instead of adding
-// duplicates. This repeats how those releases split a line, mistakes included, and must not change.
+// Computes legacy crontab ids, so a reimport adds no duplicates. Mirrors the parser of earlier releases, bugs included: don't change it.
 
 import { FIVE_FIELDS, firstWord, withInput } from "./line.ts";
 import { UniqueNames, firstWordOf } from "../derive-ids.ts";
 
 const FORMER_ENTRY = new RegExp(String.raw`^-?(@[A-Za-z_]+|${FIVE_FIELDS})\s+(.+)$`);
 
-/** For a line: its id with the user column as it is read now, then the other way. They are computed when they are first asked for. */
+/** Returns a lazy lookup of a line's legacy ids: first with the given user column setting, then with the opposite one. */
 export function formerIdsIn(text: string, userColumn: boolean, prefix: string): (line: number) => string[] {
   let readings: readonly Map<number, string>[] | undefined;
   return (line) => {

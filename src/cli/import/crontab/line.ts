@@ -1,4 +1,4 @@
-// The parts of one line of a crontab: its time fields, user, options, command and input. time-fields.ts turns the time into a schedule.
+// Splits a crontab line into its time fields, user, options, command and input.
 
 import { unreadable } from "../cron-fields.ts";
 
@@ -7,20 +7,20 @@ export type CronLine = { readonly time: readonly string[]; readonly rest: string
 export type CronCommand = { readonly run: string; readonly input: string | undefined };
 
 export const CRON_SETTING = /^(?:"([^"]*)"|'([^']*)'|([^\s="'#]+))\s*=\s*(.*)$/;
-/** Minutes and hours have no names, by which a line of prose is known. */
+/** The minute and hour fields never contain letters, which distinguishes an entry from prose. */
 export const FIVE_FIELDS = String.raw`(?:[\d*~][\d*,/~-]*\s+){2}(?:[\w*?~][\w*?,/~#-]*\s+){2}[\w*?~][\w*?,/~#-]*`;
 const ENTRY = new RegExp(String.raw`^-?(@every\s+\S+|@\w+|${FIVE_FIELDS})\s+(.+)$`);
 const WEEKDAY = "(?:sun|mon|tues?|wed(?:nes)?|thu(?:rs)?|fri|sat(?:ur)?)(?:day)?";
 const VALUE = String.raw`(?:\d+|${WEEKDAY})`;
 const ITEM = String.raw`(?:[*?]|\d*~\d*|${VALUE}(?:-${VALUE}|L|#\d)?)(?:/\d+)?`;
-/** A day of the week or a year. No command looks like that. */
+/** Matches an extra time field (a weekday or year), which can't be mistaken for a command. */
 const FURTHER_FIELD = new RegExp(`^${ITEM}(?:,${ITEM})*$`, "i");
 /** FreeBSD allows user:group/class. */
 const USER = /^[A-Za-z_][\w.@\\-]*\$?(?::[\w.-]+)?(?:\/[\w-]+)?$/;
-/** The period, the delay, a name that no day of the month has, and a command. */
+/** Matches a period, a delay, a name and a command. The name must not look like cron's day-of-month field. */
 const ANACRON_ENTRY = /^(\d+|@[a-z]+)\s+(\d+)\s+(?!(?:[\d*?~]|LW?\b)[\dLW*,/~-]*\s)([^\s/]+)\s+(.+)$/;
 
-/** `mayBeUser`: a sixth word like "mon" is a user, not a day. */
+/** With `mayBeUser`, a sixth word like "mon" is read as a user rather than a weekday. */
 export function cronLineOf(text: string, mayBeUser = false): CronLine | undefined {
   const [, fields, behind] = ENTRY.exec(text) ?? [];
   if (fields === undefined || behind === undefined) return undefined;
@@ -35,7 +35,7 @@ export function cronLineOf(text: string, mayBeUser = false): CronLine | undefine
   return { time, rest };
 }
 
-/** The period, the delay, the name and the command of a line of an anacrontab. */
+/** Splits an anacrontab line into its period, delay, name and command. */
 export function anacronLineOf(text: string): readonly string[] | undefined {
   return ANACRON_ENTRY.exec(text)?.slice(1);
 }
@@ -59,7 +59,7 @@ export function withoutOptions(text: string): { readonly command: string; readon
   return { command: text.slice(options.length), isSingle: options.includes("s") };
 }
 
-/** Behind the first bare % is what the command reads, each further one is a new line; \% is a percent sign. */
+/** As in cron, text after the first unescaped % is stdin, later ones are newlines, and \% is a literal percent sign. */
 export function withInput(command: string): CronCommand {
   const parts = [""];
   for (let at = 0; at < command.length; at++) {

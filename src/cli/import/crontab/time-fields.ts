@@ -1,5 +1,4 @@
-// The time fields of a crontab line as a schedule with the same times: nicknames, random values, seconds and years, and cron's rule for
-// daylight saving time. A field that makes no sense is passed on as it is, for the API to refuse.
+// Converts a crontab line's time fields to an equivalent schedule. Invalid fields are passed through for the API to reject.
 
 import { formatDuration } from "../../../base/time.ts";
 import { parseFields } from "../../../schedule/expression.ts";
@@ -9,13 +8,13 @@ import { scheduleInWords } from "../../../schedule/words.ts";
 import { cronListOf, meetsClockChange, reasonIn, stepped, unreadable, windowOf, zoneField } from "../cron-fields.ts";
 import type { Fields } from "../unknown-values.ts";
 
-/** What the extra field of a line with six is. A line with seven has both. */
+/** The meaning of the extra field in a six-field line. A seven-field line has both. */
 export type SixthField = "seconds" | "years";
 
 export type CronTimeOptions = {
   readonly timezone: string;
   readonly sixth: SixthField | undefined;
-  /** Chooses the random values; "" for a line without any. */
+  /** Seeds the random (~) values. Empty if the line has none. */
   readonly seed: string;
   readonly note: (text: string) => void;
 };
@@ -24,7 +23,7 @@ const LOWEST = [0, 0, 0, 1, 1, 0];
 const HIGHEST = [59, 59, 23, 31, 12, 6];
 const NAMES = "sun mon tue wed thu fri sat jan feb mar apr may jun jul aug sep oct nov dec".split(" ");
 const OWN_DST_RULES = "when daylight saving time skips or repeats an hour, lines with a year follow Pawl's rules, not supercronic's";
-/** FreeBSD's. */
+/** FreeBSD extensions. */
 const nicknames: ReadonlyMap<string, string> = new Map([
   ["@every_minute", "* * * * *"],
   ["@every_second", "* * * * * *"],
@@ -33,7 +32,7 @@ const nicknames: ReadonlyMap<string, string> = new Map([
 export function cronScheduleOf(time: readonly string[], { timezone, sixth, seed, note }: CronTimeOptions): Fields {
   const [first = ""] = time;
   if (first.toLowerCase() === "@reboot") return { at_boot: true };
-  // FreeBSD: so many seconds after the last run ended.
+  // In FreeBSD, @N means N seconds after the previous run ended.
   if (/^@\d{1,9}$/.test(first)) return { every: formatDuration(Number(first.slice(1)) * 1000), after_end: true };
   if (first.startsWith("@")) return { cron: nicknames.get(first) ?? first, ...zoneField(timezone) };
   if (time.length > 5 && sixth === undefined) throw unreadable(readingsOf(time));
@@ -52,7 +51,7 @@ export function cronScheduleOf(time: readonly string[], { timezone, sixth, seed,
   return { cron: exact.join(" "), ...zoneField(timezone), ...dst, ...window };
 }
 
-/** Whether a range like 22-2 or FRI-MON passes the end of its field. */
+/** True for a range like 22-2 or FRI-MON. */
 export function wrapsAround(time: readonly string[]): boolean {
   const valueOf = (word: string): number => (/^\d/.test(word) ? Number(word) : NAMES.indexOf(word.slice(0, 3).toLowerCase()));
   const ranges = time.join(" ").matchAll(/(\d+)-(\d+)|([a-z]{3,})-([a-z]{3,})/gi);
@@ -62,7 +61,7 @@ export function wrapsAround(time: readonly string[]): boolean {
 function partsOf(time: readonly string[], sixth: SixthField | undefined): { readonly fields: readonly string[]; readonly year: string } {
   const hasYear = time.length === 7 || (time.length === 6 && sixth === "years");
   const fields = hasYear ? time.slice(0, -1) : time;
-  // Quartz counts weekdays from 1. Only with six fields does the API refuse a number that could be read both ways.
+  // Quartz counts weekdays from 1. Add a seconds field, because the API rejects ambiguous weekdays only with six fields.
   const isQuartzLike = time.length === 6 && hasYear && fields.includes("?");
   return { fields: isQuartzLike ? ["0", ...fields] : fields, year: hasYear ? (time.at(-1) ?? "*") : "*" };
 }
@@ -96,7 +95,7 @@ function yearsOf(field: string): number[] {
   });
 }
 
-/** "0~59" is a value that cron draws at random, and "0~59/10" a step with a random offset. Here the seed decides, once and for all. */
+/** Resolves random values ("0~59") and steps with a random offset ("0~59/10") to fixed values, using the seed. */
 function chosen(fields: readonly string[], seed: string): string[] {
   const number = Array.from(seed).reduce((sum, char) => (sum * 31 + char.charCodeAt(0)) % 1_000_003, 7);
   return fields.map((field, at) =>
@@ -111,8 +110,8 @@ function chosen(fields: readonly string[], seed: string): string[] {
 }
 
 /**
- * Cron takes a time for fixed unless its minute or hour begins with a star: it runs after a skipped hour, and once in a repeated one.
- * Pawl also excepts steps, so they are written out where that makes a difference.
+ * Cron treats a time as fixed unless its minute or hour starts with a star. A fixed time runs after an hour that DST skips, and once in a
+ * repeated hour. Pawl doesn't treat steps as fixed, so they are expanded to lists where that matters.
  */
 function asFixedTimes(fields: readonly string[], timezone: string): readonly string[] {
   const [minute = "", hour = "", ...days] = fields;
@@ -121,7 +120,7 @@ function asFixedTimes(fields: readonly string[], timezone: string): readonly str
   return clock === undefined ? fields : [cronListOf(clock.minutes), cronListOf(clock.hours), ...days];
 }
 
-/** The minutes and hours, if they are valid and daylight saving time touches them. */
+/** Returns the parsed minutes and hours if they are valid and affected by DST. */
 function changingClock([minute, hour]: readonly string[], timezone: string): CronFields | undefined {
   try {
     const clock = parseFields(`${minute} ${hour} * * *`);
@@ -132,7 +131,7 @@ function changingClock([minute, hour]: readonly string[], timezone: string): Cro
   }
 }
 
-/** The tools that read seconds or years run on either day field unless one is a bare star. Cron and Pawl look at its first character. */
+/** Six-field tools match either day field unless one is exactly "*". Pawl checks only for a leading "*", so expand it to a range. */
 function withEitherDay(fields: readonly string[]): readonly string[] {
   const [date = "", month = "", weekday = ""] = fields.slice(-3);
   if ([date, weekday].some((field) => /^(?:[*?]|\*\/1)$/.test(field))) return fields;

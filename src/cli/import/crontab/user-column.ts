@@ -1,12 +1,11 @@
-// Whether the lines of a crontab name a user before the command, as those of /etc/crontab and /etc/cron.d do. The file's path settles
-// it. For a copy or a pipe, only its comments and well-known accounts can tell.
+// Detects whether a crontab has a user column, from its path if possible, or else from comments and well-known account names.
 
 import { realpathSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { cronLineOf, firstWord, isUserName } from "./line.ts";
 
 // oxfmt-ignore
-/** Accounts that packages and cloud images create, and whose names are not those of common programs. */
+/** Accounts that packages and cloud images create, except those that share a name with a common program. */
 const accounts: ReadonlySet<string> = new Set([
   "root", "nobody", "daemon", "www-data", "apache", "postgres", "munin", "ubuntu", "centos", "ec2-user", "news", "list", "www", "wwwrun",
   "operator", "amavis", "clamav", "smmsp", "nagios", "zabbix", "cacti", "tomcat", "oracle", "debian", "admin", "pi", "vagrant",
@@ -20,7 +19,7 @@ const TAKES_A_PATH = new RegExp(
   ].join("|")})$`,
 );
 
-/** Undefined if the path doesn't tell. */
+/** Returns undefined if the path is inconclusive. */
 export function userColumnAt(file: string): boolean | undefined {
   if (file === "-") return undefined;
   const paths = [resolve(file), statSync(file, { throwIfNoEntry: false })?.isFile() === true ? realpathSync(file) : ""];
@@ -32,11 +31,11 @@ export function hasUserColumn(text: string): boolean {
   const rests = restsOf(text);
   const users = rests.filter((rest) => isUserName(firstWord(rest)) && /\s/.test(rest)).map(firstWord);
   if (users.length > 0 && NAMES_THE_COLUMN.test(text)) return true;
-  // In a user's crontab, `daemon --name x` is one command among others.
+  // Require most lines to match, because a user's crontab may have a command like `daemon --name x`.
   return users.length * 2 > rests.length && users.some((user) => accounts.has(user));
 }
 
-/** The first word of a file whose lines all read like "anna /usr/bin/backup". */
+/** Returns a likely user name if every entry looks like "anna /usr/bin/backup". */
 export function possibleUser(text: string): string | undefined {
   const words = restsOf(text).map((rest) => /^(\S+)\s+(?:[/[]|(?:cd|test|if|nice|php|python3?)\s)/.exec(rest)?.[1] ?? "");
   return words.every((word) => isUserName(word) && !TAKES_A_PATH.test(word)) ? words[0] : undefined;

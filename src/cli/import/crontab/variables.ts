@@ -1,4 +1,4 @@
-// The NAME=value lines of a crontab or an anacrontab, and the shell job that a command becomes below them.
+// Tracks the NAME=value lines of a crontab or anacrontab, and applies them to the commands that follow.
 
 import { limits } from "../../../limits.ts";
 import type { SourceLine } from "../imported-jobs.ts";
@@ -8,7 +8,7 @@ import type { Fields } from "../unknown-values.ts";
 /** Cron, anacron and systemd try a command once, and let it run for as long as it takes. */
 export const onceWithoutLimit = { retry: { max_attempts: 1 }, timeout: `P${limits.timeoutMaxMs / 86_400_000}D` } as const;
 
-/** Lines that say something of cron itself; the commands do not get them. */
+/** Variables that configure cron itself, and aren't passed to commands. */
 const ofCron: ReadonlySet<string> = new Set(["MAILFROM", "CONTENT_TYPE", "CONTENT_TRANSFER_ENCODING", "LOGNAME", "USER", "NO_MAIL_OUTPUT"]);
 
 export class CronSettings {
@@ -43,14 +43,13 @@ export function endsInBackground(command: string): boolean {
   return /[^&\\>]&$/.test(command);
 }
 
-/** Pawl kills what is still running when the shell exits. A single command also keeps its exit code, which `wait` would lose. */
+/** Pawl kills background processes when the shell exits. Dropping a lone & preserves the exit code; several need `wait`. */
 function inForeground(run: string): string {
   if (!endsInBackground(run)) return run;
   const rest = run.slice(0, -1).trimEnd();
   return /(?<![&>])&(?![&>])/.test(rest) ? `${run} wait` : rest;
 }
 
-/** Quotes around a whole value are not part of it. */
 export function unquoted(value: string): string {
   return /^(["'])(.*)\1$/.exec(value)?.[2] ?? value;
 }

@@ -1,5 +1,4 @@
-// Owns: jobs in a whole document, YAML or JSON: those of Pawl as they are, those of other schedulers by way of
-// import/schedulers/readers.ts. Long lists do not come by here: import/source.ts passes them on as they are read.
+// Reads jobs from a complete YAML or JSON document, in Pawl's format or another scheduler's.
 
 import { LineCounter, isMap, isScalar, isSeq, parseAllDocuments, type Document, type Node } from "yaml";
 import { isObject } from "../../../base/values.ts";
@@ -20,7 +19,7 @@ type Values = { readonly values: readonly Found[]; readonly notes: readonly stri
 const ALIASES_MAX = 100;
 const TOO_MANY_ALIASES = `its aliases repeat a value more than ${ALIASES_MAX} times; use fewer aliases inside anchored values`;
 
-/** JSON is read as YAML too, whose parser knows the line of each part. */
+/** JSON is also parsed as YAML, because that parser tracks line numbers. */
 export function readDocuments(text: string, name: string, options: TranslationOptions): Brought {
   const others = new OtherFormats(text, name, options);
   const own: BroughtJob[] = [];
@@ -34,7 +33,7 @@ export function readDocuments(text: string, name: string, options: TranslationOp
   const { jobs, refused, notes } = others.brought();
   const ordered = upstreamsFirst([...own, ...jobs], ({ job, line }) => job.job_id ?? `line ${line}`, upstreamsOf);
   const brought = { jobs: ordered, refused: [...odd, ...refused], notes: [...read.notes, ...notes] };
-  // The whole file is refused: through an alias, one wrong value can reach any job.
+  // Reject the whole file, because an alias can carry one bad value into any job.
   if (read.problems.length > 0) throw new RefusedFile(firstOf(read.problems, limits.importErrorsShown).join(";\n"), brought);
   return brought;
 }
@@ -43,7 +42,6 @@ function upstreamsOf({ job }: BroughtJob): string[] {
   return listIn({ ...job }, "depends_on").map((each) => textIn(recordIn(each), "job_id") ?? "");
 }
 
-/** How people know it: its name, or its kind. */
 function labelOf(value: unknown): string {
   if (!isObject(value)) return String(value).slice(0, 80);
   const metadata = recordIn(value, "metadata");
@@ -53,7 +51,7 @@ function labelOf(value: unknown): string {
 
 function valuesIn(text: string, name: string): Values {
   const counter = new LineCounter();
-  // JSON objects in a row, as a shell loop prints them, become one document each.
+  // Concatenated JSON objects, such as a shell loop's output, each become a document.
   const separated = /^\s*\{/.test(text) ? text.replace(/\}\s*\n(?=\{)/g, "$&--- ") : text;
   const options = { lineCounter: counter, intAsBigInt: true, merge: true, uniqueKeys: false, prettyErrors: false };
   const documents = [...parseAllDocuments(separated, { ...options, logLevel: "error" })];
@@ -66,7 +64,7 @@ function valuesIn(text: string, name: string): Values {
         try {
           return { line, value: plainValue(node.toJS(document, { maxAliasCount: ALIASES_MAX })) };
         } catch (error) {
-          // The parser only notices a wrong merge, or too many aliases, here. The check has named an alias without an anchor.
+          // Bad merges and excess aliases only surface here. Unresolved aliases were already reported by the check.
           const why = /alias count/.test(messageOf(error)) ? TOO_MANY_ALIASES : messageOf(error);
           if (check.problems.size === 0 || !why.startsWith("Unresolved alias")) check.refuse(node.range?.[0] ?? 0, why);
           return [];
@@ -77,7 +75,7 @@ function valuesIn(text: string, name: string): Values {
   return { values, notes: firstOf(check.notes), problems };
 }
 
-/** The parts of a list, also of one that Kubernetes or the AWS CLI wraps; else the whole. Helm leaves empty documents. */
+/** Returns a list's items, unwrapping Kubernetes and AWS CLI lists, or else the single value. Skips Helm's empty documents. */
 function itemsOf({ contents }: Document): readonly Node[] {
   const wrapper = isMap(contents) ? contents : undefined;
   const kind = wrapper?.get("kind");
@@ -92,7 +90,7 @@ function itemsOf({ contents }: Document): readonly Node[] {
   return contents === null || (isScalar(contents) && contents.value === null) ? [] : [contents as Node];
 }
 
-/** Whole numbers come as bigints, so that the check sees every digit. */
+/** Converts bigints back to numbers. Integers are parsed as bigints so the check can detect lost precision. */
 function plainValue(value: unknown): unknown {
   if (typeof value === "bigint") return Number(value);
   if (Array.isArray(value)) return value.map(plainValue);

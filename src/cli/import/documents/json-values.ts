@@ -1,7 +1,6 @@
-// Owns: JSON objects as people lay them out (a list, one over many lines, several in a row) made into a text with one on each line, as it
-// comes. What an object says is not looked at here.
-// - The text of an object stays as it is, only white space becomes shorter: no digit of a number is lost, no mistake is mended.
-// - What does not end is refused with the line on which it began, since the mistake is there or behind it.
+// Converts streamed JSON in any layout (an array, pretty-printed or concatenated objects) to one value per line, without parsing it.
+// - Only whitespace changes, so numbers keep their digits and errors are preserved.
+// - An unclosed value is reported at the line where it starts, since the mistake is there or later.
 
 import { PawlError } from "../../../base/errors.ts";
 
@@ -15,23 +14,22 @@ const CLOSE_LIST = 0x5d;
 const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
 
-/** 1 for a byte that is only copied where it stands within an object. */
+/** Lookup table: 1 for bytes that have no structural meaning inside an object, and can simply be copied. */
 const meansNothing = Uint8Array.from({ length: 256 }, (_, byte) =>
   byte > SPACE && ![QUOTE, BACKSLASH, OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT].includes(byte) ? 1 : 0,
 );
 
-/** What the next byte belongs to. A bare value is a word, a number or a text where an object should stand. */
+/** The scanner's state. A bare value is a word, number or string where an object was expected. */
 type Place = "between" | "object" | "bare" | "text of an object" | "text that is bare";
 
 export class JsonValues {
-  /** For each value the line on which it began. */
+  /** The starting line of each value. */
   readonly lines: number[] = [];
   private readonly name: string;
   private place: Place = "between";
   private line = 1;
-  /** Brackets open within the present object. */
   private depth = 0;
-  /** Lists open around it. */
+  /** Number of open arrays around the current object. */
   private lists = 0;
   private isEscaped = false;
 
@@ -39,15 +37,14 @@ export class JsonValues {
     this.name = name;
   }
 
-  /** What these bytes add to the text with one value on each line. */
   cut(piece: Uint8Array): Uint8Array {
     const out = new Uint8Array(2 * piece.length);
     let length = 0;
     let isInside = this.isInside();
-    // By their places: an iterator of bytes takes ten times as long.
+    // Use an index, because iterating over bytes is ten times slower.
     for (let at = 0; at < piece.length; at++) {
       const byte = piece[at] as number;
-      // Most bytes, and the only way to be fast enough for large lists.
+      // Fast path for most bytes, which large lists depend on.
       if (isInside && meansNothing[byte] === 1) {
         out[length++] = byte;
         continue;
@@ -55,7 +52,7 @@ export class JsonValues {
       if (byte === NEWLINE) this.line++;
       const kept = this.take(byte);
       isInside = this.isInside();
-      // Only between the parts of an object one space is as good as many.
+      // Collapse repeated spaces, except inside strings.
       if (kept === SPACE && this.place === "object" && length > 0 && out[length - 1] === SPACE) continue;
       if (kept !== 0) out[length++] = kept;
       if (this.place === "between" && kept !== 0 && kept !== NEWLINE) out[length++] = NEWLINE;
@@ -63,7 +60,7 @@ export class JsonValues {
     return out.subarray(0, length);
   }
 
-  /** Throws when something is still open; a last word needs no end. */
+  /** Throws if a value or array is unclosed. A trailing bare value needs no terminator. */
   end(): Uint8Array {
     const isBare = this.place === "bare";
     if (this.place !== "between" && !isBare) {
@@ -77,7 +74,7 @@ export class JsonValues {
     return !this.isEscaped && (this.place === "object" || this.place === "text of an object");
   }
 
-  /** What is kept of a byte, or 0. A value ends where the place is "between" again. */
+  /** Returns the byte to emit, or 0 for none. A value ends when the state returns to "between". */
   private take(byte: number): number {
     switch (this.place) {
       case "between":
@@ -130,7 +127,6 @@ export class JsonValues {
   }
 }
 
-/** Whether a text begins with a whole object on a line of its own, as a list of jobs does. */
 export function isOnePerLine(start: string): boolean {
   const first = start.trimStart().split("\n", 1)[0]?.trimEnd() ?? "";
   if (!first.startsWith("{") || !first.endsWith("}")) return false;

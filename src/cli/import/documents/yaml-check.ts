@@ -1,4 +1,4 @@
-// Checks parsed YAML for everything that would reach a job with another meaning than its author's, and words the parser's errors.
+// Checks parsed YAML for values that may not mean what their author intended, and rewords the parser's errors.
 
 import { isAlias, isMap, isScalar, isSeq } from "yaml";
 import type { Alias, Document, LineCounter, Node, Pair, Scalar, YAMLError } from "yaml";
@@ -16,7 +16,7 @@ const NO_VALUE = "a key here has no value; inside { }, put text with a comma in 
 const TAG = "a value that starts with ! is a YAML tag, which Pawl doesn't support; if it is text, put it in quotes";
 
 export class YamlCheck {
-  /** By line: the first problem of a line usually causes its others. */
+  /** Holds only the first problem on each line, since it usually causes the others. */
   readonly problems = new Map<number, string>();
   readonly notes: string[] = [];
   private readonly text: string;
@@ -29,9 +29,9 @@ export class YamlCheck {
     this.counter = counter;
   }
 
-  /** Also keeps keys and dates as they were written. Returns whether values can be built from the document. */
+  /** Returns whether the document can be converted to values. Also restores keys and dates to their source text. */
   check({ errors, warnings, contents }: Document): boolean {
-    // After a syntax error the parser guesses, and its other errors mislead.
+    // Report only the first syntax error, because the later ones are misleading.
     const [error] = errors;
     if (error !== undefined) {
       this.refuseSyntax(error);
@@ -149,7 +149,7 @@ function repeated(name: string, firstLine: number): string {
   return `the key ${JSON.stringify(name.slice(0, 80))} is already set on line ${firstLine}; ${advice}`;
 }
 
-/** The usual causes of a syntax error. */
+/** Recognizes common causes of a syntax error. */
 function mistakeIn(whole: string): string | undefined {
   const line = whole.slice(0, 1_000);
   if (/^\s*\t/.test(line)) return "YAML must be indented with spaces, not tabs";

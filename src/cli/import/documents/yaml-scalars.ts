@@ -1,15 +1,15 @@
-// Finds unquoted YAML values that may not mean what their author wrote. Both YAML readers ask here, so they agree.
+// Finds unquoted YAML values that may not mean what their author intended. Both YAML readers use this, so they agree.
 
 export type Doubt = { readonly isRefused: boolean; readonly text: string };
 
-/** The fields of a job that hold the author's own text, where no schema would notice a changed value. */
+/** Free-form job fields, where no schema would catch a misread value. */
 export const FREE_FIELDS: ReadonlySet<unknown> = new Set(["payload", "description", "owner", "labels", "inputs"]);
 
 const NUMBER = /^(?:[-+]?(?:\.\d+|\d+(?:\.\d*)?)(?:e[-+]?\d+)?|0x[\da-f]+|0o[0-7]+)$/i;
 const COMMENT = /[ \t]*#(.*)/y;
 const NOTES_SHOWN = 10;
 
-/** For the unquoted value from `start` to `end` in a free field. Values can be passwords, so only numbers are repeated. */
+/** Checks an unquoted value in a free-form field. Values may be passwords, so messages quote only numbers. */
 export function doubtAbout(file: string, start: number, end: number): Doubt | undefined {
   const written = file.slice(start, end);
   COMMENT.lastIndex = end;
@@ -38,7 +38,7 @@ function isOdd(text: string, quote: string): boolean {
   return text.split(quote).length % 2 === 0;
 }
 
-/** A generated file can have the same doubt on every line. */
+/** Truncates a list of messages, because a generated file can have the same problem on every line. */
 export function firstOf(lines: readonly string[], most = NOTES_SHOWN): string[] {
   return lines.length <= most ? [...lines] : [...lines.slice(0, most), `and ${lines.length - most} more like these`];
 }

@@ -1,4 +1,4 @@
-// Owns: the calendars that jobs of a rehearsal name, as the cluster has them: their due times, and which of them an import would refuse.
+// Fetches the calendars that a dry run's jobs use, to compute their due times and predict which jobs would be rejected.
 
 import { PawlError } from "../../../base/errors.ts";
 import { hashText } from "../../../base/checksum.ts";
@@ -13,7 +13,7 @@ type Line = { readonly line: number; readonly text: string };
 export class CalendarsThere {
   private readonly client: Client;
   private readonly nowMs: number;
-  /** Undefined for one that is not there. */
+  /** Cached by name. The value is undefined if the calendar doesn't exist. */
   private readonly days = new Map<string, CalendarDays | undefined>();
 
   constructor(client: Client, nowMs: number) {
@@ -21,7 +21,7 @@ export class CalendarsThere {
     this.nowMs = nowMs;
   }
 
-  /** The lines whose job has no calendar there, or no due time left because of it. */
+  /** Returns the lines whose calendar doesn't exist, or leaves the job with no future runs. */
   async refused(lines: readonly Line[]): Promise<RefusedLine[]> {
     const refused: RefusedLine[] = [];
     for (const line of lines) {

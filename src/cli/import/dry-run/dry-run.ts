@@ -1,5 +1,4 @@
-// Owns: `pawl job import --dry-run`: each job with what it does and when it runs next, and what an import would do with it. A cluster
-// checks the jobs as it would take them, and is asked for those that exist; nothing is changed.
+// `pawl job import --dry-run`: previews each job. If a cluster is available, it validates the jobs and reports which already exist.
 
 import { typeable } from "../../../base/values.ts";
 import { utf8Bytes } from "../../../base/bytes.ts";
@@ -21,7 +20,6 @@ import { KnownUpstreams, triggerOf } from "./untimed.ts";
 
 type Line = { readonly line: number; readonly text: string };
 type State = "new" | "unchanged" | "differs" | "unknown";
-/** What is shown of a job. */
 type Seen = Times & {
   readonly line: number;
   readonly job_id: string | undefined;
@@ -33,7 +31,7 @@ type Seen = Times & {
 
 const RUNS_CHARS = 100;
 
-/** Prints each job, or with --json returns them. Without a client the jobs are only read here. */
+/** Prints each job, or returns them all with --json. Without a client, jobs are only validated locally. */
 export async function rehearse(
   source: Source,
   tally: ImportTally,
@@ -67,9 +65,9 @@ export async function rehearse(
   return { sum: [...told, ...(tally.refused > 0 ? [`${tally.refused} refused`] : [])].join(", "), jobs: all };
 }
 
-/** Only finds what is wrong with single jobs. Without an answer from the cluster, they are checked here. */
+/** Validates each job without printing it. Falls back to local validation if the cluster doesn't respond. */
 export async function checkEach(source: Source, tally: ImportTally, client: Client | undefined, nowMs: number): Promise<void> {
-  // An import waits long for a cluster that is down; a read doesn't.
+  // Probe with a read first, because an import would wait a long time for a cluster that is down.
   let asked = await client?.calendars.list().then(
     () => client,
     () => undefined,
@@ -85,7 +83,6 @@ export async function checkEach(source: Source, tally: ImportTally, client: Clie
   }
 }
 
-/** The lines that have a job which wasn't refused. */
 function without(lines: readonly Line[], refused: readonly RefusedLine[]): Line[] {
   const failed = new Set(refused.map(({ line }) => line));
   return lines.filter(({ line, text }) => !failed.has(line) && text.trim() !== "");
@@ -127,7 +124,7 @@ async function refusedOf(
   return [...refused, ...((await calendars?.refused(without(lines, refused))) ?? [])];
 }
 
-/** Undefined without a server that can try a list. */
+/** Validates the lines on the server. Returns undefined if there is no server, or it doesn't support dry runs. */
 async function refusedThere(lines: readonly Line[], client: Client | undefined, tally: ImportTally): Promise<RefusedLine[] | undefined> {
   if (client === undefined) return undefined;
   const text = async function* (): AsyncGenerator<Uint8Array, void, undefined> {
@@ -172,7 +169,7 @@ function workOf({ job_type: type, payload }: NewJob): string {
 
 function inWords({ line, job_id: jobId, state, differs, schedule, next, notes, runs, where }: Seen): string[] {
   const verdict = state === "unknown" ? "" : state === "differs" ? `: exists and differs in ${differs.join(", ")}` : `: ${state}`;
-  // The zone, which is the same, once.
+  // Show the time zone only once, after the last time.
   const times = next.map((time, at) => (at === next.length - 1 ? time : time.slice(0, time.lastIndexOf(" "))));
   return [
     `line ${line}: ${jobId ?? "without an id"}${verdict}${next.length === 0 ? `${verdict === "" ? ":" : ","} ${plain(schedule)}` : ""}`,

@@ -1,4 +1,4 @@
-// Owns: when a job that somebody brings is due, as a rehearsal tells it: in words, with its next times and what has changed them.
+// Describes an imported job's schedule for a dry run, with its next times and notes on anything that affects them.
 
 import { hashText } from "../../../base/checksum.ts";
 import { parseInstant } from "../../../base/time.ts";
@@ -16,16 +16,15 @@ export type Times = { readonly schedule: string; readonly next: readonly string[
 const TIMES = 3;
 const EXAMPLES = "these times are examples: H depends on the job's id, which is assigned when the job is created";
 
-/** What a definition with every default has as its time. */
 export function specOf({ schedule, schedule_time: time = "" }: NewJob): ScheduleSpec {
   return schedule === undefined ? { kind: "at", atMs: parseInstant(time, "schedule_time") } : scheduleSpecOf(schedule);
 }
 
-/** `spec`: with the days of its calendar, where they are known. `text`: as it was brought. */
+/** `spec` includes its calendar's days, if known. `text` is the job's original JSON. */
 export function timesOf(spec: ScheduleSpec, jobId: string | undefined, text: string, nowMs: number): Times {
   const compiled = scheduleOfJob(spec, hashText(jobId ?? ""));
   const found: number[] = [];
-  // One that has passed is due at once.
+  // Keep a one-off time even if it has passed, since the job is then due immediately.
   let atMs = spec.kind === "at" ? spec.atMs : compiled.nextAfter(nowMs);
   for (; atMs !== undefined && found.length < TIMES; atMs = compiled.nextAfter(atMs)) found.push(atMs);
   const isUnknown = spec.kind === "any" && spec.calendar !== undefined && spec.calendar.days === undefined;
@@ -38,7 +37,7 @@ export function timesOf(spec: ScheduleSpec, jobId: string | undefined, text: str
   return { schedule: scheduleInWords(spec), next, notes: notes.filter((note) => note !== undefined) };
 }
 
-/** A definition with every default has numbers already. */
+/** Checks the original text for H fields, because normalizing has already replaced them with numbers. */
 function isHashed(text: string): boolean {
   const { schedule } = parseText(text, "the job") as Partial<NewJob>;
   return [schedule, ...(schedule?.any_of ?? [])].some((rule) => rule?.cron !== undefined && hasHash(rule.cron));

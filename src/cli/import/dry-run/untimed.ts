@@ -10,7 +10,7 @@ type Line = { readonly line: number; readonly text: string };
 
 const conditions: Readonly<Record<string, string>> = { failure: " fails", completion: " ends" };
 
-/** What makes the job run, like "after a". Undefined if it is the clock alone. */
+/** Describes what triggers the job, like "after a". Returns undefined for a purely time-based job. */
 export function triggerOf(job: Fields): string | undefined {
   const upstreams = upstreamsOf(job).map((each) => `${textIn(each, "job_id")}${conditions[textIn(each, "on") ?? ""] ?? ""}`);
   if (upstreams.length > 0) return `after ${upstreams.join(" and ")}`;
@@ -25,17 +25,17 @@ function upstreamsOf(job: Fields): Fields[] {
   return listIn(job, "depends_on").filter(isObject);
 }
 
-/** The server's dry run stores nothing, so it can't tell whether the job that another runs after would exist. */
+/** Checks that upstream jobs would exist. The server's dry run can't, because it doesn't store earlier lines. */
 export class KnownUpstreams {
   private readonly client: Client | undefined;
-  /** Whether each job of the file runs on every node. */
+  /** Maps each job id in the file to whether the job runs on every node. */
   private readonly ids = new Map<string, boolean>();
 
   constructor(client: Client | undefined) {
     this.client = client;
   }
 
-  /** Takes the valid lines of a file in their order. */
+  /** Must be called with the file's valid lines, in order. */
   async refused(lines: readonly Line[]): Promise<RefusedLine[]> {
     const { client, ids } = this;
     if (client === undefined || ids.size >= limits.importIdsKeptMax) return [];

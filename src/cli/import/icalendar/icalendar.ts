@@ -1,6 +1,5 @@
-// Reads an iCalendar file as days off: its events that last from midnight to midnight, with their recurrence rules.
-// Every such event is in the result with all its days, or the file is refused with the line and the reason. Other events are listed.
-// Rules are followed for YEARS_AHEAD years, and days before last year are left out.
+// Reads days off from an iCalendar file's all-day events, and lists the other events. If an all-day event can't be read in full, the file
+// is rejected. Recurrence rules are expanded `YEARS_AHEAD` years ahead, and days before last year are dropped.
 
 import { IANAZone } from "luxon";
 import { DAY_MS, HOUR_MS } from "../../../base/duration.ts";
@@ -15,15 +14,15 @@ import { recurringDays } from "./recurrence.ts";
 
 export type FoundDays = {
   readonly dates: readonly Holiday[];
-  /** Events that don't last whole days. */
+  /** Events that aren't all-day events. */
   readonly timed: readonly SourceLine[];
-  /** The last year for which rules were followed, if one of them goes on after it. */
+  /** The last year that recurrence rules were expanded to. Set only if a rule continues beyond it. */
   readonly untilYear: number | undefined;
 };
 
 /** `ms` is the date and time as written, read as if it were UTC. */
 type Moment = { readonly ms: number; readonly isUtc: boolean; readonly isDate: boolean };
-/** `zone` is the time zone whose midnights the event's UTC times are, if it has such times. */
+/** For an event written in UTC, `zone` is the time zone in which it starts and ends at midnight. */
 type WholeDays = { readonly start: Moment; readonly first: number; readonly length: number; readonly zone: string | undefined };
 type Horizon = { readonly from: number; readonly to: number };
 
@@ -82,7 +81,7 @@ function momentOf({ at, parameters, value }: CalendarProperty): Moment {
   return moment;
 }
 
-/** Undefined for an event that starts or ends during a day. */
+/** Returns undefined unless the event starts and ends at midnight. */
 function wholeDaysOf(event: CalendarEvent, zone: string | undefined): WholeDays | undefined {
   const [property] = all(event, "DTSTART");
   if (property === undefined) throw refusedAt(event.at, "the event has no DTSTART");
@@ -116,7 +115,7 @@ function endOf(event: CalendarEvent, start: Moment): Moment {
   return { ...start, ms: start.ms + ms };
 }
 
-/** The first day of each occurrence. `replaced` has the events that take the place of single occurrences. */
+/** Returns the first day of each occurrence. `replaced` holds the events that override individual occurrences. */
 function firstDaysOf(
   event: CalendarEvent,
   replaced: readonly CalendarEvent[],
@@ -132,12 +131,12 @@ function firstDaysOf(
   const zone = start.isUtc ? whole.zone : IANAZone.isValidZone(tzid) ? tzid : fileZone;
   const dayOf = ({ ms, isUtc }: Moment): number => {
     const isLocal = !isUtc || zone === undefined || (start.isDate && ms % DAY_MS === 0);
-    // An occurrence keeps the UTC time of the first one, so it can be an hour before midnight in another season.
+    // Occurrences keep the first one's UTC time, so after a DST change they can start an hour before midnight.
     return Math.floor((isLocal ? ms : localOf(ms, zone) + (start.isUtc ? HOUR_MS : 0)) / DAY_MS);
   };
   const daysOf = (properties: readonly CalendarProperty[]): number[] =>
     properties.flatMap((property) => property.value.split(",").map((value) => dayOf(momentOf({ ...property, value }))));
-  // A rule counts the days as they are written, and in UTC that can be the day before.
+  // Rules apply to the date as written, which in UTC can be the day before the local date.
   const written = Math.floor(start.ms / DAY_MS);
   const untilOf = (text: string): number | undefined => {
     const until = parsedMoment(text);

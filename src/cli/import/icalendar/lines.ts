@@ -1,19 +1,19 @@
-// Splits an iCalendar file (RFC 5545) into events and their properties. What they mean is in icalendar.ts.
+// Splits an iCalendar file (RFC 5545) into events and their properties.
 
 import { PawlError } from "../../../base/errors.ts";
 
 /** `at` is the line on which the property starts. */
 export type CalendarProperty = { readonly at: number; readonly name: string; readonly parameters: string; readonly value: string };
-/** Properties by name. Those of an event's alarms aren't included. */
+/** An event's properties by name, excluding those of its alarms. */
 export type CalendarEvent = { readonly at: number; readonly properties: ReadonlyMap<string, readonly CalendarProperty[]> };
-/** `zones` has the time zones that the file names for itself, the most reliable first. */
+/** `zones` lists the time zones that the file declares, most reliable first. */
 export type CalendarContent = { readonly events: readonly CalendarEvent[]; readonly zones: readonly string[] };
 
 export function refusedAt(at: number, why: string): PawlError {
   return new PawlError("invalid", `line ${at}: ${why}`);
 }
 
-/** Some programs fold long lines by bytes, in the middle of a UTF-8 character. This moves such a fold behind the character. */
+/** Some programs fold long lines in the middle of a UTF-8 character. This moves the fold to after the character. */
 export function withWholeCharacters(bytes: Uint8Array): Uint8Array {
   const text = Buffer.from(bytes).toString("latin1");
   return Buffer.from(text.replace(/(?<=[\x80-\xf4])(\r?\n[ \t])([\x80-\xbf]{1,3})/g, "$2$1"), "latin1");
@@ -56,7 +56,7 @@ function propertiesOf(text: string): CalendarProperty[] {
     else if (line.trim() !== "") unfolded.push({ at: at + 1, whole: line });
   }
   return unfolded.map(({ at, whole }) => {
-    // Parameters may have a colon between quotes.
+    // A quoted parameter value may contain a colon.
     const [, name, parameters = "", value] = /^([\w-]+)(;(?:"[^"]*"|[^":])*)?:(.*)$/s.exec(whole) ?? [];
     if (name === undefined || value === undefined) throw refusedAt(at, "expected an iCalendar line like SUMMARY:Christmas");
     return { at, name: name.toUpperCase(), parameters, value };

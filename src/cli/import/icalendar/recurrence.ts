@@ -8,11 +8,11 @@ export type RecurrenceBounds = {
   /** Earlier days may be left out. */
   readonly from: number;
   readonly to: number;
-  /** The last day that an UNTIL allows, or undefined if the text is no date. */
+  /** Returns the last day that an UNTIL value allows, or undefined if it isn't a valid date. */
   readonly untilOf: (text: string) => number | undefined;
 };
 
-/** `isCut` is true if the rule goes on after `to`. */
+/** `isCut` is true if the rule continues after `to`. */
 export type RecurringDays = { readonly days: readonly number[]; readonly isCut: boolean };
 
 type Refused = (why: string) => PawlError;
@@ -82,7 +82,7 @@ function ruleOf(parts: ReadonlyMap<string, string>, first: number, refused: Refu
   if (["DAILY", "WEEKLY"].includes(frequency) && weekdays?.some(({ nth }) => nth !== 0)) {
     throw refused("BYDAY has a number, which only a monthly or yearly rule can have");
   }
-  // A rule that names no days takes them from its start.
+  // A rule that specifies no days takes them from DTSTART.
   const isPlain = (dates ?? yearDays ?? weekdays) === undefined;
   const start = new Date(first * DAY_MS);
   return {
@@ -96,7 +96,7 @@ function ruleOf(parts: ReadonlyMap<string, string>, first: number, refused: Refu
   };
 }
 
-/** The day, week, month or year that is `index` of them after the one with `day` in it. */
+/** Returns the day, week, month or year that is `index` periods after the one containing `day`. */
 function periodOf({ frequency, weekStart }: Pick<Rule, "frequency" | "weekStart">, day: number, index: number): Span {
   if (frequency === "DAILY") return [day + index, day + index + 1];
   const date = new Date(day * DAY_MS);

@@ -6,7 +6,7 @@ import type { Respelled } from "../../../schedule/quartz.ts";
 import { instantOfLocal } from "../../../schedule/zone.ts";
 import { refuseEntry, safeName } from "./translation.ts";
 
-/** Flags with their values. Those without a value are left out, and true is a flag that takes none. */
+/** Flag values by name. Falsy values are omitted, and true means a flag without an argument. */
 export type AddFlags = Readonly<Record<string, string | boolean | undefined>>;
 /** Instants, or local times in the schedule's zone. */
 export type TimeWindow = { readonly start?: string | undefined; readonly end?: string | undefined };
@@ -17,7 +17,7 @@ export function refuseWithAdvice(why: string, name: string, flags: AddFlags): ne
   return refuseEntry(`${why}. To run a command on the same schedule: ${command}`);
 }
 
-/** Both schedulers skip a time that daylight saving time skips. `overlap` is which of two equal local times they run at. */
+/** Quartz and EventBridge both skip times in a DST gap. `overlap` says which occurrence of a repeated time they use. */
 export function cronFlags(rule: Respelled, window: TimeWindow, timezone: string, overlap: "first" | "second"): AddFlags {
   if (rule.years !== undefined) {
     refuseEntry(`Pawl has no year field for ${rule.years}; add a job with --cron "${rule.cron}", --start-at and --end-at for each year`);

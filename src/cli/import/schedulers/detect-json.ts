@@ -1,5 +1,4 @@
-// Owns: telling a job of another tool by the beginning of a text of JSON. Reading it is the business of import/documents/documents.ts, which is only loaded
-// for that.
+// Detects another tool's JSON from the start of a file, so the full document reader is loaded only when needed.
 
 import { isObject } from "../../../base/values.ts";
 import { parseText } from "../../../api/json.ts";
@@ -9,14 +8,14 @@ import { isDkron } from "./dkron.ts";
 import { foreignValue } from "./detect.ts";
 import { JsonValues } from "../documents/json-values.ts";
 
-/** Whether a text of JSON begins with a job of another tool; a long first object is told by its first field. */
+/** True if the JSON starts with another tool's job. A long Kubernetes object is recognized by its first field. */
 export function isForeign(start: string): boolean {
   if (/^\[?\s*\{\s*"(?:apiVersion|kind)"\s*:/.test(start)) return true;
   const value = firstValue(start);
   return isObject(value) && !("job_type" in value) && (isDkron(value) || foreignValue(value) !== undefined);
 }
 
-/** Undefined where it is not whole, or broken, which is told of it later. */
+/** Returns undefined if the first value is incomplete or invalid. Errors are reported later. */
 function firstValue(start: string): unknown {
   try {
     const lines = lenientText(new JsonValues("").cut(utf8Bytes(start)));

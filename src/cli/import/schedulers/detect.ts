@@ -1,4 +1,4 @@
-// Recognizes other schedulers' files by features that no Pawl job has, and names the formats that aren't read, with what to do instead.
+// Detects other schedulers' files by features that no Pawl job has, and suggests alternatives for unsupported formats.
 
 import { isObject } from "../../../base/values.ts";
 import { PawlError } from "../../../base/errors.ts";
@@ -7,7 +7,6 @@ import { textIn, type Fields } from "../unknown-values.ts";
 const LIKE = '{"job_id": "report", "job_type": "http", "schedule": {"cron": "0 9 * * 1-5"}, "payload": {"url": "https://..."}}';
 const INSTEAD = `write one JSON job per line, like ${LIKE}`;
 
-/** The first line that isn't a comment opens one of ofelia's sections. */
 export function isOfeliaIni(text: string): boolean {
   const first = /^[ \t]*([^;#\s].*)/m.exec(text)?.[1] ?? "";
   return /^\[\s*(?:global\s*\]|job-[\w-]+[\s\]])/i.test(first) && /^[ \t]*\[\s*job-/im.test(text);
@@ -17,7 +16,7 @@ export function isQuartzXml(text: string): boolean {
   return /^\s*</.test(text) && /<job-scheduling-data[\s>]/.test(text);
 }
 
-/** Whether a file starts like one that readers.ts reads, where that can't be told from its first JSON value or as YAML. */
+/** Detects the formats in readers.ts that can't be recognized from their first JSON value or as YAML. */
 export function startsLikeOtherFormat(start: string): boolean {
   return isOfeliaIni(start) || isQuartzXml(start) || /^\{\s*"(?:Rules|Schedules)"\s*:/.test(start);
 }
@@ -40,7 +39,7 @@ const tools: readonly (readonly [string, (value: Fields) => boolean])[] = [
   ["an App Engine cron.yaml", (value) => Array.isArray(value["cron"])],
 ];
 
-/** What a value is that says when but not what, or runs where Pawl does not. */
+/** Explains why a value from another tool can't be imported. Returns undefined if the tool isn't recognized. */
 export function foreignValue(value: Fields): string | undefined {
   if ("job_type" in value) return undefined;
   if (isEventBridge(value)) return "it is an Amazon EventBridge schedule";
@@ -53,7 +52,7 @@ export function foreignValue(value: Fields): string | undefined {
   return tool && `it is ${tool}, which can't be imported; ${INSTEAD}`;
 }
 
-/** Patterns of texts, with what they are. */
+/** Patterns that identify unsupported file formats. */
 const texts: readonly (readonly [RegExp, string])[] = [
   [/^\s*```/, "Markdown (remove the lines with ```)"],
   [/^\s*(?:\/\/|\/\*)/, "JSON with comments (remove them)"],
@@ -68,14 +67,13 @@ const texts: readonly (readonly [RegExp, string])[] = [
   [/^\[\[?[\w.-]+\]\]?\s*$|^job_(?:id|type)\s*=/m, "a TOML or INI file"],
 ];
 
-/** A table: several columns, as many in the second line, and no line of another form. */
+/** Returns the column count if the first two lines look like CSV, or 1 otherwise. */
 function columnsOf(text: string): number {
   const [head = "", row = ""] = text.split("\n").filter((line) => line.trim() !== "");
   const counts = [",", ";", "\t"].map((separator) => [head, row].map((line) => line.replace(/"[^"]*"/g, "").split(separator).length));
   return Math.max(...counts.map(([first = 1, second = first]) => (first > 2 && Math.abs(first - second) <= 1 ? first : 1)));
 }
 
-/** Refuses a text that is no list of jobs by the name of its format. */
 export function refuseForeign(text: string, name: string): never {
   const known = texts.find(([pattern]) => pattern.test(text))?.[1];
   const columns = columnsOf(text);

@@ -1,4 +1,4 @@
-// Translates a Dkron job, as Dkron's API returns it, that runs a command or calls a URL.
+// Translates a shell or HTTP job from Dkron's API format.
 
 import { isUtf8 } from "node:buffer";
 import { parseText } from "../../../api/json.ts";
@@ -16,14 +16,14 @@ const READ = [
   "name", "displayname", "schedule", "timezone", "owner", "owner_email", "disabled", "tags", "metadata", "retries", "parent_job",
   "processors", "concurrency", "executor", "executor_config", "ephemeral", "starts_at", "expires_at",
 ];
-/** What Dkron computes or records itself. */
+/** Fields that Dkron computes or records itself. */
 const DERIVED = ["id", "success_count", "error_count", "last_success", "last_error", "dependent_jobs", "status", "next"];
 const BOUNDS = ["starts_at", "expires_at", "ephemeral"];
-/** Every job needs a time. Unlike a paused schedule, this one can't be started by resuming the job. */
+/** The run time for @manually jobs, since every job needs one. Unlike a paused schedule, resuming the job won't start it. */
 const NEVER = "9999-01-01T00:00:00Z";
 const HTTP_TIMEOUT_SECONDS = 30;
 // oxfmt-ignore
-/** For each field of a schedule, the lowest number that ~ can stand for, and how many there are. */
+/** The range of ~ in each schedule field, as [lowest value, count]. */
 const HASH_RANGES = [[0, 60], [0, 60], [0, 24], [1, 28], [1, 12], [0, 7]] as const;
 
 export function isDkron(value: Fields): boolean {
@@ -126,7 +126,7 @@ function placeOf(wanted: Fields, { isOneNode }: TranslationOptions, note: AddNot
   if (count !== 1 && Number.isFinite(count)) {
     refuseEntry(`it runs on ${count} nodes at a time; a job in Pawl runs on one node (a count of 1) or on all of them (no count)`);
   }
-  // Dkron itself gives role=dkron to every node, and server=true to those that are members.
+  // Dkron automatically tags every node with role=dkron, and members with server=true.
   const own = pairs.filter(({ name, value }) => !["role=dkron", "server=true"].includes(`${name}=${value}`));
   const tags = own.map(({ name, value }) => tagOf(name, value, note));
   const isForServers = pairs.some(({ name, value }) => name === "server" && value === "true");
@@ -166,7 +166,7 @@ function memoryOf(text: string | undefined): Fields | undefined {
   return { memory_mb: Math.ceil(Number(amount) * 1024 ** (["", "K", "M", "G", "T"].indexOf(unit) - 2)) };
 }
 
-/** ["mail", "-s", "two words"] from `mail -s "two words"`. */
+/** Splits a command into arguments: `mail -s "two words"` becomes ["mail", "-s", "two words"]. */
 function wordsOf(command: string): string[] {
   const quoted = /\\(.)|"((?:[^"\\]|\\.)*)"|'([^']*)'/gs;
   const syntax = /["';&|<>`(]/.exec(command.replace(quoted, ""))?.[0];

@@ -1,5 +1,4 @@
-// Reads the schedules and rules of Amazon EventBridge as the AWS CLI prints them. Their targets only exist in AWS, so none becomes a job.
-// Each is refused with the command that adds a job with the same times.
+// Reads EventBridge schedules and rules. Their targets exist only in AWS, so each is rejected with a suggested `pawl job add` command.
 
 import { formatInstant } from "../../../base/time.ts";
 import { cronFieldsIn, onceIn, rateIn, respelled } from "../../../schedule/quartz.ts";

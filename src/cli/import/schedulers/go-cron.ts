@@ -1,5 +1,4 @@
-// Translates schedules of the Go library robfig/cron, which Kubernetes, Dkron and ofelia use, into schedules with the same times.
-// Syntax that the library rejects is passed on unchanged, for src/schedule to read or refuse.
+// Translates robfig/cron schedules, as used by Kubernetes, Dkron and ofelia. Syntax that the library rejects passes through unchanged.
 
 import { formatDuration } from "../../../base/time.ts";
 import type { Schedule } from "../../../client/index.ts";
@@ -28,7 +27,6 @@ const [DATE, WEEKDAY] = [3, 5];
 const UNIT_MS: Readonly<Record<string, number>> = { ns: 1e-6, us: 1e-3, µs: 1e-3, ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
 const AMOUNT = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h)/g;
 
-/** A duration as Go writes it, like 1h30m. */
 export function goDurationMs(text: string, what: string): number {
   if (text === "" || text.replace(AMOUNT, "") !== "") refuseEntry(`${what}: expected a duration like 1h30m, got ${JSON.stringify(text)}`);
   return [...text.matchAll(AMOUNT)].reduce((sum, [, amount, unit = ""]) => sum + Number(amount) * (UNIT_MS[unit] ?? 0), 0);
@@ -77,7 +75,7 @@ function expressionOf(written: readonly string[], { tool, five, hasSeconds, libr
   const fields = items.map((own, at) => {
     const range = RANGES[at] as Range;
     if (at !== DATE && at !== WEEKDAY) return own.map((item) => withStep(item, range));
-    // Pawl requires both day fields to match exactly if one of them starts with a star.
+    // Pawl requires both day fields to match only when one of them starts with a star.
     if (mustBothMatch) return [...own.filter(isStar), ...own.filter((item) => !isStar(item)).map((item) => withStep(item, range))];
     return own.map((item) => withStep(item.replace(/^\*/, `${range[0]}-${range[1]}`), range));
   });

@@ -60,7 +60,7 @@ export function podOf(pod: Fields, note: AddNote): Fields {
   };
 }
 
-/** Every export has these fields, so only a value that somebody chose gets a note. */
+/** Every export has these fields, so only non-default values get a note. */
 function noteIgnored(pod: Fields, note: AddNote): void {
   const grace = textIn(pod, "terminationGracePeriodSeconds") ?? "30";
   const own = `a stopped run is killed after ${limits.killGraceMs / 1000} seconds`;
@@ -120,7 +120,7 @@ function registryOf(pod: Fields, note: AddNote): SecretReference | undefined {
   return { $secret: name };
 }
 
-/** Pawl has one number for both the limit and the reservation. Taking a request for it would kill runs that Kubernetes allowed. */
+/** Pawl uses one value as both limit and reservation. Using `requests` for it would kill runs that Kubernetes allowed. */
 function resourcesOf(resources: Fields, note: AddNote): Fields | undefined {
   const limited = recordIn(resources, "limits");
   const device = Object.keys(limited).find((name) => name.includes("/"));

@@ -1,4 +1,4 @@
-// Translates a Kubernetes CronJob into a container job: its schedule and policies here, what it runs and where in kubernetes-pod.ts.
+// Translates a Kubernetes CronJob's schedule and policies into a container job.
 
 import { limits } from "../../../limits.ts";
 import { present, recordIn, textIn, type Fields } from "../unknown-values.ts";
@@ -13,7 +13,7 @@ const overlaps: ReadonlyMap<string, string> = new Map([
   ["Replace", "cancel_running"],
 ]);
 const BACKOFF_LIMIT_DEFAULT = 6;
-/** The last two only say how long Kubernetes keeps finished pods. */
+/** The last two only control how long Kubernetes keeps finished pods. */
 const CRON_JOB_FIELDS = [
   "schedule",
   "timeZone",

@@ -1,4 +1,4 @@
-// Finds ofelia's jobs in the labels of a Docker Compose file, and what the file shows of ofelia's version and time zone.
+// Finds ofelia jobs in a Docker Compose file's labels, and detects ofelia's version and time zone where possible.
 
 import { isObject } from "../../../base/values.ts";
 import { recordIn, textIn, type Fields } from "../unknown-values.ts";

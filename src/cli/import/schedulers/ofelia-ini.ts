@@ -8,7 +8,7 @@ type Section = {
   readonly kind: string;
   readonly name: string;
   readonly settings: Map<string, string[]>;
-  /** Lines that can't be read, and notes on those that may surprise. */
+  /** Lines that can't be parsed. `notes` has warnings about lines that may behave unexpectedly. */
   readonly errors: string[];
   readonly notes: string[];
 };
@@ -35,7 +35,7 @@ export function readOfeliaIni(text: string, { serverZone, prefix }: TranslationO
   }
 }
 
-/** A section that appears again continues the first one. */
+/** Sections with the same name are merged. */
 function sectionsOf(text: string): Section[] {
   const sections = new Map<string, Section>();
   const lines = text.split("\n");

@@ -1,5 +1,4 @@
-// Translates one job of ofelia, whether it comes from an INI file (ofelia-ini.ts) or from Compose labels (ofelia-compose.ts).
-// ofelia 0.3 and 0.4 read some schedules differently. Such a schedule is refused unless the file shows the version.
+// Translates an ofelia job. A schedule that ofelia 0.3 and 0.4 read differently is rejected, unless the file shows the version.
 
 import { isDeepStrictEqual } from "node:util";
 import type { Schedule } from "../../../client/index.ts";
@@ -8,7 +7,7 @@ import { goSchedule, inGoZone, type GoDialect } from "./go-cron.ts";
 import { placeAdvice } from "../placement.ts";
 import { NO_TIMEOUT, pairsOf, refuseEntry, safeName, unlessEmpty, type AddNote } from "./translation.ts";
 
-/** By lowercase name. A setting can be given several times. */
+/** Keyed by lowercase name. A setting can be given several times. */
 export type OfeliaSettings = ReadonlyMap<string, readonly string[]>;
 export type OfeliaJob = { readonly kind: string; readonly name: string; readonly settings: OfeliaSettings };
 export type OfeliaSetup = { readonly version: "0.3" | "0.4" | undefined; readonly timezone: string | undefined; readonly prefix: string };
@@ -87,7 +86,7 @@ function docker(...words: readonly string[]): Fields {
   return { job_type: "shell", payload: { argv: ["docker", ...words] } };
 }
 
-/** ofelia runs commands as root, whatever user the image names. */
+/** ofelia runs commands as root, regardless of the image's default user. */
 function processFlags(settings: OfeliaSettings): string[] {
   const user = `--user=${last(settings, "user") ?? "root"}`;
   return [user, ...(isOn(settings, "tty") ? ["--tty"] : []), ...flagsOf(settings, "environment", "--env")];
@@ -130,7 +129,7 @@ function requiredWords(settings: OfeliaSettings): string[] {
 function wordsOf(command: string): string[] {
   const words = command.matchAll(/(["'`])((?:\\.|(?!\1)[^\\])*)\1?|([|<>#].*)|((?:\\.|\S)+)/gs);
   return [...words].map(([, , quoted, rest, bare = ""]) => {
-    // ofelia also groups words by brackets. One that is closed within its word needs no grouping.
+    // ofelia also groups words in brackets, which isn't supported here. A bracket closed within one word is harmless.
     if (/^[{[(]/.test(bare) && !/^(?:\{[^{[(]*\}|\[[^{[(]*\]|\([^{[(]*\))$/.test(bare)) {
       refuseEntry(`put the argument that starts with ${bare[0]} in single quotes`);
     }

@@ -1,5 +1,4 @@
-// Reads the triggers in Quartz's job-scheduling-data XML. They run Java or .NET classes, so none becomes a job.
-// Each is refused with its line, and a cron trigger also with the command that adds a job with the same times.
+// Reads Quartz XML triggers. They run Java or .NET classes, so all are rejected. Cron triggers get a suggested `pawl job add` command.
 
 import { respelled } from "../../../schedule/quartz.ts";
 import { cronFlags, refuseWithAdvice } from "./add-advice.ts";

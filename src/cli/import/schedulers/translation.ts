@@ -1,5 +1,4 @@
-// What the readers of other schedulers' files share: how they report a job, a note or a refusal.
-// An entry is refused if it would do other work, or run at other times or in another place. Any other difference gets a note.
+// Helpers for the scheduler readers. An entry is rejected if importing would change what runs, when or where. Other changes get a note.
 
 import { hash } from "node:crypto";
 import { isObject } from "../../../base/values.ts";
@@ -10,13 +9,13 @@ import { limits } from "../../../limits.ts";
 import type { Brought, BroughtJob, RefusedEntry, SourceLine } from "../imported-jobs.ts";
 import { type Fields } from "../unknown-values.ts";
 
-/** For a note about every job. A longer list would only hide the note. */
+/** Above this many lines, a note that applies to all jobs says "every job" instead of listing them. */
 const LINES_LISTED_MAX = 10;
 
 export type TranslationOptions = {
   /** The time zone of the old scheduler's server, if the user named it. */
   readonly serverZone: string | undefined;
-  /** Goes before the ids of jobs whose names are only unique on one machine. */
+  /** Prefix for the ids of jobs whose names are unique only on one machine. */
   readonly prefix: string;
   /** Dkron jobs whose tags have no count run on one node, not on all. */
   readonly isOneNode?: boolean | undefined;
@@ -41,7 +40,7 @@ export class Translations {
   private readonly linesOfNote = new Map<string, Set<number>>();
   private readonly lineOfId = new Map<unknown, number>();
 
-  /** `translate` returns the job, or throws the reason why there is none. A refused entry's notes are dropped. */
+  /** `translate` returns the job, or throws to reject the entry. A rejected entry's notes are dropped. */
   add(origin: SourceLine, translate: (note: AddNote) => Fields): void {
     const notes: string[] = [];
     try {
@@ -82,13 +81,12 @@ export function isSet(value: unknown): boolean {
   return isObject(value) ? Object.keys(value).length > 0 : Boolean(value);
 }
 
-/** Names the fields that are set and that the reader doesn't know. Their values can be passwords, and aren't shown. */
+/** Adds a note listing unknown fields that are set. Their values aren't shown, because they may be passwords. */
 export function noteOthers(fields: Fields, known: readonly string[], note: AddNote, path = ""): void {
   const others = Object.keys(fields).filter((name) => !known.includes(name) && isSet(fields[name]));
   if (others.length > 0) note(`not imported: ${others.map((name) => path + name).join(", ")}`);
 }
 
-/** Undefined for an empty list or object, so that the field is left out. */
 export function unlessEmpty<T extends object>(value: T): T | undefined {
   return Object.keys(value).length === 0 ? undefined : value;
 }
@@ -106,7 +104,7 @@ export function labelsOf(labels: Fields, note: AddNote): Fields | undefined {
   return unlessEmpty(Object.fromEntries(fitting));
 }
 
-/** Replaces what an id or a tag can't contain. A hash keeps names in other alphabets apart. */
+/** Replaces characters that are invalid in an id or tag. Non-ASCII names get a hash to keep them distinct. */
 export function safeName(text: string): string {
   const whole = text.normalize();
   const name = whole.replace(/[^A-Za-z0-9._-]+/g, "-");
@@ -121,7 +119,7 @@ export function tagOf(name: string, value: string, note: AddNote): string {
   return tag;
 }
 
-/** {"A": "b=c"} from ["A=b=c"]. */
+/** Parses ["A=b=c"] into {"A": "b=c"}. */
 export function pairsOf(texts: readonly string[], separator: string, what: string): Readonly<Record<string, string>> {
   return Object.fromEntries(
     texts

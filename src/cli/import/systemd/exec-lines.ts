@@ -1,12 +1,12 @@
-// The command lines of a systemd service as a shell job runs them: their quoting, specifiers and variables (systemd.service(5)).
-// systemd uses no shell, so whatever it passes on literally is quoted for sh.
+// Converts a systemd service's command lines for a shell job, handling quoting, specifiers and variables (systemd.service(5)). systemd uses
+// no shell, so anything it passes literally is quoted for sh.
 
 import { shellQuote } from "../../../base/values.ts";
 import { lenientText } from "../../../base/bytes.ts";
 import { unreadable } from "../cron-fields.ts";
 import type { SystemdUnit } from "./unit-files.ts";
 
-/** Literal text, or a piece of shell that expands on the node. */
+/** Literal text, or a shell expression that is expanded on the node. */
 type Piece = string | { readonly shell: string };
 export type UnitCommand = { readonly words: readonly (readonly Piece[])[]; readonly mayFail: boolean };
 
@@ -34,7 +34,6 @@ const OF_USER: Readonly<Record<string, string>> = {
   E: '"$HOME/.config"',
 };
 
-/** As they are written, with their quotes. */
 function rawWords(text: string): string[] {
   const words = [...text.matchAll(WORD)];
   if (words.map(([whole]) => whole).join("") !== text) throw unreadable("a quote isn't closed");
@@ -81,7 +80,7 @@ function specified(letter: string, { name, isOfUser }: SystemdUnit): Piece {
   return piece;
 }
 
-/** `hasVariables`: ${NAME} and $$ count too. */
+/** With `hasVariables`, ${NAME} and $$ are expanded as well as specifiers. */
 function piecesOf(text: string, unit: SystemdUnit, hasVariables: boolean): Piece[] {
   return text
     .split(hasVariables ? /(%[%A-Za-z\d]|\$\$|\$\{[A-Za-z_]\w*\})/ : /(%[%A-Za-z\d])/)
@@ -93,7 +92,7 @@ function piecesOf(text: string, unit: SystemdUnit, hasVariables: boolean): Piece
     .filter((piece) => piece !== "");
 }
 
-/** Undefined if only the node knows a part of it. */
+/** Returns undefined if any piece has to be expanded on the node. */
 function literalOf(pieces: readonly Piece[]): string | undefined {
   return pieces.every((piece) => typeof piece === "string") ? pieces.join("") : undefined;
 }
@@ -104,7 +103,7 @@ function shellOf(pieces: readonly Piece[]): string {
   return pieces.map((piece) => (typeof piece === "string" ? shellQuote(piece) : piece.shell)).join("");
 }
 
-/** A value with its specifiers filled in: as text if they are all known here, and for sh. */
+/** Expands the specifiers in a value. `shell` is quoted for sh; `literal` is only set if no specifier depends on the node. */
 export function unitText(text: string, unit: SystemdUnit): { readonly literal: string | undefined; readonly shell: string } {
   const pieces = piecesOf(text, unit, false);
   return { literal: literalOf(pieces), shell: shellOf(pieces) };
@@ -124,14 +123,14 @@ export function unitCommandsOf(line: string, unit: SystemdUnit): UnitCommand[] {
       if (/[@|]/.test(prefixes)) throw unreadable(`the prefix ${/[@|]/.exec(prefixes)?.[0]} isn't supported`);
       if (program === "") throw unreadable("the program is missing");
       const hasVariables = !prefixes.includes(":");
-      // A word that is only $NAME is split at white space, in sh as in systemd.
+      // Both sh and systemd split a standalone $NAME on whitespace.
       const wordOf = (word: string): Piece[] =>
         hasVariables && /^\$[A-Za-z_]\w*$/.test(word) ? [{ shell: word }] : piecesOf(word, unit, hasVariables);
       return { words: [piecesOf(program, unit, false), ...args.map(wordOf)], mayFail: prefixes.includes("-") };
     });
 }
 
-/** Undefined if it needs a shell. */
+/** Returns undefined if the command needs a shell. */
 export function argvOf({ words, mayFail }: UnitCommand): string[] | undefined {
   const argv = words.map(literalOf);
   return mayFail || !argv.every((word) => word !== undefined) ? undefined : argv;

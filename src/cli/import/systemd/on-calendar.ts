@@ -1,5 +1,5 @@
-// systemd's calendar events and time spans (systemd.time(7)) as schedules with the same times.
-// A calendar event needs its weekday and its date to match, skips a time that daylight saving time skips, and runs a repeated one once.
+// Converts systemd calendar events and time spans (systemd.time(7)) to equivalent schedules. In systemd, both the weekday and the date must
+// match, a time in a DST gap is skipped, and a time that DST repeats runs once.
 
 import { weekdayNames } from "../../../schedule/holidays.ts";
 import { zoneOf } from "../../../schedule/zone.ts";
@@ -43,7 +43,6 @@ const units: readonly (readonly [RegExp, number])[] = [
   [/^(?:years?|y)$/, 365.25 * DAY_MS],
 ];
 
-/** "5h 30min" in milliseconds. */
 export function timeSpanMs(text: string): number {
   if (text === "infinity") return Number.POSITIVE_INFINITY;
   let totalMs = 0;
@@ -121,13 +120,12 @@ function valuesOf(text: string, part: Part): number[] {
         throw unreadable(`the ${name} ${item} isn't a value from ${lowest} to ${highest}, a range a..b or a repetition a/n`);
       }
       if (step === undefined || last !== undefined) return stepped(from, to, Number(step ?? 1));
-      // Counted from the end, a repetition still runs toward the end of the month.
+      // Even when days are counted from the end, a repetition moves toward the end of the month.
       return part === FROM_END ? stepped(-from, -1, Number(step)).map((value) => -value) : stepped(from, highest, Number(step));
     }),
   );
 }
 
-/** With a star where that is shorter. */
 function fieldOf(values: readonly number[], { lowest, highest }: Part): string {
   const step = (values[1] ?? lowest) - lowest;
   if (values.length < 3 || stepped(lowest, highest, step).join() !== values.join()) return cronListOf(values);
@@ -135,8 +133,8 @@ function fieldOf(values: readonly number[], { lowest, highest }: Part): string {
 }
 
 /**
- * The two day fields of a cron expression in which both must match. Cron only does that if one of them begins with a star, which brings
- * Sunday or the 1st with it. Where neither is wanted, the weekdays are limited to weeks that don't contain the 1st.
+ * Builds cron's two day fields so that both must match. Cron only requires both if one field starts with `*`, which always includes Sunday
+ * or the 1st. If neither day is wanted, the weekdays are restricted to weeks that don't contain the 1st.
  */
 function dayFields(days: readonly number[], isFromEnd: boolean, weekdays: readonly number[]): readonly [dates: string, weekdays: string] {
   const nameOf = (weekday: number): string => weekdayNames[weekday] ?? "";

@@ -1,4 +1,4 @@
-// What a systemd service runs, as the fields of a shell job. Every setting is applied, named in a note, or has no effect on a run.
+// Converts a systemd service to a shell job. Every setting that affects a run is either applied or reported in a note.
 
 import { formatDuration } from "../../../base/time.ts";
 import { limits } from "../../../limits.ts";
@@ -18,13 +18,13 @@ const fileTests: Readonly<Record<string, string>> = {
   FileNotEmpty: "-s",
   FileIsExecutable: "-x",
 };
-/** sysexits.h, from 64 on. */
+/** Exit code names from sysexits.h, starting at 64. */
 const EXIT_NAMES = "USAGE DATAERR NOINPUT NOUSER NOHOST UNAVAILABLE SOFTWARE OSERR OSFILE CANTCREAT IOERR TEMPFAIL PROTOCOL NOPERM CONFIG";
 /** These only matter to systemd itself. */
 const WITHOUT_EFFECT = /^(?:\[|X-.*|Description|Documentation|DefaultDependencies|Syslog\w+|RefuseManual\w+)$/;
 const BOOT_ORDER = /^(?:After|Before|Wants|Requires|Conflicts)$/;
 
-/** Reads the settings of one unit, and remembers which ones were asked for. */
+/** Reads a unit's settings and tracks which ones have been used. */
 export class UnitReader {
   readonly unit: SystemdUnit;
   private readonly used = new Set<string>();
@@ -35,7 +35,7 @@ export class UnitReader {
     if (stray !== undefined) throw unreadable(`${unit.name}: expected Key=value, got ${JSON.stringify(stray.value.slice(0, 60))}`);
   }
 
-  /** What `read` refuses is named by its setting. */
+  /** Errors thrown by `read` are prefixed with the setting. */
   all<Value>(section: string, key: string, read: (text: string) => Value): Value[] {
     this.used.add(`${section}.${key}`);
     return unitValues(this.unit, section, key).map((text) => readSetting(key, text, read));
@@ -49,7 +49,7 @@ export class UnitReader {
     return this.last(section, key) !== undefined && unitFlag(this.unit, section, key);
   }
 
-  /** The keys that nobody asked for and that would change a run. */
+  /** Returns the keys that affect a run but were never read. */
   unused(): string[] {
     const matters = this.unit.settings.filter(({ section, key, value }) => {
       const isOfBoot = BOOT_ORDER.test(key) && value.split(/\s+/).every((name) => name.endsWith(".target"));
@@ -60,12 +60,12 @@ export class UnitReader {
     return [...new Set(matters.map(({ key }) => key))];
   }
 
-  /** Shell commands that end the run unless the unit's conditions on files hold. A failed assertion fails it. */
+  /** Shell commands that exit early if a file condition isn't met: with status 0 for a Condition, or 1 for an Assert. */
   guards(): string[] {
     return Object.entries(fileTests).flatMap(([name, option]) =>
       ["Condition", "Assert"].flatMap((kind) => {
         const key = `${kind}${name}`;
-        // Those with | are alternatives across keys, and stay unused.
+        // Conditions prefixed with | are ORed across keys. They aren't supported, so they are reported as unused.
         if (unitValues(this.unit, "Unit", key).some((text) => text.startsWith("|"))) return [];
         return this.all("Unit", key, (text) => {
           const path = unitText(text.replace(/^!/, ""), this.unit).shell;
@@ -113,7 +113,7 @@ export function serviceFieldsOf(service: UnitReader, before: readonly string[], 
   };
 }
 
-/** --run-as must not give a service more rights than it had. */
+/** --run-as must not give a service more privileges than it had. */
 export function checkRunAs(service: UnitReader, runAs: string, note: (text: string) => void): void {
   const { unit } = service;
   const valuesOf = (key: string): readonly string[] => service.all("Service", key, (text) => text);
@@ -180,7 +180,7 @@ function timeoutOf(service: UnitReader, type: string): Fields {
   return limitMs > 0 && limitMs < limits.timeoutMaxMs ? { timeout: formatDuration(limitMs) } : {};
 }
 
-/** With a signal among them, the setting stays unused. */
+/** If SuccessExitStatus includes a signal, the setting is reported as unused. */
 function exitCodesOf(service: UnitReader): Fields {
   const words = unitValues(service.unit, "Service", "SuccessExitStatus").flatMap((line) => line.split(/\s+/));
   const named = (word: string): number => (EXIT_NAMES.split(" ").includes(word) ? 64 + EXIT_NAMES.split(" ").indexOf(word) : Number.NaN);

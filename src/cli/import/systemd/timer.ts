@@ -17,7 +17,7 @@ import { UnitReader, checkRunAs, readSetting, serviceFieldsOf } from "./service.
 import { calendarEventOf, timeSpanMs, type OnCalendarEvent } from "./on-calendar.ts";
 
 type Note = (text: string) => void;
-/** `suffix` tells it from the timer's first job. `delayMs`: how long the command waits before it starts. */
+/** `suffix` distinguishes this job's id from that of the timer's first job. `delayMs` delays the start of the command. */
 type Trigger = { readonly suffix: string; readonly fields: Fields; readonly delayMs?: number; readonly hasDefaultZone?: boolean };
 type TimerJob = Pick<BroughtJob, "job" | "hasDefaultZone">;
 
@@ -52,14 +52,14 @@ function jobsOf(units: TimerUnits, { timezone, prefix, place, runAs }: CrontabOp
   const jobId = `${prefix}${idOfName(name)}`;
   const described = [service, timer].map((each) => each.last("Unit", "Description")).find((text) => text !== undefined) ?? "";
   const description = descriptionOf(described.replace(/%[%inNpI]/g, (specifier) => unitText(specifier, service.unit).literal ?? ""));
-  // A key counts across the cluster, so with several machines one would hold up the others.
+  // Concurrency keys are cluster-wide, so if the job runs on every node, one node would block the others.
   const isShared = triggers.length > 1 && place?.isEveryNode !== true;
   const jobs = triggers.map(({ suffix, fields, delayMs = 0, hasDefaultZone = false }, at) => {
     const wait = delayMs === 0 ? [] : [`sleep ${Math.ceil(delayMs / 1000)}`];
     const work = serviceFieldsOf(service, [...wait, ...timer.guards()], note);
     const isFirstOfKind = triggers.findIndex((each) => each.suffix === suffix) === at;
     const id = at === 0 ? jobId : `${jobId}-${isFirstOfKind ? suffix : at + 1}`;
-    // The wait is no part of the service's time limit, and must not hold up the other jobs.
+    // The delay doesn't count toward the service's timeout, and must not block the timer's other jobs.
     const own = delayMs === 0 ? isShared && { concurrency_key: jobId } : { timeout: longerBy(String(work["timeout"]), delayMs) };
     return { job: { job_id: id, ...work, ...fields, ...own, ...description } as NewJob, hasDefaultZone };
   });
@@ -87,7 +87,7 @@ function serviceOf({ service, serviceName }: TimerUnits, name: string): NonNulla
 
 function triggersOf(timer: UnitReader, timezone: string, note: Note): Trigger[] {
   for (const key of [...TRIGGERS, "Unit", "AccuracySec", "RemainAfterElapse"]) timer.last("Timer", key);
-  // An empty value drops the triggers of every kind before it.
+  // An empty value resets all earlier triggers, of any kind.
   const all = timer.unit.settings.filter(({ section, key }) => section === "Timer" && TRIGGERS.includes(key));
   const set = all.slice(all.findLastIndex(({ value }) => value === "") + 1);
   const named = (keys: readonly string[]): typeof set => set.filter(({ key }) => keys.includes(key));
@@ -119,7 +119,7 @@ function finiteSpanMs(text: string): number {
   return spanMs;
 }
 
-/** One for each window of years, with as many events as a job can have. */
+/** Groups the events into one trigger per range of years, up to the limit of schedules per job. */
 function calendarTriggers(events: readonly OnCalendarEvent[], timer: UnitReader, note: Note): Trigger[] {
   const misfire = { policy: timer.flag("Timer", "Persistent") ? "fire_once" : "skip" };
   const groups: OnCalendarEvent[][] = [];
@@ -137,7 +137,7 @@ function calendarTriggers(events: readonly OnCalendarEvent[], timer: UnitReader,
   });
 }
 
-/** A timer that elapses while its service runs starts it again as soon as it ends. */
+/** By default, if a timer fires while its service is running, systemd starts the service again as soon as it exits. */
 function overlapOf(timer: UnitReader): string {
   return timer.flag("Timer", "DeferReactivation") ? "skip" : "queue";
 }

@@ -1,5 +1,4 @@
-// The syntax of systemd's unit files, and where a timer's service and drop-ins are found: in the output of `systemctl cat`, or on disk
-// next to the timer. timer.ts decides what the settings mean.
+// Parses systemd unit files, and finds a timer's service and drop-ins in `systemctl cat` output or on disk.
 
 import { readdirSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
@@ -7,7 +6,7 @@ import { PawlError } from "../../../base/errors.ts";
 import { limits } from "../../../limits.ts";
 
 export type UnitSetting = { readonly section: string; readonly key: string; readonly value: string; readonly line: number };
-/** `settings` are in order, those of drop-ins last. A line that is no setting has the key "". */
+/** `settings` are in file order, with drop-ins last. A line that isn't a setting has the key "". */
 export type SystemdUnit = { readonly name: string; readonly isOfUser: boolean; readonly settings: readonly UnitSetting[] };
 /** `service` is undefined if it wasn't found. `line` is where the timer begins. */
 export type TimerUnits = {
@@ -21,7 +20,7 @@ type ReadText = (path: string) => Promise<string>;
 
 /** The comment that `systemctl cat` prints before each file. */
 const HEADING = /^# (\/\S*\/)((?:[^/\s]+\.)?(?:timer|service))(\.d\/[^/\s]+\.conf)?$/;
-/** The most important first. */
+/** In order of precedence. */
 const SYSTEM_FOLDERS = ["/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib"].map((root) => `${root}/systemd/system`);
 const OF_USER = /\/systemd\/user\b/;
 
@@ -33,7 +32,7 @@ export function isUnitText(text: string): boolean {
   return /^\[(?:Unit|Timer|Service|Install)\]$/.test(first ?? "");
 }
 
-/** The values of a key. An empty one drops those before it. */
+/** Returns a key's values. An empty value resets the list. */
 export function unitValues({ settings }: SystemdUnit, section: string, key: string): string[] {
   const values = settings.filter((each) => each.section === section && each.key === key).map(({ value }) => value);
   return values.slice(values.lastIndexOf("") + 1);
@@ -43,13 +42,13 @@ export function unitFlag(unit: SystemdUnit, section: string, key: string): boole
   return /^(?:1|y|yes|t|true|on)$/i.test(unitValues(unit, section, key).at(-1) ?? "");
 }
 
-/** Every timer in a text, with its service. `file` is "-" for standard input. */
+/** `file` is "-" for standard input. */
 export async function unitsOf(text: string, file: string, read: ReadText): Promise<TimerUnits[]> {
   const isOnDisk = file !== "-" && statSync(file).isFile();
   const folders = isOnDisk ? foldersFor(file) : [];
   const printed = printedUnits(text);
   const own = { name: isOnDisk ? basename(file).replace(/(?:\.timer)?(?:\.\w+)?$/, ".timer") : "", isOfUser: OF_USER.test(folders.join()) };
-  // People also write a unit's path into its first line.
+  // A single heading may be a hand-written path comment rather than `systemctl cat` output.
   const isPlain = printed.length === 0 || (isOnDisk && file.endsWith(".timer") && printed.length === 1);
   const units = isPlain ? split({ ...own, settings: settingsOf(text, 0) }) : printed;
   const timers = units.filter(({ settings }) => settings.some(({ section }) => section === "Timer"));
@@ -80,7 +79,7 @@ function templateOf(name: string): string {
   return name.replace(/@.*(\.\w+)$/, "@$1");
 }
 
-/** `cat a.timer a.service` prints both without a heading. */
+/** Separates a timer from its service when they were concatenated without headings, as by `cat a.timer a.service`. */
 function split(unit: SystemdUnit): SystemdUnit[] {
   const count = (section: string): number => unit.settings.filter((each) => each.section === section && each.key === "[").length;
   if (count("Timer") === 0 || count("Service") === 0) return [unit];
@@ -108,7 +107,7 @@ function printedUnits(text: string): SystemdUnit[] {
   return [...units.values()];
 }
 
-/** A section's own line has the key "[". */
+/** Section headers are returned with the key "[". */
 function settingsOf(text: string, linesBefore: number): UnitSetting[] {
   const settings: UnitSetting[] = [];
   let [section, open, line] = ["", "", 0];
@@ -138,7 +137,7 @@ async function serviceOnDisk(unit: SystemdUnit, folders: readonly string[], read
   return path === undefined ? undefined : withDropIns({ ...unit, settings: settingsOf(await read(path), 0) }, folders, read);
 }
 
-/** Drop-ins apply in the order of their names. Of two with the same name, the one in the more important folder wins. */
+/** Drop-ins are applied in name order. If two have the same name, the folder with higher precedence wins. */
 async function withDropIns(unit: SystemdUnit, folders: readonly string[], read: ReadText): Promise<SystemdUnit> {
   const paths = new Map<string, string>();
   for (const folder of folders.flatMap((each) => [unit.name, templateOf(unit.name)].map((name) => join(each, `${name}.d`)))) {

@@ -1,5 +1,4 @@
-// Owns: the busiest minutes of a forecast, with the jobs that make them so. What is found of a minute is kept with the forecast, since
-// those who look again, or at another span, mostly see the same minutes.
+// Finds a forecast's busiest minutes and the jobs behind them. Results are cached, as later queries mostly hit the same minutes.
 
 import { withDays } from "../../../planner/calendars.ts";
 import { scheduleOnce } from "../../../schedule/schedule.ts";
@@ -11,13 +10,11 @@ import type { Slices } from "../slices.ts";
 const MINUTE_MS = 60_000;
 const TOLD = 5;
 const JOBS_TOLD = 3;
-/** Schedules that one step asks whether they are due. */
 const STEP_GROUPS = 16;
 
 export class BusyMinutes {
   private readonly state: State;
   private readonly forecast: ComputedForecast;
-  /** Undefined for a job that is gone. */
   private readonly nameOf: (job: number) => string | undefined;
   private readonly found = new Map<number, BusyMinute["jobs"]>();
 
@@ -27,7 +24,7 @@ export class BusyMinutes {
     this.nameOf = nameOf;
   }
 
-  /** Of the minutes in [first, end) of the forecast. */
+  /** Returns the busiest minutes in [first, end). */
   async between(slices: Slices, first: number, end: number): Promise<BusyMinute[]> {
     const { fromMs, perMinute } = this.forecast;
     const busiest: BusyMinute[] = [];
@@ -40,7 +37,7 @@ export class BusyMinutes {
     return busiest;
   }
 
-  /** A lone job that is due in every minute doesn't make this one busy, so it is named only if no other job is. */
+  /** A single job that runs every minute doesn't explain a peak, so it is only listed if there is no other. */
   private async jobsAt(slices: Slices, atMs: number): Promise<BusyMinute["jobs"]> {
     const { largest, examples, steadyExample, fromMs } = this.forecast;
     const due: BusyMinute["jobs"][number][] = [];
@@ -57,7 +54,7 @@ export class BusyMinutes {
         if (isSteady) steady = job;
         const jobId = isSteady ? undefined : this.nameOf(job);
         if (jobId === undefined) continue;
-        // Where only followers are wanted, as in a queue of their own, their schedule isn't theirs to spread.
+        // Omit `gapMs` if the group has only downstream jobs (say, in their own queue): they have no schedule to spread out.
         if (followers === count) due.push({ jobId, count });
         else due.push({ jobId, count: count - followers, ...(followers > 0 && { followers }), ...(gapMs !== 0 && { gapMs }) });
       }
@@ -71,11 +68,11 @@ export class BusyMinutes {
     return jobId === undefined ? due : [...due, { jobId, count: 1 }];
   }
 
-  /** Until it is due again; 0 where it is not known, and where its jobs are spread already. Undefined when it is not due then. */
+  /** Returns the gap to the schedule's next run: 0 if unknown or already jittered, undefined if it isn't due in this minute. */
   private gapOf(ref: number, atMs: number): number | undefined {
     if (this.state.schedules.text(ref) === "") return undefined;
     const shared = this.state.schedules.value(ref);
-    // With jitter some of its jobs are due until then.
+    // With jitter, a run scheduled up to `jitterMs` earlier can fall in this minute.
     const jitterMs = shared.kind === "any" ? (shared.jitterMs ?? 0) : 0;
     const schedule = shared.kind === "every" ? undefined : scheduleOnce(withDays(this.state, shared));
     const dueMs = schedule?.nextAfter(atMs - jitterMs - 1);
@@ -84,7 +81,7 @@ export class BusyMinutes {
   }
 }
 
-/** The fullest first, of equal ones the earlier. */
+/** Busiest first. Ties go to the earlier minute. */
 function busiestOf(perMinute: Float64Array, first: number, end: number): number[] {
   const found: number[] = [];
   for (let minute = first; minute < end; minute++) {

@@ -1,6 +1,6 @@
-// Owns: for a job that runs after others, the scheduled job whose due times it follows in a forecast.
-// - A forecast assumes that runs succeed, so it leaves out what runs only after a failure, and what comes behind a paused job.
-// - A job that waits for several schedules follows the one that is due last, which is usually the rarest.
+// Finds the scheduled job at the head of a dependent job's chain, for forecasts.
+// - Forecasts assume that runs succeed, so jobs that only run on failure, or are downstream of a paused job, are left out.
+// - With several heads, the one that is due last wins, since it usually runs least often.
 
 import { countingEnds } from "../../../definition/spec.ts";
 import type { State } from "../../../jobs/state.ts";
@@ -11,16 +11,16 @@ const NONE = 0xffff_ffff;
 
 export class ChainHeads {
   private readonly state: State;
-  /** By job: 0 until it is known. */
+  /** Indexed by job; 0 until resolved. */
   private heads: Uint32Array | undefined;
-  /** Jobs that wait for the head of the one after them in this list. */
+  /** The depth-first search stack. */
   private readonly open: { readonly job: number; edge: number; head: number }[] = [];
 
   constructor(state: State) {
     this.state = state;
   }
 
-  /** 0 if the job follows no schedule. Undefined when `edgesMax` edges weren't enough: ask again for the same job. */
+  /** Returns the head, or 0 if there is none. Returns undefined after `edgesMax` edges; call again with the same job to resume. */
   of(job: number, edgesMax: number): number | undefined {
     const {
       open,
@@ -48,7 +48,7 @@ export class ChainHeads {
     return heads[job] === NONE ? 0 : (heads[job] ?? 0);
   }
 
-  /** Jobs may change between steps. Marking an open job keeps the walk from meeting it twice. */
+  /** Marks the job so the walk can't visit it twice, even if jobs change between steps. */
   private enter(heads: Uint32Array, job: number): void {
     heads[job] = NONE;
     this.open.push({ job, edge: 0, head: 0 });

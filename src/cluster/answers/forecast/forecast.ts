@@ -1,9 +1,7 @@
-// Owns: how many jobs are due in each minute of the coming days, by their schedules as they are now.
-// (F1) One pass over the table counts jobs by schedule: all jobs of a cron expression are due together, those of an interval by where in it
-//      they are. Then each schedule is played once, however many jobs have it.
-// - It is made in steps that hold no turn for long, and kept for a while: who looks again looks at the same one.
-// - A job that runs after others is counted with the first job of its chain (chainheads.ts), in the minute in which that one is due.
-// - Paused jobs are not in it, nor runs that will be skipped because an earlier one is not over: nobody can know those.
+// Forecasts how many jobs are due in each minute of the coming days, working in short steps so it doesn't block the event loop.
+// (F1) One table scan groups jobs by cron expression, or by interval and phase. Each schedule is then expanded only once.
+// - A dependent job is counted in the minute when the head of its chain is due.
+// - Paused jobs are excluded. Overlap skips can't be predicted.
 
 import { withDays } from "../../../planner/calendars.ts";
 import { scheduleOnce, type DueTimes } from "../../../schedule/schedule.ts";
@@ -16,31 +14,30 @@ import { limits } from "../../../limits.ts";
 import { ChainHeads } from "./chainheads.ts";
 
 const MINUTE_MS = 60_000;
-/** Of the first looks after a start each step takes ten times as long as later: they are short enough for those. */
+/** Kept small because steps are ten times slower just after startup. */
 const STEP_ROWS = 256;
-/** Due times that one step asks cron expressions for, how many of these it begins with, and minutes that it adds jobs of intervals to. */
+/** Per-step limits: cron times computed, cron expressions started, and minutes updated for interval jobs. */
 const STEP_TIMES = 8;
 const STEP_CRONS = 2;
 const STEP_MINUTES = 256;
 const STEP_GROUPS = 128;
-/** Edges that one step follows for one job, and how many rows such a job counts for. */
+/** Dependency edges followed per job in one step, and the cost of a dependent job in rows. */
 const STEP_EDGES = 16;
 const FOLLOWER_ROWS = 8;
-/** Of the groups of jobs that are due together, so many of the largest are remembered. */
 const LARGEST = 256;
 
-/** Jobs that are due together, by their cron expression: one of them, as an example, and how many there are, with their followers. */
+/** Jobs that share a cron expression. `job` is one example, and `count` includes their downstream jobs (`followers`). */
 export type ScheduleGroup = { readonly ref: number; readonly job: number; readonly count: number; readonly followers: number };
 
-/** Due times by minute from `fromMs` on. */
+/** Run counts per minute, starting at `fromMs`. */
 export type ComputedForecast = {
   readonly fromMs: number;
   readonly perMinute: Float64Array;
-  /** False where some schedules were left out, because there are too many due times to play them all. */
+  /** False if some schedules were left out because there were too many times to expand. */
   readonly isWhole: boolean;
-  /** The largest groups, largest first, for telling what makes a minute busy. */
+  /** The largest groups in descending order, used to explain busy minutes. */
   readonly largest: readonly ScheduleGroup[];
-  /** By minute: a job that is due then, or 0. Groups leave out one-shots, intervals and rare expressions. */
+  /** One job due in each minute, or 0. Covers the one-off jobs, intervals and rare expressions that `largest` omits. */
   readonly examples: Uint32Array;
   /** A job with an interval below a minute, or 0. */
   readonly steadyExample: number;
@@ -50,27 +47,27 @@ export class ForecastMaker {
   private readonly state: State;
   private readonly spaces: ReadonlySet<Space> | undefined;
   private readonly queue: string | undefined;
-  /** By class: 1 for those whose jobs are wanted. */
+  /** Indexed by class: 1 if its jobs are included. */
   private readonly classes: Uint8Array | undefined;
   private readonly fromMs: number;
   private readonly perMinute: Float64Array;
-  /** Jobs of intervals shorter than a minute, per minute, from the one in which they are due next. */
+  /** Runs per minute of jobs with sub-minute intervals, recorded at the minute when they are next due. */
   private readonly steady: Float64Array;
-  /** Jobs whose due times are spread over some time, as what changes from one minute to the next. */
+  /** Counts for jittered jobs, stored as deltas from one minute to the next. */
   private readonly spread: Float64Array;
-  /** By cron expression: how many jobs have it, one of them, and when they are due next. A Map would hold a turn whenever it grows. */
+  /** Per cron expression: job count, example job and next due time. Typed arrays, because growing a Map would block the loop. */
   private readonly counts: Uint32Array;
   private readonly examples: Uint32Array;
   private readonly followers: Uint32Array;
   private readonly firstMs: Float64Array;
   private readonly byMinute: Uint32Array;
   private steadyExample = 0;
-  /** Undefined in a forecast of slots: followers don't need theirs at the same time. */
+  /** Undefined when forecasting slot demand, since downstream jobs don't need a slot at the same time as their head. */
   private readonly heads: ChainHeads | undefined;
-  /** By schedule: jobs by the minute in which they are due next. */
+  /** Interval jobs by schedule, then by the minute when they are next due. */
   private readonly intervals = new Map<number, Map<number, { count: number; readonly job: number }>>();
   private job = 0;
-  /** Cron expressions by how many jobs have them, in steps of about an eighth. */
+  /** Cron expressions bucketed by job count, with eight buckets per doubling. */
   private readonly sizes: number[][] = [];
   private sized = 0;
   private largest: readonly ScheduleGroup[] = [];
@@ -78,7 +75,7 @@ export class ForecastMaker {
   private played = 0;
   private stage: "rows" | "intervals" | "sizes" | "crons" = "rows";
 
-  /** `spaces`, `queue`, `wanted`: of the jobs in these namespaces, in this queue, and for machines with such tags alone. */
+  /** `spaces`, `queue` and `wanted` filter the jobs by namespace, queue and worker tags. */
   constructor(state: State, fromMs: number, minutes: number, spaces?: ReadonlySet<Space>, queue?: string, wanted?: Wanted) {
     this.state = state;
     this.spaces = spaces;
@@ -94,7 +91,7 @@ export class ForecastMaker {
     this.heads = wanted === undefined ? new ChainHeads(state) : undefined;
   }
 
-  /** Goes on for some tens of microseconds; true when it is done. */
+  /** Works for a few tens of microseconds. Returns true when done. */
   step(): boolean {
     if (this.stage === "rows") this.count();
     else if (this.stage === "intervals") this.playIntervals();
@@ -109,7 +106,7 @@ export class ForecastMaker {
     return { fromMs, perMinute, isWhole, largest, examples: byMinute, steadyExample };
   }
 
-  /** (F1) */
+  /** Groups the next batch of rows by schedule (F1). */
   private count(): void {
     const { spaces, queue, classes, heads } = this;
     const { jobs } = this.state;
@@ -136,7 +133,7 @@ export class ForecastMaker {
     if (job >= jobs.rows.rowCount()) this.stage = "intervals";
   }
 
-  /** Counts a job at the due times of `head`, which is the job itself unless it runs after others. */
+  /** Counts a job at the due times of `head`, which is the job itself unless it has upstream jobs. */
   private due(job: number, head: number): void {
     const { jobs, schedules } = this.state;
     const dueMs = jobs.dueAtMs[head] as number;
@@ -145,7 +142,7 @@ export class ForecastMaker {
     if (ref !== 0 && schedules.value(ref).kind === "every") return this.phase(ref, minute, job);
     if (ref === 0) this.add(minute, 1);
     else this.grouped(ref, job, dueMs, job !== head);
-    // In the first two minutes, the next due time of an expression may be that of a job that runs all the time.
+    // Don't take cron jobs as examples in the first two minutes, where they may simply be jobs that run all the time.
     if (job === head && (ref === 0 || minute > 1)) this.byMinute[minute] ||= job;
   }
 
@@ -161,7 +158,7 @@ export class ForecastMaker {
     else phase.count++;
   }
 
-  /** One that is newer than the forecast is left out. */
+  /** Ignores schedules created after the forecast started. */
   private grouped(ref: number, job: number, dueMs: number, isFollower: boolean): void {
     const { counts, firstMs } = this;
     const count = counts[ref];
@@ -201,7 +198,7 @@ export class ForecastMaker {
     this.intervals.delete(ref);
   }
 
-  /** Minutes from the first due time to the first one that lies in a later minute than `sinceMinutes`. */
+  /** Returns the offset in minutes, from the first run, of the next run after minute `sinceMinutes`. */
   private later(sinceMinutes: number, everyMs: number): number {
     const times = Math.floor((sinceMinutes * MINUTE_MS) / everyMs) + 1;
     return Math.max(sinceMinutes + 1, Math.floor((times * everyMs) / MINUTE_MS));
@@ -215,7 +212,7 @@ export class ForecastMaker {
     }
   }
 
-  /** There may be hundreds of thousands: to sort them would hold the turn. */
+  /** Bucket sort, because fully sorting hundreds of thousands of expressions would block the event loop. */
   private bySize(): void {
     const { counts, sizes } = this;
     const end = Math.min(this.sized + STEP_GROUPS, counts.length);
@@ -243,7 +240,7 @@ export class ForecastMaker {
     return groups.sort((a, b) => b.count - a.count);
   }
 
-  /** The largest groups first; beyond a bound the small ones are left out. */
+  /** Expands the largest groups first, so only small ones are dropped if the limit is reached. */
   private playCrons(): boolean {
     const untilMs = this.fromMs + this.perMinute.length * MINUTE_MS;
     for (let times = 0, begun = 0; times < STEP_TIMES; times++) {
@@ -263,7 +260,7 @@ export class ForecastMaker {
     return false;
   }
 
-  /** Ids are spread evenly, so in each minute from then on as many of them are due. */
+  /** Jitter is evenly distributed over job ids, so each minute of the jitter window gets an equal share. */
   private addOver(dueMs: number, { count, jitterMs }: { readonly count: number; readonly jitterMs: number }): void {
     const { spread } = this;
     const minutes = Math.ceil((jitterMs + 1) / MINUTE_MS);
@@ -277,13 +274,13 @@ export class ForecastMaker {
     let sum = 0;
     for (let minute = 0; minute < this.perMinute.length; minute++) {
       sum += this.spread[minute] as number;
-      // What is left of fractions is no job.
+      // Round away floating-point error.
       this.add(minute, Math.max(0, Math.round(sum * 1000) / 1000));
     }
     return true;
   }
 
-  /** It may have gone since the table was looked through. */
+  /** The schedule may have been deleted since the table scan. */
   private scheduleOf(ref: number): SharedSchedule | undefined {
     const { schedules } = this.state;
     return schedules.text(ref) === "" ? undefined : schedules.value(ref);

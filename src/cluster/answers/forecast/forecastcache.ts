@@ -1,11 +1,8 @@
-// Owns: answering what is coming: one forecast for all who ask within a while and may see the same, made in the time that reads may take.
-// How it is computed is forecast.ts's, which minutes are the busiest busyminutes.ts's.
-// (F1) A forecast is kept the longer the more work it was, so that it never takes more than a small share of the core, however many jobs
-//      there are and however many look on. Its `asOfMs` tells its age.
-// (F2) That share is one for all of them. They are made one after the other; while another one has its turn, or the share is used up, who
-//      asks is shown the one that there is. Only who has none yet does not wait for it, as long as there is room for one more.
-// (F3) With millions of jobs one takes some tenths of a second. The first is then made a moment after the start, so that who looks first
-//      waits no longer than all others.
+// Serves forecasts from a cache shared by callers with the same filter.
+// (F1) The longer a forecast took, the longer it is cached, so forecasts use only a small share of the core. `asOfMs` gives its age.
+// (F2) All forecasts share that budget and are built one at a time. Callers get the stale copy while another is being built or the budget
+//      is spent. An uncached forecast ignores the budget, as long as the cache has room.
+// (F3) With millions of jobs a forecast takes a few hundred milliseconds, so the cache is warmed shortly after startup.
 
 import { PawlError } from "../../../base/errors.ts";
 import type { State } from "../../../jobs/state.ts";
@@ -21,7 +18,6 @@ import type { Slices } from "../slices.ts";
 const MINUTE_MS = 60_000;
 
 type Made = { readonly forecast: ComputedForecast; readonly busy: BusyMinutes; readonly asOfMs: number; readonly untilMs: number };
-/** Of which jobs: those in these namespaces, in this queue, and for machines with such tags. */
 type Of = { readonly names: readonly string[] | undefined; readonly queue: string | undefined; readonly wanted?: Wanted | undefined };
 
 export class Forecasts {
@@ -29,10 +25,10 @@ export class Forecasts {
   private readonly slices: Slices;
   private readonly system: Pick<System, "monotonicMs" | "wallMs">;
   private readonly nameOf: (job: number) => string;
-  /** By the namespaces that are in them; those that were asked for last are the last. */
+  /** Keyed by filter, least recently used first. */
   private readonly made = new Map<string, Made>();
   private readonly making = new Map<string, Promise<Made>>();
-  /** Who has asked for a newer one, in this order (F2). */
+  /** Forecasts waiting for a refresh, in request order (F2). */
   private readonly waiting = new Map<string, Of>();
   private lastMade: Promise<unknown> = Promise.resolve();
   private restUntilMs = 0;
@@ -44,7 +40,6 @@ export class Forecasts {
     this.nameOf = nameOf;
   }
 
-  /** `names`, `queue`: of jobs in these namespaces, or in this queue, alone. */
   async between(fromMs: number, toMs: number, names?: readonly string[], queue?: string): Promise<ForecastView> {
     const { forecast, busy, asOfMs } = await this.newest({ names, queue });
     const { perMinute, isWhole } = forecast;
@@ -55,23 +50,22 @@ export class Forecasts {
     return { fromMs: startMs, counts: perMinute.slice(first, end), isWhole, asOfMs, busiest, slots: this.slots() };
   }
 
-  /** By whole minutes, of jobs for machines with such tags. */
   async minutes(fromMs: number, toMs: number, wanted: Wanted): Promise<Float64Array> {
     const { forecast } = await this.newest({ names: undefined, queue: undefined, wanted });
     const first = Math.max(0, Math.floor((fromMs - forecast.fromMs) / MINUTE_MS));
     return forecast.perMinute.slice(first, Math.max(first, Math.ceil((toMs - forecast.fromMs) / MINUTE_MS)));
   }
 
-  /** (F3) */
+  /** Warms the cache on large clusters (F3). */
   ahead(fewestJobs: number = limits.forecastAheadJobs): void {
     if (this.state.jobs.pool.count < fewestJobs) return;
-    // Whoever asks is told if it fails again.
+    // Ignore errors here; the next caller sees the error if it recurs.
     this.newest({ names: undefined, queue: undefined }).catch(() => undefined);
   }
 
   private async newest(of: Of): Promise<Made> {
     const { names, queue, wanted } = of;
-    // No name has a space or a slash in it.
+    // Names can't contain spaces or slashes, so the key is unambiguous.
     const spaces = names === undefined ? "*" : [...names].sort().join(" ");
     const key = `${spaces}/${queue ?? ""}/${wanted === undefined ? "" : JSON.stringify(wanted)}`;
     const made = this.made.get(key);
@@ -85,13 +79,13 @@ export class Forecasts {
     if (next !== undefined && this.making.size === 0 && nowMs >= this.restUntilMs) {
       const anew = this.anew(...next);
       if (next[0] === key) return anew;
-      // Whoever asks for it next is told if it fails again.
+      // Ignore errors here; the next caller sees the error if it recurs.
       anew.catch(() => undefined);
     }
     return made;
   }
 
-  /** (F2) */
+  /** Builds an uncached forecast, unless the cache is full and the budget is spent (F2). */
   private first(key: string, of: Of): Promise<Made> {
     const restMs = this.restUntilMs - this.system.monotonicMs();
     const isFull = this.made.size + this.making.size >= limits.forecastsKeptMax;
@@ -130,7 +124,7 @@ export class Forecasts {
     return { forecast, busy, asOfMs, untilMs: nowMs + keptMs };
   }
 
-  /** Its number may be another job's by now. */
+  /** Rechecks the namespace, because the row may have been reused by another job. */
   private nameIn(spaces: ReadonlySet<Space> | undefined, job: number): string | undefined {
     const { jobs } = this.state;
     return jobs.pool.has(job) && spaces?.has(this.state.spaceOf(job)) !== false ? this.nameOf(job) : undefined;

@@ -1,22 +1,18 @@
-// Owns: how many executions started and ended in each minute in each namespace, for who may see some of them only. All together they are
-// stats/activity.ts's.
-// - Executions count themselves in their namespace (jobs/tables/groups.ts). Once a minute what has come since the last one is kept, of
-//   those namespaces alone in which something happened.
-// (S2) What is kept is bounded in all: the more namespaces are busy, the fewer days are known.
+// Per-minute counts of the executions started and ended in each active namespace, for callers who can only see some namespaces.
+// (S2) Total storage is bounded, so more active namespaces mean a shorter history.
 
 import type { Space } from "../../../jobs/tables/groups.ts";
 import { limits } from "../../../limits.ts";
 
 export class SpaceActivity {
   private readonly spaces: ReadonlyMap<string, Space>;
-  /** Which events are counted. */
   private readonly codes: readonly number[];
-  /** The counts of each namespace as the present minute began, by its number. */
+  /** Each namespace's counters at the start of the current minute, indexed by namespace number. */
   private before = new Float64Array(0);
-  /** By minute: the number of a namespace and its counts, one behind the other. */
+  /** For each minute, a flat array of rows: a namespace number followed by its counts. */
   private readonly kept = new Map<number, Uint32Array>();
   private rows = 0;
-  /** The first minute of which all is known. */
+  /** The first minute with complete data. */
   since = 0;
 
   constructor(spaces: ReadonlyMap<string, Space>, codes: readonly number[]) {
@@ -28,7 +24,7 @@ export class SpaceActivity {
     return this.codes.length + 1;
   }
 
-  /** What has come since the last time belongs to this minute, which is over. Minutes before `oldest` are forgotten. */
+  /** Closes `minute` by storing the deltas since the last call, and drops minutes before `oldest`. */
   end(minute: number, oldest: number): void {
     this.grow();
     const { before, codes, width } = this;
@@ -51,7 +47,7 @@ export class SpaceActivity {
     this.forget(oldest);
   }
 
-  /** (S2) */
+  /** Drops the oldest minutes to stay within the age and size limits (S2). */
   private forget(oldest: number): void {
     for (const [first, { length }] of this.kept) {
       if (first >= oldest && this.rows <= limits.spaceMinutesMax) return;
@@ -61,7 +57,7 @@ export class SpaceActivity {
     }
   }
 
-  /** Namespaces are numbered from 1 on. */
+  /** Namespace numbers start at 1. */
   private grow(): void {
     const needed = (this.spaces.size + 1) * this.codes.length;
     if (needed <= this.before.length) return;
@@ -70,7 +66,6 @@ export class SpaceActivity {
     this.before = grown;
   }
 
-  /** Adds what happened in some namespaces in a minute that is over. */
   add(minute: number, numbers: ReadonlySet<number>, sums: Float64Array): void {
     const rows = this.kept.get(minute);
     if (rows === undefined) return;
@@ -80,7 +75,6 @@ export class SpaceActivity {
     }
   }
 
-  /** The same of the present minute. */
   addPresent(spaces: readonly Space[], sums: Float64Array): void {
     for (const { number, counts } of spaces) {
       this.codes.forEach((code, i) => {

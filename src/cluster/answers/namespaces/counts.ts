@@ -1,6 +1,4 @@
-// Owns: what runs, waits for its next attempt and fails now, by namespace, for who may not see all of them: of all together it is counted
-// as it changes (src/cluster/figures).
-// - One look through the tables serves all who ask, whatever each may see (cachedquery.ts).
+// Counts running, retrying and failing jobs per namespace, for restricted callers. One cached table scan serves them all.
 
 import type { State } from "../../../jobs/state.ts";
 import { liveState } from "../../../jobs/tables/livetable.ts";
@@ -10,19 +8,18 @@ import type { System } from "../../../system.ts";
 import { Rested, type TimedValue } from "../cachedquery.ts";
 import type { Slices, Step } from "../slices.ts";
 
-/** Of one step: rows that are passed over, and rows that are counted. */
 const STEP_ROWS = 8_192;
 const STEP_COUNTED = 512;
 
 const sums = ["jobs", "running", "queued", "retrying", "failing"] as const;
 
-/** `queues`: how many run in each that its jobs are in. */
+/** `queues` has the number of running executions in each queue that the namespace uses. */
 export type SpaceCount = {
   jobs: number;
   running: number;
   queued: number;
   retrying: number;
-  /** Jobs whose newest record says that it failed, or that nobody knows how it ended. */
+  /** Jobs whose last run failed or has an unknown outcome. */
   failing: number;
   readonly queues: Map<string, number>;
 };
@@ -38,12 +35,11 @@ export class SpaceCounts {
     this.rested = new Rested(system, limits.countsRest, () => this.count());
   }
 
-  /** Of these namespaces together. */
   async of(names: readonly string[]): Promise<SpaceCount> {
     const found = await this.rested.newest();
     const { groups, hasFirstJobs } = this.state;
     const sum = none();
-    // Else it is counted as it changes.
+    // Without legacy jobs, the job count is maintained incrementally and needs no scan.
     if (!hasFirstJobs) for (const name of names) sum.jobs += groups.spaces.get(name)?.jobs ?? 0;
     for (const each of names.flatMap((name) => found.get(name) ?? [])) {
       for (const what of sums) sum[what] += each[what];
@@ -61,7 +57,7 @@ export class SpaceCounts {
     return { value: counts, spentMs };
   }
 
-  /** In which queues there are jobs. */
+  /** Finds the queues that have jobs. */
   private classes(counts: Map<string, SpaceCount>): Step {
     const { classes } = this.state;
     let ref = 1;
@@ -75,7 +71,7 @@ export class SpaceCounts {
     };
   }
 
-  /** Where classes do not tell all namespaces, these and their queues are found by looking at each job. */
+  /** Scans every job for its namespace and queue, because the classes of legacy jobs don't record a namespace. */
   private jobs(counts: Map<string, SpaceCount>): Step {
     const { state } = this;
     const { pool, rows } = state.jobs;

@@ -1,6 +1,5 @@
-// Owns: which records of the history are of jobs in some namespaces, so that a page for who may see these alone is filled with them.
-// - Most records are of few jobs: what was found of a number's present holder serves for all of its records on the page.
-// (S2) One whose owner only stored rows would tell is taken, and judged with the whole page (visibility.ts).
+// Filters history records by namespace, so restricted callers still get full pages. The result is cached per job.
+// (S2) If finding a record's job would need a disk read, the record is accepted here and filtered later by visibility.ts.
 
 import type { HistoryRow } from "../../../jobs/history.ts";
 import type { State } from "../../../jobs/state.ts";

@@ -1,6 +1,5 @@
-// Owns: reading in which namespaces jobs of the first version are, slowly after a start, for who may see some namespaces only
-// (jobs/tables/legacynamespaces.ts).
-// - It takes a twentieth of the time, in slices that it shares with reads, and none while nobody but the admin may come in.
+// Loads the namespaces of legacy (version 1) jobs in the background, for callers who can only see some namespaces. It takes about 5% of the
+// thread's time, shared with reads, and stays idle while only the admin has access.
 
 import { PawlError } from "../../../base/errors.ts";
 import { definitionOf } from "../../../jobs/tables/definitionrows.ts";
@@ -10,7 +9,6 @@ import { limits } from "../../../limits.ts";
 import type { System, Timer } from "../../../system.ts";
 import type { Slices } from "../slices.ts";
 
-/** Of one step: rows that are looked at, and definitions that are read. */
 const STEP_ROWS = 4_096;
 const STEP_READ = 16;
 const STEPS = 64;
@@ -58,7 +56,7 @@ export class FirstSpaceReader {
     }
   }
 
-  /** True at the end. */
+  /** Returns true when all jobs have been read. */
   read(): boolean {
     const { state } = this;
     const { jobs, groups, firstSpaces } = state;

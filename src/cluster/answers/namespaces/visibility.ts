@@ -1,7 +1,6 @@
-// Owns: what somebody may see of an answer: of what is in a namespace that he may not read there is nothing in it, as if it did not exist.
-// Judged from the state that answers, after the quorum round: who has lost a right does not see what came later.
-// (V1) What is counted, and pages of lists, are made of what he may see (`within`). Events keep their positions, and pages of them become
-//      short.
+// Hides everything in namespaces that the caller can't read, as if it didn't exist. Permissions are checked against the state that serves
+// the read, after the quorum round, so a caller never sees anything newer than a revocation.
+// (V1) Counts and list pages are built from visible items only (`within`). Events keep their positions, so their pages can be short.
 
 import { PawlError } from "../../../base/errors.ts";
 import { everything, type Permission, type Rights } from "../../../jobs/access.ts";
@@ -25,7 +24,7 @@ const needed: Readonly<Partial<Record<Query["kind"], Permission>>> = {
   calendars: "jobs:read",
 };
 
-/** The answer as this principal may see it. Throws unauthorized when he is gone. */
+/** Filters a response down to what the caller may see. Throws "unauthorized" if the principal no longer exists. */
 export function narrowed(state: State, query: Query, answer: Answer): Answer {
   const { kind, reader = 0 } = query;
   const permission = needed[kind];
@@ -36,7 +35,7 @@ export function narrowed(state: State, query: Query, answer: Answer): Answer {
     return { ...answer, operations: withoutSearches(answer.operations, reader) };
   }
   if (seesAll) return answer;
-  // What others do is no business of who sees some namespaces only.
+  // Callers restricted to some namespaces only see their own operations.
   if (answer.kind === "operations") return { ...answer, operations: answer.operations.filter(({ by }) => by.number === reader) };
   const sight = new Sight(state, rights, permission);
   const jobId = query.kind === "executions" ? query.filter.jobId : query.kind === "due_times" ? query.jobId : undefined;
@@ -50,7 +49,7 @@ function rightsOf(state: State, reader: number): Rights {
   return rights;
 }
 
-/** The question as it is about what this principal may see (V1). Throws unauthorized when he is gone. */
+/** Restricts a query to the caller's namespaces (V1). Throws "unauthorized" if the principal no longer exists. */
 export function within<Asked extends Query>(state: State, asked: Asked): Asked {
   const query = withSearchRights(state, asked);
   const { kind, reader = 0 } = query;
@@ -84,14 +83,13 @@ function withSearchRights<Asked extends Query>(state: State, query: Asked): Aske
   return { ...query, filter: { ...filter, ...searchBy(filter.search, rights, state.version >= WORDS_VERSION) } };
 }
 
-/** What somebody else searched for may be a URL or a command, and the operation's count says that jobs have it. */
+/** Masks other users' search terms. A term may be a URL or command, and the operation's count would reveal that jobs contain it. */
 function withoutSearches(operations: readonly OperationView[], reader: number): OperationView[] {
   return operations.map((each) => {
     return each.select.search === undefined || each.by.number === reader ? each : { ...each, select: { ...each.select, search: "***" } };
   });
 }
 
-/** For who asks what a job has done. */
 export function noJob(jobId: string): PawlError {
   return new PawlError("not_found", `there is no job ${jobId}`);
 }
@@ -100,7 +98,7 @@ class Sight {
   private readonly state: State;
   private readonly rights: Rights;
   private readonly permission: Permission;
-  /** By job id, of this answer. */
+  /** Caches visibility by job id for this response. */
   private readonly known = new Map<string, boolean>();
 
   constructor(state: State, rights: Rights, permission: Permission) {
@@ -150,7 +148,7 @@ class Sight {
     }
   }
 
-  /** How many jobs there are of others is not told. */
+  /** Recounts the stopped jobs, so the number of hidden jobs isn't revealed. */
   private calendarOf(calendar: CalendarView): CalendarView {
     const stopped = this.seen(calendar.stopped);
     return { ...calendar, stopped, stoppedCount: stopped.length };
@@ -176,7 +174,7 @@ class Sight {
   }
 }
 
-/** Undefined when there is no such job, and none is remembered. */
+/** Returns undefined if there is no such job, active or ended. */
 export function namespaceOf(state: State, jobId: string): string | undefined {
   const job = findJob(state, jobId);
   if (job !== 0) return specOf(definitionOf(state, job)).namespace;

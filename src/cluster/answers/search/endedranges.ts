@@ -1,6 +1,5 @@
-// What searches for a text have learned about archived jobs, by ranges of their ids: text filters, and the jobs that recent searches found.
-// A range remembers the last ids that were archived in it, so what was learned stays useful while jobs keep ending.
-// Invariant: `candidates` never omits a job that matches. It may name jobs that don't match, or that are gone.
+// Caches text searches over archived jobs by id range. Ranges track newly archived ids, so the cache stays useful as jobs keep ending.
+// `candidates` never omits a matching job, but may include jobs that don't match or no longer exist.
 
 import { isWithin, type Search } from "../../../jobs/views/searchtext.ts";
 import { limits } from "../../../limits.ts";
@@ -12,7 +11,7 @@ export const LAST_ID = "\u{10ffff}";
 const ARRIVALS_KEPT = 32;
 const FINDINGS_KEPT = 4;
 const FOUND_IDS_MAX = 32;
-/** Retention empties ranges. With fewer jobs than this in the average range, learning starts again. */
+/** Retention empties ranges over time. The cache is reset when the average range has fewer jobs than this. */
 const RANGE_JOBS_MIN = 32;
 const RANGES_ALWAYS_KEPT = 64;
 
@@ -23,7 +22,7 @@ export type EndedQuery = {
   readonly withPayloads: boolean;
   readonly scope: string;
 };
-/** `writes` is the range's count from before the rows were read. */
+/** `writes` is the range's write count before the rows were read. */
 type Finding = { readonly search: Search; readonly scope: string; readonly ids: readonly string[]; readonly writes: number };
 
 /** The ids above `after`, up to and including `upTo`. */
@@ -65,13 +64,13 @@ export class EndedRange {
     this.learned = { filters, writes };
   }
 
-  /** `ids` are all the matches that the range had after so many writes. */
+  /** Caches a result. `ids` must be all of the range's matches as of write count `writes`. */
   found({ search, scope }: EndedQuery, ids: readonly string[], writes: number): void {
     const others = this.findings.filter((each) => each.scope !== scope || !isWithin(search, each.search) || !isWithin(each.search, search));
     if (ids.length <= FOUND_IDS_MAX) this.findings = [{ search, scope, ids, writes }, ...others].slice(0, FINDINGS_KEPT);
   }
 
-  /** Gives up its ids up to `upTo`, as a range that knows what this one knows. */
+  /** Splits off the ids up to `upTo` into a new range that inherits this one's cached data. */
   cut(upTo: string): EndedRange {
     const { writes, learned, findings } = this;
     const front = Object.assign(new EndedRange(this.after, upTo), { writes, arrivals: [...this.arrivals], learned, findings });
@@ -104,7 +103,7 @@ export class EndedRanges {
     return this.ranges[this.firstThat((upTo) => upTo > after)] as EndedRange;
   }
 
-  /** Makes these ids of `range` a range of their own. Undefined if another search has cut it meanwhile, or if there are too many. */
+  /** Splits (after, upTo] into its own range. Returns undefined if another search split `range` first, or there are too many ranges. */
   cutOut(range: EndedRange, after: string, upTo: string): EndedRange | undefined {
     let at = this.firstThat((each) => each > after);
     if (this.ranges[at] !== range) return undefined;

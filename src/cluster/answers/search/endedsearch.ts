@@ -1,5 +1,4 @@
-// One page of a search for a text among archived jobs, in the order of their ids.
-// It reads only the jobs that earlier searches haven't ruled out (endedranges.ts), and learns from those that it reads.
+// Reads one page of a text search over archived jobs, in id order. It skips jobs that the cache rules out, and updates the cache.
 
 import { decodeDefinition, decodeEnded, type Ended } from "../../../jobs/definition.ts";
 import type { State } from "../../../jobs/state.ts";
@@ -16,10 +15,10 @@ const RANGE_ROWS = 256;
 const STEP_RANGES = 64;
 const PREFIX = coldKeys.ended("");
 
-/** Takes a job that contains the text. True when the page is full. */
+/** Receives a matching job. Returns true when the page is full. */
 type Taker = (ended: Ended) => boolean;
 
-/** The first search makes them, so that a node on which nobody searches does nothing for them. */
+/** Created lazily, so nodes that never search pay nothing. */
 function rangesOf(state: State): EndedRanges {
   if (state.endedWatcher instanceof EndedRanges) return state.endedWatcher;
   return (state.endedWatcher = new EndedRanges());
@@ -62,7 +61,7 @@ export class EndedSearch {
     return this.isFull || this.after >= LAST_ID;
   }
 
-  /** Goes on to the next range that must be read whole, and returns it. */
+  /** Advances through cached ranges, and returns the next range that needs a full read. */
   private async skipKnown(read: Read): Promise<EndedRange | undefined> {
     let unread: EndedRange | undefined;
     await read.run(() => {
@@ -97,7 +96,7 @@ export class EndedSearch {
   private async readWhole(read: Read, range: EndedRange): Promise<void> {
     const { after } = this;
     const { writes, isKnown, upTo } = range;
-    // No id contains a space, so nothing lies between `upTo` and this bound. Twice the rows, so that a range that grew a little stays one.
+    // Ids contain no spaces, so this bound ends right after `upTo`. The doubled limit avoids splitting a range that grew slightly.
     const asked = { gt: PREFIX + after, lt: `${PREFIX}${upTo} `, limit: upTo === LAST_ID ? RANGE_ROWS : 2 * RANGE_ROWS };
     const bounded = { ...asked, maxBytes: limits.listPageMaxBytes };
     const rows = await this.cold.page(bounded);
@@ -112,14 +111,14 @@ export class EndedSearch {
         return this.isFull || looked === rows.length;
       });
     if (looked === rows.length && isLastPage(rows, bounded)) this.after = upTo;
-    // Cutting a known range wherever a page ends would only make more of them.
+    // Don't split a cached range at a page boundary; that would only fragment the cache.
     if (isKnown && (after !== range.after || this.after !== upTo)) return;
     const own = this.ranges.cutOut(range, after, this.after);
     if (writers !== undefined) own?.learn({ open: writers.open.finish(), payload: writers.payload.finish() }, writes);
     own?.found(this.query, found, writes);
   }
 
-  /** Whether the job contains the text. */
+  /** Returns whether the job contains the text. */
   private offer(row: Uint8Array, writers?: { readonly open: TextFilterWriter; readonly payload: TextFilterWriter }): boolean {
     const ended = decodeEnded(row);
     const texts = storedTexts(decodeDefinition(ended.definition));

@@ -1,9 +1,7 @@
-// Owns: which jobs searches by prefix, label or text found, so that who asks the same again reads the definitions of what is shown,
-// and no others. How the table is looked through is tablesearch.ts's; what parts of it can have is namefilter.ts's.
-// (F1) What is kept of a part holds until a definition is written there (tableparts.ts). Whether a job still fits by its columns, or is
-//      there at all, is looked at each time.
-// (F2) A part is kept from its first row on, as far as a search came: one whose page was full stops in the midst of it.
-// (F3) A job that contains "repo" contains "rep", so a search starts from what one for a part of its text found, if all else is equal.
+// Caches the matches of prefix, label and text searches, so a repeated search only reads the definitions it returns.
+// (F1) A table part's entry is valid until a definition in that part is written. Column filters and existence are rechecked every time.
+// (F2) An entry covers a part from its first row to wherever the search stopped, which is mid-part if the page filled up.
+// (F3) A job that contains "repo" contains "rep", so a search starts from the matches of an otherwise identical substring search.
 
 import { Kept } from "../../../base/kept.ts";
 import { PART_ROWS, partOf, type TableParts } from "../../../jobs/tables/tableparts.ts";
@@ -11,16 +9,16 @@ import type { JobFilter } from "../../../jobs/views.ts";
 import { isWithin, searchOf, type Search as Text } from "../../../jobs/views/searchtext.ts";
 import { limits } from "../../../limits.ts";
 
-/** Of one part: the jobs that are named so among its rows before `upTo`. */
+/** The matching jobs in one table part, among the rows before `upTo`. */
 export type Seen = { readonly jobs: readonly number[]; readonly upTo: number };
 type Noted = { readonly part: number; readonly jobs: number[]; upTo: number; readonly writes: number };
 
-/** `scope` is everything that a search asks for besides its text. */
+/** `scope` encodes all of the search's filters except its text. */
 type Search = { readonly number: number; readonly scope: string; readonly text: Text; readonly empty: Uint32Array };
 
 export class FoundNames {
   private readonly parts: TableParts;
-  /** The one that was used last is at the end. */
+  /** Least recently used first. */
   private readonly searches: Search[] = [];
   private readonly noted = new Kept<string, Noted>(limits.searchPartsKeptMax);
   private made = 0;
@@ -34,7 +32,7 @@ export class FoundNames {
     const text = searchOf({ search, byWords });
     const ofText = search === undefined ? [] : [payloadsIn, namespaces, jobType, queue];
     const scope = JSON.stringify([prefix, label?.key, label?.value, owner, ...ofText]);
-    // (F3)
+    // Start from the closest broader search (F3).
     const within = searches.filter((each) => each.scope === scope && isWithin(text, each.text));
     const rankOf = (each: Search): number => (isWithin(each.text, text) ? Number.MAX_SAFE_INTEGER : each.text.terms.join().length);
     const [longest, next] = within.sort((a, b) => rankOf(b) - rankOf(a));
@@ -50,16 +48,15 @@ export class FoundNames {
   }
 }
 
-/** What one search found, by all who made it. */
+/** One search's cached matches, shared by every caller that runs it. */
 export class FoundJobs {
   private readonly number: number;
-  /** Of a search for a part of this one's text (F3). */
+  /** Identifies a broader search, whose text is a substring of this one's (F3). */
   private readonly broader: number | undefined;
   private readonly parts: TableParts;
-  /** By part in which there is none: how often definitions were written there when that was found, plus one. */
+  /** For each part with no matches: its write count at the time of the scan, plus one. */
   private readonly empty: Uint32Array;
   private readonly noted: Kept<string, Noted>;
-  /** What was looked at last. */
   private last: Noted | undefined;
 
   constructor({ number, empty }: Search, broader: number | undefined, parts: TableParts, noted: Kept<string, Noted>) {
@@ -70,7 +67,7 @@ export class FoundJobs {
     this.noted = noted;
   }
 
-  /** The first row from `from` on whose part may have one; `end` if there is none before it. */
+  /** Returns the first row in [from, end) whose part may contain a match, or `end`. */
   skip(from: number, end: number): number {
     const { empty } = this;
     const { defined } = this.parts;
@@ -81,7 +78,7 @@ export class FoundJobs {
     return Math.min(part * PART_ROWS, end);
   }
 
-  /** (F1) */
+  /** Returns a part's cached matches, if they are still valid (F1). */
   in(part: number, search: number = this.number): Seen | undefined {
     const noted = this.noted.get(this.keyOf(part, search));
     return noted?.writes === this.parts.defined[part] ? noted : undefined;
@@ -96,7 +93,7 @@ export class FoundJobs {
     this.empty[part] = (this.parts.defined[part] as number) + 1;
   }
 
-  /** The rows in [from, to), of one part, were looked at: none is named so, but the last one if `isLast`. (F2) */
+  /** Records that rows [from, to) of one part were scanned and didn't match, except for the last row if `isLast` is set (F2). */
   looked(from: number, to: number, isLast: boolean): void {
     const part = partOf(from);
     if (this.last?.part !== part || this.last.upTo !== from) this.last = this.begun(part, from);

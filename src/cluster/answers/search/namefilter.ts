@@ -1,9 +1,6 @@
-// Owns: roughly, what the jobs of each part of the table are called and how they are labelled, so that a search by prefix or label passes
-// over the parts in which none can fit. Learned from definitions that a search reads anyway (tablesearch.ts): who never
-// searches pays nothing.
-// (N1) It says "no" only where that is sure. What it says of a part holds until a definition is written there (tableparts.ts).
-// - Each part has a Bloom filter of the beginnings of its ids and of its labels, as large as there are different ones: some ten bytes
-//   where ids count on, a kilobyte where each is unlike all others. A search for a text learns other filters (textfilter.ts).
+// A Bloom filter of id prefixes and labels for each part of the job table, so searches can skip parts with no match. Filters are built
+// lazily from definitions that a search reads anyway, and take from about ten bytes (sequential ids) to 1 KB (random ids).
+// (N1) There are no false negatives. A filter is valid until a definition in its part is written.
 
 import { hashText } from "../../../base/checksum.ts";
 import { Kept } from "../../../base/kept.ts";
@@ -15,31 +12,31 @@ import { limits } from "../../../limits.ts";
 import { mayContain, TextFilterWriter } from "./textfilter.ts";
 
 const TRAIT_KEYS = [Buffer.from('"labels":{'), Buffer.from('"owner":"')];
-/** The owner is learned like a label with this name, which no label can have. */
+/** The owner is indexed as a label with this reserved name. */
 const OWNER = "@owner";
-/** Beginnings of ids that are told apart. */
+/** The id prefix lengths that are indexed. */
 const LENGTHS = [1, 2, 3, 4, 6, 8, 12, 16] as const;
 const BITS_EACH = 12;
 const BITS_MAX = 8_192;
 /** Each text sets three bits, chosen by parts of its hash. */
 const SHIFTS = [0, 9, 19] as const;
 
-/** A number of bits that is a power of two. */
+/** A bit set whose size is a power of two. */
 type Filter = Uint32Array;
 
-/** Texts that a job must have, as hashes. */
+/** Hashes of the prefixes and labels that a job must have. */
 export type NameHashes = readonly number[];
 
-/** Learns one part, of which every job must be added before it is finished. `texts` are the job's, if the search has them at hand. */
+/** Builds one part's filter. Add every job in the part before calling `finish`. Pass `texts` if they are already decoded. */
 export type Learning = { add(definition: Definition, texts: SearchedTexts | undefined): void; finish(): void };
 
-/** One filter for each part that a search has read whole. */
+/** Holds a filter for each table part that a search has read in full. */
 abstract class LearnedParts<Learned> {
   private readonly parts: TableParts;
   private readonly filters: Learned[] = [];
-  /** By part: how often definitions were written there when its names were learned, plus one. */
+  /** For each part: its write count when its filter was built, plus one. */
   private readonly learnedAt: Float64Array;
-  /** By row: what pages ended in the midst of, for those that go on from there. */
+  /** Unfinished filters, keyed by the row where a page ended, for the next page to resume. */
   private readonly left = new Kept<number, Learning>(limits.searchesKeptMax);
 
   constructor(parts: TableParts) {
@@ -53,7 +50,7 @@ abstract class LearnedParts<Learned> {
     return this.learnedAt[part] === (this.parts.defined[part] as number) + 1;
   }
 
-  /** (N1) */
+  /** Returns undefined if the filter is missing or outdated (N1). */
   protected filterOf(part: number): Learned | undefined {
     return this.isKnown(part) ? this.filters[part] : undefined;
   }
@@ -70,7 +67,7 @@ abstract class LearnedParts<Learned> {
     this.left.add(at, learning);
   }
 
-  /** What was left at this row, for one who goes on with it. */
+  /** Removes and returns the unfinished filter saved at this row. */
   goOn(at: number): Learning | undefined {
     const learning = this.left.get(at);
     this.left.forget(at);
@@ -89,7 +86,7 @@ export class NamedParts extends LearnedParts<Filter> {
   }
 }
 
-/** Payloads have a filter of their own, so that they don't even change how long a search takes for a caller who may see none. */
+/** Payloads get a separate filter, so search timing leaks nothing to callers who can't read them. */
 export type TextFilters = { readonly open: Filter; readonly payload: Filter };
 
 export class TextParts extends LearnedParts<TextFilters> {
@@ -121,7 +118,7 @@ class NameLearning {
 
   add(definition: Definition): void {
     const { jobId } = definition;
-    // Ids that stand together often begin alike.
+    // Adjacent ids often share a prefix, which only needs hashing once.
     const isNew = (length: number): boolean => length <= jobId.length && !this.idBefore.startsWith(jobId.slice(0, length));
     for (const length of LENGTHS) if (isNew(length)) this.hashes.add(hashText(jobId.slice(0, length)));
     this.idBefore = jobId;
@@ -147,20 +144,20 @@ class NameLearning {
   }
 }
 
-/** What the filter of a part must have for a job of it to have this beginning and this label. */
+/** Returns the hashes that a part's filter must contain for any of its jobs to match. */
 export function hashesOf({ prefix = "", label, owner }: JobFilter): NameHashes {
   const hashes = LENGTHS.filter((length) => length <= prefix.length).map((length) => hashText(prefix.slice(0, length)));
   if (owner !== undefined) hashes.push(labelHash(OWNER, owner));
   return label === undefined ? hashes : [...hashes, labelHash(label.key, label.value)];
 }
 
-/** Whether a job may have labels or an owner, without reading its whole spec: one that has none says nothing of them. */
+/** A cheap check for labels or an owner that avoids parsing the spec. The JSON omits these keys when they are empty. */
 export function mayHaveTraits({ specJson }: Definition): boolean {
   const text = Buffer.from(specJson.buffer, specJson.byteOffset, specJson.byteLength);
   return TRAIT_KEYS.some((key) => text.includes(key));
 }
 
-/** No id has a space in it, so it is never taken for the beginning of one. */
+/** The leading space keeps labels distinct from id prefixes, which can't contain spaces. */
 function labelHash(key: string, value: string | undefined): number {
   return hashText(value === undefined ? ` ${key}` : ` ${key}=${value}`);
 }

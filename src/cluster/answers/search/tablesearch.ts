@@ -1,8 +1,6 @@
-// Owns: one search through the table of jobs, in steps: which rows it passes over, and which definitions it reads. Which rows fit by their
-// columns is src/jobs/views/jobscan.ts's, which parts cannot have a name or label namefilter.ts's, what was found before matchcache.ts's.
-// (S1) Every step gets further, so that whoever follows the cursors comes to an end.
-// (S2) Ids and labels are in definitions, which are not in memory. Where names of a part are not known yet, all its definitions are read,
-//      and the next search knows them.
+// Searches the job table in short steps, using column scans, Bloom filters and cached matches to avoid reading definitions.
+// (S1) Every step makes progress, so paging always terminates.
+// (S2) Ids and labels are stored in definitions, on disk. A part that has no filter yet is read in full, which builds its filter.
 
 import { specOf, type Definition } from "../../../jobs/definition.ts";
 import { BLOCK_JOBS, DefinitionWalk } from "../../../jobs/tables/definitionrows.ts";
@@ -17,14 +15,13 @@ import { FoundNames, type FoundJobs, type Seen } from "./matchcache.ts";
 import { hashesOf, mayHaveTraits, NamedParts, TextParts, type Learning, type NameHashes } from "./namefilter.ts";
 import { searchHashes } from "./textfilter.ts";
 
-/** Rows of the table, and parts of it, that one step passes over. */
 const STEP_ROWS = 32_768;
 const STEP_PARTS = 128;
-/** So few rows of a part are cheap to read again each time. */
+/** Up to this many rows per part are cheap enough to reread on every search. */
 const FEW_ROWS = 4;
 const HIDDEN = jobFlags.used | jobFlags.deleted;
 
-/** `lasting` finds the rows that fit by the columns that only change with a definition. */
+/** `lasting` filters only on columns that can't change unless the definition does. */
 type WantedText = { readonly search: Search; readonly hashes: NameHashes; readonly withPayloads: boolean; readonly lasting: JobScan };
 type Wanted = {
   readonly prefix: string;
@@ -35,7 +32,7 @@ type Wanted = {
 };
 type Memory = { readonly names: NamedParts; readonly texts: TextParts; readonly found: FoundNames };
 
-/** What searches have learned about a table. Lists and operations share it, and the first search makes it. */
+/** Each table's search caches, created on first use and shared by lists and bulk operations. */
 const memories = new WeakMap<TableParts, Memory>();
 
 function memoryOf(parts: TableParts): Memory {
@@ -56,10 +53,10 @@ export class TableSearch {
   private readonly state: State;
   private readonly scan: JobScan;
   private readonly wanted: Wanted | undefined;
-  /** The number to go on from. */
+  /** The next row to scan. */
   private at: number;
   private learning: Learning | undefined;
-  /** It keeps a block from step to step, which holds until a definition is written in that part. */
+  /** Caches a block of definitions between steps, until a definition in that part is written. */
   private walk: { readonly part: number; readonly writes: number; readonly definitions: DefinitionWalk } | undefined;
 
   constructor(state: State, filter: JobFilter, from: number) {
@@ -73,7 +70,7 @@ export class TableSearch {
     this.learning = this.wanted && this.learned.goOn(this.at);
   }
 
-  /** No step follows: the number that was looked at last. */
+  /** Ends the search and returns the last row scanned. */
   close(): number {
     if (this.learning !== undefined) this.learned.leave(this.at, this.learning);
     return this.at - 1;
@@ -83,7 +80,6 @@ export class TableSearch {
     return memoryOf(this.state.jobs.parts);
   }
 
-  /** The filters that this search adds to. */
   private get learned(): NamedParts | TextParts {
     return this.wanted?.text === undefined ? this.memory.names : this.memory.texts;
   }
@@ -96,7 +92,7 @@ export class TableSearch {
     return this.at >= this.end;
   }
 
-  /** Goes on for some tens of microseconds, at most to the next job that fits, which it returns; 0 for none. (S1) */
+  /** Scans for a few tens of microseconds (S1). Returns the next matching job, or 0 if this step found none. */
   step(): number {
     const { end } = this;
     if (this.wanted !== undefined) return this.byName(this.wanted, end);
@@ -108,7 +104,7 @@ export class TableSearch {
   }
 
   private byName(wanted: Wanted, end: number): number {
-    // A part that is being learned is not left before its end.
+    // Finish building the current part's filter before moving on.
     if (this.learning !== undefined) return this.learn(this.learning, wanted, partEnd(this.at, end));
     for (let passed = 0; passed < STEP_PARTS; passed++) {
       this.at = wanted.found.skip(this.scan.skip(this.at, end), end);
@@ -118,7 +114,7 @@ export class TableSearch {
       const again = mayHave ? this.foundBefore(wanted, until) : 0;
       if (again !== 0) return again;
       if (mayHave && this.at < until && this.scan.next(this.at, until) < until) {
-        // A part can be learned only as a whole.
+        // A filter can only be built by reading the whole part.
         const part = partOf(this.at);
         const isWhole = this.at === firstOf(part) && !this.learned.isKnown(part);
         return isWhole ? this.learn((this.learning = this.learned.begin(part)), wanted, until) : this.read(wanted, until);
@@ -128,7 +124,7 @@ export class TableSearch {
     return 0;
   }
 
-  /** The next of those that the same search found in this part; 0 for none, and then it goes on behind what was looked at. */
+  /** Returns the next cached match in this part. If there is none, skips past the cached rows and returns 0. */
   private foundBefore({ found }: Wanted, until: number): number {
     const seen = found.in(partOf(this.at));
     if (seen === undefined || seen.upTo <= this.at) return 0;
@@ -137,7 +133,6 @@ export class TableSearch {
     return job;
   }
 
-  /** Whether the filters of this part allow a match. */
   private mayHave({ hashes, text, found }: Wanted): boolean {
     const part = partOf(this.at);
     const { names, texts } = this.memory;
@@ -146,13 +141,13 @@ export class TableSearch {
     return mayHave;
   }
 
-  /** Reads the definitions of rows that fit otherwise. */
+  /** Reads the definitions of rows that pass the column filters. */
   private read(wanted: Wanted, until: number): number {
     const { text, found } = wanted;
     const part = partOf(this.at);
     const walk = this.walkIn(part);
     const candidates = found.candidatesIn(part);
-    // What is found can be kept only if no row is left out for a reason that passes, like its status.
+    // Results can only be cached if no row was excluded for a transient reason, such as its status.
     const scan = text === undefined || this.fitsFew(part, until) ? this.scan : text.lasting;
     const isKept = scan === text?.lasting || (text === undefined ? scan.isOfAll : scan.isLasting);
     for (let looked = 0, bytes = 0; looked < BLOCK_JOBS && bytes < limits.searchStepBytes; looked++) {
@@ -181,7 +176,7 @@ export class TableSearch {
     return this.walk.definitions;
   }
 
-  /** (S2) */
+  /** Reads every definition, building the part's filter while looking for matches (S2). */
   private learn(learning: Learning, wanted: Wanted, until: number): number {
     const last = Math.min(this.at + BLOCK_JOBS, until);
     const walk = this.walkIn(partOf(this.at));
@@ -204,7 +199,7 @@ export class TableSearch {
   }
 }
 
-/** The first row from `from` on that a broader search has not ruled out. */
+/** Returns the first row at or after `from` that a broader search hasn't ruled out. */
 function nextCandidate(seen: Seen | undefined, from: number): number {
   return seen === undefined ? from : (seen.jobs.find((job) => job >= from) ?? Math.max(from, seen.upTo));
 }
@@ -217,7 +212,7 @@ function firstOf(part: number): number {
   return Math.max(1, part * PART_ROWS);
 }
 
-/** Behind the last row of the part in which a job is. */
+/** Returns the exclusive end of the part that contains `job`. */
 function partEnd(job: number, end: number): number {
   return Math.min((partOf(job) + 1) * PART_ROWS, end);
 }
@@ -228,7 +223,7 @@ function isNamedSo(definition: Definition, texts: SearchedTexts | undefined, { p
   return !asksForTraits(filter) || (mayHaveTraits(definition) && hasTraits(specOf(definition), filter));
 }
 
-/** A job's labels and its owner, which only its definition knows. */
+/** Traits are a job's labels and owner, which are only stored in its definition. */
 export function asksForTraits({ label, owner }: JobFilter): boolean {
   return label !== undefined || owner !== undefined;
 }

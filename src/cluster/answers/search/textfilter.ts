@@ -1,16 +1,15 @@
-// A Bloom filter of all sequences of one, two and three characters in the texts of one part of the job table.
-// It never rules out a text that was added. It starts at its largest size and is folded in half while it stays sparse.
+// A Bloom filter of the 1-, 2- and 3-grams in one part of the job table. It starts at full size and is halved while it stays sparse.
 
 import { requiredTexts, type Search } from "../../../jobs/views/searchtext.ts";
 import { limits } from "../../../limits.ts";
 
-/** A longer text would hold the loop for too long, so its part matches every search. */
+/** Indexing a longer text would block the event loop, so its filter matches every search instead. */
 const TEXT_MAX_CHARS = 16_384;
-/** Folding stops before more than one bit in this many is set. */
+/** Folding stops before more than 1/SPARSE of the bits are set. */
 const SPARSE = 8;
 const HASH_SHIFT = 16;
 
-/** Writes the four hashes of the sequences that end with `third`. Those of three characters have two, because they tell most. */
+/** Writes four hashes for the n-grams that end with `third`. The trigram gets two, because it is the most selective. */
 function hashInto(hashes: Uint32Array, first: number, second: number, third: number): void {
   const one = Math.imul(third + 1, 0x9e3779b1);
   const two = Math.imul(one ^ (one >>> 15) ^ second, 0x85ebca6b);
@@ -23,7 +22,7 @@ function hashInto(hashes: Uint32Array, first: number, second: number, third: num
 
 const four = new Uint32Array(4);
 
-/** The hashes that a filter has if one of its texts contains this one. */
+/** Returns the hashes that a filter must have if any of its texts contains `text`. */
 export function textHashes(text: string): number[] {
   const hashes = new Set<number>();
   for (let at = 0; at < text.length; at++) {

@@ -1,8 +1,6 @@
-// Owns: how many executions started and ended in each minute of the last days, as this process applied them.
-// (A1) Nothing is counted anew: the events are counted anyway, and once a minute what has come since the last one is kept. So it costs the
-//      same whatever runs, and the history is never read for it.
-// (A2) What an entry did counts for the minute of the cluster's clock. A restart begins anew: `sinceMs` says from when on it is known.
-// What happened in some namespaces alone is known by namespaces/activity.ts, and what happened before the start by pastactivity.ts.
+// Counts the executions that started and ended in each minute of the last few days, as applied by this process.
+// (A1) It only stores per-minute deltas of the existing event counters, so its cost is constant and it never reads the history.
+// (A2) Entries are assigned to minutes by the cluster clock. A restart resets the counts; `sinceMs` marks where they begin.
 
 import { eventCode } from "../../../jobs/tables/eventlog.ts";
 import type { Space } from "../../../jobs/tables/groups.ts";
@@ -29,12 +27,12 @@ export class ActivityRing {
   private readonly clockMs: () => number;
   private timer: Timer | undefined;
   private readonly seen = new Float64Array(codes.length);
-  /** By minute, round and round. */
+  /** A ring buffer indexed by minute. */
   private readonly kept = new Uint32Array(MINUTES * codes.length);
   private sinceMinute = 0;
   private minute = 0;
 
-  /** `counts`: of all events by their code, only growing. */
+  /** `counts` holds the cumulative event counters, indexed by event code. */
   constructor(counts: Float64Array, system: System, clockMs: () => number, spaces: ReadonlyMap<string, Space> = new Map()) {
     this.counts = counts;
     this.spaces = spaces;
@@ -52,12 +50,11 @@ export class ActivityRing {
     this.timer?.cancel();
   }
 
-  /** When the ring began to count. */
   get beganMs(): number {
     return this.sinceMinute * MINUTE_MS;
   }
 
-  /** Call it before the first entry of a minute is applied: what was counted until then belongs to an earlier one (A2). */
+  /** Call before applying a minute's first entry, so that earlier counts go to the previous minute (A2). */
   turn(atMs: number): void {
     this.note(atMs);
   }
@@ -66,7 +63,7 @@ export class ActivityRing {
     const minute = Math.floor(atMs / MINUTE_MS);
     if (this.minute === 0) this.sinceMinute = minute;
     else if (minute > this.minute) this.bySpace.end(this.minute, minute - MINUTES + 1);
-    // A clock that was set back goes on in the minute that it had reached.
+    // If the clock moves backward, keep counting in the latest minute reached.
     for (let next = Math.max(this.minute + 1, minute - MINUTES + 1); next <= minute; next++) {
       if (next === this.minute + 1) this.take();
       this.minute = next;
@@ -89,14 +86,14 @@ export class ActivityRing {
     });
   }
 
-  /** Sums of steps of whole minutes in [fromMs, toMs); those in which nothing happened are left out. */
+  /** Sums the counts in [fromMs, toMs) into buckets of `stepMs` (whole minutes), omitting empty buckets. */
   between(fromMs: number, toMs: number, stepMs: number): ActivityView {
     const look = this.look(fromMs, toMs, stepMs);
     while (!look.step());
     return look.view;
   }
 
-  /** The same, one step of time after the other, since it takes longer with `names`: what happened in these namespaces alone. */
+  /** Like `between`, but computes one bucket per step, because filtering by namespace (`names`) is slower. */
   look(fromMs: number, toMs: number, stepMs: number, names?: readonly string[]): { readonly view: ActivityView; readonly step: Step } {
     this.note();
     const known = names === undefined ? this.sinceMinute : Math.max(this.sinceMinute, this.bySpace.since);
@@ -132,7 +129,7 @@ export class ActivityRing {
   }
 }
 
-/** In the order of activityKinds; written out, since there may be thousands. */
+/** `sums` is in `activityKinds` order. Unrolled for speed, since there can be thousands of buckets. */
 export function countsOf(atMs: number, sums: Float64Array | readonly number[]): ActivityCounts & { atMs: number } {
   const [started = 0, completed = 0, failed = 0, cancelled = 0, missed = 0, skipped = 0, unknown = 0] = sums;
   return { atMs, started, completed, failed, cancelled, missed, skipped, unknown };

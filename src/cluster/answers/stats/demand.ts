@@ -1,7 +1,7 @@
-// Owns: answering how many slots are wanted of machines with some tags (jobs/views/demand.ts), for those who make machines come and go.
-// (D1) An answer serves all who ask for the same within a while: scalers ask all the time, and what they ask for takes minutes.
-// (D2) What waits is the leader's to say. Where it is silent there is no answer: a guess would send machines away that are needed.
-// (D3) What is coming is a forecast's (forecast/forecastcache.ts), by whole minutes from the next one on: what is due before that waits or runs soon.
+// Computes how many worker slots are needed for a set of tags, for autoscalers.
+// (D1) Results are cached briefly, because autoscalers poll constantly and scaling takes minutes.
+// (D2) Only the leader knows what is waiting. Without it the query fails, since a guess could shut down workers that are needed.
+// (D3) Upcoming runs come from the forecast, starting at the next whole minute. Anything due earlier will soon be waiting or running.
 
 import { PawlError } from "../../../base/errors.ts";
 import type { State } from "../../../jobs/state.ts";
@@ -29,7 +29,7 @@ export class Demands {
     this.system = system;
   }
 
-  /** (D1) */
+  /** Returns a cached result if there is a recent one (D1). */
   of(asked: Asked, leader: Leader): Promise<DemandView> {
     const key = JSON.stringify([asked.tags, asked.types, asked.aheadMs]);
     const nowMs = this.system.monotonicMs();
@@ -40,14 +40,13 @@ export class Demands {
     if (oldest !== undefined && this.kept.size >= limits.demandsKeptMax) this.kept.delete(oldest);
     const demand = this.find(asked, leader);
     this.kept.set(key, { demand, untilMs: nowMs + limits.demandKeptMs });
-    // Whoever asks next is told if it fails again.
     demand.catch(() => this.kept.delete(key));
     return demand;
   }
 
   private async find(asked: Asked, leader: Leader): Promise<DemandView> {
     const needs = (await leader.now())?.needs;
-    if (needs === undefined) throw new PawlError("unavailable", "can't reach the leader to see what is waiting; try again"); // (D2)
+    if (needs === undefined) throw new PawlError("unavailable", "can't reach the leader to see what is waiting; try again"); // See D2.
     const waiting = needs.reduce((sum, need) => sum + (isWanted(need, asked) ? need.count : 0), 0);
     const runs = runsOf(this.state.classes, asked, limits.demandWithinMs);
     const coming = await this.coming(asked, Math.max(runs.runTimeMs, limits.demandWithinMs));
@@ -55,7 +54,7 @@ export class Demands {
     return { ...found, wanted: slotsFor(found, limits.demandWithinMs) };
   }
 
-  /** (D3) The most in any stretch of this length. */
+  /** Returns the peak number of runs due in any window of `stretchMs` (D3). */
   private async coming({ tags, types, aheadMs }: Asked, stretchMs: number): Promise<number> {
     if (aheadMs === 0) return 0;
     const nowMs = Math.max(this.system.wallMs(), this.state.clockMs);

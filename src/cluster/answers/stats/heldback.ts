@@ -1,6 +1,5 @@
-// Owns: what the live figures say about runs that wait: what for, how late the runs are that nothing held back, and which jobs are due
-// with no node that can run them.
-// - The job table is searched only while the leader reports such a job, and one search serves all callers for a while (cachedquery.ts).
+// Live statistics on waiting and late runs. The job table is only scanned while the leader reports a due job that no node can run, and the
+// result is cached.
 
 import type { State } from "../../../jobs/state.ts";
 import type { QueueRow } from "../../../jobs/tables/groups.ts";
@@ -34,7 +33,7 @@ export class HeldBack {
     this.stranded = new Rested(system, limits.strandedRest, () => this.search());
   }
 
-  /** `waits` and `names` are of the namespaces that the caller may see; `waits` is undefined while the leader isn't heard. */
+  /** `waits` and `names` cover only the caller's namespaces. `waits` is undefined while the leader is unreachable. */
   async of(waits: Pick<Waits, "reasons"> | undefined, names: readonly string[] | undefined): Promise<HeldBackView> {
     const reasons = Object.entries(waits?.reasons ?? {}).filter(([, count]) => count > 0) as [WaitReason, number][];
     const found = (waits?.reasons.placement ?? 0) > 0 ? await this.stranded.newest() : new Map<string, Stranded>();
@@ -51,7 +50,7 @@ export class HeldBack {
     };
   }
 
-  /** Its number may be another job's by now. */
+  /** Rechecks the job, because its row may have been reused since the scan. */
   private named(job: number, names: readonly string[] | undefined): HeldBackView["stranded"]["jobs"] {
     const { state } = this;
     if (!state.jobs.pool.has(job) || names?.includes(state.spaceOf(job).name) === false) return [];
@@ -62,7 +61,7 @@ export class HeldBack {
   private lateIn(names: readonly string[] | undefined): number | undefined {
     const { state, pausedAtMs } = this;
     const nowMs = Math.max(state.clockMs, this.system.wallMs());
-    // The pause may last until the next look.
+    // Assume that the pause lasts until the next poll.
     const untilMs = nowMs + limits.liveStepMs;
     if (state.settings.halt !== undefined) pausedAtMs.set(state, untilMs);
     const pausedUntilMs = pausedAtMs.get(state) ?? 0;
@@ -105,7 +104,7 @@ export class HeldBack {
         if (hasNoNode[classOf[job] as number] !== 1 || !jobs.pool.has(job) || !jobs.enabled(job)) continue;
         const dueMs = dueAtMs[job] as number;
         const waits = (dueMs !== 0 && dueMs <= nowMs) || (liveCount[job] as number) > (running[job] as number);
-        // A copy waits for its own node, which is shown as down.
+        // Skip every-node jobs: each copy waits for its own node, which is already shown as down.
         if (!waits || everyNode.isParent(job) || everyNode.copies.has(job)) continue;
         const { name } = state.spaceOf(job);
         const stranded = found.get(name) ?? { count: 0, jobs: [] };

@@ -1,7 +1,6 @@
-// Owns: how many are due and wait, as the leader knows it, for whichever node is asked.
-// - The leader is asked at most once in a while, however many want to know. One that does not answer in time, as an older one never
-//   does, leaves it unknown.
-// (W2) Of many teams each wants to know its part: for these the leader looks again only after many times as long as a look takes.
+// Fetches waiting-run counts from the leader, using throttled, shared requests. The result is undefined if the leader doesn't respond in
+// time, and older versions never respond.
+// (W2) Many teams may poll for their own counts, so the leader caches the result for a multiple of the time it took to compute.
 
 import type { Waits } from "../../../jobs/views.ts";
 import { limits } from "../../../limits.ts";
@@ -13,7 +12,7 @@ const TOLD = "waits!";
 export type WaitsIo = {
   readonly system: System;
   leader(): string | undefined;
-  /** What this node knows of it, if it leads. */
+  /** Returns the local counts if this node is the leader. */
   own(): Waits | undefined;
   send(to: string, message: readonly unknown[]): boolean;
 };
@@ -42,7 +41,7 @@ export class LeaderWaits {
     return this.asked.waits;
   }
 
-  /** (W2) */
+  /** Like `now`, but also cached on the leader (W2). */
   forTeams(): Promise<Waits | undefined> {
     const { system } = this.io;
     const beganMs = system.monotonicMs();
@@ -67,7 +66,7 @@ export class LeaderWaits {
     });
   }
 
-  /** Whether a message of another node was about this. */
+  /** Handles a peer's message. Returns false if it is of another kind. */
   take(from: string, [kind, number, text]: readonly unknown[]): boolean {
     if (kind === ASK) this.io.send(from, [TOLD, number, JSON.stringify(this.io.own() ?? null)]);
     if (kind === TOLD && number === this.last && typeof text === "string") this.tell((JSON.parse(text) as Waits | null) ?? undefined);

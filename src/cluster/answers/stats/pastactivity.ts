@@ -1,6 +1,4 @@
-// Owns: the activity from before this process started, read back from the history when somebody first asks.
-// - Records in the state that the node started from are counted here. Entries applied since then are counted by the ring (activity.ts).
-// - Reading goes backwards and is bounded in time and memory. `sinceMs` of an answer says how far it got.
+// Lazily rebuilds the activity from before startup by reading the history backward, as far as time and memory limits allow.
 
 import { PawlError } from "../../../base/errors.ts";
 import { endings, type HistoryRow } from "../../../jobs/history.ts";
@@ -16,7 +14,7 @@ import type { HistoryReader } from "../stores.ts";
 const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;
 const KEPT_MS = 8 * DAY_MS;
-/** A row is a minute, the number of a namespace, and the counts. */
+/** Each row holds a minute, a namespace number and the counts. */
 const WIDTH = 2 + activityKinds.length;
 const STARTED = activityKinds.indexOf("started");
 const kindOfEnding = endings.map((ending) => activityKinds.indexOf(ending));
@@ -26,7 +24,7 @@ const STEP_RECORDS = 64;
 const STEP_LOOKUPS = 4;
 const STEP_ROWS = 1_024;
 const CACHED_MAX = 2_048;
-/** What a search of the stored rows counts for, since its time is spent in another thread. */
+/** The nominal cost of a database lookup, whose real time is spent on another thread. */
 const SEARCH_MS = 0.1;
 
 type Parts = {
@@ -40,11 +38,11 @@ type Asked = Extract<Query, { kind: "activity" }>;
 
 export class PastActivity {
   private readonly parts: Parts;
-  /** Everything that ended from then on is counted. */
+  /** Every run that ended at or after this time has been counted. */
   private sinceMs = 0;
-  /** Where the ring took over. */
+  /** The time when the ring started counting. */
   private readonly untilMs: number;
-  /** The ordinal to read on below; undefined when there is nothing left to read. */
+  /** Reading continues below this ordinal. Undefined when finished. */
   private below: number | undefined;
   private reading: Promise<void> | undefined;
   private spentMs = 0;
@@ -52,11 +50,11 @@ export class PastActivity {
   private records: HistoryRow[] = [];
   private rows = new Uint32Array(0);
   private length = 0;
-  /** Two rows may be of the same minute and namespace, so this can be cleared at any time. */
+  /** Row offsets by minute and namespace. Duplicate rows are harmless, so this can be cleared at any time. */
   private readonly places = new Map<number, number>();
   private readonly holders = new Map<number, { readonly space: number; readonly previous: number }>();
 
-  /** To be made before the node applies an entry. */
+  /** Must be called before the node applies its first entry. */
   constructor(parts: Parts) {
     const { clockMs, lastOrdinal } = parts.state;
     this.parts = parts;
@@ -68,10 +66,9 @@ export class PastActivity {
     this.isStopped = true;
   }
 
-  /** The ring's answer, with the past added to it. */
   async addTo(view: ActivityView, { fromMs, toMs, stepMs, namespaces }: Asked): Promise<ActivityView> {
     const { state, slices, ring } = this.parts;
-    // The ring has forgotten its own first minutes, and an answer has no gaps.
+    // The ring has already dropped its oldest minutes, so adding the past would leave a gap.
     if (view.sinceMs > ring.beganMs) return view;
     if (fromMs < this.sinceMs) await this.readOn();
     const sinceMs = Math.max(Math.min(Math.ceil(this.sinceMs / MINUTE_MS) * MINUTE_MS, this.untilMs), state.clockMs - KEPT_MS);
@@ -94,14 +91,14 @@ export class PastActivity {
     return { sinceMs, steps: [...sums].sort(([a], [b]) => a - b).map(([atMs, sum]) => countsOf(atMs, sum)) };
   }
 
-  /** The first caller waits for one share of the loop, and the rest is read in the background. */
+  /** The first caller waits for one read budget's worth of history. The rest is read in the background. */
   private async readOn(): Promise<void> {
     if (this.reading !== undefined || this.below === undefined) return;
     const first = this.readShare();
     const rest = async (): Promise<void> => {
       for (let goesOn = await first; goesOn && !this.isStopped;) goesOn = await this.readShare();
     };
-    // History that is missing or unreadable stays uncounted, and the next question tries again.
+    // Missing or unreadable history stays uncounted, and the next query retries.
     this.reading = rest()
       .catch(() => undefined)
       .finally(() => (this.reading = undefined));
@@ -110,7 +107,7 @@ export class PastActivity {
     });
   }
 
-  /** False when there is nothing left to read. */
+  /** Returns false when there is nothing left to read. */
   private async readShare(): Promise<boolean> {
     const { slices, owners } = this.parts;
     const read = slices.begin();
@@ -125,7 +122,7 @@ export class PastActivity {
     return this.below !== undefined;
   }
 
-  /** True at the end, and at a record whose job only a search can tell. */
+  /** Returns true when finished, or when the next record's job needs a database lookup. */
   private step(): boolean {
     const { state, history } = this.parts;
     if (this.below === undefined) return true;

@@ -1,5 +1,5 @@
-// Asks a tool for the times of each row in its table, and writes them there: `node record.ts TOOL [PROGRAM]`.
-// cron and anacron have no way to ask, so they are run on the simulated clock of clock.c. That needs Linux, a C compiler and root.
+// Records the times that a tool computes for each row of its table: `node record.ts TOOL [PROGRAM]`. cron and anacron can't be queried, so
+// they run on the simulated clock in clock.c, which needs Linux, a C compiler and root.
 
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -22,7 +22,7 @@ function ofSystemd({ text, zone, from }: RecordedRow): number[] {
   return [...times].map(([, day, time]) => Date.parse(`${day}T${time}Z`));
 }
 
-/** The program is next.go. */
+/** `program` must be built from next.go. */
 function ofLibrary({ text, zone, from }: RecordedRow): number[] {
   const printed = execFileSync(program, [tool, text, zone, String(Date.parse(`${from}Z`) / 1000)], { encoding: "utf8" });
   return printed
@@ -31,7 +31,7 @@ function ofLibrary({ text, zone, from }: RecordedRow): number[] {
     .map((second) => Number(second) * 1000);
 }
 
-/** In a mount namespace, so that it sees no crontab but this one. */
+/** Runs cron in a mount namespace, so that it sees only this crontab. */
 function ofCron({ text, zone, from }: RecordedRow): number[] {
   const startMs = Date.parse(`${from}Z`);
   const script = [
@@ -53,7 +53,7 @@ function ofCron({ text, zone, from }: RecordedRow): number[] {
   return [...printed.matchAll(/^fork (\d+)$/gm)].map(([, second]) => Number(second) * 1000);
 }
 
-/** Started once a day at the time of `from`, as on a machine that is always on. It prints how long the job would still wait. */
+/** Runs anacron daily at the time of `from`, as on an always-on machine, and adds the delay that it prints. */
 function ofAnacron({ text, zone, from }: RecordedRow): number[] {
   const [table, spool] = [join(folder, "anacrontab"), join(folder, "spool")];
   rmSync(spool, { recursive: true, force: true });

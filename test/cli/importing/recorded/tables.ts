@@ -1,10 +1,9 @@
-// The tables in this folder: schedules as their tools' manuals write them, each with the next ten times that the tool itself gave.
-// record.ts writes the times; the tests only read them.
+// Reads this folder's tables: schedules from each tool's manual, with the next ten times that record.ts got from the tool itself.
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** `times` are in UTC, after `from`. There are none where the tool refused the schedule or never ran it. */
+/** `times` are in UTC, after `from`. The list is empty if the tool rejected the schedule or never ran it. */
 export type RecordedRow = { readonly text: string; readonly zone: string; readonly from: string; readonly times: readonly string[] };
 export type RecordedTool = "cron" | "anacron" | "systemd" | "robfig" | "cronexpr";
 
