@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { clusterKeyFile, clusterKeysIn } from "../src/threads/clusterkeyfile.ts";
 import { folder } from "./cli/helpers.ts";
 
-test("keys are read as they were written, by their owner alone", (t) => {
+test("keys round-trip, and only the owner can read them", (t) => {
   const dataDir = folder(t);
   const file = clusterKeyFile(dataDir);
   assert.deepEqual(file.read(), []);
@@ -18,7 +18,7 @@ test("keys are read as they were written, by their owner alone", (t) => {
   assert.equal(statSync(join(dataDir, "cluster.key")).mode & 0o777, 0o600);
 });
 
-test("a file that holds anything else ends a start, and is not written over", (t) => {
+test("a malformed file fails startup and isn't overwritten", (t) => {
   const dataDir = folder(t);
   const path = join(dataDir, "cluster.key");
   for (const text of ["", "token", `${clusterKeyFile(dataDir).draw()}\nmore\n`]) {

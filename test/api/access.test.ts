@@ -50,7 +50,7 @@ async function withPassword({ api }: Face, name: string): Promise<string> {
 
 const noop = { job_type: "noop", schedule: { every: "PT1H" } };
 
-test("a token has a form and a checksum of its own: one that was changed is nobody's", () => {
+test("a token has a fixed format and a checksum, so an altered one is invalid", () => {
   const { id, token } = newToken();
   assert.match(token, /^pawl_t_[0-9A-Za-z]{12}_[0-9A-Za-z]{49}$/);
   assert.equal(tokenIdIn(token), id);
@@ -64,7 +64,7 @@ test("a token has a form and a checksum of its own: one that was changed is nobo
   fc.assert(fc.property(fc.string(), (text) => assert.equal(tokenIdIn(`pawl_t_${text}`), undefined)));
 });
 
-test("a login is signed: any other text is none, nor is one of the other kind", () => {
+test("a login is signed, and is invalid if altered or of the other kind", () => {
   const logins = new Logins(new Signers(() => [TOKEN]), { wallMs: () => NOW_MS });
   const user = { number: 7, index: 1, kind: "user", name: "anna", grants: [], madeAtMs: 0, madeBy: "admin" } as const;
   const { text, expiresAtMs } = logins.begin("terminal", user);
@@ -80,7 +80,7 @@ test("a login is signed: any other text is none, nor is one of the other kind", 
   );
 });
 
-test("a token does what it was granted, no more, and is told once", async () => {
+test("a token can do only what it was granted, and is shown once", async () => {
   const all = await face();
   const { api, backend } = all;
   const token = await tokenWith(all, "ci", "viewer@*");
@@ -95,7 +95,7 @@ test("a token does what it was granted, no more, and is told once", async () => 
   assert.deepEqual([me.name, me.grants, me.via], ["ci", ["viewer@*"], "token ci"]);
 });
 
-test("changes say who asked, by what and from where", async () => {
+test("changes record the caller, credential and address", async () => {
   const all = await face();
   const token = await tokenWith(all, "ci", "submitter@reports");
   await by(all.api, token, "POST", "/jobs", { job_id: "a", ...noop });
@@ -107,7 +107,7 @@ test("changes say who asked, by what and from where", async () => {
   assert.deepEqual([unsure.statusCode, unsure.json().detail], [422, "namespace: is required; choose one of a, b"]);
 });
 
-test("of a list a line is refused alone", async () => {
+test("a batch rejects only the forbidden lines", async () => {
   const all = await face();
   const token = await tokenWith(all, "ci", "submitter@a");
   const shell = { ...noop, job_type: "shell", payload: { command: "true" } };
@@ -125,7 +125,7 @@ test("of a list a line is refused alone", async () => {
   assert.equal(all.backend.jobs.size, 2);
 });
 
-test("payloads are for who may see them", async () => {
+test("payloads are hidden from viewers", async () => {
   const all = await face();
   await ask(all.api, "POST", "/api/v1/jobs", { ...noop, job_id: "a", job_type: "http", payload: { url: "http://127.0.0.1/?key=1" } });
   const [viewer, submitter] = [await tokenWith(all, "v", "viewer@*"), await tokenWith(all, "s", "submitter@default")];
@@ -135,7 +135,7 @@ test("payloads are for who may see them", async () => {
   }
 });
 
-test("unknown, revoked and expired tokens get the same answer", async () => {
+test("unknown, revoked and expired tokens get the same response", async () => {
   const all = await face();
   const { api, backend, system } = all;
   const [revoked, expired] = [await tokenWith(all, "a", "viewer@*"), await tokenWith(all, "b", "viewer@*")];
@@ -154,7 +154,7 @@ test("unknown, revoked and expired tokens get the same answer", async () => {
   assert.equal((await by(api, expired, "GET", "/jobs")).statusCode, 401, "a node that was cut off since knows who was known");
 });
 
-test("a code is good once, for a password; name and password log in; a new password ends all logins", async () => {
+test("a one-time code sets a password, the password logs in, and changing it ends all logins", async () => {
   const all = await face();
   const { api } = all;
   const { code } = (await ask(api, "POST", "/api/v1/users", { name: "anna", grants: ["admin@*"] })).json();
@@ -199,7 +199,7 @@ test("a logout ends one login, everywhere", async () => {
   for (const api of [all.api, second]) assert.equal((await by(api, two, "GET", "/jobs")).statusCode, 401);
 });
 
-test("wrong names and passwords get the same answer, and who gives too many has to wait, from there alone", async () => {
+test("wrong names and passwords get the same response, and too many throttle only that address", async () => {
   const all = await face();
   await userWith(all, "anna", "viewer@*");
   await withPassword(all, "anna");
@@ -215,7 +215,7 @@ test("wrong names and passwords get the same answer, and who gives too many has 
   assert.equal((await login(all.api, { code: "x" })).statusCode, 401);
 });
 
-test("for one name from one address the sixth wrong one has to wait, each time twice as long", () => {
+test("after five failures for one name and address, the wait doubles with each attempt", () => {
   const system = new TestSystem();
   const backOff = new BackOff(system);
   const waits = (name: string, address: string): string => {
@@ -237,7 +237,7 @@ test("for one name from one address the sixth wrong one has to wait, each time t
   assert.deepEqual(tries(limits.wrongPerNameMax + 1), ["", "", "", "", "", "1"], "what was right is forgotten");
 });
 
-test("what another site sends with a user's cookie is refused", async () => {
+test("a cross-site request with a user's cookie is rejected", async () => {
   const all = await face();
   await userWith(all, "anna", "admin@*");
   const row = all.backend.principals[0] ?? assert.fail();
@@ -250,7 +250,7 @@ test("what another site sends with a user's cookie is refused", async () => {
   }
 });
 
-test("one's own token may do what one may at each moment, or less, and is made by a login alone", async () => {
+test("a personal token is limited to its user's current rights, and only a login can create one", async () => {
   const all = await face();
   const { api } = all;
   const anna = await userWith(all, "anna", "submitter@a");
@@ -266,7 +266,7 @@ test("one's own token may do what one may at each moment, or less, and is made b
   assert.equal((await by(api, made.token, "GET", "/jobs")).statusCode, 401);
 });
 
-test("who is admin of one namespace sees and changes who has rights there alone", async () => {
+test("a namespace admin sees and changes only that namespace's users", async () => {
   const all = await face();
   const ben = await userWith(all, "ben", "admin@reports");
   await userWith(all, "carla", "viewer@reports", "viewer@billing");
@@ -283,7 +283,7 @@ test("who is admin of one namespace sees and changes who has rights there alone"
   assert.deepEqual([(await put("carla")).statusCode, (await put("dora")).json().detail], [403, "there is no user or token dora"]);
 });
 
-test("a followed stream ends when whoever reads it has lost his right", async () => {
+test("a stream ends when its reader loses access", async () => {
   const all = await face();
   const token = await tokenWith(all, "ci", "viewer@*");
   const headers = { authorization: `Bearer ${token}` };
@@ -302,7 +302,7 @@ test("a followed stream ends when whoever reads it has lost his right", async ()
   assert.equal(all.system.timersLeft, 0);
 });
 
-test("a token with a rate has to keep to it", async () => {
+test("a token's rate limit is enforced", async () => {
   const all = await face();
   const { token } = (await ask(all.api, "POST", "/api/v1/tokens", { name: "ci", grants: ["viewer@*"], rate: 5 })).json();
   const codes = [];
@@ -312,7 +312,7 @@ test("a token with a rate has to keep to it", async () => {
   assert.equal((await by(all.api, token, "GET", "/jobs")).statusCode, 200);
 });
 
-test("orders are written down before they are done, also while an older member knows no records", async () => {
+test("admin actions are audited before they run, and still work if an older member can't audit", async () => {
   const backend = new FakeBackend();
   const system = new TestSystem();
   const api = await createApi({ backend, token: TOKEN, listen: { host: "127.0.0.1", port: 0 }, system, logger: false });
@@ -333,7 +333,7 @@ test("orders are written down before they are done, also while an older member k
   backend.change = change;
 });
 
-test("both of the admin's tokens count while one takes the place of the other", async () => {
+test("both admin tokens work during a rotation", async () => {
   let tokens = [TOKEN];
   const options = { backend: new FakeBackend(), listen: { host: "127.0.0.1", port: 0 }, system: new TestSystem(), logger: false } as const;
   const api = await createApi({ ...options, token: TOKEN, tokens: () => tokens });
@@ -349,7 +349,7 @@ test("both of the admin's tokens count while one takes the place of the other", 
   assert.equal((await api.inject({ url: "/api/v1/jobs", headers: { cookie } })).statusCode, 401);
 });
 
-test("an own token shares its user's rate", async () => {
+test("a personal token shares its user's rate limit", async () => {
   const all = await face();
   const anna = await userWith(all, "anna", "viewer@*");
   const { token } = (await by(all.api, anna, "POST", "/tokens", { name: "fast", own: true, rate: 100 })).json();
@@ -369,7 +369,7 @@ test("an Idempotency-Key neither confirms the clock nor shows what exists to som
   assert.equal(all.backend.changes.length, before);
 });
 
-test("a team's alert that names no namespace is about the team's own", async () => {
+test("a team's alert defaults to the team's namespace", async () => {
   const all = await face();
   const token = await tokenWith(all, "ci", "operator@a");
   const alert = { on: ["failed"] };
@@ -381,7 +381,7 @@ test("a team's alert that names no namespace is about the team's own", async () 
   assert.match(JSON.stringify(all.backend.changes.at(-1)?.change), /"update".*"match":{[^}]*"namespace":"a"/);
 });
 
-test("a secret goes to the only namespace in which its caller may keep secrets, and is found there", async () => {
+test("a secret defaults to the only namespace where the caller may manage secrets", async () => {
   const own = await face();
   own.backend.vault.take(["k".repeat(43)]);
   const placeOf = async (token: string, method: Method): Promise<string> => {
@@ -394,7 +394,7 @@ test("a secret goes to the only namespace in which its caller may keep secrets, 
   assert.equal(await placeOf(await tokenWith(own, "both", "admin@a", "admin@default"), "PUT"), "default");
 });
 
-test("a caller learns which permissions count everywhere, and an operation is counted in their namespaces", async () => {
+test("a caller sees which permissions are global, and an operation is counted in their namespaces", async () => {
   const own = await face();
   const token = await tokenWith(own, "team", "submitter@reports", "metrics:read@*");
   assert.deepEqual((await by(own.api, token, "GET", "/auth/me")).json().may_everywhere, ["metrics:read"]);

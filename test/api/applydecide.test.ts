@@ -42,7 +42,7 @@ const samples: readonly object[] = [
   { schedule: { every: "PT1H" } }, once("2030-01-01T00:00:00Z"), { every_node: true }, { schedule: { at_boot: true } },
 ];
 
-test("whatever is added to a file or taken out of it, one update makes the job what a new one would be", () => {
+test("whatever changes in a file, one update leaves the job identical to a newly created one", () => {
   for (const [from, to] of [{}, ...samples].flatMap((one) => [{}, ...samples].map((other) => [one, other] as const))) {
     const what = JSON.stringify([from, to]);
     const decision = decided(from, to);
@@ -63,7 +63,7 @@ test("only the fields that were set by hand are drift", () => {
   assert.equal(decided({ owner: "bob" }, { owner: "bob" }, {}, { owner: "ann" })?.plan.action, "record");
 });
 
-test("the order of keys and of upstream jobs means nothing", () => {
+test("the order of keys and upstream jobs is ignored", () => {
   const after = (...ids: string[]): object => ({ schedule: undefined, depends_on: ids.map((id) => ({ job_id: id })) });
   assert.deepEqual(decided({ payload: { a: 1, b: 2 } }, { payload: { b: 2, a: 1 } })?.changes, []);
   assert.deepEqual(decided(after("x", "y"), after("y", "x"))?.changes, []);
@@ -78,7 +78,7 @@ test("the order of keys and of upstream jobs means nothing", () => {
   );
 });
 
-test("a pause by hand stays unless the file speaks of it, and one from the file ends when it leaves the file", () => {
+test("a manual pause stays unless the file sets paused, and removing paused from the file resumes the job", () => {
   const kinds = (...given: Parameters<typeof decided>): unknown => decided(...given)?.changes.map(({ kind }) => kind);
   assert.equal(kinds({ paused: true }, {}, { isPaused: true }, {}), undefined);
   assert.deepEqual(kinds({ paused: true }, { paused: false }, { isPaused: true }, {}), ["resume"]);
@@ -105,7 +105,7 @@ test("relative times are refused", () => {
   assert.equal(wanted({ schedule: { when: "weekdays at 9:30" } }).spec?.schedule.kind, "cron");
 });
 
-test("of long values, the plan shows where they differ", () => {
+test("the plan shows where long values differ", () => {
   const [change] = fieldChanges({ a: `${"x".repeat(9_000)}old` }, { a: `${"x".repeat(9_000)}new` }, undefined);
   assert.match(`${String(change?.from)} ${String(change?.to)}`, /^\.\.\.x{150}old \.\.\.x{150}new$/);
 });

@@ -53,7 +53,7 @@ async function pausedAfter(first: string, whole: number, rest: string): Promise<
   };
 }
 
-test("who waits for an answer in the midst of a list gets it", async () => {
+test("a sender that waits mid-batch gets a response", async () => {
   const count = limits.bulkChunkLinesMax;
   const { known, said } = await pausedAfter(lines(count), 0, lines(count, count));
   assert.equal(known, count);
@@ -64,7 +64,7 @@ test("who waits for an answer in the midst of a list gets it", async () => {
   assert.equal(said.at(-1)?.done, true);
 });
 
-test("a list that is longer than one may be says so, also when its sender paused before the end", async () => {
+test("an oversized batch reports the limit, even if its sender paused before the end", async () => {
   const { known, said } = await pausedAfter(lines(limits.bulkLinesMax + limits.bulkChunkLinesMax), limits.bulkLinesMax, "");
   assert.equal(known, limits.bulkLinesMax);
   assert.match(said.at(-1)?.limit ?? "", /resume from the cursor/);

@@ -28,7 +28,7 @@ test("a calendar is set whole, listed with its next holidays, and deleted", asyn
   assert.equal((await ask(api, "DELETE", path)).statusCode, 404);
 });
 
-test("who changes a calendar is told which jobs it leaves without due times", async () => {
+test("changing a calendar reports the jobs left with no due times", async () => {
   const { api, backend } = await face();
   backend.stopped = [{ jobId: "a" }, { jobId: "b" }];
   const set = await ask(api, "PUT", path, { weekend: ["SAT", "SUN"] });
@@ -36,7 +36,7 @@ test("who changes a calendar is told which jobs it leaves without due times", as
   assert.deepEqual((await ask(api, "GET", "/api/v1/calendars")).json()[0].never_due, { count: 2, job_ids: ["a", "b"] });
 });
 
-test("what is no calendar is refused with the place and an example", async () => {
+test("an invalid calendar is rejected with the field and an example", async () => {
   const { api, backend } = await face();
   const refusals: readonly (readonly [unknown, RegExp])[] = [
     [{ dates: [{ date: "2026-02-30" }] }, /dates\[0\]\.date: 2026-02-30 is not a valid date; use a date like 2026-12-25/],

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ask, face } from "./harness.ts";
 
-test("known words in other letters, and null for what may be left out", async () => {
+test("enum values ignore case, and optional fields accept null", async () => {
   const { api } = await face();
   const body = {
     job_id: "a",
@@ -27,7 +27,7 @@ test("known words in other letters, and null for what may be left out", async ()
   assert.equal((await ask(api, "GET", "/api/v1/jobs/a")).json().priority, "low");
 });
 
-test("a word that is none, and null for what must be there", async () => {
+test("unknown enum values and null required fields are rejected", async () => {
   const { api } = await face();
   const refused = async (body: object): Promise<unknown> => {
     const answer = await ask(api, "POST", "/api/v1/jobs", { schedule_time: "2026-12-01T09:00Z", ...body });
@@ -37,7 +37,7 @@ test("a word that is none, and null for what must be there", async () => {
   assert.deepEqual(await refused({ job_type: null }), [400, "job_type"]);
 });
 
-test("a single instant in the time of a zone", async () => {
+test("a one-off time can be given in a time zone", async () => {
   const { api } = await face();
   const made = async (schedule: object): Promise<unknown> => {
     const answer = await ask(api, "POST", "/api/v1/jobs", { job_type: "noop", schedule });

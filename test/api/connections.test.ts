@@ -41,7 +41,7 @@ class Server extends EventEmitter {
 
 const ended = (sockets: readonly FakeSocket[]): number => sockets.filter(({ destroyed }) => destroyed).length;
 
-test("when there is no room, the oldest connection without a good credential makes some; the others stay", async () => {
+test("at the connection limit, only the oldest unauthenticated connection is evicted", async () => {
   const server = new Server();
   const spoke = Array.from({ length: limits.connectionsMax - 2 }, () => server.connect("10.0.0.1", true));
   const silent = [server.connect("10.0.0.2", false), server.connect("10.0.0.3", false)];
@@ -61,7 +61,7 @@ test("when there is no room, the oldest connection without a good credential mak
   assert.equal(server.connect("10.0.0.4", true).destroyed, false);
 });
 
-test("one address holds few connections without a good credential, however many it opens", () => {
+test("unauthenticated connections are limited per address", () => {
   const server = new Server();
   const crowd = Array.from({ length: 500 }, () => server.connect("10.0.0.1", false));
   assert.equal(ended(crowd), 0, "a crowd that starts at once is no flood");
@@ -73,7 +73,7 @@ test("one address holds few connections without a good credential, however many 
   assert.equal(crowd.at(-1)?.destroyed, false, "the oldest went");
 });
 
-test("workers take no caller's place, and no more of them are taken up than may be", async () => {
+test("workers have their own connection limit and don't displace API callers", async () => {
   const server = new Server();
   const room = server.maxConnections;
   const attached: FakeSocket[] = [];
@@ -97,7 +97,7 @@ test("workers take no caller's place, and no more of them are taken up than may 
   assert.equal(server.maxConnections, room);
 });
 
-test("a server is asked whether it takes up an upgrade, also where Node gave it nothing to ask", () => {
+test("shouldUpgradeCallback is installed even if Node didn't provide one", () => {
   const server: EventEmitter & { shouldUpgradeCallback?: (request: object) => boolean } = new EventEmitter();
   decideUpgrades(server);
   const takes = (upgrade: string): boolean | undefined => server.shouldUpgradeCallback?.({ headers: { upgrade } });
@@ -106,7 +106,7 @@ test("a server is asked whether it takes up an upgrade, also where Node gave it 
   assert.deepEqual([takes("WebSocket"), takes("h2c")], [true, false]);
 });
 
-test("a thousand connections without a good credential shut out nobody who has one", async (t) => {
+test("a thousand unauthenticated connections don't lock out authenticated callers", async (t) => {
   const { api } = await face();
   t.after(() => api.close());
   const { hostname, port } = new URL(await api.listen());
@@ -148,7 +148,7 @@ async function answerTo(url: string, request: string): Promise<string> {
   return heard;
 }
 
-test("headers that are too large are told so; the head of an answer is what GET answers, without its body", async (t) => {
+test("oversized headers get a 431, and HEAD responds like GET without the body", async (t) => {
   const { api } = await face();
   t.after(() => api.close());
   const url = await api.listen();

@@ -19,7 +19,7 @@ async function asked({ api }: Face, method: Method, path: string, body?: unknown
 const load = { job_id: "load", job_type: "noop", depends_on: [{ job_id: "extract" }, { job_id: "cleanup", on: "completion" }] };
 const page = { job_id: "page", job_type: "noop", alert: { on: ["failed", "overdue"], after: "PT30M", match: { job_id: "etl-*" } } };
 
-test("a job that runs after others says so, and waits", async () => {
+test("a dependent job shows its dependencies, and waits", async () => {
   const own = await face();
   assert.equal((await asked(own, "POST", "/jobs", { ...load, keep_result: true })).status, 201);
   const { status, depends_on, keep_result, overlap, schedule_time, schedule, schedule_text } = (await asked(own, "GET", "/jobs/load")).body;
@@ -40,14 +40,14 @@ test("a job that runs after others says so, and waits", async () => {
   );
 });
 
-test("what the cluster finds wrong with the jobs before one is told as a fault of that field", async () => {
+test("a dependency error from the cluster is reported against depends_on", async () => {
   const own = await face();
   own.backend.failure = new PawlError("unprocessable", "depends_on: there is no job extract; make it first", { field: "depends_on" });
   const { status, body } = await asked(own, "POST", "/jobs", load);
   assert.deepEqual([status, body["field"], body["outcome"]], [422, "depends_on", "rejected"]);
 });
 
-test("what a job runs after never changes; what repeats it is no change, and all else can be changed", async () => {
+test("depends_on can be repeated but never changed, while other fields can be updated", async () => {
   const own = await face();
   await asked(own, "POST", "/jobs", load);
   const table: readonly (readonly [object, number, string | undefined])[] = [
@@ -70,7 +70,7 @@ test("what a job runs after never changes; what repeats it is no change, and all
   assert.equal((await asked(own, "PUT", "/jobs/timed", { depends_on: null, priority: "low" })).status, 200);
 });
 
-test("an alert is changed in parts, as other objects are", async () => {
+test("an alert takes partial updates like other objects", async () => {
   const own = await face();
   await asked(own, "POST", "/jobs", page);
   const changes: readonly (readonly [object, object])[] = [
@@ -92,7 +92,7 @@ test("an alert is changed in parts, as other objects are", async () => {
   assert.equal((await asked(own, "PUT", "/jobs/page", { alert: null })).status, 400);
 });
 
-test("a payload is checked as that of an alert where it is one", async () => {
+test("an alert's payload gets alert-specific validation", async () => {
   const own = await face();
   const shell = { job_type: "shell", payload: { command: "x" } };
   assert.equal((await asked(own, "POST", "/jobs", { ...page, ...shell })).body["field"], "payload.command");
@@ -101,7 +101,7 @@ test("a payload is checked as that of an alert where it is one", async () => {
   assert.equal((await asked(own, "POST", "/jobs", { ...load, ...shell })).status, 201);
 });
 
-test("a job is deleted with those that run after it when that is asked for, in as many steps as it takes", async () => {
+test("a job's dependants are deleted with it on request, in as many steps as it takes", async () => {
   const own = await face();
   await asked(own, "POST", "/jobs", load);
   own.backend.steps = 2;
@@ -115,7 +115,7 @@ test("a job is deleted with those that run after it when that is asked for, in a
   ]);
 });
 
-test("the graph of a job is shown with what is met in it", async () => {
+test("a job's graph shows which dependencies are met", async () => {
   const own = await face();
   assert.equal((await asked(own, "GET", "/jobs/load/graph")).status, 404);
   own.backend.graph = {
@@ -162,7 +162,7 @@ async function withLetters(count: number): Promise<Face> {
   return own;
 }
 
-test("dead letters are listed and counted with what is needed to decide", async () => {
+test("dead letters are listed and counted with details for triage", async () => {
   const own = await withLetters(3);
   own.backend.deadLetters[0] = { ...letter("j0"), executionId: "" };
   own.backend.failures = [{ error: "no such host", count: 3, newestAtMs: NOW_MS, jobs: ["j0"] }];
@@ -193,7 +193,7 @@ test("dead letters are listed and counted with what is needed to decide", async 
   assert.deepEqual(body, { count: 3, errors: [{ error: "no such host", count: 3, newest_at: AT, jobs: ["j0"] }] });
 });
 
-test("each of the ways to run a dead letter again, or to put it aside, decides about it once", async () => {
+test("every route that redrives or dismisses a dead letter handles it only once", async () => {
   const own = await withLetters(3);
   const redriven = { status: "redriven", execution_id: "fake-2" };
   own.backend.executions.set("fake-j1", { jobId: "j1" } as never);
@@ -215,7 +215,7 @@ test("each of the ways to run a dead letter again, or to put it aside, decides a
   assert.deepEqual(aside, { kind: "put_aside", jobId: "j2", executionId: undefined, reason: "known" });
 });
 
-test("many are redriven in one request, each once, and those that are refused are named", async () => {
+test("a bulk redrive handles each job once and lists the rejected ones", async () => {
   const own = await withLetters(200);
   const jobs = own.backend.deadLetters.map(({ jobId, executionId }) => ({ job_id: jobId, execution_id: executionId }));
   own.backend.deadLetters.splice(7, 1);
@@ -227,7 +227,7 @@ test("many are redriven in one request, each once, and those that are refused ar
   assert.deepEqual((await asked(own, "POST", "/dead-letters/redrive", { jobs: twice }, { "idempotency-key": "k" })).body, said.body);
 });
 
-test("when the cluster takes no changes the request fails, the others are not tried, and it can be sent again", async () => {
+test("without a quorum a bulk redrive fails, skips the remaining jobs, and can be resent", async () => {
   const own = await withLetters(200);
   own.backend.failure = new PawlError("no_quorum", "no majority", { outcome: "unknown" });
   const jobs = own.backend.deadLetters.map(({ jobId }) => ({ job_id: jobId }));
@@ -239,7 +239,7 @@ test("when the cluster takes no changes the request fails, the others are not tr
   assert.deepEqual((await redrive()).body, { redriven: 200, refused: [] });
 });
 
-test("an alert is muted for a while, tried, and listed with how it fares", async () => {
+test("an alert can be muted, tested, and listed with its status", async () => {
   const own = await face();
   await asked(own, "POST", "/jobs", page);
   await asked(own, "POST", "/jobs", { job_id: "plain", job_type: "noop", schedule: { every: "PT1H" } });
@@ -288,7 +288,7 @@ test("an alert is listed with what is stuck, what was late and what was dropped"
   );
 });
 
-test("what few executions have is told with them", async () => {
+test("an execution includes its optional details", async () => {
   const own = await face();
   own.backend.executions.set("fake-1", {
     executionId: "fake-1",

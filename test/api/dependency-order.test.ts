@@ -13,7 +13,7 @@ const ordered = (items: readonly Item[]): string[] =>
     ({ after }) => after,
   ).map(({ id }) => id);
 
-test("each job comes behind those that it runs after, and all are there", () => {
+test("every job is included, and comes after its dependencies", () => {
   const graph = fc.array(fc.array(fc.nat(30), { maxLength: 4 }), { maxLength: 30 }).chain((lists) => {
     const items = lists.map((list, at) => ({ id: `${at}`, after: list.filter((other) => other < at).map(String) }));
     return fc.shuffledSubarray(items, { minLength: items.length });
@@ -27,7 +27,7 @@ test("each job comes behind those that it runs after, and all are there", () => 
   );
 });
 
-test("what is in order stays as it is; a long chain and a circle end", () => {
+test("sorted input is unchanged, and long chains and cycles terminate", () => {
   const chain = Array.from({ length: 100_000 }, (_, at) => ({ id: `${at}`, after: [`${at - 1}`] }));
   assert.deepEqual(
     ordered(chain),

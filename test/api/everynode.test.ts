@@ -33,7 +33,7 @@ async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
   return found;
 }
 
-test("the parent sums up its copies in get, ls and why, and an alert that names it hears of them", async () => {
+test("get, ls and why summarize a parent's copies, and an alert on the parent covers them", async () => {
   const told: string[] = [];
   const page: NewJob = { job_id: "page", job_type: "page", alert: { on: ["failed"], match: { job_id: "rotate" } } };
   const { client } = await play([rotate, page], told);
@@ -57,7 +57,7 @@ test("the parent sums up its copies in get, ls and why, and an alert that names 
   );
 });
 
-test("an export has the parents only, and makes the same jobs again", async () => {
+test("an export contains only the parents, and recreates the same jobs", async () => {
   const long = "j".repeat(128);
   const first = await play([
     { ...rotate, job_id: long },
@@ -95,7 +95,7 @@ async function refusals(client: Client): Promise<void> {
   for (const [ask, message] of cases) await assert.rejects(ask, { message });
 }
 
-test("what can't be combined with running on every node is refused", async () => {
+test("options that conflict with every_node are rejected", async () => {
   const { client } = await play(refusals);
   assert.equal((await all(client.jobs.list())).length, 8);
 });

@@ -14,7 +14,7 @@ const execution: ExecutionView = {
   executionId: "c-1", jobId: "a", jobType: "shell", kind: "scheduled", scheduledAtMs: NOW_MS, status: "running", attempt: 1, nodeId: "n2",
 };
 
-test("what is told look by look is what was written, but for what was not kept", () => {
+test("successive polls return exactly what was written, except for dropped output", () => {
   const written = (...chars: string[]) => fc.array(fc.string({ maxLength: 60, unit: fc.constantFrom(...chars) }), { maxLength: 12 });
   const whole = fc.record({ texts: written("a", "\n", "é", "€", "😀"), keptBytes: fc.constant(100_000) });
   const cut = fc.record({ texts: written("a", "b", "c", "\n"), keptBytes: fc.constantFrom(16, 64, 200) });
@@ -52,7 +52,7 @@ test("what is told look by look is what was written, but for what was not kept",
   );
 });
 
-test("a gap between two looks is named", () => {
+test("a gap between two polls is marked", () => {
   const text = "head\n[... 90 bytes left out ...]\ntail";
   assert.deepEqual(outputSince({ text, truncated: true }, 0, false), { text, writtenBytes: 98 });
   assert.deepEqual(outputSince({ text, truncated: true }, 50, false), { text: "\n[... 44 bytes left out ...]\ntail", writtenBytes: 98 });
@@ -115,7 +115,7 @@ test("a stream that a worker wrote to several members is followed on each", asyn
   assert.deepEqual(told.match(/one|two|six/g), ["one", "two", "six"]);
 });
 
-test("nobody is asked for output that nobody follows any more, nor for the head of a stream", async (t) => {
+test("polling stops when the reader disconnects, and never starts for a HEAD request", async (t) => {
   const on = await face();
   t.after(() => on.api.close());
   on.backend.executions.set("c-1", execution);

@@ -42,7 +42,7 @@ function ticking(meanwhile: () => void): System {
   };
 }
 
-test("the API lists and returns mails as its document says, and only with a token", async (t) => {
+test("the API lists and returns emails as documented, and only with a token", async (t) => {
   const inbox = new Inbox(folder(t));
   const { api } = await face(inbox);
   for (const subject of ["first", "second"]) inbox.add({ ...mail, subject });
@@ -57,7 +57,7 @@ test("the API lists and returns mails as its document says, and only with a toke
   for (const url of ["/api/v1/inbox", "/api/v1/inbox/1"]) assert.equal((await api.inject({ url })).statusCode, 401);
 });
 
-test("a node without an inbox has no such routes, and the command says where there is one", async (t) => {
+test("a node without an inbox has no inbox routes, and the command suggests `pawl dev`", async (t) => {
   const { api } = await face();
   assert.deepEqual(
     api.routes.filter(({ path }) => path.includes("inbox")),
@@ -68,7 +68,7 @@ test("a node without an inbox has no such routes, and the command says where the
   assert.deepEqual([code, stderr], [4, "pawl: this cluster has no inbox; `pawl dev` has one, unless PAWL_EMAIL_URL is set\n"]);
 });
 
-test("`pawl inbox` lists mails and shows one, and a terminal doesn't obey them", async (t) => {
+test("`pawl inbox` lists and shows emails, escaping terminal control codes", async (t) => {
   const inbox = new Inbox(folder(t));
   const pawl = await commandLine(t, inbox);
   assert.match((await pawl("inbox")).stdout, /^The inbox is empty/);
@@ -82,7 +82,7 @@ test("`pawl inbox` lists mails and shows one, and a terminal doesn't obey them",
   assert.deepEqual([(await pawl("inbox 3")).code, (await pawl("inbox three")).code], [4, 2]);
 });
 
-test("`pawl inbox --wait` waits for the mail that was named, and no longer than it was told", async (t) => {
+test("`pawl inbox --wait` waits for the requested email, up to the timeout", async (t) => {
   const inbox = new Inbox(folder(t));
   const pawl = await commandLine(t, inbox);
   const late = await pawl("inbox latest --wait 2s", { system: ticking(() => undefined) });

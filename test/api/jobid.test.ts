@@ -7,7 +7,7 @@ import { timeOrderedId, timeOrderedIds } from "../../src/api/jobid.ts";
 const AT_MS = Date.UTC(2026, 11, 21);
 const VERSION_7 = /^([0-9a-f]{8})-([0-9a-f]{4})-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/;
 
-test("ids made one by one and for a list are all different UUIDs of version 7, which begin with their time", () => {
+test("single and batch ids are unique version 7 UUIDs that start with their timestamp", () => {
   let nowMs = AT_MS;
   const next = timeOrderedIds(() => nowMs);
   const ids: string[] = [];
@@ -22,7 +22,7 @@ test("ids made one by one and for a list are all different UUIDs of version 7, w
   assert.ok(later > (ids.toSorted().at(-1) as string));
 });
 
-test("each random digit of the ids of a list takes every value, and the variant its four", () => {
+test("each random digit of a batch id takes all 16 values, and the variant all 4", () => {
   const next = timeOrderedIds(() => AT_MS);
   const seen = Array.from({ length: 36 }, () => new Set<string>());
   for (let i = 0; i < 2_000; i++) [...next()].forEach((digit, at) => seen[at]?.add(digit));

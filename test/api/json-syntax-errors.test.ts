@@ -5,7 +5,7 @@ import { test } from "node:test";
 import fc from "../support/fc.ts";
 import { mistakeIn } from "../../src/api/http/json-syntax-errors.ts";
 
-test("the place is named, and what to write there", () => {
+test("the error gives the position and a fix", () => {
   const cases: readonly (readonly [string, string])[] = [
     ['{"a": 1,}', ' at character 9, "}": a trailing comma or a missing value comes before it'],
     ['{"a": 1 "b": 2}', ' at character 9, "\\"b\\": 2}": a comma is missing before it'],
@@ -25,7 +25,7 @@ test("the place is named, and what to write there", () => {
   for (const [text, said] of cases) assert.equal(mistakeIn(text), said, text);
 });
 
-test("a text that the parser takes has no mistake, and one that it refuses has", () => {
+test("an error is reported if and only if JSON.parse rejects the text", () => {
   const parts = ["{", "}", "[", "]", ",", ":", '"a"', "1", "-0.5e3", "true", " ", "\n", '"\\u00e4"', "x", "01"];
   const pieces = fc.array(fc.constantFrom(...parts), { maxLength: 12 }).map((some) => some.join(""));
   fc.assert(

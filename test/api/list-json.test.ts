@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { writeList } from "../../src/api/responses/list-json.ts";
 
-test("lists of any length, a few items in a turn", async () => {
+test("lists of any length, a few items per turn", async () => {
   for (const length of [0, 1, 16, 17, 100]) {
     let turns = 1;
     const soon = (run: () => void): void => {

@@ -118,7 +118,7 @@ test("a login has its groups' grants, lasts session_max, and writes nothing the 
   assert.match((await ask(at.api, "GET", "/metrics")).body, /^pawl_company_logins_total\{outcome="ok"\} 2$/m);
 });
 
-test("a company user gets nothing that outlives the account, and can be logged out", async (t) => {
+test("an OIDC user gets nothing that outlives the account, and can be logged out", async (t) => {
   const at = await site(t);
   const login = await at.logIn();
   refused(await at.ask("POST /tokens", { name: "laptop", own: true }, { cookie: login.cookie }), 403, /outlive your company account/);
@@ -201,7 +201,7 @@ test("ID tokens: a rotated key works at once; a foreign key, a wrong claim and a
   refused(await at.logIn(), 401, /invalid_client.*login.client_secret/);
 });
 
-test("an answer counts once, in the browser that asked for it, for ten minutes", async (t) => {
+test("a callback works once, in the browser that began the login, for ten minutes", async (t) => {
   const at = await site(t);
   const [mine, theirs, late] = [await at.visit(), await at.visit(), await at.visit()];
   const [myName = "", myValue = ""] = mine.cookie.split("=");
@@ -220,7 +220,7 @@ test("an answer counts once, in the browser that asked for it, for ten minutes",
   refused(await at.finish(late), 401, /more than 10 minutes/);
 });
 
-test("the way back stays on this site, and abandoned logins don't pile up", async (t) => {
+test("the return URL stays on this site, and abandoned logins don't pile up", async (t) => {
   const at = await site(t);
   for (const back of ["//example.com", "/\\example.com", "/\t/example.com", "https://example.com"]) {
     assert.equal((await at.logIn({ back })).body["back"], "/");
@@ -233,7 +233,7 @@ test("the way back stays on this site, and abandoned logins don't pile up", asyn
   refused(await at.logIn({ silent: true }), 401, /login_required/);
 });
 
-test("while the provider is down or slow, nobody new gets in and everybody else works", async (t) => {
+test("while the provider is down or slow, only new OIDC logins fail", async (t) => {
   const at = await site(t);
   const [login, halfway] = [await at.logIn(), await at.visit()];
   at.provider.fault = "down";
@@ -257,7 +257,7 @@ test("while the provider is down or slow, nobody new gets in and everybody else 
   refused(await at.begin(), 503, /check login.issuer/);
 });
 
-test("the command line gets a token by a code", async (t) => {
+test("the CLI gets a token by device flow", async (t) => {
   const at = await site(t);
   const { url = "", user_code: code = "", pending } = (await at.begin({ flow: "device" })).body;
   const poll = (): Promise<Answer> => at.ask("POST /auth/company/finish", { pending });
@@ -272,7 +272,7 @@ test("the command line gets a token by a code", async (t) => {
   refused(await poll(), 401, /invalid_grant/);
 });
 
-test("a login by code can have a client of its own, and follows the dialects of Google and Auth0", async (t) => {
+test("the device flow can use its own client, and handles the quirks of Google and Auth0", async (t) => {
   const at = await site(t);
   const { provider } = at;
   provider.canned.set("/device/auth", [400, { error: "unauthorized_client" }]);
@@ -300,7 +300,7 @@ test("a login by code can have a client of its own, and follows the dialects of 
   assert.deepEqual([(await poll())["name"], (await at.logIn()).body["name"]], ["anna", "anna"]);
 });
 
-test("a refusal names its cause, and the log has the provider's words without secrets", async (t) => {
+test("a rejection names its cause, and the provider's message is logged without secrets", async (t) => {
   const at = await site(t);
   const { provider } = at;
   const code = "a-code-that-the-provider-repeats";
@@ -321,7 +321,7 @@ test("a refusal names its cause, and the log has the provider's words without se
   assert.doesNotMatch(at.written, /SCAM/);
 });
 
-test("a provider that is set up wrongly is told from one that is down", async (t) => {
+test("a misconfigured provider is distinguished from one that is down", async (t) => {
   const at = await site(t);
   const { provider } = at;
   for (const algorithms of [["HS256"], ["RS256"]]) {
@@ -373,7 +373,7 @@ test("one address can't flood the provider through Pawl", async (t) => {
   assert.equal((await at.logIn()).status, 200);
 });
 
-test("company users leave room for tokens and mappings", async (t) => {
+test("OIDC users leave room for tokens and mappings", async (t) => {
   const at = await site(t);
   await at.logIn();
   const anna = at.backend.principals.at(-1);

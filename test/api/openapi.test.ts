@@ -27,7 +27,7 @@ async function document(): Promise<Document> {
   return (await ask(api, "GET", "/api/v1/openapi.json", undefined, { host: "pawl.example:7500" })).json();
 }
 
-test("each named schema is used, and what is named stands nowhere else", async () => {
+test("every named schema is referenced, and none is also inlined", async () => {
   const { components, paths, servers } = await document();
   assert.deepEqual(servers, [{ url: "http://pawl.example:7500" }]);
   const text = JSON.stringify({ paths, components });
@@ -40,12 +40,12 @@ test("each named schema is used, and what is named stands nowhere else", async (
   );
 });
 
-test("it names the values that are accepted", async () => {
+test("enums list the accepted values", async () => {
   const { components } = await document();
   assert.deepEqual(components.schemas["NewJob"]?.properties["overlap"], { enum: ["allow", "skip", "queue", "cancel_running"] });
 });
 
-test("what the payload of each job type holds is told as its executor takes it", async () => {
+test("each job type's payload schema matches what its executor accepts", async () => {
   const { components } = await document();
   const { NewJob, JobChange, Job, HttpPayload, ShellPayload, NoopPayload } = components.schemas;
   for (const schema of [NewJob, JobChange, Job]) assert.match(JSON.stringify(schema?.properties["payload"]), /schemas\/HttpPayload/);
@@ -74,7 +74,7 @@ test("what the payload of each job type holds is told as its executor takes it",
   }
 });
 
-test("headers that a caller needs are told", async () => {
+test("headers that callers need are documented", async () => {
   const { paths } = await document();
   const headers = (path: string, method: string): string[] =>
     (paths[path]?.[method]?.parameters ?? []).filter((each) => each.in === "header").map(({ name }) => name);

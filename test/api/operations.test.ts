@@ -11,7 +11,7 @@ async function asked({ api }: Face, method: Method, path: string, body?: unknown
   return { status: answer.statusCode, body: answer.json() };
 }
 
-test("an operation is begun with what it selects, and answers for itself until it is cancelled", async () => {
+test("an operation starts with its selector, reports its status, and can be cancelled", async () => {
   const own = await face();
   const select = { namespace: "prod", labels: { team: "a" }, status: "scheduled", job_type: "http" };
   const begun = await asked(own, "POST", "", { action: "pause", select, rate: 1_000 });
@@ -50,7 +50,7 @@ test("an operation is begun with what it selects, and answers for itself until i
   assert.deepEqual([body["status"], body["reason"]], ["cancelled", "cancelled by admin"]);
 });
 
-test("what would hit all jobs by mistake is refused, and so is what has no meaning", async () => {
+test("invalid requests, and those that would hit all jobs by mistake, are rejected", async () => {
   const own = await face();
   const table: readonly (readonly [object, number, string])[] = [
     [{ action: "pause", select: {} }, 422, "select"],

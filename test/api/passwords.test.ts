@@ -16,7 +16,7 @@ function classes(): string[] {
     .sort();
 }
 
-test("a password that comes alone is worked out soon, those that come while it is only with what other work leaves (S4)", async (t) => {
+test("a lone password is hashed promptly, and concurrent ones at idle priority (S4)", async (t) => {
   const waits = new Set<() => void>();
   const passwords = new Passwords({
     after: (_ms, run) => {

@@ -6,7 +6,7 @@ import { ask, face } from "./harness.ts";
 
 const path = "/api/v1/executions/c-1/checkpoint";
 
-test("a checkpoint is handed on with the counter of its token, once a second", async () => {
+test("a checkpoint is forwarded with its token's counter, once a second", async () => {
   const { api, backend } = await face();
   const answer = await ask(api, "POST", path, { checkpoint: { row: 5 } }, { "pawl-fencing-token": "448" });
   assert.deepEqual([answer.statusCode, answer.json()], [200, { status: "saved", execution_id: "c-1" }]);
@@ -16,7 +16,7 @@ test("a checkpoint is handed on with the counter of its token, once a second", a
   assert.equal((await ask(api, "POST", path.replace("c-1", "c-2"), { checkpoint: null, fencing_token: "448" })).statusCode, 200);
 });
 
-test("a checkpoint of 5 KiB, or without its token, is refused with the way out", async () => {
+test("a checkpoint of 5 KiB, or without its token, is rejected with a hint", async () => {
   const { api, backend } = await face();
   const large = await ask(api, "POST", path, { checkpoint: "x".repeat(5_120), fencing_token: "448" });
   assert.deepEqual([large.statusCode, large.json().code, large.json().field], [413, "too_large", "checkpoint"]);
@@ -27,7 +27,7 @@ test("a checkpoint of 5 KiB, or without its token, is refused with the way out",
   assert.equal(backend.changes.length, 0);
 });
 
-test("an execution shows how far it has got", async () => {
+test("an execution shows its checkpoint", async () => {
   const { api, backend } = await face();
   const checkpoint = { token: 7, atMs: 2_000, text: '{"row":5}' };
   backend.executions.set("c-1", {
@@ -44,7 +44,7 @@ test("an execution shows how far it has got", async () => {
   assert.deepEqual([shown.checkpoint, shown.checkpoint_at], [{ row: 5 }, "1970-01-01T00:00:02.000Z"]);
 });
 
-test("a heartbeat goes to the node that runs the attempt; who was replaced is told so", async () => {
+test("a heartbeat goes to the attempt's node, and a superseded attempt gets stale_token", async () => {
   const { api, backend } = await face();
   const running = {
     executionId: "c-1",
@@ -72,7 +72,7 @@ test("a heartbeat goes to the node that runs the attempt; who was replaced is to
   assert.equal(backend.beats.length, 3);
 });
 
-test("a job says for how long its attempts may be silent, and takes that back", async () => {
+test("a job's heartbeat_timeout can be set and cleared", async () => {
   const { api } = await face();
   const shown = async () => (await ask(api, "GET", "/api/v1/jobs/a")).json().heartbeat_timeout;
   await ask(api, "POST", "/api/v1/jobs", { job_id: "a", job_type: "noop", schedule: { every: "P1D" }, heartbeat_timeout: "PT60S" });

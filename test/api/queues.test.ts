@@ -17,7 +17,7 @@ async function asked({ api }: Face, method: Method, path: string, body?: unknown
   return { status: answer.statusCode, body: answer.json() };
 }
 
-test("what is set of a queue stays until it is taken back, each for itself", async () => {
+test("each queue setting persists until it is cleared", async () => {
   const own = await face();
   const table: readonly (readonly [Method, string, unknown, object])[] = [
     ["PUT", "/queues/etl", { weight: 3, rate_limit: { count: 100 } }, { weight: 3, rate_limit: { count: 100, per: "PT1M", burst: 0 } }],
@@ -38,7 +38,7 @@ test("what is set of a queue stays until it is taken back, each for itself", asy
   assert.equal((await asked(own, "GET", "/queues/etl")).status, 404);
 });
 
-test("changes of a queue by several people at once are all there", async () => {
+test("concurrent updates to a queue all take effect", async () => {
   const own = await face();
   const changes = [{ weight: 3 }, { max_concurrent: 50 }, { rate_limit: { count: 100 } }];
   const said = await Promise.all(changes.map((change) => asked(own, "PUT", "/queues/etl", change)));
@@ -50,7 +50,7 @@ test("changes of a queue by several people at once are all there", async () => {
   assert.deepEqual([body["weight"], body["max_concurrent"], body["rate_limit"]], [3, 50, { count: 100, per: "PT1M", burst: 0 }]);
 });
 
-test("a pause says who, when and why, with or without a body; it is over when it is said", async () => {
+test("a pause records who, when and why, with or without a body, until it is resumed", async () => {
   const own = await face();
   assert.deepEqual(await asked(own, "POST", "/queues/default/pause", { reason: "a migration" }), {
     status: 200,
@@ -71,7 +71,7 @@ test("a pause says who, when and why, with or without a body; it is over when it
   assert.equal((await asked(own, "GET", "/cluster")).body["paused"], null);
 });
 
-test("a node that drains says so until it is resumed", async () => {
+test("a node shows as draining until it is resumed", async () => {
   const own = await face();
   own.backend.nodes.push({ nodeId: "n1", state: "up", session: 1, slots: 4, running: 1, tags: [] });
   const draining = async (): Promise<unknown> => (await ask(own.api, "GET", "/api/v1/nodes")).json()[0].draining;
@@ -82,7 +82,7 @@ test("a node that drains says so until it is resumed", async () => {
   assert.equal(await draining(), null);
 });
 
-test("what cannot be is refused by name, with the way out, and changes nothing", async () => {
+test("an invalid request gets the field and a hint, and changes nothing", async () => {
   const own = await face();
   await asked(own, "PUT", "/queues/etl", { weight: 2 });
   const before = own.backend.changes.length;
@@ -105,7 +105,7 @@ test("what cannot be is refused by name, with the way out, and changes nothing",
   assert.equal(own.backend.changes.length, before);
 });
 
-test("a namespace is told how many jobs it may have, until that is taken back", async () => {
+test("a namespace's job limit can be set and cleared", async () => {
   const own = await face();
   const limited = { status: 200, body: { name: "reports", jobs: 0, jobs_max: 10 } };
   assert.deepEqual(await asked(own, "PUT", "/namespaces/reports", { jobs_max: 10 }), limited);

@@ -12,7 +12,7 @@ import { face, TOKEN } from "./harness.ts";
 
 const URL = "/api/v1/nodes";
 
-test("who allows an age gets an answer of others, who does not gets its own", async () => {
+test("only callers that send max-age get a cached response", async () => {
   const { api, backend, system } = await face();
   const ask = async (cacheControl?: string, url = URL): Promise<string | undefined> => {
     const headers = { authorization: `Bearer ${TOKEN}`, ...(cacheControl === undefined ? {} : { "cache-control": cacheControl }) };
@@ -42,7 +42,7 @@ test("who allows an age gets an answer of others, who does not gets its own", as
   }
 });
 
-test("a refusal is shared with those who wait for the same, and kept for nobody; without a token there is nothing to share", async () => {
+test("an error is shared by concurrent callers but not cached, and the cache requires a valid token", async () => {
   const { api, backend } = await face();
   const ask = (authorization = `Bearer ${TOKEN}`) =>
     api.inject({ method: "GET", url: URL, headers: { authorization, "cache-control": "max-age=5" } });
@@ -57,7 +57,7 @@ test("a refusal is shared with those who wait for the same, and kept for nobody;
   assert.equal((await ask("Bearer nobody")).statusCode, 401);
 });
 
-test("a long answer is shared too, as long as all together have room", async () => {
+test("large responses are cached too, up to a total size", async () => {
   const made: string[] = [];
   const long = "x".repeat(limits.sharedAnswersMaxBytes / 8);
   const row = new SharedAnswers({ monotonicMs: () => 0 }).of(

@@ -24,7 +24,7 @@ async function submitted(api: Api, body: unknown): Promise<unknown> {
   return shown(api);
 }
 
-test("a job that is made of its answer is the same job, alone or in a list", async () => {
+test("resubmitting a GET response creates the same job, alone or in a batch", async () => {
   const { api, backend } = await face();
   await fc.assert(
     fc.asyncProperty(fc.oneof(newJobs, newFollowers), async (definition) => {
@@ -39,7 +39,7 @@ test("a job that is made of its answer is the same job, alone or in a list", asy
   );
 });
 
-test("the fields of an answer define the job or tell how it fares", () => {
+test("every response field is either definition or status", () => {
   const defining = new Set(Object.keys(newJob.properties));
   assert.deepEqual(
     Object.keys(job.properties)
@@ -49,7 +49,7 @@ test("the fields of an answer define the job or tell how it fares", () => {
   );
 });
 
-test("only an answer is read so, and none of a job that would run a second time", async () => {
+test("status fields are accepted only in a full response, and not if the job would rerun", async () => {
   const { api, backend } = await face();
   const answer = { ...((await submitted(api, good)) as object), job_id: "b" };
   const cases: readonly (readonly [object, number, string])[] = [
@@ -67,7 +67,7 @@ test("only an answer is read so, and none of a job that would run a second time"
   assert.equal(backend.changes.length, 1);
 });
 
-test("a list that is only tried changes nothing, and tells what would be refused", async () => {
+test("a batch dry run changes nothing, and reports what would be rejected", async () => {
   const { api, backend } = await face();
   const lines = [JSON.stringify(good), "{", JSON.stringify({ ...good, job_type: "cobol" })].join("\n");
   const answer = await ask(api, "POST", "/api/v1/jobs/batch?dry_run=true", lines, { "content-type": "application/x-ndjson" });
@@ -86,7 +86,7 @@ test("a list that is only tried changes nothing, and tells what would be refused
   assert.equal(backend.changes.length, 0);
 });
 
-test("all jobs are listed with their payloads when that is asked for, and exported as they were defined", async () => {
+test("jobs are listed with their payloads on request, and exported as they were defined", async () => {
   const { api, backend } = await face();
   const client = createClient({ server: "http://embedded", token: TOKEN, transport: embeddedTransport(api) });
   const count = limits.payloadPageMax + 1;

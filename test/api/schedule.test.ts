@@ -40,7 +40,7 @@ const taken: readonly (readonly [sent: object, told: object, words: RegExp])[] =
   ],
 ];
 
-test("a schedule is told as it was made, and taken back as the same", async () => {
+test("a schedule round-trips through GET and PUT", async () => {
   const { api } = await face();
   for (const [at, [sent, told, words]] of taken.entries()) {
     const path = `/api/v1/jobs/job-${at}`;
@@ -55,7 +55,7 @@ test("a schedule is told as it was made, and taken back as the same", async () =
   }
 });
 
-test("a change of the times leaves the window and the jitter, whatever kind it is of; null takes them back", async () => {
+test("changing the times or kind of a schedule keeps its window and jitter, and null clears them", async () => {
   const { api } = await face();
   const bounds = { start_at: "2027-01-01T00:00:00.000Z", jitter: "PT5M" };
   await ask(api, "POST", "/api/v1/jobs", { job_id: "a", job_type: "noop", schedule: { cron: "0 9 * * *", ...bounds } });
@@ -71,7 +71,7 @@ test("a change of the times leaves the window and the jitter, whatever kind it i
   assert.deepEqual(await changed({ jitter: null }), every);
 });
 
-test("the id of a job decides what an H stands for, and how much later it is due", async () => {
+test("a job's id determines its H values and its jitter offset", async () => {
   const { api } = await face();
   const schedule = { cron: "H H(1-5) * * *", jitter: "PT1H" };
   const made = await ask(api, "POST", "/api/v1/jobs", { job_id: "report", job_type: "noop", schedule });
@@ -88,7 +88,7 @@ test("the id of a job decides what an H stands for, and how much later it is due
   assert.equal("notes" in own, false);
 });
 
-describe("refused at once, with the way out", () => {
+describe("rejected immediately, with a hint", () => {
   const nine = Array.from({ length: 9 }, () => ({ cron: "0 9 * * *" }));
   const rows: readonly (readonly [schedule: object, field: string, detail: RegExp])[] = [
     [{ any_of: nine }, "any_of", /9 schedules, and the limit is 8; move the rest to a second job/],
@@ -126,7 +126,7 @@ describe("refused at once, with the way out", () => {
     });
   }
 
-  test("fields of a schedule that stand beside it are shown where they go", async () => {
+  test("a schedule field at the top level gets a hint about where it belongs", async () => {
     const { api } = await face();
     const body = { job_type: "noop", schedule: { cron: "0 9 * * *" }, start_at: "2027-01-01T00:00:00Z" };
     const answer = await ask(api, "POST", "/api/v1/jobs", body);
@@ -134,7 +134,7 @@ describe("refused at once, with the way out", () => {
   });
 });
 
-test("a preview tells the next change of the clocks that its schedule meets", async () => {
+test("a preview shows the next DST change that affects the schedule", async () => {
   const { api } = await face();
   const after = "2027-03-01T00:00:00Z";
   const schedules = [
@@ -155,7 +155,7 @@ test("a preview tells the next change of the clocks that its schedule meets", as
   assert.equal(results[2].clock_change.at, "2027-03-14T07:00:00.000Z");
 });
 
-test("a preview knows the days of calendars, and tells what they left out or moved", async () => {
+test("a preview applies calendars, and reports skipped or moved runs", async () => {
   const { api } = await face();
   const dates = [{ date: "2026-12-25", name: "Christmas" }, { date: "2027-01-01" }];
   await ask(api, "PUT", "/api/v1/calendars/de-by", { dates, weekend: ["SAT", "SUN"] });

@@ -33,7 +33,7 @@ const said = [
   "xyzzy: unknown field",
 ];
 
-test("all misspelt fields of a job are named, with the right names beside them, wherever it comes in", async () => {
+test("every route lists all misspelt job fields, with suggestions", async () => {
   const { api, backend } = await face();
   const posted = (await ask(api, "POST", "/api/v1/jobs", misspelt)).json();
   assert.deepEqual(
@@ -48,7 +48,7 @@ test("all misspelt fields of a job are named, with the right names beside them, 
   assert.equal(backend.changes.length, 0);
 });
 
-test("values are refused with what is expected and what came", () => {
+test("errors show the expected and the actual value", () => {
   const body = {
     job_type: "noop",
     job_id: "a b",
@@ -85,7 +85,7 @@ test("values are refused with what is expected and what came", () => {
   assert.deepEqual(mismatches(newJob, [], "the line"), [{ field: "", detail }]);
 });
 
-test("a body with thousands of wrong fields costs no more than one with some", async () => {
+test("a body with thousands of wrong fields gets a capped list of errors", async () => {
   const { api } = await face();
   const body = Object.fromEntries(Array.from({ length: 9_000 }, (_, at) => [`prioritty${at}`, 1]));
   const problem = (await ask(api, "POST", "/api/v1/jobs", body)).json();
@@ -93,7 +93,7 @@ test("a body with thousands of wrong fields costs no more than one with some", a
   assert.match(problem.detail, /; and more$/);
 });
 
-test("something is said of exactly the values that do not fit", () => {
+test("exactly the invalid values get a specific error", () => {
   const name = fc.constantFrom(
     "job_type",
     "job_id",
@@ -130,7 +130,7 @@ test("something is said of exactly the values that do not fit", () => {
   }
 });
 
-test("the name that was meant", () => {
+test("suggests the nearest name", () => {
   const names = ["job_id", "job_type", "every", "at"];
   const asked = ["JOBID", "jobtpye", "evry", "ta", "x", "evening", "y".repeat(5_000)];
   assert.deepEqual(

@@ -19,7 +19,7 @@ async function said({ api }: Face, method: Method, url: string, body?: unknown, 
   return { status: answer.statusCode, body: answer.json() };
 }
 
-test("a secret is set, told of without its value, set anew and deleted, each in its namespace", async () => {
+test("a secret can be set, shown without its value, replaced and deleted, per namespace", async () => {
   const own = await withKey();
   assert.deepEqual(await said(own, "PUT", `${path}/stripe`, { value: VALUE }), {
     status: 200,
@@ -39,7 +39,7 @@ test("a secret is set, told of without its value, set anew and deleted, each in 
   assert.ok(!JSON.stringify(own.backend.changes).includes(VALUE), "what goes to the log is sealed");
 });
 
-test("a refusal never shows what stood in the body", async () => {
+test("an error never echoes the request body", async () => {
   const own = await withKey();
   const bodies: readonly (readonly [unknown, number])[] = [
     [`{"value": ${VALUE}}`, 400],
@@ -58,12 +58,12 @@ test("a refusal never shows what stood in the body", async () => {
   assert.deepEqual(own.backend.secrets, []);
 });
 
-test("nothing is taken before the members have the cluster's key", async () => {
+test("secrets are rejected until the members have the cluster key", async () => {
   const { status, body } = await said(await face(), "PUT", `${path}/stripe`, { value: VALUE });
   assert.deepEqual([status, body.code, body.outcome], [409, "upgrade_pending", "rejected"]);
 });
 
-test("an Idempotency-Key compares values without a hash that tells them", async () => {
+test("an Idempotency-Key compares values using a keyed hash", async () => {
   const own = await withKey();
   const headers = { "idempotency-key": "once" };
   const answers = [VALUE, VALUE, `${VALUE}2`].map((value) => () => said(own, "PUT", `${path}/stripe`, { value }, headers));
@@ -76,7 +76,7 @@ test("an Idempotency-Key compares values without a hash that tells them", async 
   assert.notEqual(own.backend.changes.at(-1)?.origin.bodyHash, keyed?.origin.bodyHash);
 });
 
-test("a job refers to a secret of its namespace that is there, by itself, in a list and when it changes", async () => {
+test("a job's secret must exist in its namespace, on create, in a batch and on update", async () => {
   const own = await withKey();
   await said(own, "PUT", `${path}/stripe`, { value: VALUE, namespace: "reports" });
   const job = (name: string, namespace = "reports") => ({
@@ -99,7 +99,7 @@ test("a job refers to a secret of its namespace that is there, by itself, in a l
   assert.equal((await said(own, "PUT", `${jobs}/a`, { payload: job("stripe").payload })).status, 200);
 });
 
-test("a request that was done is answered again, also when its secret is gone", async () => {
+test("a repeated request gets its first response, even if its secret is gone", async () => {
   const own = await withKey();
   await said(own, "PUT", `${path}/stripe`, { value: VALUE });
   const payload = { url: "http://127.0.0.1/", headers: { authorization: { $secret: "stripe" } } };
@@ -111,7 +111,7 @@ test("a request that was done is answered again, also when its secret is gone", 
   assert.equal((await said(own, "POST", "/api/v1/jobs", { ...job, job_id: "b" }, { "idempotency-key": "other" })).status, 422);
 });
 
-test("another key of the cluster seals all secrets anew; their revisions stay", async () => {
+test("a new cluster key re-encrypts all secrets and keeps their revisions", async () => {
   const own = await withKey();
   for (const name of ["a", "b"]) await said(own, "PUT", `${path}/${name}`, { value: VALUE });
   const [lost] = own.backend.secrets;
@@ -126,7 +126,7 @@ test("another key of the cluster seals all secrets anew; their revisions stay", 
   assert.equal(own.backend.secrets.filter(({ sealed }) => before.includes(sealed)).length, 1);
 });
 
-test("who may not write in a namespace does not learn which secrets it has", async () => {
+test("without write access, a caller can't probe a namespace's secrets", async () => {
   const own = await withKey();
   await said(own, "PUT", `${path}/stripe`, { value: VALUE, namespace: "theirs" });
   const { token } = (await ask(own.api, "POST", "/api/v1/tokens", { name: "ci", grants: ["submitter@own", "viewer@theirs"] })).json();

@@ -109,7 +109,7 @@ test("neither a week-long cookie of an earlier version nor one signed with the c
   assert.deepEqual(await names(api, ...cookies), ["admin", undefined, undefined]);
 });
 
-test("logins and password codes count only in the cluster that made them", async () => {
+test("logins and password codes work only in the cluster that issued them", async () => {
   const all = await face();
   const { api, backend } = all;
   const credentials = [await annasLogin(all), await sessionOf(api, admin)];
@@ -130,7 +130,7 @@ test("a node that hasn't caught up takes no change from a session, and confirms 
   assert.equal((await post(api, bearer("pawl_s_unknown"), "/auth/logout")).statusCode, 503);
 });
 
-test("codes are limited for each maker, and can be made without a majority", async () => {
+test("codes are limited per creator, and can be created without a majority", async () => {
   const { api, backend, system } = await face();
   const token = await ciToken(api);
   for (let count = 0; count < limits.signInCodesPerHourMax; count++) await sessionOf(api, token);

@@ -31,7 +31,7 @@ async function code(api: Api, body: object = {}): Promise<string> {
   return (await ask(api, "POST", "/api/v1/auth/codes", body)).json().code;
 }
 
-test("a code signs in once; the cookie is for this site and this program alone", async () => {
+test("a code signs in once, and the cookie is SameSite and HttpOnly", async () => {
   const { api } = await face();
   const good = await code(api);
   const answer = await login(api, { code: good });
@@ -60,12 +60,12 @@ test("the token signs in as well; wrong ones, old codes and both together do not
   assert.equal((await api.inject({ method: "POST", url: "/api/v1/auth/codes" })).statusCode, 401, "codes are made by who is signed in");
 });
 
-test("who has no token yet can have little read (A16)", async () => {
+test("unauthenticated bodies have a small limit (A16)", async () => {
   const { api } = await face();
   assert.equal((await login(api, { token: "x".repeat(limits.publicBodyMaxBytes) })).statusCode, 413);
 });
 
-test("each node takes the cookie until it ends; another token's and a changed one are nobody's", async () => {
+test("every node accepts the cookie until it expires, but not if altered or from another token", async () => {
   const { api, system } = await face();
   const cookie = cookieOf(await login(api, { token: TOKEN }));
   const options = { backend: new FakeBackend(), listen: { host: "127.0.0.1", port: 0 }, system, logger: false } as const;
@@ -79,7 +79,7 @@ test("each node takes the cookie until it ends; another token's and a changed on
   assert.equal((await get(api, { cookie })).statusCode, 401);
 });
 
-test("what another site sends with the cookie is refused, reads too", async () => {
+test("cross-site requests with the cookie are rejected, even reads", async () => {
   const { api } = await face();
   const cookie = cookieOf(await login(api, { token: TOKEN }));
   const host = "127.0.0.1:7500";
@@ -89,7 +89,7 @@ test("what another site sends with the cookie is refused, reads too", async () =
   assert.equal((await login(api, { token: TOKEN }, { host, "sec-fetch-site": "cross-site" })).statusCode, 403);
 });
 
-test("behind a proxy that ends TLS, a page with an https origin gets a Secure cookie", async () => {
+test("behind a TLS-terminating proxy, a page with an https origin gets a Secure cookie", async () => {
   const options = { backend: new FakeBackend(), listen: { host: "127.0.0.1", port: 0 }, system: new TestSystem(), logger: false } as const;
   const api = await createApi({ ...options, token: TOKEN });
   const host = "localhost:8443";
@@ -100,7 +100,7 @@ test("behind a proxy that ends TLS, a page with an https origin gets a Secure co
   assert.match(String(plain.headers["set-cookie"]), /; SameSite=Strict$/);
 });
 
-test("with TLS the cookie goes over TLS alone", async () => {
+test("with TLS the cookie is Secure", async () => {
   const options = { backend: new FakeBackend(), listen: { host: "127.0.0.1", port: 0 }, system: new TestSystem(), logger: false } as const;
   const tls = await (await import("../../src/net/certificates.ts")).makeCertificates("c", [{ id: "a", hosts: [] }], { days: 1, nowMs: 0 });
   const api = await createApi({ ...options, token: TOKEN, tls: tls.nodes["a"] });
@@ -108,7 +108,7 @@ test("with TLS the cookie goes over TLS alone", async () => {
   assert.match(String(answer.headers["set-cookie"]), /^__Host-pawl-.*; Secure$/);
 });
 
-test("the page comes compressed to whoever takes that, and is held to its own scripts", async () => {
+test("the page is gzipped for clients that accept it, and may run only its own scripts", async () => {
   const options = { backend: new FakeBackend(), listen: { host: "127.0.0.1", port: 0 }, system: new TestSystem(), logger: false } as const;
   const api = await createApi({ ...options, token: TOKEN, dashboard: true });
   const plain = await get(api, {}, "/jobs");

@@ -36,7 +36,7 @@ async function withoutMajority(): Promise<Face & { readonly pathOf: (template: s
   return { ...own, pathOf };
 }
 
-test("a read that needs a majority also has a stale answer, with its age", async () => {
+test("every quorum read has a stale variant that reports its age", async () => {
   const { api, pathOf } = await withoutMajority();
   const endless = ["/api/v1/events", "/api/v1/live"];
   for (const route of api.routes.filter(({ method, path }) => method === "GET" && !endless.includes(path))) {
@@ -54,7 +54,7 @@ test("a read that needs a majority also has a stale answer, with its age", async
   }
 });
 
-test("so have questions that take several reads", async () => {
+test("multi-read queries can be stale too", async () => {
   const { api } = await withoutMajority();
   assert.equal((await ask(api, "GET", `/api/v1/jobs/x/why${HINT}&at=09:00`)).statusCode, 200);
   const listed = await ask(api, "GET", `/api/v1/executions/c-1/logs${HINT}`);

@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { openDoor } from "../../src/api/http/startup-server.ts";
 import { freePorts } from "../support/processes.ts";
 
-test("it lives, it starts, and it makes room", async () => {
+test("reports live but starting, then frees the port", async () => {
   const [port = 0] = await freePorts(1);
   const listen = { host: "127.0.0.1", port };
   const door = await openDoor("a", listen);

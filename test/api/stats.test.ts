@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { NOW_MS, ask, face, TOKEN } from "./harness.ts";
 import { limits } from "../../src/limits.ts";
 
-test("activity and forecast by steps, with what is needed to read them", async () => {
+test("activity and forecast are returned in steps, with their time range", async () => {
   const { api, backend } = await face();
   backend.activity = {
     sinceMs: NOW_MS - 60_000,
@@ -35,7 +35,7 @@ test("activity and forecast by steps, with what is needed to read them", async (
   assert.match(tooMany.json().detail, /^step_minutes: the result is limited to \d+ steps; use longer steps/);
 });
 
-test("a minute with far more than those around it is told with what spreads it", async () => {
+test("a spike in the forecast comes with a jitter suggestion", async () => {
   const { api, backend } = await face();
   const counts = Float64Array.from({ length: 120 }, (_, minute) => (minute === 60 ? 400 : 1));
   const busy = { atMs: NOW_MS + 3_600_000, count: 400 };
@@ -57,7 +57,7 @@ test("a minute with far more than those around it is told with what spreads it",
   assert.equal(await spreadOf(), undefined);
 });
 
-test("a long forecast is told whole, to one who asks alone and to those who share", async () => {
+test("a long forecast is returned in full, with or without the cache", async () => {
   const { api, backend } = await face();
   const counts = Float64Array.from({ length: 10_080 }, (_, minute) => minute % 3);
   backend.forecast = { fromMs: NOW_MS, counts, isWhole: true, asOfMs: NOW_MS, slots: 8, busiest: [] };
@@ -73,7 +73,7 @@ test("a long forecast is told whole, to one who asks alone and to those who shar
   }
 });
 
-test("live figures come once a second, from one question for all who look on, and stop with the last of them", async (t) => {
+test("live statistics come once a second from one shared query, and stop when the last reader leaves", async (t) => {
   const { api, backend, system } = await face();
   t.after(() => api.close());
   const url = await api.listen();
@@ -102,7 +102,7 @@ test("live figures come once a second, from one question for all who look on, an
   assert.equal(backend.queries.length, asked + 1);
 });
 
-test("live figures are asked for once for all who may see the same namespaces, and are of these alone", async (t) => {
+test("live statistics are scoped to the reader's namespaces, with one query per scope", async (t) => {
   const { api, backend, system } = await face();
   t.after(() => api.close());
   const url = await api.listen();

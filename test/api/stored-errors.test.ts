@@ -8,7 +8,7 @@ import { REWORDINGS, shownRefusal } from "../../src/api/responses/stored-errors.
 import { PawlError } from "../../src/base/errors.ts";
 import { ask, face } from "./harness.ts";
 
-test("stored refusals are reworded, and others are left alone", () => {
+test("stored errors are reworded, and others are left alone", () => {
   const rows = [
     ["anna may see this job, but not change it so", "anna can see this job, but isn't allowed to make this change"],
     ["there are 100 alerts, which is all that fit; delete one", "the limit of 100 alerts has been reached; delete one"],
@@ -38,7 +38,7 @@ test("apply still stores the texts that are reworded", () => {
   );
 });
 
-test("the API answers in today's words", async (t) => {
+test("the API uses the current wording", async (t) => {
   const { api, backend } = await face();
   t.after(() => api.close());
   backend.failure = new PawlError("unprocessable", "depends_on: there is no job a; make it first", { field: "depends_on" });

@@ -32,7 +32,7 @@ test("a result or checkpoint that can't be stored unchanged is left out, and the
   }
 });
 
-test("the worker's own fields are still refused", () => {
+test("invalid worker fields are still rejected", () => {
   assert.throws(() => bodyWith('"result":1', String.raw`1234567\udc80`), /instance: has an unpaired/);
 });
 

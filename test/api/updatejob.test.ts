@@ -36,7 +36,7 @@ async function made(body: object = job, own?: Face): Promise<Made> {
   };
 }
 
-test("what a change does not name stays, and null takes back what was set", async () => {
+test("omitted fields are unchanged, and null restores the default", async () => {
   const usualRetry = { max_attempts: 3, backoff: "exponential", initial_delay: "PT1S", max_delay: "PT5M", multiplier: 2, jitter: 0.1 };
   const cases: readonly (readonly [change: object, expected: object])[] = [
     [{ schedule: { cron: "0 7 * * *" } }, { schedule: { ...berlin, cron: "0 7 * * *" } }],
@@ -84,7 +84,7 @@ test("what a change does not name stays, and null takes back what was set", asyn
   }
 });
 
-test("what a job cannot take is refused with the field", async () => {
+test("an invalid update is rejected with the field", async () => {
   const cases: readonly (readonly [change: object, status: number, field: string | undefined])[] = [
     [{ schedule: { anchor: "2026-01-01T00:00:00Z" } }, 400, "schedule.anchor"],
     [{ schedule: { every: "PT1M", timezone: "UTC" } }, 400, "schedule.timezone"],
@@ -104,7 +104,7 @@ test("what a job cannot take is refused with the field", async () => {
   assert.equal(backend.changes.length, 1);
 });
 
-test("an object that names all its fields means itself, whatever the job has (M1)", () => {
+test("a complete object replaces the job's current value (M1)", () => {
   const retries = fc.record({
     max_attempts: fc.integer({ min: 1, max: 9 }),
     backoff: fc.constantFrom("fixed" as const, "exponential" as const),
@@ -134,7 +134,7 @@ test("an object that names all its fields means itself, whatever the job has (M1
   );
 });
 
-test("who was quicker is not undone: the change is made again from what the job is by then (U1)", async () => {
+test("a concurrent change is kept, because the update is merged again with the latest job (U1)", async () => {
   const { api, backend, change } = await made();
   let left = 3;
   backend.before = () => {
@@ -155,7 +155,7 @@ test("who was quicker is not undone: the change is made again from what the job 
   assert.equal(backend.changes.length, 1 + 5 + limits.changeMergesMax);
 });
 
-test("a change that names what it was made from is done only while the job is that", async () => {
+test("a conditional update applies only if the job's revision still matches", async () => {
   const { api, backend, change } = await made();
   const tag = async (): Promise<string> => String((await ask(api, "GET", URL)).headers.etag);
   const first = await tag();
@@ -185,7 +185,7 @@ test("a change that names what it was made from is done only while the job is th
   assert.deepEqual([late["status"], late["detail"]], [412, "a was deleted and recreated; reload it and make your change again"]);
 });
 
-test("a job that GET showed is taken back with what was changed in it, unless somebody was quicker", async () => {
+test("an edited GET response works as an update, unless the job has changed since", async () => {
   const { api, change } = await made();
   const shown = (await ask(api, "GET", URL)).json() as Shown & typeof job;
   const edited = { ...shown, priority: "low", schedule: { ...shown.schedule, cron: "0 7 * * *" } };
@@ -197,7 +197,7 @@ test("a job that GET showed is taken back with what was changed in it, unless so
   assert.equal((await changeOnce({ ...once, schedule_time: "2026-12-02T00:00:00Z" }))["next_run"], "2026-12-02T00:00:00.000Z");
 });
 
-test("a repeated request gets its first answer, whatever the job has become since (U2)", async () => {
+test("a repeated request gets its first response, even if the job has changed (U2)", async () => {
   const { api, backend } = await made();
   const { etag } = (await ask(api, "GET", URL)).headers;
   const zone = { schedule: { timezone: "Europe/Paris" } };
@@ -215,7 +215,7 @@ test("a repeated request gets its first answer, whatever the job has become sinc
   assert.deepEqual((await again()).json(), first.json(), "the job is gone");
 });
 
-test("of a job that has ended it is said when, and how to run it again", async () => {
+test("the error for a finished job says when it ended and how to rerun it", async () => {
   const { api, backend } = await made({ ...job, schedule: undefined, schedule_time: "2026-12-01T00:00:00Z" });
   const view = backend.jobs.get("a");
   assert.ok(view !== undefined);

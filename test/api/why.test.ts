@@ -171,7 +171,7 @@ const table: readonly (readonly [asked: string, known: Known, code: Cause["code"
   ["08:00", { keptFromMs: at("08:30:00") }, "aged_out", /doesn't go back that far/, /history\.retention_days/],
 ];
 
-test("each code has its cause in words, and what to type next", () => {
+test("each code has an explanation and a suggested command", () => {
   for (const [asked, known, code, text, next] of table) {
     const cause = why(asked, known);
     assert.equal(cause.code, code, `${asked}: ${cause.text}`);
@@ -185,7 +185,7 @@ test("each code has its cause in words, and what to type next", () => {
   );
 });
 
-test("a time that the clocks skipped or showed twice", () => {
+test("a time that DST skipped or repeated", () => {
   const zone = "Europe/Berlin";
   const about = (text: string, gap: "skip" | "run_at_gap_end", runs: readonly ExecutionView[] = []): Cause => {
     const schedule = parseCron("30 2 * * *", zone, gap, "first");
@@ -203,7 +203,7 @@ test("a time that the clocks skipped or showed twice", () => {
   assert.match(about("2026-10-25T01:30:00Z", "skip").text, /^Because of DST, 02:30 occurred twice that day\. The job runs only once/);
 });
 
-test("why it does not run now", () => {
+test("why a job isn't running", () => {
   const now = (known: Known): string[] => {
     const { code, text } = causeNow(factsOf(known, NOW_MS));
     return [code, text];
@@ -235,7 +235,7 @@ test("a sentence about the present includes the date unless the time is today", 
   assert.equal(why("2026-11-20T23:57", { createdAtMs: 0, runs: [live] }).text, "It has been running on node-a since 2026-11-20 23:57:39.");
 });
 
-test("the route takes times as people write them, and refuses others with the way", async () => {
+test("the route accepts informal times, and rejects invalid ones with an example", async () => {
   const { api, backend } = await face();
   await ask(api, "POST", "/api/v1/jobs", { job_id: "a", job_type: "noop", schedule: { cron: "0 9 * * *", timezone: "Europe/Berlin" } });
   const view = backend.jobs.get("a") as JobView;

@@ -50,7 +50,7 @@ class Cluster extends Machine {
 const resumeCluster = "`pawl cluster resume` ends the pause";
 const resumeQueue = "`pawl queue resume etl` ends the pause";
 
-test("a due job is told which pause holds it, and only the command that ends that one", async () => {
+test("for a due job, why names the blocking pause and only the command that ends it", async () => {
   const cluster = new Cluster();
   cluster.oneShot("job", { queue: "etl" });
   cluster.pause(settingNames.queueHalt("etl"));
@@ -62,7 +62,7 @@ test("a due job is told which pause holds it, and only the command that ends tha
   ]);
 });
 
-test("a job that isn't due yet is told of the pause that it will meet, and isn't advised to trigger", async () => {
+test("for a job that isn't due yet, why warns about the pause and doesn't suggest a trigger", async () => {
   const cluster = new Cluster();
   cluster.create("job", spec(hourly), NOON + HOUR);
   cluster.create("follower", after("job"), 0);
@@ -83,7 +83,7 @@ test("a pause is named even if the cluster's clock hasn't reached the due time y
   assert.deepEqual(await cluster.why("job"), ["It is due, but is waiting: the cluster is paused by alice.", resumeCluster]);
 });
 
-test("a pause is no news for a job that is running", async () => {
+test("a pause isn't mentioned for a running job", async () => {
   const cluster = new Cluster();
   cluster.oneShot("job");
   cluster.fire("job", 0, cluster.session);
@@ -114,7 +114,7 @@ test("a job that is pinned to a node is explained without its hidden tag", async
   assert.equal((await cluster.why("job"))[0], "It is due, but is waiting: it runs only on w, and w is down.");
 });
 
-test("a job that waits for its key is told how many run, and isn't advised to raise a limit", async () => {
+test("for a job blocked by its key, why counts the holders and doesn't suggest a higher limit", async () => {
   const cluster = new Cluster();
   const concurrencyKey = "default/db";
   for (const jobId of ["one", "two", "three"]) {
@@ -129,7 +129,7 @@ test("a job that waits for its key is told how many run, and isn't advised to ra
   assert.match((await cluster.why("pair"))[0], /3 running with it, and this job starts only while fewer than 2 are\.$/);
 });
 
-test("what has been due for more than a few seconds is waiting for its turn, not about to start", async () => {
+test("a run that is due for more than a few seconds is waiting its turn, not about to start", async () => {
   const cluster = new Cluster();
   for (const jobId of ["due", "queued", "retrying"]) cluster.oneShot(jobId);
   cluster.fire("queued", 0);
@@ -143,7 +143,7 @@ test("what has been due for more than a few seconds is waiting for its turn, not
   }
 });
 
-test("a job that was skipped because its upstream can never end as it must is told so", async () => {
+test("why explains a job that was skipped because its dependency can never be met", async () => {
   const cases = [
     ["failure", "completed", "it runs when first fails, but first succeeded and won't run again"],
     ["success", "cancelled", "it runs when first succeeds, but first was cancelled and won't run again"],
@@ -165,7 +165,7 @@ test("a job that was skipped because its upstream can never end as it must is to
   }
 });
 
-test("a run that waits for another attempt is told apart from one that never started", async () => {
+test("a run awaiting a retry is distinguished from one that never started", async () => {
   const cluster = new Cluster();
   cluster.oneShot("job");
   cluster.fire("job", 0, cluster.session);
@@ -175,7 +175,7 @@ test("a run that waits for another attempt is told apart from one that never sta
   assert.match(text, /paused by alice\. Attempt 1 didn't succeed, and may have done part of the work\.$/);
 });
 
-test("a run is said to have done no work only if its one attempt says so", async () => {
+test("a run counts as never started only if its sole attempt reports that", async () => {
   const cluster = new Cluster();
   cluster.oneShot("job");
   cluster.fire("job", 0, cluster.session);

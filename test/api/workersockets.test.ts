@@ -10,7 +10,7 @@ import { realSystem } from "../../src/system.ts";
 import type { WorkerDoor } from "../../src/worker/remote/backend.ts";
 import { Vault } from "../../src/worker/secrets/vault.ts";
 
-test("a worker is told that members are to be upgraded, while there is no key of the cluster", () => {
+test("a worker gets upgrade_pending until the cluster has a key", () => {
   const vault = new Vault();
   const door: WorkerDoor = {
     needReady: () => void vault.needKey(),

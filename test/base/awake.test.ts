@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { withSleep } from "../../src/base/awake.ts";
 
-test("a process that is stopped while it looks at both clocks did not sleep, and its threads go on agreeing (A1, A2)", () => {
+test("a pause between reading the two clocks doesn't count as sleep, and threads still agree (A1, A2)", () => {
   let ranMs = 5_000;
   const sleptMs = 700_000;
   let stopped = 0;
@@ -28,7 +28,7 @@ test("a process that is stopped while it looks at both clocks did not sleep, and
   assert.equal(stoppable(), other());
 });
 
-test("time goes on by what the machine slept, never back, and not by how roughly a clock is read (A1)", () => {
+test("the clock includes machine sleep, never goes back, and ignores rounding errors (A1)", () => {
   let ranMs = 5_000;
   let sleptMs = 700_000;
   // Linux reports uptime in steps of 10 ms.
@@ -53,7 +53,7 @@ test("time goes on by what the machine slept, never back, and not by how roughly
   assert.ok(clock() - last < 3_620_100, "what is less than a second may be how it is read");
 });
 
-test("who wakes up knows it at once: a lease from before is over for the first thing that is done (A3)", () => {
+test("sleep is detected on the first read after waking, so an old lease expires immediately (A3)", () => {
   let [ranMs, sleptMs, steppedMs, looks] = [5_000, 0, 0, 0];
   const passesMs = (): number => {
     looks++;

@@ -22,7 +22,7 @@ function made(): { queue: FairQueue; turn: () => boolean; takes: (ms: number) =>
   };
 }
 
-test("what takes long together is spread over turns of the loop, in order", () => {
+test("tasks over the budget spill into later turns, in order", () => {
   const { queue, turn, takes } = made();
   const ran: number[] = [];
   const work = [1, 1, 1, 3, 9, 1];
@@ -41,7 +41,7 @@ test("what takes long together is spread over turns of the loop, in order", () =
   assert.equal(turn(), false);
 });
 
-test("what is asked for meanwhile waits for a later turn, though there is time", () => {
+test("a task added during a turn waits for the next, even if there is time", () => {
   const { queue, turn } = made();
   const ran: string[] = [];
   queue.add(() => {
@@ -56,7 +56,7 @@ test("what is asked for meanwhile waits for a later turn, though there is time",
   assert.equal(turn(), false);
 });
 
-test("one that throws is told, and the others run", () => {
+test("a task that throws doesn't stop the others", () => {
   const { queue, turn } = made();
   const ran: string[] = [];
   queue.add(() => {

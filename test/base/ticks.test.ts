@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { untilMoment } from "../../src/base/ticks.ts";
 
-test("whoever begins when comes to the same moments, and stays with them though timers are late or early", () => {
+test("timers align to the same ticks whenever they start, even if they fire late or early", () => {
   const atOf = (startMs: number, wantedMs: number): number[] => {
     const at: number[] = [];
     for (let [nowMs, late] = [startMs, 0]; at.length < 4; late = (late + 7) % 11) {

@@ -13,7 +13,7 @@ test("at a size that was measured, the estimate is the measurement", () => {
   assert.equal(Math.round(needsOf({ ...idle, jobs: 10_000_000 }).memoryMib), measured?.value);
 });
 
-test("a peak follows the record of the burst", () => {
+test("a peak is based on the burst benchmark", () => {
   const draining =
     (value: number) =>
     (bench: string): BenchRecord | undefined => {
@@ -24,12 +24,12 @@ test("a peak follows the record of the burst", () => {
   assert.deepEqual(seconds, [30, 10]);
 });
 
-test("what one cluster can't hold or run is split over several", () => {
+test("a load too large for one cluster is split over several", () => {
   const large = needsOf({ ...idle, jobs: 150_000_000 });
   assert.deepEqual(large, { ...needsOf({ ...idle, jobs: 75_000_000 }), clusters: 2 });
   assert.equal(needsOf({ ...idle, runsPerDay: 250_000 * 86_400 }).clusters, 3);
 });
 
-test("a figure that is missing from a record is named", () => {
+test("a missing benchmark result is named", () => {
   assert.throws(() => needsOf(idle, () => undefined), /docs\/benchmarks\/burst\.json has no figure "drained"/);
 });

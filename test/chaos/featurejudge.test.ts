@@ -129,7 +129,7 @@ test("each branch follows the newest run of the first job, once", () => {
   assert.deepEqual(play.kinds(judgeChain), ["doubled"]);
 });
 
-test("the header may lack an id, but never has another one", () => {
+test("the header may omit an id, but never has a wrong one", () => {
   const play = new Play();
   const night = play.night();
   play.report(...night);
@@ -184,7 +184,7 @@ test("a job starts only while fewer than its own limit hold the key, and each jo
   assert.deepEqual(starved.kinds(judgeKey), ["lost"]);
 });
 
-test("neither an attempt that was given up nor one that overtook another on its way breaks a limit", () => {
+test("neither an abandoned attempt nor one that overtook another in transit breaks a limit", () => {
   const play = afterEachRan();
   play.add("wide-0", "completed", { fencing_token: "999" });
   play.saw(HELD);

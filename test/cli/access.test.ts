@@ -37,7 +37,7 @@ test("a login is kept for its servers alone, found by later commands, and ended 
   assert.match((await ranWith(["logout"], { env })).stderr, /you aren't logged in to that cluster/);
 });
 
-test("a new user's code is printed with what to do with it; a token is alone on stdout", async (t) => {
+test("a new user's code is printed with instructions; a token is alone on stdout", async (t) => {
   const server = await fakeServer(t, {
     "POST /api/v1/users": { status: 201, body: { name: "ben", code: "c0de", expires_at: UNTIL } },
     "POST /api/v1/tokens": { status: 201, body: { id: "i", name: "ci", expires_at: UNTIL, token: "pawl_t_1" } },
@@ -53,7 +53,7 @@ test("a new user's code is printed with what to do with it; a token is alone on 
   assert.equal(out.stdout, "ben is logged out everywhere; their tokens still work: see `pawl token ls`\n");
 });
 
-test("--out writes a token that only its owner can read, whatever was there; without a file no token is made", async (t) => {
+test("--out always leaves an owner-only file, and creates no token if it can't write one", async (t) => {
   const body = { id: "i", name: "ci", expires_at: UNTIL, token: "pawl_t_1" };
   const server = await fakeServer(t, { "POST /api/v1/tokens": { status: 201, body } });
   const add = (...more: string[]) => ranWith(["token", "add", "ci", "--grant", "viewer@a", ...more], { env: server.env });
@@ -69,7 +69,7 @@ test("--out writes a token that only its owner can read, whatever was there; wit
   }
 });
 
-test("a token whose answer got lost is taken away, and another one made", async (t) => {
+test("a token whose response was lost is revoked and created again", async (t) => {
   let made = 0;
   const server = await fakeServer(t, {
     "POST /api/v1/tokens": () => ({ status: 201, body: { id: "i", name: "ci", expires_at: UNTIL, token: made++ === 0 ? null : "second" } }),
@@ -118,7 +118,7 @@ test("a record that is missing, or was changed, is named", async (t) => {
   assert.equal((await ranWith(["audit", "verify", file])).code, 1);
 });
 
-test("how many jobs a namespace may have is set, taken back, and shown", async (t) => {
+test("a namespace's job limit can be set, cleared and shown", async (t) => {
   const own = { name: "reports", jobs: 7, jobs_max: 10 };
   const server = await fakeServer(t, { "PUT /api/v1/namespaces/reports": { body: own }, "GET /api/v1/namespaces": { body: [own] } });
   const set = (jobs: string) => ranWith(["namespace", "set", "reports", "--jobs", jobs], { env: server.env });

@@ -8,7 +8,7 @@ const commit = (id: string, second: number) => ({ id, committed_at: `2026-11-21T
 const knowsNothing: RunGit = () => undefined;
 const aBeforeB: RunGit = (...words) => (words.slice(-2).join() === "a,b" ? "" : undefined);
 
-test("ancestry decides, even against the clocks of those who committed", () => {
+test("ancestry wins over commit timestamps", () => {
   const [a, b] = [commit("a", 2), commit("b", 1)];
   assert.deepEqual([orderOf(a, b, aBeforeB), orderOf(b, a, aBeforeB)], ["older", "newer"]);
 });

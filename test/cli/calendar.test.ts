@@ -16,7 +16,7 @@ function found(...events: readonly (readonly string[])[]): string[] {
   return daysOffIn(file(...events), NOW).dates.map(({ date, name = "" }) => `${date} ${name}`.trim());
 }
 
-test("events of whole days are holidays, each of their days", () => {
+test("every day of an all-day event is a holiday", () => {
   const christmas = ["DTSTART;VALUE=DATE:20261224", "DTEND;VALUE=DATE:20261227", "SUMMARY:Christmas\\, the", "  whole of it"];
   assert.deepEqual(
     found(christmas),
@@ -40,7 +40,7 @@ test("an event with times is a day off only if it lasts from midnight to midnigh
   assert.deepEqual(found(["DTSTART:20261224T000000Z", "DTEND:20261226T000000Z"]), ["2026-12-24", "2026-12-25"]);
 });
 
-test("whole days that are written in UTC are days of the calendar's time zone", () => {
+test("all-day events written in UTC use the calendar's time zone", () => {
   const inZone = (zone: string, ...lines: string[]): string[] => daysOffIn(file(lines), NOW, zone).dates.map(({ date }) => date);
   const christmas = ["DTSTART:20261224T230000Z", "DTEND:20261225T230000Z"];
   assert.deepEqual(inZone("Europe/Berlin", ...christmas), ["2026-12-25"]);
@@ -56,7 +56,7 @@ test("whole days that are written in UTC are days of the calendar's time zone", 
   }
 });
 
-test("the user learns of a rule that goes on after the last year that is read", () => {
+test("a rule that continues past the last imported year is reported", () => {
   const untilYear = (end: string): unknown => daysOffIn(file(["DTSTART:20261225", `RRULE:FREQ=YEARLY${end}`]), NOW).untilYear;
   const ends = ["", ";UNTIL=20991231", ";COUNT=50", ";COUNT=5", ";UNTIL=20301231"];
   assert.deepEqual(ends.map(untilYear), [2036, 2036, 2036, undefined, undefined]);
@@ -72,7 +72,7 @@ test("a line may be folded inside a character, and --tz names the time zone", as
   assert.match((await ranWith([...argv, "Berlin"], { env, input })).stderr, /--tz: /);
 });
 
-test("rules of each year are followed", () => {
+test("yearly rules are expanded", () => {
   const rule = (text: string, ...more: string[]): string[] => found(["DTSTART;VALUE=DATE:20201126", `RRULE:${text}`, ...more]);
   assert.deepEqual(rule("FREQ=YEARLY;UNTIL=20271231"), ["2025-11-26", "2026-11-26", "2027-11-26"]);
   assert.deepEqual(rule("FREQ=YEARLY;COUNT=8;BYMONTH=11;BYDAY=4TH"), ["2025-11-27", "2026-11-26", "2027-11-25"]);
@@ -88,7 +88,7 @@ test("rules of each year are followed", () => {
   assert.deepEqual(moved, ["2025-06-01", "2026-06-02"]);
 });
 
-test("a file that cannot be taken whole is refused with the line", () => {
+test("an invalid file is rejected with the line number", () => {
   const refusals: readonly (readonly [string, RegExp])[] = [
     ["<html>", /^line 1: expected an iCalendar line like/],
     ["X:1", /^line 1: an iCalendar file must start with BEGIN:VCALENDAR/],

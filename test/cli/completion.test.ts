@@ -9,7 +9,7 @@ import { fakeServer, ranWith } from "./helpers.ts";
 /** Stretches the one-second completion timeout, since the machine may be busy with other tests. */
 const patient: System = { ...realSystem, after: (delayMs, run) => realSystem.after(60 * delayMs, run) };
 
-test("what can come next on a line that is not finished", async (t) => {
+test("completions for a partial command line", async (t) => {
   const server = await fakeServer(t, { "GET /api/v1/jobs": { body: [{ job_id: "report" }, { job_id: "a:b" }] } });
   const told = async (...words: readonly string[]): Promise<string[]> =>
     (await ranWith(["_complete", "--", ...words], { env: server.env, system: patient })).stdout.trimEnd().split("\n");
@@ -54,7 +54,7 @@ test("what can come next on a line that is not finished", async (t) => {
   assert.deepEqual(down, { code: 0, stdout: "", stderr: "" }, "without a server there is nothing to choose, and no complaint");
 });
 
-test("bash completes with the script, also names with a colon", async () => {
+test("the bash script completes names, even with a colon", async () => {
   const { stdout: script } = await ranWith(["completion", "bash"]);
   const play = `pawl() { [[ "$*" == "_complete -- job get a:" ]] && printf 'a:b\\na:c\\n'; }
     ${script}
@@ -63,7 +63,7 @@ test("bash completes with the script, also names with a colon", async () => {
   assert.deepEqual([ran.stdout, ran.stderr], ["b c\n", ""]);
 });
 
-test("help is found at any depth, and shows all options that hold there", async () => {
+test("help works at any depth, and shows all options that apply", async () => {
   const help = async (...argv: readonly string[]): Promise<string> => (await ranWith(argv)).stdout;
   const listing = await help("job", "ls", "--help");
   assert.match(listing, /--status <status>[^]*Global Options:[^]*--server <urls>[^]*--json/);

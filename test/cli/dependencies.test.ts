@@ -14,7 +14,7 @@ const rowsOf = ({ stdout }: Ran): string[][] =>
     .slice(1)
     .map((line) => line.split(/ {2,}/));
 
-test("jobs to run after are named with the end that counts; ids may have colons", async (t) => {
+test("--after takes an optional condition, and ids may contain colons", async (t) => {
   const fake = await fakeServer(t, { "POST /api/v1/jobs": { status: 201, body: { status: "submitted", job_id: "load" } } });
   const sent = async (...flags: string[]): Promise<unknown> => {
     assert.equal((await ranWith(["job", "add", "--type", "noop", ...flags], { env: fake.env })).code, 0);
@@ -29,7 +29,7 @@ test("jobs to run after are named with the end that counts; ids may have colons"
   assert.deepEqual([both.code, both.stderr], [2, "pawl: give only one of --every and --after\n"]);
 });
 
-test("a job is not deleted under those that run after it, unless they may go too", async (t) => {
+test("a job with dependants is deleted only with --dependants", async (t) => {
   const refused = { status: 409, body: { code: "has_dependants", detail: "load runs after it; delete it too: dependants=cancel" } };
   const done = { body: { status: "cancelled", job_id: "a" } };
   const fake = await fakeServer(t, { "DELETE /api/v1/jobs/a": (url) => (url.includes("dependants=cancel") ? done : refused) });
@@ -44,7 +44,7 @@ const node = (id: string, last: "completed" | "failed" | null = null): JobGraph[
 const edge = (from: string, to: string, met = false): JobGraph["edges"][number] => ({ from, to, on: "success", met });
 const bare = (_: unknown, text: string): string => text;
 
-test("a graph of a few jobs is a picture of what comes before and after", async (t) => {
+test("a small graph shows all upstream and downstream jobs", async (t) => {
   const graph: JobGraph = {
     nodes: [node("load"), node("extract", "completed"), node("fetch", "completed"), node("clean"), node("report")],
     edges: [edge("fetch", "extract"), edge("extract", "load", true), edge("clean", "load"), edge("fetch", "clean"), edge("load", "report")],
@@ -69,7 +69,7 @@ test("a graph of a few jobs is a picture of what comes before and after", async 
   assert.equal(stderr, "");
 });
 
-test("a graph says for which run of the first job a job waits", () => {
+test("a graph shows which run of the root job a job waits for", () => {
   const report = { ...node("report"), awaited_run: { execution_id: "c-7", job_id: "extract" } };
   const edges = [edge("slow", "report", false), edge("quick", "report", true)];
   const { rows } = graphTable({ nodes: [report, node("slow"), node("quick")], edges, more: 0 }, "report", 3, bare);
@@ -79,7 +79,7 @@ test("a graph says for which run of the first job a job waits", () => {
   );
 });
 
-test("of hundreds of jobs the near ones are shown, first those that failed, and the others counted", () => {
+test("a large graph shows the nearest jobs, failed ones first, and counts the rest", () => {
   const many = Array.from({ length: 300 }, (_, at) => `up-${at}`);
   const graph: JobGraph = {
     nodes: [node("load"), ...many.map((id, at) => node(id, at === 250 ? "failed" : "completed")), node("far")],
@@ -111,7 +111,7 @@ test("dead letters are listed, and counted by error", async (t) => {
   assert.deepEqual(rowsOf(counted), [["9", "2026-11-21 09:00:00Z", "no such host", "a, b, c, ..."]]);
 });
 
-test("one is shown with all that is needed to decide about it", async (t) => {
+test("a dead letter is shown with the details for triage", async (t) => {
   const attempt = { attempt: 3, fencing_token: "1", node_id: "n", start_time: AT, end_time: AT, status: "failed", error: "no such host" };
   const fake = await fakeServer(t, {
     "GET /api/v1/dead-letters": { body: [letter] },
@@ -135,7 +135,7 @@ test("one is shown with all that is needed to decide about it", async (t) => {
   assert.deepEqual([other.code, /loa has nothing to redrive/.test(other.stderr)], [4, true]);
 });
 
-test("all that fit are run again, each named by its failure, page by page; those refused are told", async (t) => {
+test("--all redrives every match by execution id, page by page, and reports rejections", async (t) => {
   const second = [{ ...letter, job_id: "z", execution_id: null }];
   const next = { link: '</api/v1/dead-letters?cursor=load>; rel="next"' };
   const refused = [{ job_id: "z", code: "conflict", message: "somebody has decided about it already" }];
@@ -156,14 +156,14 @@ test("all that fit are run again, each named by its failure, page by page; those
   for (const wrong of [[], ["--error", "host"], ["load", "--all"]]) assert.equal((await redrive(...wrong)).code, 2, wrong.join(" "));
 });
 
-test("a failure is put aside with a reason", async (t) => {
+test("a failure is set aside with a reason", async (t) => {
   const fake = await fakeServer(t, { "DELETE /api/v1/dead-letters/a": { body: { status: "put_aside", job_id: "a" } } });
   assert.equal((await ranWith(["dead-letter", "aside", "a", "--reason", "a known one"], { env: fake.env })).stdout, "set aside a\n");
   assert.match(fake.asked[0]?.url ?? "", /reason=a\+known\+one/);
   assert.equal((await ranWith(["dead-letter", "aside", "a"], { env: fake.env })).code, 2);
 });
 
-test("an alert is made of who is told, of what and of which jobs; without a name it is called after its way", async (t) => {
+test("an alert is built from its receiver, events and filter, and named after its channel by default", async (t) => {
   let taken = 1;
   const submit = (): Canned =>
     taken-- > 0
@@ -203,7 +203,7 @@ test("an alert is made of who is told, of what and of which jobs; without a name
   assert.equal(fake.asked.length, asked);
 });
 
-test("a test of an alert waits for its outcome, and says why when the message did not get through", async (t) => {
+test("alert test waits for the outcome, and explains a failed delivery", async (t) => {
   let runs: readonly object[] = [];
   const fake = await fakeServer(t, {
     "POST /api/v1/alerts/a/test": { body: { status: "triggered", job_id: "a", execution_id: "x-1" } },
@@ -235,7 +235,7 @@ const state = {
   paused: false, pending: 0, next_at: null, told_at: AT, muted_until: "2026-11-21T10:30:00.000Z", error: "HTTP 403",
 };
 
-test("alerts are listed with what is wrong with them, muted, and seen in the status of the cluster", async (t) => {
+test("alerts are listed with their problems, can be muted, and appear in cluster status", async (t) => {
   const member = { id: "a", role: "leader", state: "up", api: "x", peer: "y", healthy: true, version: "1" };
   const fake = await fakeServer(t, {
     "GET /api/v1/alerts": { body: [state] },
@@ -260,7 +260,7 @@ test("alerts are listed with what is wrong with them, muted, and seen in the sta
   assert.deepEqual(fake.asked.at(-1)?.body, { for: null });
 });
 
-test("a message that is still retried fails the status of the cluster; one that was late is only shown", async (t) => {
+test("an undelivered message fails cluster status, while a late one is only shown", async (t) => {
   const quiet = { ...state, muted_until: null };
   let alert: object = { ...quiet, undelivered: { count: 3, since: AT, next_attempt_at: "2026-11-21T09:05:00.000Z" } };
   const fake = await fakeServer(t, {

@@ -33,7 +33,7 @@ function withDev(t: TestContext, servers: readonly string[]): { readonly HOME: s
   return env;
 }
 
-test("two that start together get different ranges, and a third gets any ports (P1)", async () => {
+test("two instances get different port ranges, and a third gets any free ports (P1)", async () => {
   const wishes = { nodes: 2, ranges };
   const all = [await choosePorts(wishes), await choosePorts(wishes), await choosePorts(wishes)];
   await Promise.all(all.map((each) => each.release()));
@@ -52,7 +52,7 @@ test("two that start together get different ranges, and a third gets any ports (
   );
 });
 
-test("kept data moves to other API ports if it must, but its nodes need their own ports", async (t) => {
+test("an existing data directory can change its API ports, but not its peer ports", async (t) => {
   await occupy(t, FIRST + 1);
   const before = [
     { api: FIRST, peer: FIRST + 20 },
@@ -105,7 +105,7 @@ test("a connection is to `pawl dev` only with its servers and its token (B1)", (
   assert.equal(devBehind({ servers: [own], token: TOKEN }, { HOME: folder(t) }), undefined);
 });
 
-test("a command that names a file here runs here on `pawl dev`, and gets a warning elsewhere", async (t) => {
+test("a command with a relative path runs in this folder on `pawl dev`, and warns elsewhere", async (t) => {
   const server = await fakeServer(t, { "POST /api/v1/jobs": { status: 201, body: { status: "submitted", job_id: "a" } } });
   const dev = withDev(t, [server.url]);
   const script = `./${relative(".", import.meta.filename)}`;

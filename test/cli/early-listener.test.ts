@@ -19,7 +19,7 @@ async function freePort(): Promise<number> {
   return port;
 }
 
-test("it answers where flags, environment and file together say, and that it starts", async () => {
+test("it takes its address from flags, environment and file, and reports starting", async () => {
   const port = await freePort();
   const file = join(folder, "node.toml");
   writeFileSync(file, `[node]\nid = "a"\n[api]\nlisten = "127.0.0.1:1"\n[cluster]\nname = "early"\n`);
@@ -35,7 +35,7 @@ test("it answers where flags, environment and file together say, and that it sta
   }
 });
 
-test("there is none for a check, for help, for settings that are refused, nor where others could reach it", async () => {
+test("there is no early listener for --check, --help, invalid settings or a public address", async () => {
   const listen = `127.0.0.1:${await freePort()}`;
   const good = ["--node-id", "a", "--cluster-name", "early", "--data-dir", join(folder, "none"), "--api-listen", listen];
   const door = await openEarly(good, {});

@@ -47,7 +47,7 @@ function machine(failure: Error, inodes: number, discarded = Promise.resolve()) 
   return { node, disk, next };
 }
 
-test("it waits for room, and for more room after a start that ran out of it", async () => {
+test("it waits for free space, and for more if a restart runs out again", async () => {
   const { node, disk, next } = machine(noSpace, 0);
   assert.deepEqual(await next(), ["discard"]);
   Object.assign(disk, { inodes: diskReserve.minInodes / 8, startError: noSpace });
@@ -65,7 +65,7 @@ test("a stop ends the wait, and starts nothing", async () => {
   assert.deepEqual(await Promise.all([node.stop(), next()]), [undefined, []]);
 });
 
-test("other failures end the process, as do a disk that shows room, damaged data, and a node that doesn't let go", async () => {
+test("the process exits on other failures, ENOSPC with free space, damaged data or a hung shutdown", async () => {
   assert.deepEqual(await machine(new Error("EIO"), 0).next(), ["ended: EIO"]);
   assert.deepEqual(await machine(noSpace, diskReserve.minInodes).next(), [`ended: ${noSpace.message}`]);
   assert.deepEqual(await machine(noSpace, 0, never).next(), ["ended: the data directory's disk is full (0 inodes free, see `df -i`)"]);

@@ -12,7 +12,7 @@ test("the number of jobs is given in millions or in full", () => {
   }
 });
 
-test("the status shows the limit, and the members' room where it differs", () => {
+test("the status shows the limit, and member capacities if they differ", () => {
   const line = (...rooms: (number | null)[]): string | undefined => {
     const members = rooms.map((room, at) => ({ id: `n${at + 1}`, job_capacity: room }) as ClusterMember);
     return jobsLine({ jobs: 1_200, jobs_max: 10_000_000, members } as Cluster);

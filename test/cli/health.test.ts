@@ -21,7 +21,7 @@ test("health asks each server, without a token, and names the one that is not re
   assert.deepEqual([away.code, away.stdout], [5, ""]);
 });
 
-test("health waits until a server is ready, and no longer than it may", async (t) => {
+test("health waits until a server is ready, up to the timeout", async (t) => {
   let asks = 0;
   const slow = await fakeServer(t, { "GET /readyz": () => ({ status: ++asks < 4 ? 503 : 200, body: { status: "ok" } }) });
   assert.equal((await ranWith(["health", "--server", slow.url, "--wait", "1s"])).code, 5);

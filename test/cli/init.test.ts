@@ -177,7 +177,7 @@ test("a folder of another machine or cluster is refused before anything is chang
   await assert.rejects(installed(single, join(out, "web1")), /belongs to a different cluster/);
 });
 
-test("uninstall keeps the data unless it is to purge them", async (t) => {
+test("uninstall keeps the data unless asked to purge it", async (t) => {
   const machine = machineOf(t);
   await installed(machine, join((await adminOf(t, ...THREE)).out, "web1"));
   const paths = ["/etc/systemd/system/pawl.service", "/etc/pawl", "/var/lib/pawl"];
@@ -194,7 +194,7 @@ test("uninstall keeps the data unless it is to purge them", async (t) => {
   assert.ok(machine.ran.includes("systemctl disable --now pawl"));
 });
 
-test("a purge names the data that a link leads to, and leaves it", (t) => {
+test("a purge reports symlinked data, and leaves it in place", (t) => {
   const machine = machineOf(t);
   machine.put("/mnt/disk/identity.json", "");
   machine.put("/var/lib/other", "");
@@ -217,7 +217,7 @@ test("the installed program belongs to whoever installs it, and only certificate
   assert.deepEqual([statSync(machine.path("/usr/local/bin/pawl")).uid, machine.read("/etc/pawl/ca.pem")], [process.getuid?.(), ca]);
 });
 
-test("what jobs may do is kept when init runs again", async (t) => {
+test("job permissions are kept when init runs again", async (t) => {
   const admin = await adminOf(t, ...THREE, "--shell-user", "anna", "--http-allow-addresses", "127.0.0.1/32");
   assert.equal((await admin.init("--renew")).code, 0);
   assert.match(admin.read("web1/pawl.toml"), /allow_addresses = \["127.0.0.1\/32"\].*enabled = true\nuser = "anna"/s);

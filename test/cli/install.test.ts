@@ -12,7 +12,7 @@ import { Played } from "./fake-machine.ts";
 
 const UNIT = "/etc/systemd/system/pawl.service";
 
-test("a service is made whole, with files that `pawl start` takes, and a second time changes nothing", async (t) => {
+test("install creates a complete service with a valid config, and a second run changes nothing", async (t) => {
   const machine = new Played(t, { has: ["/run/systemd/system", "/usr/sbin/useradd"] });
   const said = await machine.install({ yes: true });
   assert.match(said, /systemctl daemon-reload && systemctl enable --now pawl\n.*\n.*pawl cluster status\n/);
@@ -28,7 +28,7 @@ test("a service is made whole, with files that `pawl start` takes, and a second 
   assert.equal(machine.ran.length, 1);
 });
 
-test("what somebody has changed is left as it is, and named with how to see the difference", async (t) => {
+test("an edited file is kept, and reported with a command to see the difference", async (t) => {
   const machine = new Played(t);
   const own = { "/etc/pawl/pawl.toml": "# mine", "/etc/pawl/admin.token": "mine", [UNIT]: "[Service]\n" };
   for (const [path, text] of Object.entries(own)) machine.put(path, text);
@@ -71,7 +71,7 @@ test("the unit starts a program that its user can reach", async (t) => {
   await assert.rejects(new Played(t, { has: [] }).install({}), /this machine runs neither systemd nor OpenRC; choose one of --for/);
 });
 
-test("--print writes the file alone, and an unknown kind is refused", async () => {
+test("--print only prints the file, and an unknown kind is refused", async () => {
   const printed = await ranWith(["install", "--for", "openrc", "--print"]);
   assert.deepEqual([printed.code, printed.stderr, printed.stdout.startsWith("#!/sbin/openrc-run\n")], [0, "", true]);
   const wrong = await ranWith(["install", "--for", "launchd"]);

@@ -63,7 +63,7 @@ test("a node's name stays text", () => {
   assert.deepEqual(jobIn(text)["static_configs"], [{ targets: ["a:1"], labels: { instance: "no" } }]);
 });
 
-test("a cluster that refuses is an error; without any cluster the addresses are examples", async (t) => {
+test("a rejected request is an error, and with no cluster the addresses are examples", async (t) => {
   inEmptyFolder(t);
   const { env } = await fakeServer(t, { "GET /api/v1/cluster": { status: 403, body: { code: "forbidden" } } });
   assert.notEqual((await ranWith(PROMETHEUS, { env })).code, 0);

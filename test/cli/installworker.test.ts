@@ -67,7 +67,7 @@ async function setUp(t: TestContext, like: ConstructorParameters<typeof Played>[
   return { machine, server, install, text: (path: string) => readFileSync(machine.path(path), "utf8") };
 }
 
-test("a worker service is installed whole, stays as it is the second time, and restarts for new flags or a new token", async (t) => {
+test("a worker service is installed, is unchanged by a second run, and restarts for new flags or a new token", async (t) => {
   const { machine, server, install, text } = await setUp(t);
   const flags = { shell: true, tags: ["a", "b"], graceMs: 600_000 };
   assert.match(await install(flags), /^Installed and started the worker .*\nShell jobs run as the user pawl-jobs\.\n.* has joined/);
@@ -98,7 +98,7 @@ test("a worker service is installed whole, stays as it is the second time, and r
   await assert.rejects(machine.install({ yes: true }), /this machine runs a worker as a service/);
 });
 
-test("what can be refused is refused before the first change", async (t) => {
+test("invalid options are rejected before the first change", async (t) => {
   const { machine, install } = await setUp(t);
   const refusals: readonly (readonly [Flags, RegExp])[] = [
     [{ exitWhenIdleMs: 1 }, /--exit-when-idle/],
@@ -122,7 +122,7 @@ test("what can be refused is refused before the first change", async (t) => {
   await assert.rejects(install(), /a node is installed on this machine/);
 });
 
-test("a worker that doesn't attach is no success", async (t) => {
+test("install fails if the worker can't attach", async (t) => {
   const { machine, install } = await setUp(t);
   machine.attaches = false;
   await assert.rejects(install({ name: "web1" }), /web1 is installed, but hasn't joined the cluster: web1 is the name of a member/);
@@ -144,7 +144,7 @@ test("with --container, the service gets the socket's group", async (t) => {
   assert.match(text(places.unit), /^SupplementaryGroups=987$/m);
 });
 
-test("the OpenRC script passes on the options, and waits for the grace", async (t) => {
+test("the OpenRC script passes the options and honors the grace period", async (t) => {
   const { machine, install, text } = await setUp(t, { has: ["/sbin/openrc-run"] });
   await install({ tags: ["a $b"], graceMs: 60_000 });
   const script = text(places.initScript).replaceAll("/etc/pawl", machine.path("/etc/pawl"));

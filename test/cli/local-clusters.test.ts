@@ -64,7 +64,7 @@ test("two clusters are named and none is used; nodes of one cluster count once",
   assert.deepEqual([here.found("1"), here.found("3")], [`${urlOf(1)} 1`, `${urlOf(3)} 3`]);
 });
 
-test("pawl dev is used although a node runs too, and a note names the node", async (t) => {
+test("pawl dev wins over a running node, and a note mentions the node", async (t) => {
   const here = new Here(t);
   const { url } = await fakeServer(t, { "GET /api/v1/jobs": { body: [] } });
   writeDevNote(here.env, { ...here.note(3), servers: [url] });
@@ -76,7 +76,7 @@ test("pawl dev is used although a node runs too, and a note names the node", asy
   assert.equal((await listed("--server", url)).stderr, "");
 });
 
-test("of two pawl dev, the newest is found, and then the one that is left", (t) => {
+test("the newer of two pawl dev is used, then the remaining one", (t) => {
   const here = new Here(t);
   writeDevNote(here.env, here.note(1));
   utimesSync(join(here.env.HOME, ".pawl", "dev.json"), 1, 1);
@@ -86,7 +86,7 @@ test("of two pawl dev, the newest is found, and then the one that is left", (t) 
   assert.equal(here.found(), `${urlOf(1)} 1`);
 });
 
-test("a login goes where it went, and is not silently preferred to a cluster that was created here", (t) => {
+test("a login keeps its server, but isn't silently preferred to a cluster created here", (t) => {
   const here = new Here(t);
   here.logIn(9);
   here.startNode(1);
@@ -97,7 +97,7 @@ test("a login goes where it went, and is not silently preferred to a cluster tha
   assert.equal(here.found(), `${urlOf(2)} of-anna`);
 });
 
-test("a note counts as none once another process has its number, and is never put into a data directory", (t) => {
+test("a node's discovery file is ignored once its PID is reused, and never goes in a data directory", (t) => {
   const here = new Here(t);
   writeNodeNote(here.env, { ...here.note(1), id: "a", members: [] }, here.env.HOME);
   assert.deepEqual(readdirSync(here.env.HOME), ["1.token"]);
@@ -133,7 +133,7 @@ test("login warns when an environment variable wins over it", async (t) => {
   assert.match(stderr, /^warning: PAWL_TOKEN_FILE is set and overrides this login; to work as hugo, run: unset /);
 });
 
-test("a wrong scheme, port or CA is answered with what helps", () => {
+test("a wrong scheme, port or CA gets helpful advice", () => {
   const cases = [
     ["https://a:1: unable to verify the first certificate; if the root CA is installed locally, try running Node.js", /PAWL_CA_FILE$/],
     ["http://a:1: other side closed", /use https:\/\/$/],

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { TOKEN, face } from "../api/harness.ts";
 import { fakeServer, ranWith } from "./helpers.ts";
 
-test("the API's refusals name the flag that was typed", async (t) => {
+test("API errors name the flag that was typed", async (t) => {
   const { api } = await face();
   t.after(() => api.close());
   const env = { PAWL_SERVER: await api.listen(), PAWL_TOKEN: TOKEN };

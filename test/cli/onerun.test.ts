@@ -180,7 +180,7 @@ async function afterEnd(t: TestContext, { pawl, client }: Place): Promise<void> 
   assert.equal((await client.jobs.get("poll")).schedule_text, "Every 10 minutes");
 }
 
-test("one run that differs", async (t) => {
+test("per-run overrides", async (t) => {
   const { nodes, client } = await layOut(t, ["node-a"], "[shell]\nenabled = true\n");
   for (const node of nodes) node.start();
   await nodes[0]?.ready();
@@ -190,8 +190,8 @@ test("one run that differs", async (t) => {
   await t.test("a command gets inputs as environment variables", (each) => toCommand(each, place));
   await t.test("a request gets them as signed headers", (each) => toRequest(each, place));
   await t.test("a handler on a worker gets them in its payload, and again in a redrive", () => toHandler(place));
-  await t.test("what can't be done is refused in the words of the command line", () => refusals(place));
-  await t.test("a value is a text, never a reference to a secret", () => notText(place));
+  await t.test("invalid requests are rejected in command-line terms", () => refusals(place));
+  await t.test("an input is a string, never a secret reference", () => notText(place));
   await t.test("a skip shows wherever the job does", (each) => skipping(each, place));
   await t.test("an interval can be switched to count from the end, and back", (each) => afterEnd(each, place));
 });

@@ -13,7 +13,7 @@ const begun = {
 };
 const refusals = [{ job_id: "job-3", code: "has_dependants", message: "others run after it" }];
 
-test("many jobs are named by what they have in common, and the end is told with what was refused", async (t) => {
+test("jobs are selected by filter, and the summary lists any that were rejected", async (t) => {
   const ended = { ...begun, status: "done", done: 8, refused: 1, left: 0, refusals };
   const fake = await fakeServer(t, { "POST /api/v1/operations": { body: begun }, "GET /api/v1/operations/7": { body: ended } });
   const paused = await ranWith(["job", "pause", "--select", "team=a,tier=b", "--status", "scheduled", "--rate", "5"], { env: fake.env });
@@ -27,7 +27,7 @@ test("many jobs are named by what they have in common, and the end is told with 
   assert.deepEqual(fake.asked.at(-2)?.body, { action: "cancel", select: {}, all: true, dry_run: true, running: "cancel" });
 });
 
-test("one job or many: what says neither or both touches nothing", async (t) => {
+test("giving neither or both of names and a filter is an error", async (t) => {
   const fake = await fakeServer(t, {});
   const table: readonly (readonly [string, RegExp])[] = [
     ["job pause", /name the jobs, or use --select label=value or --all/],
@@ -45,7 +45,7 @@ test("one job or many: what says neither or both touches nothing", async (t) => 
   assert.equal(fake.asked.length, 0);
 });
 
-test("a backfill of many takes the recurring jobs that aren't paused, gives all one start, and goes on after a refusal", async (t) => {
+test("a bulk backfill gives all unpaused recurring jobs the same start, and continues after a rejection", async (t) => {
   const job = (id: string, fields: object = {}): object => ({
     job_id: id,
     status: "scheduled",
@@ -83,7 +83,7 @@ test("a backfill of many takes the recurring jobs that aren't paused, gives all 
   for (const words of ["--dry-run", "plain --all"]) assert.match((await backfill(words)).stderr, /either name one job/);
 });
 
-test("a backfill of many waits while the cluster has no room for another operation", async (t) => {
+test("a bulk backfill waits while the cluster is at its limit of operations", async (t) => {
   // More 429 responses than the client would retry on its own.
   const answers = Array.from({ length: 10 }, () => ({ status: 429, body: { code: "overloaded", detail: "no room" } }));
   const fake = await fakeServer(t, {
@@ -94,7 +94,7 @@ test("a backfill of many waits while the cluster has no room for another operati
   assert.deepEqual([code, stdout, stderr], [0, `a: 2\nchecked 1 job: added 2 runs\n${BACKFILL_RESULTS}\n`, "waiting: no room\n"]);
 });
 
-test("a backfill of many refuses too many jobs before it begins any", async (t) => {
+test("a bulk backfill rejects too many jobs before it starts any", async (t) => {
   const job = { job_id: "a", status: "scheduled", schedule: { cron: "* * * * *" } };
   const fake = await fakeServer(t, { "GET /api/v1/jobs": { body: Array.from({ length: limits.backfillJobsMax + 1 }, () => job) } });
   const { code, stderr } = await ranWith("job backfill --from 1h --all".split(" "), { env: fake.env });

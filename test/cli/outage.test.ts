@@ -48,7 +48,7 @@ test("without a majority, cluster status shows what one node knows, its age and 
   assert.match((await ranWith(["cluster", "status"], { env: restarted.env })).stderr, /hasn't heard from a leader since it started/);
 });
 
-test("a terminal gets the stale answer of a reading command; a script gets it only with --stale", async (t) => {
+test("a read falls back to stale data in a terminal, but a script needs --stale", async (t) => {
   const { env } = await survivor(t);
   const get = ["queue", "get", "mail"];
   const atTerminal = await ranWith(get, { env, isTTY: true });
@@ -67,7 +67,7 @@ test("a terminal gets the stale answer of a reading command; a script gets it on
   assert.deepEqual([gone.code, gone.stderr], [4, "pawl: as far as one node knows, there is no job gone\n"]);
 });
 
-test("a change never goes by a stale answer, and its message names no query parameter", async (t) => {
+test("a change never relies on a stale read, and its error names no query parameter", async (t) => {
   const server = await survivor(t);
   for (const argv of [
     ["cluster", "remove", "b"],
@@ -84,7 +84,7 @@ test("a change never goes by a stale answer, and its message names no query para
   assert.equal((await ranWith(["cluster", "remove", "b", "--stale"], { env: server.env })).code, 2);
 });
 
-test("the answer of a living node wins over the failures of dead ones, wherever it is in the list", async (t) => {
+test("a live node's response wins over errors from dead ones, wherever it is in the list", async (t) => {
   const { url, env } = await survivor(t);
   for (const servers of [
     [url, DEAD],

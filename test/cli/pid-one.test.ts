@@ -46,7 +46,7 @@ test("a signal isn't lost when the program is ready sooner than the shell that s
   assert.deepEqual(await once(child, "exit"), [3, null]);
 });
 
-test("nothing that has lost its parent stays behind as a zombie", async (t) => {
+test("orphaned processes don't linger as zombies", async (t) => {
   if (!requires(t, namespaces)) return;
   const looks = 'while grep -qs ") Z 1 " /proc/[0-9]*/stat; do :; done; echo none';
   const { code, text } = await begun(`(sleep 0 &); (true &); ${looks}`, true).ended;

@@ -17,7 +17,7 @@ const etl = {
 const none = { max_concurrent: null, rate_limit: null, paused: null, waiting: null, oldest_due_at: null };
 const plain = { ...etl, name: "default", weight: 1, ...none };
 
-test("what is set is sent in the words of the API; none takes it back", async (t) => {
+test("flags are sent as API fields, and none clears a setting", async (t) => {
   const fake = await fakeServer(t, { "PUT /api/v1/queues/etl": { body: etl } });
   const table: readonly (readonly [string, object])[] = [
     ["--weight 3", { weight: 3 }],
@@ -44,7 +44,7 @@ test("what is set is sent in the words of the API; none takes it back", async (t
   assert.equal(fake.asked.length, asked);
 });
 
-test("a list of queues says how many run and wait, and who stopped one", async (t) => {
+test("queue ls shows running and waiting counts, and who paused a queue", async (t) => {
   const fake = await fakeServer(t, { "GET /api/v1/queues": { body: [plain, etl] } });
   const { stdout } = await ranWith(["queue", "ls"], { env: fake.env });
   assert.deepEqual(
@@ -59,7 +59,7 @@ test("a list of queues says how many run and wait, and who stopped one", async (
   );
 });
 
-test("draining waits until nothing runs there, as long as it was told to, and says how many still run", async (t) => {
+test("drain waits for the node to be idle, up to --wait, and reports how many runs remain", async (t) => {
   let looks = 0;
   const node = (running: number): object => ({ node_id: "b", state: "up", session: 1, slots: 4, running, tags: [], draining: null });
   const nodes = {

@@ -78,7 +78,7 @@ function fileOf(t: TestContext, value: object): string {
   return file;
 }
 
-test("from a time, the backup's runs are cancelled first, and only what was due since is run", async (t) => {
+test("--from TIME first cancels the backup's runs, then runs only what was due since", async (t) => {
   const queued = [
     { execution_id: "x-1", job_id: "a", scheduled_at: at(1) },
     { execution_id: "x-9", job_id: "a", scheduled_at: at(21) },
@@ -201,7 +201,7 @@ test("a chained job that skipped a run while its upstream job caught up is named
   }
 });
 
-test("from a time too, a chained job is judged only once its upstream job has caught up", async (t) => {
+test("with --from TIME too, a chained job is checked only after its upstream catches up", async (t) => {
   const jobs = [recurring("a"), recurring("skips", { schedule: null, depends_on: [{ job_id: "a" }], next_run: null, overlap: "skip" })];
   const backfill = { kind: "backfill", scheduled_at: at(10), status: "running", start_time: at(30) };
   const skipped = { execution_id: null, status: "skipped", reason: "overlap", scheduled_at: at(40) };
@@ -211,7 +211,7 @@ test("from a time too, a chained job is judged only once its upstream job has ca
   assert.match((await ranWith(["cluster", "resume", "--from", at(10)], { env })).stderr, /\nskips: it was busy /);
 });
 
-test("a job that has a limit or has finished gets no more runs, and only runs that it never got are named", async (t) => {
+test("a limited or finished job gets no extra runs, and only the runs it missed are reported", async (t) => {
   const skipped = { execution_id: null, status: "skipped", reason: "overlap", scheduled_at: at(31) };
   const made = (minute: number): object => ({
     kind: "backfill",

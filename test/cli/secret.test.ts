@@ -8,7 +8,7 @@ import { fakeServer, ranWith } from "./helpers.ts";
 const path = "/api/v1/secrets/stripe";
 const set = { name: "stripe", namespace: "default", revision: 1 };
 
-test("a value comes from standard input without its last line's end, never from the command line", async (t) => {
+test("a value is read from stdin without its final newline, never from the command line", async (t) => {
   const { env, asked } = await fakeServer(t, { [`PUT ${path}`]: { body: set } });
   for (const [input, value] of [
     ["a\nb\r\n", "a\nb"],
@@ -25,14 +25,14 @@ test("a value comes from standard input without its last line's end, never from 
   assert.equal(asked.length, 3);
 });
 
-test("one that signs is made and printed once, alone on stdout", async (t) => {
+test("a generated signing secret is printed alone on stdout", async (t) => {
   const { env, asked } = await fakeServer(t, { [`PUT ${path}`]: { body: set } });
   const { stdout } = await ranWith(["secret", "set", "stripe", "--generate"], { env });
   assert.match(stdout, /^whsec_[\w+/]{43}=\n$/);
   assert.deepEqual(asked[0]?.body, { value: stdout.trim() });
 });
 
-test("a list says which ones must be set again", async (t) => {
+test("the list marks unreadable secrets", async (t) => {
   const row = { ...set, readable: false, updated_at: "2026-11-21T09:00:00.000Z", updated_by: "anna" };
   const deleted = { status: "deleted", ...set };
   const { env, asked } = await fakeServer(t, { "GET /api/v1/secrets": { body: [row] }, [`DELETE ${path}`]: { body: deleted } });
@@ -45,7 +45,7 @@ test("a list says which ones must be set again", async (t) => {
   );
 });
 
-test("what is typed on a terminal is not shown; Ctrl-C changes nothing", async () => {
+test("terminal input isn't echoed, and Ctrl-C changes nothing", async () => {
   const modes: boolean[] = [];
   let shown = "";
   const ask = (text: string): void => {

@@ -59,7 +59,7 @@ test("an option's value and everything after -- stay as typed", async (t) => {
   assert.match(ran.stderr, /^pawl: /, "and errors aren't JSON");
 });
 
-test("what is ambiguous or destructive sends nothing, and gets a hint", async (t) => {
+test("an ambiguous or destructive synonym sends nothing and gets a hint", async (t) => {
   const sent = await sender(t);
   const cases = {
     "job stop x": /pawl execution cancel.*pawl job pause.*pawl job rm/,

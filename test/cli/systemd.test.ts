@@ -54,7 +54,7 @@ class Service {
 
 const READY = "READY=1 STATUS=API at http://127.0.0.1:7500";
 
-test("systemd hears that a node serves, lives while its core thread answers, and stops (D2)", async (t) => {
+test("systemd gets READY, watchdog pings while the core thread responds, and STOPPING (D2)", async (t) => {
   const service = new Service(t, { NOTIFY_SOCKET: "/run/n", WATCHDOG_USEC: "120000000" });
   await service.hears(READY);
   assert.equal(service.tick(), 40_000);
@@ -70,7 +70,7 @@ test("systemd hears that a node serves, lives while its core thread answers, and
   assert.deepEqual([service.tick(), service.stops, service.complaints], [undefined, 1, []]);
 });
 
-test("without a watchdog there is no beat, and nothing at all where systemd does not ask (D1)", async (t) => {
+test("there are no pings without a watchdog, and no messages without NOTIFY_SOCKET (D1)", async (t) => {
   const plain = new Service(t, { NOTIFY_SOCKET: "/run/n" });
   await plain.hears(READY);
   assert.equal(plain.tick(), undefined);
@@ -80,7 +80,7 @@ test("without a watchdog there is no beat, and nothing at all where systemd does
   assert.equal(existsSync(alone.told), false);
 });
 
-test("that systemd cannot be told is said once, with what to do about it", async (t) => {
+test("a failure to notify systemd is reported once, with a fix", async (t) => {
   const service = new Service(t, { NOTIFY_SOCKET: "/run/n", WATCHDOG_USEC: "3000000" }, false);
   await until("a complaint", 10_000, () => service.complaints.length > 0);
   service.tick();

@@ -41,7 +41,7 @@ class Watched {
   }
 }
 
-test("events count for the minute in which they came, and steps add them up", () => {
+test("events count toward their minute, and longer steps sum them", () => {
   const watched = new Watched();
   watched.happens("execution.started", 2);
   watched.system.advance(MINUTE);
@@ -61,7 +61,7 @@ test("events count for the minute in which they came, and steps add them up", ()
   assert.equal(watched.activity.between(100 * DAY, 101 * DAY, DAY).steps[0]?.failed, 1);
 });
 
-test("eight days are kept, and what came before the process began is not known", () => {
+test("eight days are kept, and activity before startup is unknown", () => {
   const watched = new Watched();
   watched.happens("execution.started", 1);
   watched.system.advance(limits.activityStepMs);
@@ -71,7 +71,7 @@ test("eight days are kept, and what came before the process began is not known",
   assert.equal(watched.activity.between(0, 1, MINUTE).sinceMs, (101 * 1_440 + 1) * MINUTE);
 });
 
-test("a clock that is set back goes on in the minute that it had reached", () => {
+test("if the clock is set back, counting continues in the latest minute", () => {
   const watched = new Watched();
   watched.system.advance(5 * MINUTE);
   watched.system.nowMs -= 3 * MINUTE;
@@ -79,7 +79,7 @@ test("a clock that is set back goes on in the minute that it had reached", () =>
   assert.deepEqual(watched.started(0, 10 * MINUTE, MINUTE), [[5, 4]]);
 });
 
-test("what happened in a namespace is known by minute, too, of all but the oldest where there are very many", () => {
+test("activity is also tracked per namespace, dropping the oldest minutes if there are too many", () => {
   const watched = new Watched();
   watched.happens("execution.started", 2, "reports");
   watched.happens("execution.started", 3, "sales");

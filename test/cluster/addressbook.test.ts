@@ -10,7 +10,7 @@ import { someone } from "../net/harness.ts";
 const at = (host: string, port = 7600): { host: string; port: number } => ({ host, port });
 const said = (host: string): LinkIdentity => ({ ...someone, place: { address: at(host), api: `${host}:7500` } });
 
-test("a member is where it was reached; its word on its API counts when it names that address", () => {
+test("a member's API address is trusted only if it was reached at its advertised address", () => {
   const peers = new Whereabouts({ id: "a", peer: "10.0.0.1:7600", api: "10.0.0.1:7500" });
   assert.equal(peers.placeOf("b", false), undefined);
   peers.found("b", said("10.0.0.2"), at("10.0.0.2"));
@@ -23,7 +23,7 @@ test("a member is where it was reached; its word on its API counts when it names
   assert.equal(peers.placeOf("b", false), undefined);
 });
 
-test("a node believes its own settings when another one reached it there, or there is no other", () => {
+test("a node trusts its own settings once a peer reached it there, or if it has no peers", () => {
   const peers = new Whereabouts({ id: "a", peer: "10.0.0.1:7600", api: "10.0.0.1:7500" });
   const own = { peer: "10.0.0.1:7600", api: "10.0.0.1:7500" };
   assert.deepEqual([peers.placeOf("a", false), peers.placeOf("a", true)], [undefined, own]);
@@ -42,7 +42,7 @@ test("a node is removed when a member says so, until one lets it in again", () =
   assert.equal(peers.isRemoved, false);
 });
 
-test("members are looked for where the log has them, then where the settings do; before any change the settings come first", () => {
+test("the log's addresses are tried before configured ones, except before the first membership change", () => {
   const places = new Map([
     ["a", encodePlace({ peer: "log-a:1", api: "a:2" })],
     ["b", encodePlace({ peer: "b:1", api: "b:2" })],

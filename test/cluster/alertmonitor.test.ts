@@ -12,7 +12,7 @@ import { Machine } from "../jobs/machine.ts";
 const NOW_MS = Date.UTC(2026, 10, 21);
 const DAY_MS = 86_400_000;
 
-test("a certificate that ends within 30 days is told once it is so for a while, each node's and this one's, and nothing of others", () => {
+test("any node's certificate that expires within 30 days is reported after a delay, and later ones aren't", () => {
   const ends = new Map<string, CertificateEnd>([
     ["a", { file: "ca.pem", expiresAtMs: NOW_MS + 29 * DAY_MS }],
     ["b", { file: "node.pem", expiresAtMs: NOW_MS + 31 * DAY_MS }],

@@ -15,14 +15,14 @@ function leading(version: number, finished: number): Archiving {
   return new Archiving(state, limits, 0);
 }
 
-test("in calm times jobs are archived in the entry that ends them, and no entry is made for it", () => {
+test("under light load, jobs are archived in the entry that ends them, with no extra entry", () => {
   const archiving = leading(3, 0);
   assert.deepEqual([archiving.isReady(0), archiving.command(0, 0)], [false, undefined]);
   assert.deepEqual(archiving.command(0, 5), { kind: "archive", most: 10 });
   assert.equal(leading(2, 0).command(0, 5), undefined, "older members don't know the command");
 });
 
-test("they wait until a peak is over, then one entry at a time takes some", () => {
+test("archiving waits out a peak, then proceeds one entry at a time", () => {
   const archiving = leading(3, 1);
   archiving.proposed(-1, { planItems: 0, changeBytes: limits.archiveBusyBytes });
   assert.equal(archiving.isReady(0), false);
@@ -35,7 +35,7 @@ test("they wait until a peak is over, then one entry at a time takes some", () =
   assert.equal(archiving.isReady(CALM_MS), true);
 });
 
-test("in a peak without end, more are archived than come once they have waited too long", () => {
+test("in an endless peak, archiving outpaces new jobs after the maximum delay", () => {
   const archiving = leading(3, 1);
   assert.equal(archiving.command(DELAY_MAX_MS - 1, BUSY), undefined);
   assert.deepEqual(archiving.command(DELAY_MAX_MS, BUSY), { kind: "archive", most: 2 * BUSY + JOBS });

@@ -142,7 +142,7 @@ test("a worker's success is reported until the log has it, and then the worker m
   assert.deepEqual([member.results(), member.told("forget")], [[], [{ kind: "forget", connection: 1, tokens: [token] }]]);
 });
 
-test("what a worker brings along goes on, though the member takes up a snapshot before it is attached; what is void then, it stops", () => {
+test("a worker's attempts survive a snapshot load before it is attached, and its obsolete ones are stopped", () => {
   const member = attached();
   const held = member.run("job");
   member.toWorker = [];
@@ -156,7 +156,7 @@ test("what a worker brings along goes on, though the member takes up a snapshot 
   assert.deepEqual(member.told("stop"), [{ kind: "stop", connection: 2, batch: { sequences: [99], tokens: [1], reason: "void" } }]);
 });
 
-test("a worker that was silent says what reached it, and ends what was taken back meanwhile", () => {
+test("a worker that was silent reports what it received, and stops revoked attempts", () => {
   const member = attached();
   const { sequence, token } = member.run("job");
   member.toLeader = [];
@@ -173,7 +173,7 @@ test("a worker that was silent says what reached it, and ends what was taken bac
   assert.deepEqual(member.told("stop"), [{ kind: "stop", connection: 1, batch }]);
 });
 
-test("what a worker did for another cluster is none of this one's", () => {
+test("a worker's attempts from another cluster are ignored", () => {
   const member = new Member();
   member.hello(1, { cluster: "there", newest: 500, held: [{ sequence: 1, token: 1 }] });
   member.hello(2, { cluster: "here", newest: 500 });
@@ -186,7 +186,7 @@ test("what a worker did for another cluster is none of this one's", () => {
   );
 });
 
-test("a process that ends has its session ended, also while it asks for another one", () => {
+test("an exiting worker's session is closed, even while it requests a new one", () => {
   const member = attached();
   const { session } = member;
   member.nowMs += HOUR;

@@ -8,7 +8,7 @@ import type { CertificateEnd } from "../../src/jobs/views.ts";
 const first: CertificateEnd = { file: "node.pem", expiresAtMs: 1_000 };
 const second: CertificateEnd = { file: "ca.pem", expiresAtMs: 2_000 };
 
-test("a node tells its certificate when it is linked and when that was replaced; who is away keeps what it said", () => {
+test("a node sends its expiry on connect and on renewal, and a disconnected peer keeps the last one", () => {
   const nodes = new Map<string, CertificateTerms>();
   const taken: string[] = [];
   const node = (id: string, own?: CertificateEnd): CertificateTerms => {
@@ -32,7 +32,7 @@ test("a node tells its certificate when it is linked and when that was replaced;
   assert.equal(taken.length, 2, "the first version would not understand it");
 });
 
-test("what makes no sense is left out, and other messages are for others", () => {
+test("malformed messages are dropped, and other kinds are left unhandled", () => {
   const terms = new CertificateTerms("a", undefined, () => assert.fail("nothing to tell"));
   for (const message of [["tls"], ["tls", "key.pem", 1], ["tls", "ca.pem", "1"], ["tls", "ca.pem", 1.5]]) {
     assert.equal(terms.take("b", message), true);

@@ -77,7 +77,7 @@ class Nodes {
   }
 }
 
-test("a key counts when every member has it, and not before the last one is upgraded or back (K1)", () => {
+test("a key takes effect only once every member is upgraded, reachable and has it (K1)", () => {
   const nodes = new Nodes();
   nodes.version = 1;
   for (const id of ["a", "b", "c"]) nodes.start(id);
@@ -93,7 +93,7 @@ test("a key counts when every member has it, and not before the last one is upgr
   assert.equal(nodes.text, JSON.stringify({ fingerprint: fingerprintOf(key) }));
 });
 
-test("leaders that are lost between the offer and the log leave one key (K2)", () => {
+test("losing a leader between offer and commit still leaves one key (K2)", () => {
   const nodes = new Nodes();
   for (const id of ["a", "b", "c"]) nodes.start(id);
   nodes.away.add("c");
@@ -107,7 +107,7 @@ test("leaders that are lost between the offer and the log leave one key (K2)", (
   nodes.common("a", "b", "c");
 });
 
-test("a node that starts again, one that lost its file and one that joins have the key; nobody else is told it", () => {
+test("restarted nodes, new members and nodes that lost the file get the key, but non-members don't", () => {
   const nodes = new Nodes();
   for (const id of ["a", "b"]) nodes.start(id);
   nodes.pass();
@@ -121,7 +121,7 @@ test("a node that starts again, one that lost its file and one that joins have t
   assert.equal(nodes.files.has("stranger"), false);
 });
 
-test("a key that no member has any more is replaced, but not while one is away that may have it (K4)", () => {
+test("a key that all members have lost is replaced, unless an absent member may have it (K4)", () => {
   const nodes = new Nodes();
   for (const id of ["a", "b"]) nodes.start(id);
   nodes.pass();
@@ -139,7 +139,7 @@ test("a key that no member has any more is replaced, but not while one is away t
   assert.notEqual(nodes.common("a", "b"), key);
 });
 
-test("an operator replaces the key once all have the new one; the old one is forgotten when he says so, also by who was away (K3)", () => {
+test("rotation waits until all members have the new key, and drop_earlier removes the old one, even on absent members (K3)", () => {
   const nodes = new Nodes();
   for (const id of ["a", "b", "c"]) nodes.start(id);
   nodes.pass();

@@ -7,7 +7,7 @@ import { limits } from "../../src/limits.ts";
 
 const made = (): Committed => new Committed({ entriesToApply: () => [] });
 
-test("a turn applies one entry at least, and others while it has time", () => {
+test("a turn applies at least one entry, and more while it has time", () => {
   const committed = made();
   assert.ok(committed.hasTime(1, 100));
   assert.ok(committed.hasTime(1, 100 + limits.applySliceMs - 1));
@@ -15,7 +15,7 @@ test("a turn applies one entry at least, and others while it has time", () => {
   assert.ok(committed.hasTime(2, 200));
 });
 
-test("after a long turn the next one plans, and applies nothing; the one behind it applies again (C3)", () => {
+test("after a long turn, the next one only plans, and the one after that applies again (C3)", () => {
   const committed = made();
   assert.ok(committed.hasTime(1, 100));
   assert.equal(committed.leavesPlanning(1), false, "nothing was applied for long");

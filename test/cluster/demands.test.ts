@@ -76,7 +76,7 @@ class Cluster {
   }
 }
 
-test("ten due jobs for a tag that nobody has want ten slots, and none once all are done", async () => {
+test("ten due jobs for a missing tag need ten slots, and none once all are done", async () => {
   const cluster = new Cluster();
   const { leader, machine } = cluster;
   machine.up("member", { slots: 5 });
@@ -108,7 +108,7 @@ test("ten due jobs for a tag that nobody has want ten slots, and none once all a
   assert.equal((await cluster.demand(["gpu"])).wanted, 0);
 });
 
-test("short jobs share slots, as their runs so far tell; what is due soon counts, and what members have is not wanted", async () => {
+test("demand uses past run times, includes jobs that are due soon, and subtracts the members' slots", async () => {
   const cluster = new Cluster();
   const { leader, machine } = cluster;
   const session = machine.up("member", { slots: 1, tags: ["gpu"] });
@@ -127,11 +127,11 @@ test("short jobs share slots, as their runs so far tell; what is due soon counts
   assert.equal(wanted, Math.ceil((150 * 2) / 60) - 1);
 });
 
-test("without the leader's word there is no answer", async () => {
+test("demand is unavailable without the leader", async () => {
   await assert.rejects(new Cluster().demand(), { code: "unavailable" });
 });
 
-test("nodes say what they are; a worker that has gone is told for ten minutes, and its row stays", async () => {
+test("nodes show their kind and state; a lost worker is listed for ten minutes and keeps its row", async () => {
   const cluster = new Cluster();
   const { leader, machine } = cluster;
   machine.up("member");
@@ -151,7 +151,7 @@ test("nodes say what they are; a worker that has gone is told for ten minutes, a
   assert.deepEqual([await cluster.nodes(), machine.state.nodes.rows.length], [[member], 2]);
 });
 
-test("what runs at a node is listed, and nothing for one that is not there", async () => {
+test("a node's executions are listed, and an unknown node has none", async () => {
   const cluster = new Cluster();
   const { leader, machine } = cluster;
   machine.up("member", { slots: 2 });

@@ -27,7 +27,7 @@ const schedules = fc.oneof(
   fc.integer({ min: 1, max: 700 }).map((minutes) => at(NOON + minutes * MINUTE)),
 );
 
-test("each minute has as many due times as the schedules of all jobs say one by one", () => {
+test("each minute's count equals the sum over the individual schedules", () => {
   fc.assert(
     fc.property(fc.array(schedules, { maxLength: 40 }), (given) => {
       const machine = new Machine();
@@ -49,7 +49,7 @@ test("each minute has as many due times as the schedules of all jobs say one by 
   );
 });
 
-test("intervals below a minute count as often as they come, paused jobs not at all", () => {
+test("sub-minute intervals count every run, and paused jobs don't count", () => {
   const machine = new Machine();
   machine.create("often", spec({ kind: "every", everyMs: 5 * SECOND, anchorMs: 0 }), NOON + 2 * MINUTE);
   machine.create("paused", spec(daily, {}, { paused: true }), 0);
@@ -71,7 +71,7 @@ test("a queue has a forecast of its own", () => {
   assert.deepEqual([dueIn(), dueIn("etl"), dueIn("none")], [2, 1, 0]);
 });
 
-test("jobs of one schedule are told together", () => {
+test("jobs that share a schedule are grouped", () => {
   const machine = new Machine();
   for (const id of ["a", "b", "c"]) machine.create(id, spec(cron("0 15 * * *")), NOON + 3 * HOUR);
   const { largest, perMinute } = forecastOf(machine);
@@ -82,7 +82,7 @@ test("jobs of one schedule are told together", () => {
   assert.equal(perMinute[180], 3);
 });
 
-test("schedules may go while a forecast is made", () => {
+test("schedules can be deleted mid-forecast", () => {
   const machine = new Machine();
   machine.create("stays", spec(cron("0 * * * *")), NOON + HOUR);
   machine.create("every", spec({ kind: "every", everyMs: 90 * MINUTE, anchorMs: 0 }), NOON + HOUR);
@@ -97,7 +97,7 @@ test("schedules may go while a forecast is made", () => {
   assert.deepEqual([perMinute.reduce((sum, count) => sum + count, 0), isWhole], [9, true]);
 });
 
-test("a chain counts with its first job, without what runs only after a failure or behind a paused job", () => {
+test("a chain counts with its first job, except on-failure jobs and those behind a paused job", () => {
   const machine = new Machine();
   machine.entry([{ kind: "raiseVersion", to: 2 }]);
   const after = (jobId: string, ids: string[], on: "success" | "failure" = "success", paused = false): void => {

@@ -37,7 +37,7 @@ class Looks {
   }
 }
 
-test("who looks alone gets a new forecast once the one before was kept for its time", async () => {
+test("a single caller gets a new forecast once the cached one expires", async () => {
   const looks = new Looks();
   assert.equal(await looks.ageOf(), 0);
   looks.nowMs += limits.forecastKeptMs / 2;
@@ -46,7 +46,7 @@ test("who looks alone gets a new forecast once the one before was kept for its t
   assert.equal(await looks.ageOf(), 0);
 });
 
-test("who looks first finds the one that was made ahead (F3)", async () => {
+test("the first caller gets the precomputed forecast (F3)", async () => {
   const looks = new Looks();
   looks.ahead();
   assert.equal(await looks.ageOf(), 0);
@@ -56,7 +56,7 @@ test("who looks first finds the one that was made ahead (F3)", async () => {
   assert.ok(looks.tookMs - tookMs < STEPS, "nothing was worked out again");
 });
 
-test("however many teams look on, all forecasts together take the share of one, and each has its turn", async () => {
+test("all teams' forecasts share a single budget, and each team gets its turn", async () => {
   const looks = new Looks();
   const teams = Array.from({ length: 10 }, (_, i) => `team-${i}`);
   for (const team of teams) assert.equal(await looks.ageOf(team), 0, "the first one waits for nobody");
@@ -72,7 +72,7 @@ test("however many teams look on, all forecasts together take the share of one, 
   assert.ok(Math.min(...counts) > 0 && Math.max(...counts) - Math.min(...counts) <= 1, counts.join(" "));
 });
 
-test("beyond the room for them a further team is told when to come again", async () => {
+test("when the cache is full, another team is told when to retry", async () => {
   const looks = new Looks();
   for (let i = 0; i < limits.forecastsKeptMax; i++) await looks.ageOf(`team-${i}`);
   await assert.rejects(looks.ageOf("one-more"), /busy with 256 other forecasts; retry in \d+ s, or try another node/);

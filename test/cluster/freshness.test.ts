@@ -6,7 +6,7 @@ import { Freshness } from "../../src/cluster/members/contact.ts";
 
 const inTerm3 = (): number => 3;
 
-test("who comes back within the same term has caught up only with what was committed meanwhile, and hears of it once", () => {
+test("a replica that returns in the same term catches up at the leader's commit index, and reports that once", () => {
   const fresh = new Freshness();
   assert.equal(fresh.applied(7, inTerm3), false, "no leader has spoken");
   fresh.heard(9, 3, 100);
@@ -19,14 +19,14 @@ test("who comes back within the same term has caught up only with what was commi
   assert.equal(fresh.ageMs(250), 50);
 });
 
-test("the word of a leader that has committed nothing of its own term says nothing (F1)", () => {
+test("a leader's commit index is ignored until it commits in its own term (F1)", () => {
   const fresh = new Freshness();
   fresh.heard(9, 4, 100);
   assert.equal(fresh.applied(9, inTerm3), false);
   assert.equal(fresh.ageMs(150), Number.POSITIVE_INFINITY);
 });
 
-test("a former leader knows what it knew when it last heard a majority, but has yet to catch up", () => {
+test("a former leader is fresh as of its last majority contact, but has yet to catch up", () => {
   const fresh = new Freshness();
   fresh.led(100);
   assert.deepEqual([fresh.ageMs(150), fresh.hasCaughtUp], [50, false]);

@@ -141,7 +141,7 @@ test("every member offers the same attempts until the worker has them, in one se
   assert.equal(cluster.session, session);
 });
 
-test("a result is confirmed only once the log has it, and its copy changes nothing", () => {
+test("a result is confirmed only once committed, and a duplicate changes nothing", () => {
   const cluster = attached();
   const token = cluster.assign("a");
   cluster.isLogMoving = false;
@@ -157,7 +157,7 @@ test("a result is confirmed only once the log has it, and its copy changes nothi
   assert.deepEqual(cluster.endings, ["completed"]);
 });
 
-test("a member that gets no answer from the leader hands out nothing, and sends the worker elsewhere", () => {
+test("a member that can't reach the leader hands out nothing, and sends the worker elsewhere", () => {
   const cluster = attached();
   cluster.isLeaderHeard = false;
   cluster.pass(limits.workerSilenceMs + STEP_MS);
@@ -185,7 +185,7 @@ test("an open call keeps the worker alive, and one that was hung up doesn't", ()
   assert.equal(cluster.session, 0);
 });
 
-test("a worker that works in silence keeps what it was sent, but not what was assigned later", () => {
+test("a busy but silent worker keeps what it was sent, but not what was assigned later", () => {
   const patient = { worker: { ...worker, lostAfterMs: 60_000 } };
   const cluster = attached(patient);
   cluster.assign("sent");
@@ -302,7 +302,7 @@ test("a worker's oldest call makes room when it has too many open", () => {
   assert.deepEqual([codeOf(answers[0]?.()), cluster.members[0].openCalls], ["overloaded", limits.takeCallsPerWorkerMax]);
 });
 
-test("a member that is loading a snapshot doesn't take a worker's tokens for unknown", () => {
+test("a member that is loading a snapshot doesn't treat a worker's tokens as unknown", () => {
   const verdicts: CallVerdict[] = [];
   const member = new HttpWorkers(
     { monotonicMs: () => 0, wallMs: () => NOON },

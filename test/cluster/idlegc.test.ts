@@ -36,7 +36,7 @@ for (const { name, rests, othersWork, usedMib, heldMib, collects } of rows) {
   });
 }
 
-test("the process gives back what was freed, once for what it has grown by", async () => {
+test("the process releases freed memory once each time it has grown enough", async () => {
   let [nowMs, processMib, given] = [0, 100, 0];
   const heap = {
     size: () => ({ usedBytes: 0, heldBytes: 0 }),
@@ -65,7 +65,7 @@ test("the process gives back what was freed, once for what it has grown by", asy
   assert.equal(await looks(), 2);
 });
 
-test("after a large gain the process gives back once more, for what was freed in the meantime", async () => {
+test("after a large gain the process tries again, for memory freed in the meantime", async () => {
   let [nowMs, processMib] = [0, 300];
   const gainsMib = [60, 30, 1, 1];
   const heap = {
@@ -84,7 +84,7 @@ test("after a large gain the process gives back once more, for what was freed in
   assert.equal(processMib, 209);
 });
 
-test("a thread can have V8 collect though the process was not started for it, and V8 is set as before", async () => {
+test("a thread can force garbage collection without --expose-gc, and the flag is restored", async () => {
   const made = new WeakRef(Array.from({ length: 1_000 }, () => ({})));
   await new Promise(setImmediate);
   collectGarbage();

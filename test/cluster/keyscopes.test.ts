@@ -25,7 +25,7 @@ function submit(machine: Machine, jobId: string, key: KeyUse | undefined): strin
   return reply.kind === "done" ? reply.jobId : reply.kind;
 }
 
-test("H11: a token that was renewed under its name gets the first answer again", () => {
+test("H11: a token renewed under the same name gets the first response again", () => {
   const machine = machineAt(3);
   submit(machine, "first", keyOf(ci));
   assert.equal(submit(machine, "second", keyOf({ ...ci, number: 2 })), "first");

@@ -16,7 +16,7 @@ function nodeOf(system: TestSystem, sent: Sent[], own?: Waits): LeaderWaits {
   return new LeaderWaits({ system, leader: () => "leader", own: () => own, send: (to, message) => sent.push({ to, message }) > 0 });
 }
 
-test("a follower has the leader's word, and asks once for all who want it", async () => {
+test("a follower asks the leader once for all concurrent callers", async () => {
   const system = new TestSystem();
   const [asked, answered]: [Sent[], Sent[]] = [[], []];
   const follower = nodeOf(system, asked);
@@ -32,7 +32,7 @@ test("a follower has the leader's word, and asks once for all who want it", asyn
   assert.equal(asked.length, 2);
 });
 
-test("a leader that does not answer, or leads no more, leaves it unknown; other messages are not its business", async () => {
+test("a silent or deposed leader leaves the counts unknown, and unrelated messages are ignored", async () => {
   const system = new TestSystem();
   const sent: Sent[] = [];
   const follower = nodeOf(system, sent);

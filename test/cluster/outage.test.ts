@@ -176,7 +176,7 @@ test("a message that is given back by the circuit breaker, or asked to wait, is 
   play.assertAllArrived();
 });
 
-test("an alert's own retry policy holds for each message, and so does at_most_every", async () => {
+test("an alert's retry policy applies to each message, and so does at_most_every", async () => {
   const play = await Play.begun(3, { retry: { max_attempts: 2 } });
   await play.fail(4 * MINUTE);
   assert.deepEqual([play.attempts.length, play.alert.pending, play.alert.error], [2, 1, "HTTP 503"]);
@@ -194,7 +194,7 @@ test("a test gives up after three attempts, and so does its redrive", async () =
   assert.deepEqual([play.attempts.length, play.alert.pending, play.alert.undelivered, play.alert.error], [6, 0, undefined, "HTTP 503"]);
 });
 
-test("a corrected alert sends at once what was waiting for the wrong address", async () => {
+test("fixing an alert's address sends its pending events immediately", async () => {
   const play = await Play.begun(3);
   play.receiver = (context) => (JSON.stringify(context.payload).includes("new") ? succeeded : failedWith("HTTP 404"));
   await play.fail(HOUR);

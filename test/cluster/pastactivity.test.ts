@@ -55,7 +55,7 @@ test("a run counts once and in its own minute, before and after a restart, howev
   assert.deepEqual((await activityOf(after, ["nobody"])).steps, []);
 });
 
-test("what hasn't been read yet is reported as not counted", async () => {
+test("unread history is reported as not counted", async () => {
   const { machine, run } = twoTeams();
   for (let minute = 1; minute <= 2_000; minute++) run("reports", minute / 4, "completed");
   let nowMs = 0;
@@ -66,7 +66,7 @@ test("what hasn't been read yet is reported as not counted", async () => {
   assert.equal(steps[0], `${(sinceMs - NOON) / MINUTE}: 0 of 4`);
 });
 
-test("a job that no node can run is named to its own team only", async () => {
+test("a job that no node can run is shown only to its own team", async () => {
   const { machine } = twoTeams();
   const gpu = spec(daily, { namespace: "sales", placement: { tags: ["gpu"], mode: "all" } }, { namespace: "sales" });
   machine.create("train", gpu, NOON);
@@ -78,7 +78,7 @@ test("a job that no node can run is named to its own team only", async () => {
   assert.deepEqual(found, [train, train, { count: 0, jobs: [] }]);
 });
 
-test("a start that a pause held back isn't late, and another one is", async () => {
+test("a start delayed by a pause isn't late, but other delays are", async () => {
   const { machine, run } = twoTeams();
   const { heldBack } = started(machine);
   machine.state.classOf(machine.job("sales")).queue.halt = { by: "anna", atMs: NOON, reason: "" };

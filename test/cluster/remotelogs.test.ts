@@ -13,7 +13,7 @@ function member(): { logs: RemoteLogs; sent: (readonly unknown[])[]; posted: Cor
   return { logs, sent, posted };
 }
 
-test("a member gets a few questions at a time, and each question gets one answer (L1, L2)", () => {
+test("a member gets a few requests at a time, and each request gets one response (L1, L2)", () => {
   const { logs, sent, posted } = member();
   const ids = Array.from({ length: limits.outputReadersMax + 1 }, (_, id) => id);
   for (const id of ids) logs.ask({ kind: "logs", id, node: "b", executionId: `x-${id}` });
@@ -27,7 +27,7 @@ test("a member gets a few questions at a time, and each question gets one answer
   );
 });
 
-test("the wanted attempt and a busy member are passed on behind what an older Pawl reads", () => {
+test("the attempt and the busy flag are appended after the fields an older Pawl reads", () => {
   const [a, b] = [member(), member()];
   a.logs.ask({ kind: "logs", id: 5, node: "b", executionId: "x-1", attempt: 3 });
   assert.deepEqual(a.sent, [["logs?", 1, "x-1", 3]]);

@@ -38,7 +38,7 @@ class Told {
   }
 }
 
-test("what a node offers is told once every member knows what that is, again when nobody heard it, and then no more", () => {
+test("a node publishes its resources once all members support it, and retries only until that commits", () => {
   const told = new Told();
   const { machine } = told;
   machine.up("n");

@@ -28,14 +28,14 @@ async function shown(machine: Machine): Promise<unknown[]> {
   return [status, attempt, retries];
 }
 
-test("an attempt that was lost with its node is no retry", async () => {
+test("an attempt lost with its node isn't a retry", async () => {
   const { machine, slot } = lostOnce(3);
   assert.deepEqual(await shown(machine), ["running", 2, 0]);
   machine.result(slot, "completed");
   assert.deepEqual(await shown(machine), ["completed", 2, 0]);
 });
 
-test("an attempt after a failure is one, also after a loss", async () => {
+test("an attempt after a failure is a retry, even after a loss", async () => {
   const { machine, slot, session } = lostOnce(3);
   machine.result(slot, "failed", NOON, "exit 1");
   machine.start(slot, session);
@@ -43,7 +43,7 @@ test("an attempt after a failure is one, also after a loss", async () => {
   assert.deepEqual(await shown(machine), ["completed", 3, 1]);
 });
 
-test("H14: while there are older members, history records stay as they write them", () => {
+test("H14: while there are older members, history records keep the old format", () => {
   const { machine, slot } = lostOnce(2);
   machine.result(slot, "completed");
   assert.deepEqual(

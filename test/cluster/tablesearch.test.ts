@@ -98,7 +98,7 @@ function idsOf(views: readonly JobView[]): string[] {
   return views.map(({ jobId }) => jobId);
 }
 
-test("a search finds what looking at every job finds, whatever changed since the last one", async () => {
+test("a search matches a full scan, whatever changed since the last one", async () => {
   const property = fc.asyncProperty(fc.array(fc.tuple(change, filter), { maxLength: 12 }), fc.boolean(), async (steps, isRestarted) => {
     const first = filled();
     const machine = isRestarted ? first.restarted() : first;
@@ -118,7 +118,7 @@ test("a search finds what looking at every job finds, whatever changed since the
   await fc.assert(property, { numRuns: 10, seed: Number(process.env["PAWL_SEED"] ?? Date.now() % 2 ** 31) });
 });
 
-test("a search reads no definitions of parts that an earlier one has read, until one is written there", async () => {
+test("a search doesn't reread a part's definitions until one of them is written", async () => {
   const machine = filled();
   const queries = queriesOf(machine);
   const { cold } = machine;
@@ -148,7 +148,7 @@ test("a search reads no definitions of parts that an earlier one has read, until
   assert.ok((await readsOf(wanted, 11)) > 100, "until a job is made there");
 });
 
-test("a search by owner finds that owner's jobs, also where an earlier search has learned the names", async () => {
+test("a search by owner finds that owner's jobs, even after an earlier search cached the names", async () => {
   const machine = filled();
   const owned = {
     a: { owner: "data" },

@@ -94,7 +94,7 @@ class Cluster {
   }
 }
 
-test("each team has the figures and queues of its own jobs", async () => {
+test("each team sees only its own statistics and queues", async () => {
   const cluster = new Cluster();
   assert.equal(await cluster.figures(), "2 running, 2 waiting, 7 jobs, 2 started, 0 failing, 2 slots");
   assert.equal(await cluster.figures(teams.reports), "1 running, 2 waiting, 5 jobs, 1 started, 0 failing, 2 slots");
@@ -107,7 +107,7 @@ test("each team has the figures and queues of its own jobs", async () => {
   await assert.rejects(async () => cluster.figures(99), /token is unknown/);
 });
 
-test("each team is told when its own jobs are due, and which of them", async () => {
+test("each team's forecast covers only its own jobs", async () => {
   const cluster = new Cluster();
   const forecastFor = async (reader?: number): Promise<unknown> => {
     const { forecast } = await cluster.ask({ kind: "forecast", fromMs: NOON + HOUR, toMs: NOON + 2 * HOUR }, reader);
@@ -123,7 +123,7 @@ test("each team is told when its own jobs are due, and which of them", async () 
   assert.deepEqual(await forecastFor(NOBODY), [0, undefined]);
 });
 
-test("each team is told what its own jobs did, and what failed, in all counts too", async () => {
+test("each team sees only its own activity and failures, even in totals", async () => {
   const cluster = new Cluster();
   cluster.end("failed");
   const letters = { kind: "dead_letters", filter: {}, limit: 10 } as const;
@@ -146,7 +146,7 @@ test("each team is told what its own jobs did, and what failed, in all counts to
   assert.deepEqual(await told(NOBODY), [0, 0, [], 0, 0, 0]);
 });
 
-test("jobs of the first version belong to their teams once their definitions were read, and to nobody before", async () => {
+test("version 1 jobs belong to no team until their definitions have been read", async () => {
   const cluster = new Cluster(1);
   assert.equal(await cluster.figures(), "2 running, 2 waiting, 7 jobs, 2 started, 0 failing, 2 slots");
   assert.equal(await cluster.figures(teams.reports), "0 running, 0 waiting, 0 jobs, 0 started, 0 failing, 2 slots");

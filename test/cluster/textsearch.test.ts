@@ -222,7 +222,7 @@ test("lists and operations find what a naive scan finds, whoever searched for wh
   await fc.assert(property, { numRuns: Number(process.env["PAWL_RUNS"] ?? 10), seed });
 });
 
-test("URLs and commands are searched only where the caller may see payloads, also after an admin's search", async () => {
+test("URLs and commands are searched only where the caller may see payloads, even after an admin's search", async () => {
   const jobs = new Jobs((at) => (at >= 300 && at <= 303 ? 3 : kinds.length));
   jobs.change({ kind: "cancel", jobId: "job-302", running: "leave" });
   const search = "example.com";
@@ -339,7 +339,7 @@ test("an operation with a search is refused by name while a member could ignore 
   assert.equal(upgradePending(2, { ...change, select: { prefix: "report" } }), undefined);
 });
 
-test("a filter never rules out a part of a text, and stays within its bound", () => {
+test("a filter never rules out a substring, and stays within its size limit", () => {
   const text = fc.string({ unit: "binary", minLength: 1, maxLength: 300, size: "max" });
   fc.assert(
     fc.property(fc.array(text, { minLength: 1, maxLength: 30 }), fc.nat(), fc.nat({ max: 8 }), (texts, from, more) => {

@@ -8,7 +8,7 @@ import { test } from "node:test";
 import { makeAdminToken } from "../../src/config/admin-token.ts";
 import { exposures, exposureSamples } from "../../src/config/exposure.ts";
 
-test("a token or key that every user can read is named, and a token that can be guessed", (t) => {
+test("a world-readable token or key gets a warning, as does a guessable token", (t) => {
   const folder = mkdtempSync(join(tmpdir(), "pawl-exposed-"));
   t.after(() => rmSync(folder, { recursive: true }));
   const [token, key] = [join(folder, "admin.token"), join(folder, "node-key.pem")];

@@ -11,7 +11,7 @@ function read(login: Readonly<Record<string, string | undefined>>, more = {}): R
   return loginOf({ toml: undefined, flags: {}, env: { ...env, ...more } }, ({ value }) => value).login;
 }
 
-test("company login is off by default, and needs three settings", () => {
+test("OIDC login is off by default, and needs three settings", () => {
   assert.equal(read({}), undefined);
   assert.partialDeepStrictEqual(read(least), { dashboardUrl: "https://pawl.example.com", sessionMaxMs: 3_600_000, groupsClaim: "groups" });
   assert.equal(read({ ...least, SESSION_MAX: "15m" })?.sessionMaxMs, 900_000);

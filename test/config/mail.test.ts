@@ -22,7 +22,7 @@ function oauthOf(settings: Readonly<Record<string, string>>, url = "smtp://mail.
   return withOAuth({ toml: undefined, env, flags: {} }, parseMailServer(url) as MailServer, from).oauth;
 }
 
-test("OAuth settings are complete or refused, and a refusal repeats no secret", () => {
+test("incomplete OAuth settings are rejected without revealing a secret", () => {
   const client = { TOKEN_URL: "https://login.example.com/token", CLIENT_ID: "pawl" };
   assert.equal(oauthOf({}), undefined);
   assert.equal(oauthOf({ ...client, CLIENT_SECRET: "hunter2" })?.user, "pawl@example.com");

@@ -17,7 +17,7 @@ import type { AccessToken, AuditRecord, User } from "../../src/dashboard/app/typ
 
 const nowMs = Date.parse("2026-02-12T10:00:00Z");
 
-test("users and tokens are made as the command makes them", () => {
+test("the user and token forms match their CLI commands", () => {
   const typed = { name: " ci ", role: "submitter", space: "reports", ends: "90d", isOwn: false };
   const everywhere = { ...typed, space: " ", ends: "" };
   const rows = [
@@ -43,13 +43,13 @@ test("a secret has a name that jobs can refer to", () => {
   }
 });
 
-test("grants are told in words while they are typed, and what is wrong with them", () => {
+test("grants and their errors are described as they are typed", () => {
   assert.equal(mayWords("jobs:write@reports viewer@shop"), "May edit jobs in reports; may view jobs and their output in shop");
   assert.equal(mayWords(" "), "May not do anything");
   assert.match(mayWords("jobs:write"), /^jobs:write: add a namespace/);
 });
 
-test("it shows who has not come in yet, and what ends soon", () => {
+test("pending users and expiring tokens are marked", () => {
   const user: User = { name: "anna", grants: [], rate: null, made_at: "", made_by: "", has_password: false, code_expires_at: null };
   const token: AccessToken = { ...user, id: "", owner: null, expires_at: null };
   const rows = [
@@ -63,7 +63,7 @@ test("it shows who has not come in yet, and what ends soon", () => {
   for (const [{ word }, wanted] of rows) assert.equal(word, wanted);
 });
 
-test("a record says in words what was done", () => {
+test("an audit record is described in words", () => {
   const record: AuditRecord = { number: 1, at: "", book: "access", principal: "ben", action: "", previous: "", hash: "" };
   const grants = (before: string[], after: string[]): Pick<AuditRecord, "change"> => ({ change: { grants: [before, after] } });
   const rows: readonly (readonly [Partial<AuditRecord>, string])[] = [
@@ -88,7 +88,7 @@ test("a record says in words what was done", () => {
   assert.equal(wayWords(record), "admin token");
 });
 
-test("the address, the question and the command ask for the same records", () => {
+test("the page URL, API query and command select the same records", () => {
   const query = new URLSearchParams({ book: "work", who: "ben", from: "2026-02-12T10:00:00.000Z", other: "x" });
   assert.equal(auditQuery(query, "c").toString(), "limit=100&book=work&principal=ben&from=2026-02-12T10%3A00%3A00.000Z&cursor=c");
   assert.equal(auditCommand(query), "pawl audit ls --book work --by ben --from 2026-02-12T10:00:00.000Z");

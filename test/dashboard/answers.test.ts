@@ -8,12 +8,12 @@ function answering(t: TestContext, response: () => Response): void {
   t.mock.method(globalThis, "fetch", async () => response());
 }
 
-test("an answer that broke off is none, whatever its status says", async (t) => {
+test("a truncated response is an error, whatever its status", async (t) => {
   answering(t, () => new Response('[{"job_id": "a"', { status: 200 }));
   await assert.rejects(ask("/jobs"));
 });
 
-test("a refusal counts without a body that can be read", async (t) => {
+test("an error status counts even with a bad body", async (t) => {
   answering(t, () => new Response("<html>", { status: 502 }));
   await assert.rejects(ask("/jobs"), (error) => error instanceof Problem && error.status === 502);
 });
@@ -39,6 +39,6 @@ test("a change is refused in the end if no leader is elected", async (t) => {
   assert.deepEqual(await changeAgainst(t, "no_quorum", Infinity), { outcome: "no_quorum", requests: 5 });
 });
 
-test("any other refusal of a change is shown at once", async (t) => {
+test("any other error is shown immediately", async (t) => {
   assert.deepEqual(await changeAgainst(t, "overloaded", 1), { outcome: "overloaded", requests: 1 });
 });

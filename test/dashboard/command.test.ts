@@ -6,7 +6,7 @@ import { definitionCommand } from "../../src/dashboard/editor/cli-command.ts";
 
 const add = ["pawl", "job", "add"];
 
-test("a definition is told in options where each field has one", () => {
+test("a definition is shown as flags if every field has one", () => {
   const schedule = { cron: "0 7 * * 1-5", timezone: "Europe/Berlin" };
   const rows = [
     [
@@ -26,7 +26,7 @@ test("a definition is told in options where each field has one", () => {
   for (const [fields, command] of rows) assert.equal(definitionCommand(add, fields), command);
 });
 
-test("all else is told as JSON, and nothing is left out", () => {
+test("anything else is shown as complete JSON", () => {
   const rows = [
     { delivery: "at_most_once" },
     { timeout: null },

@@ -16,7 +16,7 @@ function node(job_id: string, last_status: string | null = null, more: Partial<N
   return { job_id, last_status, status: "waiting", running: 0, ...more };
 }
 
-test("who waits for a failure is told for whom, all along the chain; who runs because of it is not", () => {
+test("every job blocked by a failure shows what it waits for, but an on-failure job isn't blocked", () => {
   const edge = { on: "success", met: false } as const;
   const graph: Graph = {
     nodes: [node("a", "failed"), node("b", "completed"), node("c"), node("page", "completed"), node("d", null, { running: 1 })],
@@ -40,7 +40,7 @@ test("who waits for a failure is told for whom, all along the chain; who runs be
   assert.deepEqual(together(all.slice(3, 4)), { state: "completed", word: "All completed" });
 });
 
-test("a job that waits for others as it should is shown by its last run", () => {
+test("a job that is waiting normally for others shows its last run", () => {
   const job = { status: "waiting", running: 0 } as const;
   const recent: RecentRun[] = [{ execution_id: "x", scheduled_at: "", status: "completed", took_ms: 1 }];
   assert.equal(lastRun({ ...job, recent, waiting_for: { reason: "upstream", text: "waits for a" } }).state, "completed");
@@ -48,7 +48,7 @@ test("a job that waits for others as it should is shown by its last run", () => 
   assert.equal(lastRun({ ...job, recent: [], waiting_for: { reason: "upstream", text: "waits for a" } }).word, "Waiting");
 });
 
-test("errors that differ in numbers alone are looked for by what they share", () => {
+test("errors that differ only in numbers are searched by their common part", () => {
   const rows = [
     ["exit code 13", "exit code 13"],
     ["10.0.0.1:80: nothing listens there (ECONNREFUSED)", ": nothing listens there (ECONNREFUSED)"],
@@ -59,7 +59,7 @@ test("errors that differ in numbers alone are looked for by what they share", ()
   for (const [error, part] of rows) assert.equal(partOf(error), part);
 });
 
-test("each kind of alert has words, and becomes the job that the command makes", () => {
+test("each alert kind has a label, and creates the same job as the CLI", () => {
   const targets: Readonly<Record<AlertKind, string>> = {
     email: "ops@example.com",
     slack: "https://hooks.slack.com/x",
@@ -99,7 +99,7 @@ test("each kind of alert has words, and becomes the job that the command makes",
   for (const wrong of [{ target: "" }, { on: [] }, { after: "soon" }]) assert.throws(() => definitionOf({ ...late, ...wrong }));
 });
 
-test("an alert that could not be delivered says so before all else", () => {
+test("a delivery failure outranks an alert's other states", () => {
   const alert: Alert = {
     job_id: "a",
     job_type: "http",
@@ -126,7 +126,7 @@ test("an alert that could not be delivered says so before all else", () => {
   for (const [more, word] of rows) assert.equal(standingOf({ ...alert, ...more }).word, word);
 });
 
-test("a job that runs after others is told in options", () => {
+test("a job's dependencies are shown as flags", () => {
   const fields = {
     job_type: "noop",
     depends_on: [
@@ -152,7 +152,7 @@ function refusing(t: TestContext, refused: string): unknown[] {
   return asked;
 }
 
-test("of many that are run again those that are refused are named", async (t) => {
+test("a bulk redrive lists the jobs that were rejected", async (t) => {
   const ids = Array.from({ length: 1_200 }, (_, i) => `j-${i}`);
   const asked = refusing(t, "j-1100");
   const seen = new Map([

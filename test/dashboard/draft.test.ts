@@ -19,7 +19,7 @@ import {
 } from "../../src/dashboard/editor/draft.ts";
 import { placeRefusals } from "../../src/dashboard/editor/field-errors.ts";
 
-test("a change names only what differs, and takes back what is gone", () => {
+test("an update has only changed fields, with null for removed ones", () => {
   const was = {
     description: "a",
     labels: { team: "x", tier: "1" },
@@ -40,7 +40,7 @@ test("a change names only what differs, and takes back what is gone", () => {
   });
 });
 
-test("differences are told field by field", () => {
+test("differences are listed by field", () => {
   assert.deepEqual(differences({ a: { b: 1, c: [1] }, d: "x" }, { a: { b: 2, c: [1] }, e: true }), [
     { field: "a.b", was: "1", now: "2" },
     { field: "d", was: "x", now: undefined },
@@ -48,7 +48,7 @@ test("differences are told field by field", () => {
   ]);
 });
 
-test("intervals are taken as people write them", () => {
+test("intervals accept informal spellings", () => {
   const rows = [
     ["10m", "PT10M"],
     ["1h 30m", "PT1H30M"],
@@ -78,7 +78,7 @@ test("my changes go on top of theirs value by value, but kinds of schedule and t
   for (const [mine, theirs, both] of rows) assert.deepEqual(rebased(was, { ...was, ...mine }, { ...was, ...theirs }), { ...was, ...both });
 });
 
-test("a refusal goes to its field, in the form's words", () => {
+test("an error appears at its field, using form labels", () => {
   const labels = new Map([
     ["payload.headers", "Headers"],
     ["placement.tags", "Tags"],
@@ -98,13 +98,13 @@ test("a refusal goes to its field, in the form's words", () => {
   assert.deepEqual(placeRefusals([{ field: "misfire", detail: "misfire: no" }], labels).others, ["misfire: no"]);
 });
 
-test("a command line is shown as one where it is one", () => {
+test("only sh -c is shown as a command line", () => {
   assert.equal(lineOf({ argv: ["sh", "-c", "echo a"] }), "echo a");
   assert.equal(lineOf({ argv: ["echo", "a"] }), undefined);
   assert.deepEqual([withField({ url: "a", method: "GET" }, "url", ""), withField(null, "url", "b")], [{ method: "GET" }, { url: "b" }]);
 });
 
-test("a secret in headers and variables stays one while others are typed", () => {
+test("secret references survive editing headers and variables", () => {
   const secret = { $secret: "stripe", prefix: "Bearer " };
   const headers = { authorization: secret, "x-team": "a: b" };
   assert.equal(headersIn({ headers }), 'authorization: {"$secret":"stripe","prefix":"Bearer "}\nx-team: a: b');
@@ -115,7 +115,7 @@ test("a secret in headers and variables stays one while others are typed", () =>
   for (const text of ["MODE", "A-B=1", "=x"]) assert.equal(variablesOf(text), undefined, text);
 });
 
-test("a container's command is taken apart as a shell does, and put together again", () => {
+test("a container's command is split like a shell would, and joined again", () => {
   const rows = [
     ["resize --all", ["resize", "--all"]],
     ["sh -c 'a | b'", ["sh", "-c", "a | b"]],
@@ -130,7 +130,7 @@ test("a container's command is taken apart as a shell does, and put together aga
   for (const text of ["it's", 'a "b', "a \\"]) assert.equal(wordsOf(text), undefined, text);
 });
 
-test("what a container may use is said in one place", () => {
+test("container resources are set in one place", () => {
   const fields = { payload: { image: "a", memory_mb: 64 }, resources: { memory_mb: 64, cpu: 1 } };
   assert.deepEqual(withNeed(fields, "memory_mb", 128), { payload: { image: "a" }, resources: { cpu: 1, memory_mb: 128 } });
   assert.deepEqual(withNeed({ payload: { image: "a", cpu: 2 } }, "cpu", undefined), { payload: { image: "a" }, resources: undefined });

@@ -6,7 +6,7 @@ import { definitionCommand } from "../../src/dashboard/editor/cli-command.ts";
 import { lastRun } from "../../src/dashboard/jobs/last-run.ts";
 import { scheduleWords } from "../../src/dashboard/format/humanize.ts";
 
-test("the dashboard words a job that runs at boot, sums up its copies, and knows its flags", () => {
+test("the dashboard describes an at-boot job, sums up its copies, and shows its flags", () => {
   const schedule = { at_boot: true };
   assert.equal(scheduleWords({ schedule }), "At boot");
   const copies = { total: 10, completed: 9, text: "9 of 10, web7 failed" };

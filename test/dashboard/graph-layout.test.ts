@@ -30,7 +30,7 @@ function names({ boxes }: Picture): readonly string[] {
 
 const many = (n: number, of: (i: number) => string): string[] => Array.from({ length: n }, (_, i) => of(i + 1));
 
-test("a job stands between those before and those after it", () => {
+test("a job sits between its upstreams and downstreams", () => {
   const picture = pictureOf(graphOf(["extract load", "clean load", "load report", "extract count"]), "load", DESK);
   assert.ok(xOf(picture, "extract") < xOf(picture, "load") && xOf(picture, "load") < xOf(picture, "report"));
   const ways = picture.ways.filter(({ isOnWay }) => isOnWay).map(({ key }) => key);
@@ -41,20 +41,20 @@ function xOf({ boxes }: Picture, id: string): number {
   return boxes.find(({ ids }) => ids.includes(id))?.x ?? NaN;
 }
 
-test("of a wide fan the first stands for all, and who failed apart", () => {
+test("a wide fan collapses into one box, except for failed jobs", () => {
   const pairs = [...many(300, (i) => `split b-${i}`), ...many(300, (i) => `b-${i} join`)];
   assert.deepEqual(names(pictureOf(graphOf(pairs), "join", DESK)), ["split", "b-1+299", "join"]);
   assert.deepEqual(names(pictureOf(graphOf(pairs, ["b-7", "b-12"]), "join", DESK)).toSorted(), ["b-1+297", "b-12", "b-7", "join", "split"]);
   assert.deepEqual(names(pictureOf(graphOf(pairs), "b-9", DESK)).toSorted(), ["b-1+298", "b-9", "join", "split"]);
 });
 
-test("of a long chain the near ones are shown, and the others stand at its ends", () => {
+test("a long chain shows the nearest jobs, and collapses both ends", () => {
   const chain = graphOf(many(299, (i) => `c-${i} c-${i + 1}`));
   assert.deepEqual(names(pictureOf(chain, "c-150", DESK)), ["c-1+147", "c-149", "c-150", "c-151", "c-152", "c-153+147"]);
   assert.deepEqual(names(pictureOf(chain, "c-1", DESK)), ["c-1", "c-2", "c-3", "c-4", "c-5", "c-6+294"]);
 });
 
-test("whatever the graph, each job has one place in a picture that fits, and lines go forward", () => {
+test("in any graph, each job appears once in a layout that fits, and edges point forward", () => {
   const widths = fc.constantFrom(DESK, 700, PHONE);
   const edge = fc
     .tuple(fc.nat(39), fc.nat(39))

@@ -207,9 +207,9 @@ async function inBrowser(t: TestContext, path: string): Promise<void> {
   const scene = { page: new BrowserPage(await context.newPage(), home.api), nodes, client, home };
   await scene.page.open(`/#code=${(await client.signInCode()).code}`);
   await t.test("sums up last night", () => lastNight(scene));
-  await t.test("says the same about since when a job fails on both pages", () => oneSince(scene));
+  await t.test("both pages agree on when a job started failing", () => oneSince(scene));
   await t.test("counts a chain in the forecast, and names what makes a minute busy", () => forecast(scene));
-  await t.test("tells held back from late, and lists a job that no node can run", () => waiting(scene));
+  await t.test("separates held back from late, and lists a job no node can run", () => waiting(scene));
   await t.test("shows members and workers on one page", () => oneTable(scene));
   await t.test("keeps the wall through an election, and the chart through a restart", async (own) => {
     await restart(own, scene, await wallAndElection(scene));

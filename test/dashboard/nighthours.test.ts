@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { hasRecovered, jobsWords, nightAt, recoveredWords, tallyOf } from "../../src/dashboard/overview/night-totals.ts";
 import { heldBack, isLate } from "../../src/dashboard/overview/health.ts";
 
-test("a night runs from 18:00 to 08:00 on the viewer's clock, also across daylight saving time", () => {
+test("a night runs from 18:00 to 08:00 on the viewer's clock, even across a DST change", () => {
   for (const [zone, now, from, to] of [
     ["UTC", "2026-06-10T09:00Z", "2026-06-09T18:00Z", "2026-06-10T08:00Z"],
     ["UTC", "2026-06-10T17:59Z", "2026-06-09T18:00Z", "2026-06-10T08:00Z"],
@@ -45,7 +45,7 @@ test("a job has recovered when its last result is a success", () => {
   );
 });
 
-test("what a limit or a pause holds back isn't late, and what waits for a slot is", () => {
+test("a run held by a limit or a pause isn't late, but one awaiting a slot is", () => {
   const held = { due_waiting: 9, late_p99_ms: 60_000, unheld_late_p99_ms: 4, waiting_by_reason: { queue: 5, paused: 3, placement: 1 } };
   assert.deepEqual([isLate(held), heldBack(held)], [false, 8]);
   assert.equal(isLate({ ...held, waiting_by_reason: { slot: 1 } }), true);

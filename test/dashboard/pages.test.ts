@@ -102,15 +102,15 @@ async function inBrowser(t: TestContext, chromium: string): Promise<void> {
   const complaints = complaintsOf(page);
 
   await t.test("signs in", () => signIn(page));
-  await t.test("is signed in by a link at every node, and for no page of others", (own) => {
+  await t.test("a link signs in on every node, but not for other sites", (own) => {
     return byLink(own, browser, { nodes, client }, "hostile");
   });
   const cluster = { page, nodes, client };
   // This test mostly waits in its own tab, so the page checks run at the same time.
-  const lost = t.test("does a thing once whose answer was lost, and goes on after a lost connection", (own) => {
+  const lost = t.test("acts only once if a response is lost, and recovers from a lost connection", (own) => {
     return trouble.connection(own, cluster);
   });
-  await t.test("shows each page to everybody, and users' texts as text", async () => {
+  await t.test("every page is accessible, and escapes user text", async () => {
     const findings: string[] = [];
     const hands = await startHands(nodes.map(({ api }) => api));
     const left = [...pagesWith(found)];
@@ -132,18 +132,18 @@ async function inBrowser(t: TestContext, chromium: string): Promise<void> {
     assert.deepEqual([...findings, ...(await findingsBeforeMidnight(page))], []);
   });
   await lost;
-  await t.test("makes and changes a job", () => edit(page, client));
-  await t.test("does what is pressed", () => act(page));
-  await t.test("does one thing to all jobs that match", () => many(page, client));
-  await t.test("decides about what failed, and runs one job after another", () => decide(page, found.failed));
-  await t.test("says for which run a job waits", () => awaitRun(page, client));
-  await t.test("tells somebody, and says when it could not", () => tell(page));
-  await t.test("is used by keyboard alone", () => byKeyboard(page, client));
-  await t.test("limits and pauses, and says what waits for what", () => share(page, client));
-  await t.test("lets somebody in, who gets what he may do and no more", (own) => admit(own, browser, page, client));
-  await t.test("says nothing of a leader that was killed, and does what is pressed meanwhile", () => trouble.killedLeader(cluster));
+  await t.test("creates and edits a job", () => edit(page, client));
+  await t.test("job buttons work", () => act(page));
+  await t.test("acts on all jobs that match", () => many(page, client));
+  await t.test("handles dead letters, and creates a dependent job", () => decide(page, found.failed));
+  await t.test("shows which run a job awaits", () => awaitRun(page, client));
+  await t.test("adds an alert, and shows a failed delivery", () => tell(page));
+  await t.test("works by keyboard alone", () => byKeyboard(page, client));
+  await t.test("limits and pauses, and shows why runs wait", () => share(page, client));
+  await t.test("adds a user, who can do only what was granted", (own) => admit(own, browser, page, client));
+  await t.test("hides a leader failover, and completes actions started during it", () => trouble.killedLeader(cluster));
   await t.test("can be read without a majority, and changes nothing", () => trouble.noMajority(cluster));
-  await t.test("keeps what was typed while its node starts again with another token", () => trouble.otherToken(cluster));
+  await t.test("keeps form input while its node restarts with another token", () => trouble.otherToken(cluster));
   assert.deepEqual(complaints, []);
 }
 

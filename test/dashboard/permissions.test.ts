@@ -20,14 +20,14 @@ test("a button says which permission it needs, and where", () => {
   for (const [grants, permission, spaces, said] of rows) assert.equal(lacking(rightsOf({ grants }), permission, spaces), said);
 });
 
-test("who is signed in at a node that tells no grants is the admin, and who is not signed in may do nothing", () => {
+test("a session without a grants field is the admin, and a signed-out user may do nothing", () => {
   for (const permission of permissions) {
     assert.equal(lacking(rightsOf({}), permission, "*"), undefined);
     assert.ok(lacking(rightsOf(undefined), permission));
   }
 });
 
-test("each role and permission has words", () => {
+test("roles and permissions have labels", () => {
   for (const what of [...Object.keys(roles), ...permissions]) {
     assert.match(grantWords(`${what}@reports`), /^may .* in reports$/);
     assert.match(grantWords(`${what}@*`), /^may .*(every|all namespaces)/);
@@ -37,7 +37,7 @@ test("each role and permission has words", () => {
   assert.equal(grantWords("<b>@"), "<b>@");
 });
 
-test("grants are taken as they are typed, or it is said what to type instead", () => {
+test("typed grants are parsed, or rejected with a hint", () => {
   assert.deepEqual(grantsIn(" submitter@reports,viewer@*  viewer@* "), ["submitter@reports", "viewer@*"]);
   assert.deepEqual(grantsIn(""), []);
   const rows = [
@@ -49,7 +49,7 @@ test("grants are taken as they are typed, or it is said what to type instead", (
   for (const [typed, message] of rows) assert.throws(() => grantsIn(typed), { message });
 });
 
-test("nobody gives what he lacks", () => {
+test("you can't grant what you lack", () => {
   const rights = rightsOf({ grants: ["admin@reports"] });
   assert.equal(grantObstacle(rights, ["submitter@reports"]), undefined);
   for (const beyond of ["viewer@*", "submitter@shop", "shell:write@reports"]) {

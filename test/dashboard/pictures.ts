@@ -94,7 +94,7 @@ async function letIn({ users, tokens }: Client): Promise<void> {
   await tokens.add({ name: "prometheus", grants: ["metrics:read@*"], expires: "P20D" });
 }
 
-test("pictures of the dashboard", { timeout: 10 * WORKED_MS }, async (t) => {
+test("dashboard screenshots", { timeout: 10 * WORKED_MS }, async (t) => {
   const found = findChromium();
   if (found === undefined) throw new Error("the pictures need Chromium");
   const { nodes, client } = await layOut(t, ["node-a", "node-b", "node-c"], "[shell]\nenabled = true\n");

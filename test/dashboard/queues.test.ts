@@ -12,7 +12,7 @@ const bare: Queue = {
 };
 const limited: Queue = { ...bare, weight: 3, max_concurrent: 20, rate_limit: { count: 100, per: "PT1H30M", burst: 5 } };
 
-test("a change names only what was typed anew, as the command does", () => {
+test("an update has only the edited fields, like the CLI command", () => {
   const rows = [
     [bare, {}, {}, "--weight 1"],
     [bare, { weight: "3", most: "20" }, { weight: 3, max_concurrent: 20 }, "--weight 3 --max-concurrent 20"],
@@ -28,7 +28,7 @@ test("a change names only what was typed anew, as the command does", () => {
   }
 });
 
-test("what is no number is told by the name of its field", () => {
+test("an invalid number is reported with its field", () => {
   const rows = [
     [{ weight: "much" }, /^Weight: /],
     [{ most: "-1" }, /^Concurrency limit: /],
@@ -38,7 +38,7 @@ test("what is no number is told by the name of its field", () => {
   for (const [typed, message] of rows) assert.throws(() => queueChange(bare, { ...settingsOf(bare), ...typed }), { message });
 });
 
-test("what most wait for is told first, and what nobody knows is not told as none", () => {
+test("the most common wait reason comes first, and unknown isn't shown as zero", () => {
   const queues: Queue[] = [
     { ...bare, waiting: 3, waiting_by_reason: { rate: 2, slot: 1 } },
     { ...bare, waiting: 4, waiting_by_reason: { slot: 4, paused: 0 } },

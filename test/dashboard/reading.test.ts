@@ -25,7 +25,7 @@ function run(minutes: number, status: Execution["status"], tookMs: number): Exec
   return { scheduled_at: at, start_time: at, end_time: new Date(NOON - minutes * MINUTE + tookMs).toISOString(), status } as Execution;
 }
 
-test("a job's state is how its newest run ended, unless something is going on", () => {
+test("a job's state is its last result, unless it is running or paused", () => {
   const job = { status: "scheduled", running: 0 } as const;
   const rows = [
     [{ ...job, recent: recent("failed", "completed") }, "failed"],
@@ -38,7 +38,7 @@ test("a job's state is how its newest run ended, unless something is going on", 
   assert.deepEqual(lastRun({ ...job, recent: [] }), { state: "scheduled", word: "Not yet run" });
 });
 
-test("jobs are ordered by what is looked for: trouble, the newest, the soonest", () => {
+test("jobs sort by state, name, last start or next run", () => {
   const at = (minutes: number): string => new Date(NOON + minutes * MINUTE).toISOString();
   const job = (id: string, last: RecentRun["status"], start: string | null, next: string | null): ListedJob => {
     const times = { start_time: start, end_time: start, next_run: next };
@@ -52,7 +52,7 @@ test("jobs are ordered by what is looked for: trouble, the newest, the soonest",
   assert.deepEqual(["state", "job", "started", "next", "", "toString"].map(ids), ["abc", "abc", "cba", "bca", "cab", "cab"]);
 });
 
-test("failures are counted in a row, runs that never began aside", () => {
+test("a failure streak ignores runs that never started", () => {
   const runs = recent("running", "failed", "skipped", "unknown", "completed", "failed");
   assert.deepEqual(
     badRow(runs).map(({ execution_id: id }) => id),
@@ -66,7 +66,7 @@ test("failures are counted in a row, runs that never began aside", () => {
   assert.deepEqual([newest?.execution_id, first?.execution_id], ["x-1", "x-3"]);
 });
 
-test("runs stand on the ribbon as high as they took, failed ones hang below", () => {
+test("bar height reflects a run's duration, and failures go below the axis", () => {
   const scale = scaleOf("1h", NOON);
   const runs = [run(1, "completed", 400), run(2, "completed", 900), run(3, "failed", 100), run(4, "missed", 0)];
   const coming = [new Date(NOON + 5 * MINUTE).toISOString()];
@@ -91,7 +91,7 @@ test("runs stand on the ribbon as high as they took, failed ones hang below", ()
   assert.deepEqual([4 * MINUTE, 240 * MINUTE, 5_760 * MINUTE, undefined].map(spanFor), ["1h", "24h", "6w", "6w"]);
 });
 
-test("names that would lie on each other take another line, while there is one", () => {
+test("overlapping labels move to another line, if one is free", () => {
   const texts = [
     { from: 0, wide: 0.2 },
     { from: 0.1, wide: 0.2 },
@@ -102,7 +102,7 @@ test("names that would lie on each other take another line, while there is one",
   assert.deepEqual(inLines(texts, 2), [[a, c], [b]]);
 });
 
-test("a time that was typed is one of the zone that is shown", () => {
+test("a typed time is read in the displayed time zone", () => {
   const rows = [
     ["2026-02-06T06:00", "UTC", "2026-02-06T06:00:00.000Z"],
     ["2026-02-06T06:00", "Europe/Berlin", "2026-02-06T05:00:00.000Z"],

@@ -212,7 +212,7 @@ async function inBrowser(t: TestContext, chromium: string): Promise<void> {
   await t.test("a chain has its slowest job and an estimate", () => timeChain(page, client));
   await t.test("shows runs on every node, inputs and warnings", () => showOthers(page, client));
   await t.test("a skip names the missing node", () => explainSkips(page, client));
-  await t.test("tables say truthfully how they are sorted", () => showOrder(page, client));
+  await t.test("tables show their actual sort order", () => showOrder(page, client));
   await t.test("a group of exit codes shows the last lines of three jobs", () => groupByError(page, client));
   assert.deepEqual(errors, []);
 }

@@ -30,7 +30,7 @@ test("only a key with Alt acts, on any keyboard layout", () => {
   }
 });
 
-test("a number is typed to delete, and to start many runs", () => {
+test("deleting, or starting many runs, needs a typed count", () => {
   const rows = [
     ["redrive", 6, false],
     ["trigger", 25, false],
@@ -41,7 +41,7 @@ test("a number is typed to delete, and to start many runs", () => {
   for (const [action, count, isTyped] of rows) assert.equal(needsTyping(action, count), isTyped, `${action} ${count}`);
 });
 
-test("the list marks what sets a job apart, and a question names who manages jobs", () => {
+test("the list shows badges, and a confirmation mentions managed jobs", () => {
   const copies = { total: 2, completed: 2, text: "2 of 2" };
   const marks = marksOf({ copies, managed_by: "shop", skips: [{ at: null, by: "anna", reason: "disk swap", requested_at: "" }] });
   assert.deepEqual(

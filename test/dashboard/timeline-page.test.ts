@@ -28,7 +28,7 @@ async function breakJob(client: Client, api: string): Promise<void> {
 }
 
 test(
-  "a job's story in a browser",
+  "a job's timeline in a browser",
   withChromium(async (t, path) => {
     const {
       nodes: [node],
@@ -45,7 +45,7 @@ test(
     await page.write("Admin token", TOKEN);
     await page.press("Log in");
 
-    await t.test("shows changes between the runs, what the failures follow, and the drift", async () => {
+    await t.test("shows changes between runs, the change before the failures, and drift", async () => {
       await page.sees(/2 runs failed .*anna changed it .*1 run completed .*anna changed it · revision 2 cron 0 6 1 1 \* to 30 6 1 1 \*/);
       await page.sees(/pawl apply --name shop \(commit 3f2a9c1, run by admin\) created it/);
       await page.sees(/Failing since \S*anna changed the command .*It has drifted/);
@@ -55,7 +55,7 @@ test(
       assert.equal(await page.count("#page img"), 0);
       assert.deepEqual(await findingsOn(page), []);
     });
-    await t.test("stands beside the times and the definition, and the chart keeps now in sight when the window narrows", async () => {
+    await t.test("sits beside the times and the definition, and the now marker stays visible in a narrow window", async () => {
       const [story, ...others] = await topsOf(page, ".job-facts > section, .job-facts > div > section:first-child");
       assert.deepEqual(others, [story, story]);
       await page.tab.reload();

@@ -15,7 +15,7 @@ const table = <From, To>(of: (from: From) => To, rows: readonly (readonly [From,
   for (const [from, expected] of rows) assert.deepEqual(of(from), expected, JSON.stringify(from));
 };
 
-test("durations have two units at most, and say nothing that they do not know", () => {
+test("durations have at most two units, and no false precision", () => {
   table(duration, [
     [0, "0 ms"],
     [-3, "0 ms"],
@@ -63,7 +63,7 @@ test("cron expressions are put into words, unless their meaning depends on the v
   assert.equal(scheduleWords({ schedule: null }), "Once");
 });
 
-test("instants are told as near as they are", () => {
+test("nearby times use a shorter format", () => {
   const nowMs = Date.parse("2026-02-12T10:42:18Z");
   table(
     (at: string) => moment(Date.parse(at), nowMs, "UTC"),
@@ -78,7 +78,7 @@ test("instants are told as near as they are", () => {
   assert.equal(clock(nowMs, "Asia/Kolkata", true), "16:12:18");
 });
 
-test("the next change of clocks is found to the minute", () => {
+test("the next DST change is found to the minute", () => {
   const nowMs = Date.parse("2026-02-12T10:42:18Z");
   assert.deepEqual(nextClockChange(nowMs, "Europe/Berlin"), { atMs: Date.parse("2026-03-29T01:00:00Z"), minutes: 60 });
   assert.deepEqual(nextClockChange(nowMs, "Australia/Lord_Howe"), { atMs: Date.parse("2026-04-04T15:00:00Z"), minutes: -30 });
@@ -86,7 +86,7 @@ test("the next change of clocks is found to the minute", () => {
   assert.equal(nextClockChange(nowMs, "Nowhere/At_All"), undefined);
 });
 
-test("an address leads back to what it was made of, whatever a job is called", () => {
+test("a page URL round-trips, whatever a job is called", () => {
   const id = "a/b?c=d&e#f%2F <img>";
   const { parts, query } = placeOf(to(["jobs", id], { status: "a b&c=d", q: "", cursor: undefined }));
   assert.deepEqual([parts, Object.fromEntries(query)], [["jobs", id], { status: "a b&c=d" }]);
@@ -94,11 +94,11 @@ test("an address leads back to what it was made of, whatever a job is called", (
   assert.deepEqual(placeOf("").parts, []);
 });
 
-test("a command is as a shell takes it", () => {
+test("a command is shell-quoted", () => {
   assert.equal(typeable(["pawl", "job", "rm", "it's; rm -rf"]), "pawl job rm 'it'\\''s; rm -rf'");
 });
 
-test("what happened and what is coming fall into the steps of the ribbon", () => {
+test("activity and forecast are bucketed into the chart's steps", () => {
   const nowMs = Date.parse("2026-02-12T10:42:18Z");
   const scale = scaleOf("1h", nowMs);
   assert.equal(new Date(scale.fromMs).toISOString(), "2026-02-12T10:03:00.000Z");
@@ -119,7 +119,7 @@ test("what happened and what is coming fall into the steps of the ribbon", () =>
   assert.deepEqual(steps[59], { up: 0, bad: 0, odd: 0, coming: 7 });
 });
 
-test("characters that nobody sees are named, and colours of terminals left out", () => {
+test("invisible characters are escaped, and terminal colours removed", () => {
   table(plain, [
     ["a <b>\n\tc", "a <b>\n\tc"],
     ["\u001B[1;31mred\u001B[0m\r\n", "red\n"],
@@ -132,7 +132,7 @@ test("characters that nobody sees are named, and colours of terminals left out",
 
 const none = { search: "", namespace: "", status: "", last: "", type: "", label: "", queue: "", due: "", owner: "" };
 
-test("what a list of jobs is filtered by is one operation, as a request, a command and in words, or none", () => {
+test("job list filters map to an operation's request, command and description, where possible", () => {
   const rows = [
     [{}, {}, "pawl job rm --all", "all jobs"],
     [
@@ -170,7 +170,7 @@ test("what a list of jobs is filtered by is one operation, as a request, a comma
   assert.deepEqual(requestOf("pause", { queue: "a" }), { action: "pause", select: { queue: "a" } });
 });
 
-test("an operation is told while it goes on, and at its end with what was refused, until somebody has seen it", () => {
+test("an operation shows its progress, then its result and rejections, until it is dismissed", () => {
   const going: Operation = {
     operation_id: "7",
     action: "pause",

@@ -13,7 +13,7 @@ function exits(text: string, codes: readonly number[]): string {
   return codes.map((code) => meaningOf(parseCodes(text, exitCodeField), code, code === 0)).join(" ");
 }
 
-test("a code means what its narrowest rule says, in any order, and else what it always meant", () => {
+test("the narrowest rule wins in any order, and unmatched codes keep their default meaning", () => {
   assert.equal(exits("75=retry 100=ok 3=give-up 1=warn", [0, 1, 2, 3, 75, 100]), "ok warn retry give-up retry ok");
   for (const text of ["64-78=give-up 75=retry 70-76=warn", "75=retry 70-76=warn 64-78=give-up"]) {
     assert.equal(exits(text, [63, 64, 70, 75, 76, 78, 79]), "retry give-up warn retry warn give-up retry");
@@ -25,7 +25,7 @@ test("`other` leaves a success alone", () => {
   assert.equal(exits("75=retry other=give-up", [0, 1, 75, 255]), "ok give-up retry give-up");
 });
 
-test("commas, spaces and capitals are read as people mean them", () => {
+test("commas, spaces and capitals are accepted", () => {
   for (const text of ["1,2=warn 3=ok", "1, 2 = WARN, 3=Ok", " 1=warn,2=warn,3=ok, "]) assert.equal(exits(text, [1, 2, 3]), "warn warn ok");
   const rules = parseCodes("4xx=give-up 429=retry", statusCodeField);
   assert.deepEqual(
@@ -34,7 +34,7 @@ test("commas, spaces and capitals are read as people mean them", () => {
   );
 });
 
-test("a refusal quotes the word that is wrong", () => {
+test("an error quotes the word that is wrong", () => {
   const wrong = [
     ["3=giveup", /unknown word "giveup" in "3=giveup"; did you mean give-up\?/],
     ["3=success", /did you mean ok\?/],
@@ -59,7 +59,7 @@ test("a refusal quotes the word that is wrong", () => {
   assert.throws(() => parseCodes("100=ok", statusCodeField), /status_codes: "100" is not a status; use a number from 200 to 599/);
 });
 
-test("the API refuses codes that don't fit the job's type, also in a change that doesn't name the type", async () => {
+test("the API rejects codes that don't fit the job's type, even in an update that omits the type", async () => {
   const { api } = await face();
   const job = { job_id: "a", job_type: "http", payload: { url: "https://example.com" }, schedule: { every: "PT1H" } };
   const answers = [
@@ -84,7 +84,7 @@ test("a job keeps its codes over a change, unless its new type can't have them",
   assert.doesNotMatch(specText(patched(shell, { exitCodes: "" })), /Codes/);
 });
 
-test("while a member is older, none of this is taken", () => {
+test("these fields need all members to be upgraded", () => {
   const specs = {
     exit_codes: spec(hourly, {}, { exitCodes: "1=ok" }),
     status_codes: spec(hourly, {}, { statusCodes: "404=ok" }),

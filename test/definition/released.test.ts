@@ -22,12 +22,12 @@ function assertSame(spec: JobSpec, { body, stored, policies, schedule, answer }:
   assert.deepEqual(made, [stored, policies, schedule, withoutWords(answer)]);
 }
 
-test("a request gives the bytes that it gave in version 2", () => {
+test("a request produces the same bytes as in version 2", () => {
   assert.ok(recorded.length > 50);
   for (const each of recorded) assertSame(jobSpecOf(each.body, known, Date.UTC(2026, 0, 1)), each);
 });
 
-test("what version 2 stored means the same, also after a change of nothing", () => {
+test("version 2 definitions keep their meaning, even after an empty patch", () => {
   for (const each of recorded) {
     const spec = specFrom(utf8Bytes(each.stored));
     assertSame(spec, each);

@@ -52,7 +52,7 @@ function upgraded(): Leader {
   return leader;
 }
 
-test("a connection asks once at a time, and none waits for another one of the same worker, nor for one that is over", () => {
+test("one attach is pending per connection, and it isn't blocked by the worker's other or closed connections", () => {
   const leader = upgraded();
   assert.deepEqual(leader.ask(1), [1]);
   assert.deepEqual(leader.ask(1), [], "it is on its way");
@@ -65,7 +65,7 @@ test("a connection asks once at a time, and none waits for another one of the sa
   assert.deepEqual(leader.refused, []);
 });
 
-test("a name is of one process while that is heard, and of a member for ever", () => {
+test("a name is reserved while its worker is alive, and always for a member", () => {
   const leader = upgraded();
   leader.ask(1);
   leader.apply();

@@ -56,7 +56,7 @@ class Leader {
   }
 }
 
-test("what a silent worker never confirmed goes to others soon, what runs there and what may run once at most does not", () => {
+test("a silent worker's unconfirmed starts are soon reassigned, but confirmed and at-most-once runs are not", () => {
   const leader = new Leader();
   const confirmed = leader.run("confirmed");
   leader.beat(confirmed);
@@ -69,7 +69,7 @@ test("what a silent worker never confirmed goes to others soon, what runs there 
   assert.deepEqual([leader.silent(limits.heartbeatMs), leader.desk.takeCommands()], [[], [{ kind: "nodeLost", session: leader.session }]]);
 });
 
-test("each silence counts anew, and a leader that has heard no beat leaves all alone", () => {
+test("each silence is timed separately, and a new leader waits for a heartbeat", () => {
   const leader = new Leader();
   leader.beat(0);
   const first = leader.run("first");

@@ -29,12 +29,12 @@ function* textsIn(...folders: readonly string[]): Generator<readonly [path: stri
 
 const rules = rulesOfPage();
 
-test("it has the interleavings that mutants are wanted for, and no others", () => {
+test("the page lists exactly the interleavings that need mutants", () => {
   const divided = new Set([...rules].map((rule) => /^(H\d+)(?:[a-z]|\.\d+)$/.exec(rule)?.[1]));
   assert.deepEqual([...rules].filter((rule) => !divided.has(rule)).toSorted(), timelines.toSorted());
 });
 
-test("it has every rule that is cited", () => {
+test("the page defines every cited rule", () => {
   let cited = 0;
   for (const [path, text] of textsIn("src", "test", "bench", "docs")) {
     // A file may number invariants of its own in its header.

@@ -11,7 +11,7 @@ import { loadConfig } from "../../src/config/config.ts";
 import { layOut, temporaryFolder, TOKEN } from "../support/processes.ts";
 import { blocksOf, manualPages, root } from "./pages.ts";
 
-test("every configuration of the manual is read", (t) => {
+test("every configuration in the manual loads", (t) => {
   const folder = temporaryFolder(t);
   const blocks = manualPages().flatMap((page) => blocksOf(page, "toml").map((block) => ({ block, path: page.path })));
   assert.ok(blocks.length > 0);
@@ -27,7 +27,7 @@ test("every configuration of the manual is read", (t) => {
   }
 });
 
-test("the example of a client submits its job", async (t) => {
+test("the client example submits its job", async (t) => {
   const {
     nodes: [node],
     folder,

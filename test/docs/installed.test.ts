@@ -16,7 +16,7 @@ import { root } from "./pages.ts";
 /** Environment variables that the CLI reads. */
 const ofClients = ["PAWL_SERVER", "PAWL_TOKEN_FILE", "PAWL_CA_FILE"];
 
-test("the manual shows the files that are written, and they name settings that exist", () => {
+test("the manual shows the generated files, and their settings exist", () => {
   const variables = new Set([...allKeys.map(({ path }) => variableOf(path)), ...ofClients]);
   const flags = new Set(["--config", ...allKeys.map(({ path }) => flagOf(path))]);
   for (const { path, text } of installed) {
@@ -50,7 +50,7 @@ type Manifest = {
   };
 };
 
-test("on Kubernetes each node starts with its own certificates, made as the file says, and its probes are answered", async (t) => {
+test("on Kubernetes each node starts with its own certificates, created as documented, and its probes succeed", async (t) => {
   const text = installed.find(({ kind }) => kind === "kubernetes")?.text ?? "";
   const documents = parseAllDocuments(text).map((each) => {
     assert.deepEqual(each.errors, []);

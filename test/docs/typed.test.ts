@@ -62,7 +62,7 @@ async function submit(terminal: Terminal, job: string): Promise<void> {
 const chosen = process.env["PAWL_PAGES"]?.split(",");
 const pages = manualPages().filter((page) => commandsOf(page).length + jobsOf(page).length > 0 && page.path !== "docs/three-machines.md");
 
-test("output is compared without times and ids, and with everything else", () => {
+test("output comparison ignores times and ids, but nothing else", () => {
   assert.ok(pages.length >= 6);
   assert.ok(isAsShown("a\r\nb\r\nrun 9g64nd2p-1  took 3 ms\r\n", "...\nrun k3x9a2bq-7f took 1.2 s\n"));
   for (const text of ["", "submitted 3\n", "submitted 2\nwarning\n"]) assert.ok(!isAsShown(text, "submitted 2\n"), text);

@@ -19,7 +19,7 @@ function forgotten(version: number): Machine {
   return machine;
 }
 
-test("a dead letter that version 2 left behind can't be redriven, and asking for it doesn't end the node", () => {
+test("redriving a dead letter orphaned by version 2 is refused and doesn't crash the node", () => {
   const machine = forgotten(2);
   assert.notEqual(findDeadLetter(machine.state, "campaign"), undefined);
   const reply = machine.one({ kind: "redrive", key: undefined, jobId: "campaign", sequence: 0 });

@@ -41,7 +41,7 @@ class Attaching extends Machine {
   }
 }
 
-test("what a worker holds goes on with its token, what never reached it begins anew, and the rest was lost", () => {
+test("held attempts keep their tokens, undelivered starts are requeued, and the rest count as lost", () => {
   const machine = new Attaching();
   machine.attach();
   const held = machine.run("held");
@@ -57,7 +57,7 @@ test("what a worker holds goes on with its token, what never reached it begins a
   assert.equal(machine.fate("unseen"), "running here", "a job that may run once may still do so");
 });
 
-test("another process with the name does not know what has begun: nothing that may run once begins again", () => {
+test("a new process with the same name can't know what started, so at-most-once runs aren't restarted", () => {
   const machine = new Attaching();
   machine.attach();
   machine.run("once");
@@ -67,7 +67,7 @@ test("another process with the name does not know what has begun: nothing that m
   assert.equal(machine.fate("once"), "unknown");
 });
 
-test("an attachment that comes too late, or did not see the present session, changes nothing", () => {
+test("an attach that is stale, or doesn't know the current session, changes nothing", () => {
   const machine = new Attaching();
   const first = machine.attach();
   const session = machine.attach({ connection: 2, turn: 2 });

@@ -83,7 +83,7 @@ test("both skip: a run that catches up counts for all the runs that it skipped",
   assert.deepEqual(reports, ["2: 2-3 2", "3: 2-3 3-4", "4-5: 4-6 5", "6: 4-6 6-7", "waits"]);
 });
 
-test("by hand in the middle: a trigger repeats the job's newest run, which the report needs only if that had failed", () => {
+test("mid-chain trigger: repeats the job's newest run, which the report needs only if that run failed", () => {
   const play = afterFirstNight();
   for (const jobId of ["quick", "slow"]) play.end(play.ask("trigger", jobId));
   assert.equal(play.report(), "waits");
@@ -135,7 +135,7 @@ for (const [name, used, kept] of [
   });
 }
 
-test("an end that waits its turn in a wide fan counts for the ends that it replaces", () => {
+test("a completion queued in a wide fan-out covers the completions it replaces", () => {
   const fan = Array.from({ length: 4 * limits.dependantsPerEntryMax }, (_, i) => [`leaf-${i}`, after("extract")] as const);
   const play = new ChainPlay(Object.fromEntries(fan), 3, fan.length + 1);
   const [first, ...others] = [1, 2, 3].map(() => play.start("extract"));
@@ -147,7 +147,7 @@ test("an end that waits its turn in a wide fan counts for the ends that it repla
   assert.equal(play.report("leaf-0"), "2-3: 3");
 });
 
-test("a job whose paths begin at several jobs needs a new end of each, and is the first job of those after it", () => {
+test("a job with several roots needs a new run of each, and becomes the root for its downstream jobs", () => {
   const play = new ChainPlay({
     other: spec(everySecond),
     both: after("extract", "other"),
@@ -207,7 +207,7 @@ test("redriving a first job that runs once completes the same chain", () => {
   assert.equal(play.machine.state.jobs.pool.count, 0);
 });
 
-test("a join whose last ends have no run in common is skipped, and the chain ends", () => {
+test("a join is skipped if its final upstream runs don't match, and the chain ends", () => {
   const play = new ChainPlay(diamond);
   play.run("extract", "slow!", "quick");
   play.end(play.start("extract", true));
@@ -225,7 +225,7 @@ test("a paused join takes the newest run when it is resumed", () => {
   assert.deepEqual([play.report(), play.report()], ["1-2: 2 2", "waits"]);
 });
 
-test("a waiting join says for which run it waits, and for whom", () => {
+test("a waiting join reports which run and job it waits for", () => {
   const play = afterFirstNight();
   const { state } = play.machine;
   const report = play.machine.job("report");
@@ -287,7 +287,7 @@ test("a job that has run for the last time no longer keeps its upstream jobs fro
   assert.equal(play.machine.one({ kind: "cancel", key: undefined, ref, jobId: "extract", cancelRunning: false }).kind, "done");
 });
 
-test("a job's last run begins while a wide fan is still being told of its upstream job's last end", () => {
+test("a job's last run starts while its upstream job's final outcome is still fanning out", () => {
   const fan = Array.from({ length: limits.dependantsPerEntryMax + 8 }, (_, i) => [`leaf-${i}`, after("extract")] as const);
   const last = { setup: once, report: after("setup", "extract"), cleanup: after("extract:failure", "report") };
   const play = new ChainPlay({ ...Object.fromEntries(fan), ...last }, 3, fan.length + 10);
@@ -312,7 +312,7 @@ test("a job that needs both a failure and a success of the first job can't have 
   assert.equal(play.isDue("report"), true);
 });
 
-test("a run by hand catches up on a run that was skipped, or that a restore left unknown", () => {
+test("a manual run catches up on a run that was skipped, or that a restore left unknown", () => {
   const play = afterFirstNight();
   play.run("extract", "slow");
   const { job, generation, revision } = play.machine.ref("quick");
@@ -331,7 +331,7 @@ test("a join that is added while its upstream jobs are running knows what those 
   assert.equal(play.report(), "1: 1 1");
 });
 
-test("a failed job that comes back for a follower and leaves again does so alike on a replica that has restarted", () => {
+test("reloading a failed job for a dependant, then unloading it, gives the same state on a restarted replica", () => {
   const play = new ChainPlay({ extract: once });
   play.run("extract!");
   play.add("load", after("extract"));
@@ -340,7 +340,7 @@ test("a failed job that comes back for a follower and leaves again does so alike
   assert.deepEqual(replicas[1]?.state.hash(), replicas[0]?.state.hash());
 });
 
-test("a run that outlives the history keeps what it is for", () => {
+test("a run that outlives the history keeps its spans", () => {
   const play = new ChainPlay(diamond);
   play.run("extract");
   const { machine } = play;

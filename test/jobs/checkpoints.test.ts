@@ -22,7 +22,7 @@ function save({ machine, sequence }: { machine: Machine; sequence: number }, tok
   return reply.kind === "refused" ? reply.code : reply.kind === "done" ? reply.status : reply.kind;
 }
 
-test("the next attempt has what the newest one saved, also after a restart, and not what an older one says later", () => {
+test("the next attempt gets the latest checkpoint, even after a restart, and saves from older attempts fail", () => {
   const run = running();
   const { machine, slot } = run;
   const { live } = machine.state;
@@ -70,7 +70,7 @@ test("a delayed save doesn't replace a later one, and the next attempt counts fr
   assert.deepEqual(afterSave("4", 1), ["saved", "4"]);
 });
 
-test("a checkpoint goes with its execution, and a redrive begins without one", () => {
+test("a checkpoint is deleted with its run, and a redrive starts without one", () => {
   const run = running();
   const { machine, slot, sequence } = run;
   const token = machine.state.live.token[slot] as number;

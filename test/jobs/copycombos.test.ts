@@ -34,7 +34,7 @@ function withJitter(members: readonly string[]): Play {
   return play;
 }
 
-test("H26g: a parent's skip reaches each copy at its own time, and those that are made later", () => {
+test("H26g: a parent's skip applies to each copy at its own time, even copies created later", () => {
   const play = withJitter(["a", "b"]);
   const firstMs = Math.min(dueOf(play, "j@a"), dueOf(play, "j@b"));
   assert.deepEqual([skip(play), skip(play)], ["changed", "changed"]);
@@ -47,7 +47,7 @@ test("H26g: a parent's skip reaches each copy at its own time, and those that ar
   assert.deepEqual([play.copies("j").length, play.records("j"), play.machine.state.skips.rows.size], [3, [], 0]);
 });
 
-test("a parent's run is named by the schedule's time or by a copy's, and an undo reaches every copy or one", () => {
+test("a parent's run is identified by its scheduled time or a copy's, and undo applies to all copies or one", () => {
   const play = withJitter(["a", "b"]);
   assert.equal(skip(play, { window: minuteAt(NOON + HOUR) }), "changed");
   assert.equal(skip(play, { window: minuteAt(dueOf(play, "j@b") + HOUR) }), "changed");
@@ -66,7 +66,7 @@ test("a parent's run is named by the schedule's time or by a copy's, and an undo
   assert.match(skip(play, { isUndo: true }), /no skip to undo/);
 });
 
-test("while jitter spreads a run over the nodes, a skip stops it on those that are still to come", () => {
+test("a skip during the jitter window stops the run on the nodes that haven't started it yet", () => {
   const play = withJitter(["a", "b"]);
   const [early, late] = ["j@a", "j@b"].toSorted((x, y) => dueOf(play, x) - dueOf(play, y)) as [string, string];
   passTo(play, dueOf(play, early));
@@ -81,7 +81,7 @@ test("while jitter spreads a run over the nodes, a skip stops it on those that a
   );
 });
 
-test("a node that is down keeps a skip whose time has passed, whether it comes back or goes", () => {
+test("a down node keeps a skip whose time has passed, whether it returns or is removed", () => {
   const play = new Play(["back", "goes"]);
   play.add("j", everywhere(hourly));
   skip(play, { window: minuteAt(NOON + 2 * HOUR) });
@@ -125,7 +125,7 @@ test("a skipped job that runs once ends as skipped, on a node that joins late to
   for (const jobId of ["warm", "warm@w"]) assert.match(skip(play, { jobId }), /runs at boot.*pause it/);
 });
 
-test("an interval from the end counts for each node, and a skip takes the next run of those that are there", () => {
+test("an after-end interval counts per node, and a skip applies to the next run of existing copies", () => {
   const play = new Play(["a"]);
   play.add("j", everywhere(afterEnd));
   skip(play);
@@ -173,7 +173,7 @@ test("H26f: a job that runs once doesn't start again on a node that stops matchi
 
 const inShop = spec(hourly, { everyNode: true, namespace: "shop", queue: "shop" }, { namespace: "shop" });
 
-test("a copy needs the same rights as its parent, and the audit log names what was asked for", () => {
+test("a copy needs its parent's permissions, and the audit log names the requested job", () => {
   const play = new Play();
   play.add("j", inShop);
   const judged = (grant: string, change: Plannable): unknown => {
@@ -191,7 +191,7 @@ test("a copy needs the same rights as its parent, and the audit log names what w
   }
 });
 
-test("copies count toward their namespace's quota, and a change of the parent needs no more room", () => {
+test("copies count toward their namespace's quota, and updating the parent needs no extra quota", () => {
   const play = new Play(["a", "b", "c"]);
   play.set(settingNames.namespace("shop"), { jobs: 3 });
   play.add("j", inShop);

@@ -55,7 +55,7 @@ test("H26h: the parent also waits for a member that is down and has no copy", ()
   assert.deepEqual([play.sum("j"), statusOf(play)], ["3 of 3", "completed"]);
 });
 
-test("H26h: what a node missed for lack of room has a record", () => {
+test("H26h: runs missed for lack of quota are recorded", () => {
   const play = withRoomFor(3);
   play.add("j", everywhere(hourly));
   hours(play, 3);
@@ -102,7 +102,7 @@ test("an absent node whose copy has no room for its new policies catches up with
   assert.deepEqual([play.records("j@c"), statusOf(play)], [["13 missed 2", "15 completed"], undefined]);
 });
 
-test("a job that couldn't get any copy is refused, and one that was to be converted runs on", () => {
+test("a job with no room for any copy is refused, and a refused conversion changes nothing", () => {
   const play = withRoomFor(1);
   assert.match(play.add("j", everywhere(hourly)), /no room for one: default may have 1 jobs/);
   play.add("j", spec(hourly));
@@ -111,7 +111,7 @@ test("a job that couldn't get any copy is refused, and one that was to be conver
   assert.deepEqual(play.records("j"), ["13 completed"]);
 });
 
-test("H26i: finished copies and their dead letters go with their parent", () => {
+test("H26i: deleting a parent removes finished copies and dead letters", () => {
   const remove = (play: Play): string => play.ask({ kind: "cancel", jobId: "j", running: "leave" });
   const unset = (play: Play): string => update(play, { class: { everyNode: false }, schedule: hourly });
   for (const [isParentOver, end] of [

@@ -59,7 +59,7 @@ function isDue({ state, clockMs, ...machine }: Machine, jobId: string): boolean 
 const ended = (machine: Machine, jobId: string): string | undefined => findEnded(machine.state, jobId)?.status;
 const same = (machine: Machine): void => assert.deepEqual(machine.restarted().image(), machine.image());
 
-test("each end releases those that it counts for, once, and names itself", () => {
+test("a run releases matching dependants once, and is passed to them", () => {
   for (const [how, on, expected] of [
     ["completed", "success", "due"],
     ["completed", "failure", "skipped"],
@@ -87,7 +87,7 @@ test("each end releases those that it counts for, once, and names itself", () =>
   }
 });
 
-test("who is made after an end finds it, as if it had been there", () => {
+test("a dependant added later sees the upstream job's outcome", () => {
   for (const how of ["completed", "failed"] as const) {
     const machine = machineWithNode();
     once(machine, "a");
@@ -108,7 +108,7 @@ test("who is made after an end finds it, as if it had been there", () => {
   }
 });
 
-test("a run needs a new end of each, and takes the newest", () => {
+test("a run needs a new run of each upstream, and uses the latest", () => {
   const machine = machineWithNode();
   for (const id of ["a", "b"]) machine.create(id, spec(everySecond), machine.clockMs);
   follow(machine, "c", after("a", "b"));
@@ -138,7 +138,7 @@ test("a run needs a new end of each, and takes the newest", () => {
   assert.equal(jobStatus(machine.state, machine.job("c")), "waiting");
 });
 
-test("a chain that can never run ends to its last job, however long it is", () => {
+test("a chain that can never run is skipped entirely, whatever its length", () => {
   const machine = machineWithNode();
   once(machine, "job-0");
   for (let i = 1; i < 300; i++) follow(machine, `job-${i}`, after(`job-${i - 1}`));
@@ -173,7 +173,7 @@ for (const schedule of ["at", "every"] as const)
     assert.equal(ended(machine, "a"), schedule === "at" ? "completed" : undefined);
   });
 
-test("a job is not deleted while others run after it, unless they go too", () => {
+test("a job with dependants can only be deleted together with them", () => {
   const machine = machineWithNode();
   machine.create("a", spec(everySecond), machine.clockMs + SECOND);
   follow(machine, "b", after("a"));
@@ -189,7 +189,7 @@ test("a job is not deleted while others run after it, unless they go too", () =>
   same(machine);
 });
 
-test("one that had failed, and came back for those that run after it, is deleted with them", () => {
+test("a failed job that was reloaded for its dependants is deleted with them", () => {
   for (const others of [[], ["other"]]) {
     const machine = machineWithNode();
     once(machine, "load");
@@ -207,7 +207,7 @@ test("one that had failed, and came back for those that run after it, is deleted
   }
 });
 
-test("who is paused is due when resumed, with what came meanwhile", () => {
+test("a dependant released while paused is due on resume", () => {
   const machine = machineWithNode();
   machine.create("a", spec(everySecond), machine.clockMs);
   follow(machine, "b", after("a"));
@@ -222,7 +222,7 @@ test("who is paused is due when resumed, with what came meanwhile", () => {
   assert.equal(isDue(machine, "b"), true);
 });
 
-test("a batch brings no more than may run after one job", () => {
+test("a batch can't exceed a job's limit of dependants", () => {
   const machine = new Machine({ jobsMax: limits.dependantsMax + 20, liveMax: 10 });
   machine.entry([{ kind: "raiseVersion", to: 2 }]);
   machine.create("a", spec(everySecond), machine.clockMs + SECOND);
@@ -237,7 +237,7 @@ test("a batch brings no more than may run after one job", () => {
   assert.deepEqual([refused, machine.state.links.count], [10, limits.dependantsMax]);
 });
 
-test("what cannot be followed is refused by name", () => {
+test("invalid dependencies are refused with a reason", () => {
   const machine = machineWithNode();
   once(machine, "a");
   const refusalOf = (of: JobSpec): string => {
@@ -251,7 +251,7 @@ test("what cannot be followed is refused by name", () => {
   assert.equal(machine.state.jobs.pool.count, 1);
 });
 
-test("who was released under a wrong clock is due at once when that is set back, and an alert tells what it gathered", () => {
+test("when a wrong clock is set back, released jobs are due at once, and an alert sends its pending events", () => {
   const machine = machineWithNode();
   const rightMs = machine.clockMs;
   machine.create("told", spec({ kind: "alert", on: ["failed"], match: {}, everyMs: 60_000 }, { overlap: "queue" }), 0);

@@ -47,7 +47,7 @@ test("members get a copy by default, workers only where a tag names them, and th
   assert.deepEqual([play.sum("all"), play.sum("web"), play.records("all")], ["1 of 2, b failed", "2 of 2", []]);
 });
 
-test("H26a: a pause, a change and a deletion reach every copy in their own entry, after the records of what was due", () => {
+test("H26a: a pause, update or deletion reaches every copy in the same entry, after due runs are recorded", () => {
   const play = new Play();
   const { machine } = play;
   play.add("j", everywhere(hourly));
@@ -67,7 +67,7 @@ test("H26a: a pause, a change and a deletion reach every copy in their own entry
   assert.deepEqual([...machine.cold.under("copy/"), ...machine.cold.under("parent/")], []);
 });
 
-test("H26b: a copy loses no due time while it waits for a leader to date it, and takes no date from an older schedule", () => {
+test("H26b: a copy loses no run while it waits for the leader to schedule it, and ignores times from an old schedule", () => {
   const play = new Play(["a"]);
   const { machine } = play;
   machine.entry(play.commands({ kind: "create", jobId: "j", spec: everywhere(hourly) }));
@@ -100,7 +100,7 @@ test("H26c: a node that is down or draining holds up no other, and its misfire p
   for (const copy of ["j@b", "j@c"]) assert.deepEqual(play.records(copy), ["13 missed 2", "15 completed"]);
 });
 
-test("H26d: a copy goes with its node, with a record of what it missed, but not if the node came back first", () => {
+test("H26d: a copy is removed with its node and its missed runs are recorded, unless the node returns first", () => {
   const play = new Play([]);
   play.attach("w", ["web"]);
   play.add("j", everywhere(hourly, web));
@@ -121,7 +121,7 @@ test("H26d: a copy goes with its node, with a record of what it missed, but not 
   assert.deepEqual(play.copies("j"), []);
 });
 
-test("H15: after a restore, nobody knows what a node that is gone did since the backup", () => {
+test("H15: after a restore, a removed node's runs since the backup are unknown", () => {
   const play = new Play(["a"]);
   play.add("j", everywhere(hourly));
   play.leader.pass(2 * HOUR);
@@ -216,7 +216,7 @@ test("max_executions counts for each node, and jitter and calendars apply to eac
   assert.deepEqual([play.machine.history.length, findEnded(play.machine.state, "j")?.status], [4, "completed"]);
 });
 
-test("a trigger runs every copy but those that were paused by themselves", () => {
+test("a trigger runs every copy except those paused individually", () => {
   const play = new Play(["a", "b", "c"]);
   play.add("j", everywhere(hourly));
   play.ask({ kind: "pause", jobId: "j@b" });

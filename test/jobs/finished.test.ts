@@ -96,7 +96,7 @@ async function seenIn(machine: Machine): Promise<unknown> {
   };
 }
 
-test("H2e: whenever finished jobs are archived, callers are told the same, in a full table and after restarts too", async () => {
+test("H2e: callers see the same no matter when finished jobs are archived, even in a full table or after restarts", async () => {
   const step = fc.record({ kind: fc.constantFrom(...kinds), from: fc.nat(IDS), count: fc.integer({ min: 1, max: 40 }) });
   let finished = 0;
   await fc.assert(
@@ -128,7 +128,7 @@ function restarted(machine: Machine): Machine {
   return other;
 }
 
-test("H16.15: a completed job is listed once, whenever it is archived between the pages", async () => {
+test("H16.15: a completed job is listed once, even if it is archived between pages", async () => {
   for (const [limit, most] of [
     [1, 1],
     [2, 5],

@@ -24,7 +24,7 @@ function told(reply: Reply): string {
 const grow = (machine: Machine, jobs: number): string => told(machine.one({ kind: "grow", key: undefined, jobs }));
 const create = (machine: Machine, jobId: string): string => told(machine.create(jobId, spec(hourly), NOON + HOUR));
 
-test("H2c: the cluster's limit decides who is refused, whatever room a replica has", () => {
+test("H2c: the cluster's job limit applies, whatever a replica's own capacity", () => {
   const hashes = [3, 50].map((room) => {
     const machine = replica(room);
     const next = "delete some, or raise the limit with `pawl cluster grow`";
@@ -45,7 +45,7 @@ test("H2c: the cluster's limit decides who is refused, whatever room a replica h
   assert.deepEqual(hashes[0], hashes[1]);
 });
 
-test("H2c: a list of jobs ends at the limit too", () => {
+test("H2c: the limit applies to batches too", () => {
   const machine = replica(50);
   const writer = new BulkWriter();
   for (const id of ["a", "b", "c"]) writer.add(id, spec(at(NOON + HOUR)));
@@ -76,7 +76,7 @@ test("the limit survives a restart", () => {
   );
 });
 
-test("H2c: a replica without the room stops at the entry, and at a checkpoint, and names the setting", () => {
+test("H2c: a replica with too little capacity stops at the entry or checkpoint, and names the setting", () => {
   const refusal = { code: "config", message: /grown to 4 jobs, but this node has room for 3\. Set storage\.job_capacity to at least 4/ };
   assert.throws(() => grow(replica(3), 4), refusal);
   const grown = replica(4);

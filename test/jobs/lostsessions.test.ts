@@ -25,7 +25,7 @@ function busy(): { readonly machine: Machine; readonly sessions: readonly number
 
 const lost = (session: number): Command => ({ kind: "nodeLost", session });
 
-test("two hundred sessions that end in an entry take one look through all executions", () => {
+test("200 sessions that end in one entry need only one scan of the executions", () => {
   const [together, apart] = [busy(), busy()];
   const { bySession } = together.machine.state.live;
   const before = bySession.looks;
@@ -38,7 +38,7 @@ test("two hundred sessions that end in an entry take one look through all execut
   assert.deepEqual(states(together), states(apart));
 });
 
-test("what a session took over in the same entry ends with it", () => {
+test("runs adopted in the same entry end with their session", () => {
   const { machine, sessions, ended } = busy();
   const { state } = machine;
   const slots = [401, 201, 1].map((i) => machine.only(`j${i}`));
@@ -52,7 +52,7 @@ test("what a session took over in the same entry ends with it", () => {
   assert.equal(machine.running("n1"), 0);
 });
 
-test("what a session was given after another one ended in the same entry ends with it", () => {
+test("a run assigned between two session losses in one entry ends with its session", () => {
   const { machine, sessions, ended } = busy();
   machine.create("late", spec(at(NOON)), NOON);
   const [first, second] = sessions as [number, number];

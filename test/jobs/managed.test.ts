@@ -95,7 +95,7 @@ test("H25b: the steps of an apply are refused once a newer one has begun, also a
   assert.deepEqual([cluster.create(newer, "a"), cluster.standing("a").isManaged], ["done", true]);
 });
 
-test("H25c: a step doesn't overwrite what was changed by hand after its plan, and the hand is told who manages the job", () => {
+test("H25c: a step doesn't overwrite a manual change made after its plan, and that change reports who manages the job", () => {
   const cluster = new Cluster();
   const apply = cluster.begin();
   cluster.create(apply, "a");

@@ -67,7 +67,7 @@ test("a recurring job is a dead letter from its failure to the next success, wha
   assert.deepEqual([dead(), machine.state.deadLetters, findDeadLetter(machine.state, "a")], [false, 0, undefined]);
 });
 
-test("a one-shot that failed comes back for its redrive, once, and keeps its history", () => {
+test("a failed one-off job can be redriven once, and keeps its history", () => {
   const machine = machineWithNode();
   machine.create("a", spec(at(machine.clockMs), {}, { payload: { n: 1 } }), machine.clockMs);
   const { sequence } = run(machine, "a", "failed");
@@ -87,7 +87,7 @@ test("a one-shot that failed comes back for its redrive, once, and keeps its his
   same(machine);
 });
 
-test("what is run again long after its time is not late, and what is due now is", () => {
+test("lateness counts scheduled runs, but not redrives of old ones", () => {
   const machine = machineWithNode();
   machine.create("load", spec(at(machine.clockMs)), machine.clockMs);
   run(machine, "load", "failed");
@@ -99,7 +99,7 @@ test("what is run again long after its time is not late, and what is due now is"
   assert.deepEqual([...machine.state.events.lateness(machine.clockMs, 100)], [SECOND]);
 });
 
-test("who puts a failure aside says why, and whoever waited for it waits no longer", () => {
+test("dismissing a failure records the reason, and skips the jobs waiting for it", () => {
   const machine = machineWithNode();
   machine.create("a", spec(at(machine.clockMs)), machine.clockMs);
   machine.create("b", spec({ kind: "after", upstreams: [{ jobId: "a", on: "success" }] }, { overlap: "queue" }), 0);
@@ -115,7 +115,7 @@ test("who puts a failure aside says why, and whoever waited for it waits no long
   same(machine);
 });
 
-test("a deleted job is no dead letter", () => {
+test("deleting a job clears its dead letter", () => {
   const machine = machineWithNode();
   machine.create("a", spec(everySecond), machine.clockMs);
   run(machine, "a", "failed", machine.clockMs + SECOND);
@@ -138,7 +138,7 @@ function toldBy(machine: Machine, alert: string): About["news"] {
   return run(machine, alert, "completed").about?.news;
 }
 
-test("an alert tells what fits, soon, and what follows together", () => {
+test("an alert sends a match promptly, and batches later ones", () => {
   const machine = machineWithNode();
   machine.create("page-me", alertOn(["failed", "recovered"], { jobId: "etl-*", labels: { tier: "1" } }), 0);
   const make = (id: string, labels: object): void =>
@@ -160,7 +160,7 @@ test("an alert tells what fits, soon, and what follows together", () => {
   );
 });
 
-test("a storm is one message that counts it", () => {
+test("a failure storm is counted in one message", () => {
   const machine = machineWithNode(2_000);
   machine.create("page-me", alertOn(["failed"]), 0);
   for (let i = 0; i < 1_000; i++) {
@@ -173,7 +173,7 @@ test("a storm is one message that counts it", () => {
   assert.equal(machine.state.jobs.dueAtMs[machine.job("page-me")], 0);
 });
 
-test("an alert that fails raises none, and one that is muted or paused hears nothing", () => {
+test("a failing alert raises no alert, and a muted or paused one ignores events", () => {
   const machine = machineWithNode();
   machine.create("page-me", alertOn(["failed"]), 0);
   machine.create("a", spec(everySecond), machine.clockMs);
@@ -193,7 +193,7 @@ test("an alert that fails raises none, and one that is muted or paused hears not
   assert.notEqual(machine.state.jobs.dueAtMs[machine.job("page-me")], 0);
 });
 
-test("the first version of the state knows nothing of all that", () => {
+test("state version 1 has no dead letters", () => {
   const machine = new Machine();
   machine.up("node-a");
   machine.create("a", spec(everySecond), machine.clockMs);
@@ -202,7 +202,7 @@ test("the first version of the state knows nothing of all that", () => {
   assert.equal(machine.state.jobs.flags[machine.job("a")], jobFlags.used | (2 << 8));
 });
 
-test("a batch brings no more alerts than there may be, and refuses the others alone", () => {
+test("a batch refuses only the alerts that exceed the limit", () => {
   const machine = machineWithNode();
   const writer = new BulkWriter();
   for (let at = 0; at < limits.alertsMax + 3; at++) writer.add(`alert-${at}`, alertOn(["failed"]));

@@ -41,7 +41,7 @@ function reschedule(all: Machine, by: string, schedule: typeof hourly, descripti
   all.one(as(by, { kind: "update", key: undefined, ref: all.ref("report"), nextDueMs: NOON + 24 * HOUR, reschedule: true, ...fields }));
 }
 
-test("each change is remembered with who made it, up to the end of the job and over a restart", () => {
+test("each change is recorded with its author, up to deletion and across a restart", () => {
   let all = machine();
   assert.deepEqual(past(all), { sinceMs: NOON, turns: [] });
   change(all, "alice", "pause", 1);
@@ -63,7 +63,7 @@ test("each change is remembered with who made it, up to the end of the job and o
   assert.deepEqual(told?.turns.at(-1), { atMs: NOON + 120_000, did: "delete", by: "dave" });
 });
 
-test("only the newest changes are kept, and nothing is known of what was before them", () => {
+test("only the newest changes are kept, and anything earlier is unknown", () => {
   const all = machine();
   const changes = limits.turnsKeptMax + 3;
   for (let at = 1; at <= changes; at++) change(all, "alice", at % 2 === 1 ? "pause" : "resume", at);
@@ -73,7 +73,7 @@ test("only the newest changes are kept, and nothing is known of what was before 
   assert.equal(turns[0]?.atMs, NOON + 4 * 60_000);
 });
 
-test("a state of the first version keeps nothing, and is not taken for whole later", () => {
+test("state version 1 keeps no changes, and the gap is known after an upgrade", () => {
   const all = machine(1);
   const specJson = specBytes(spec(hourly, {}, { paused: true }));
   all.one({ kind: "pause", key: undefined, ref: all.ref("report"), specJson });

@@ -38,7 +38,7 @@ function save(on: Machine, fields: Partial<JobSpec>, schedule = hourly): void {
 const view = (on: Machine): JobView => showJob(on.state, on.job("report"), undefined);
 const numbers = (on: Machine): number[] => keptRevisions(view(on)).map(({ revision }) => revision);
 
-test("an undo leads back to exactly the older fields", () => {
+test("an undo restores exactly the older fields", () => {
   const objects = [[1, 1], [1], { a: 1, b: 2 }, { b: 2, a: 1 }, JSON.parse('{"__proto__":1}')];
   const values = [undefined, null, "", "a", "aa", "aba", "😀", "😁", ...objects];
   for (const older of values) {

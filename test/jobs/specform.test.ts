@@ -34,7 +34,7 @@ const shared: fc.Arbitrary<ClassSpec> = fc.record({
   heartbeatMs: some(ms),
 });
 
-test("a stored definition gives the class and the schedule that it was made of", () => {
+test("a stored definition yields its original class and schedule", () => {
   fc.assert(
     fc.property(shared, fc.constantFrom(null, { a: 1 }), (of, payload) => {
       const spec: JobSpec = {

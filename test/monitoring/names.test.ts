@@ -41,7 +41,7 @@ test("every metric, label and label value in the rules and the dashboard exists"
   assert.deepEqual(unknownIn(wrong, "{{queue}} {{ $labels.status }}"), ["pawl_jobz", 'status="lost"', "node", "queue"]);
 });
 
-test("panels have their own ids and places, and each query is about the chosen cluster", () => {
+test("panels have unique ids and don't overlap, and each query filters by cluster", () => {
   const panels = panelsIn(dashboardText());
   assert.equal(new Set(panels.map(({ id }) => id)).size, panels.length);
   const cells = panels.flatMap(({ gridPos: { x, y, w, h } }) => {

@@ -29,7 +29,7 @@ function check(tls: Partial<TlsMaterial>, daysLater = 0): CertificateTerm {
   return checkCertificates("/d/tls", files, { cluster: "prod", node: "a" }, NOW_MS + daysLater * DAY_MS);
 }
 
-test("files that fit are taken; what ends within a month, or begins later, is told", () => {
+test("valid files are accepted, with a warning if near expiry or not yet valid", () => {
   assert.deepEqual(check({}), { file: "node.pem", expiresAtMs: NOW_MS + 100 * DAY_MS, warning: undefined });
   assert.equal(check({}, 70).warning, undefined);
   assert.match(check({}, 71).warning ?? "", /^\/d\/tls\/node.pem expires in 29 days, at 2027-03-01T00:00:00.000Z: renew all nodes'/);
@@ -37,7 +37,7 @@ test("files that fit are taken; what ends within a month, or begins later, is to
   assert.equal(check({ ca: other.ca.cert + own.ca.cert }).warning, undefined, "one of several authorities signed it");
 });
 
-test("files that cannot work are refused with the one that is at fault", () => {
+test("unusable files are refused, and the error names the file", () => {
   const cases: [string, Partial<TlsMaterial>, number, RegExp][] = [
     ["expired", {}, 100, /^\/d\/tls\/node.pem expired at 2027-03-01T00:00:00.000Z \(this machine's time is .*\); renew the/],
     ["half a chain", { cert: `${own.a.cert}\n${own.ca.cert.slice(0, 200)}` }, 0, /node.pem can't be used for TLS/],
@@ -60,7 +60,7 @@ test("files that cannot work are refused with the one that is at fault", () => {
   }
 });
 
-test("certificates name their key and their issuer's, as strict readers want it", () => {
+test("certificates have the key identifiers that strict clients require", () => {
   const [SUBJECT_KEY, AUTHORITY_KEY] = ["2.5.29.14", "2.5.29.35"];
   const marks = (pem: string): (string | undefined)[] => {
     const certificate = new X509Certificate(pem);

@@ -41,7 +41,7 @@ function place(material: TlsMaterial): void {
   writeFileSync(join(tls, "node-key.pem"), material.key);
 }
 
-test("replaced files are taken over when they fit together; what does not for a minute is told once", () => {
+test("new files are loaded once they match; a mismatch that lasts a minute is logged once", () => {
   const system = new FakeSystem();
   system.nowMs = Date.now();
   const told: string[] = [];
@@ -69,7 +69,7 @@ test("replaced files are taken over when they fit together; what does not for a 
   assert.equal(system.timers.size, 0);
 });
 
-test("a renewed certificate next to its place is named once; older ones and other nodes' are not", async () => {
+test("a misplaced renewed certificate is reported once; older ones and other nodes' are not", async () => {
   const system = new FakeSystem();
   system.nowMs = Date.now();
   const members = ["a", "b"].map((id) => ({ id, hosts: [] }));
@@ -105,7 +105,7 @@ async function pass(nodes: readonly TestNode[], ms: number): Promise<void> {
   }
 }
 
-test("an authority is replaced in three rounds, each link is made anew, and no frame is lost or overtaken by another", async () => {
+test("a CA is rotated in three rounds, each link reconnects, and no frame is lost or reordered", async () => {
   const [a, b] = await makePair({ tls: materialOf(old, "a", old) }, { tls: materialOf(old, "b", old) });
   const rounds = [
     (id: string) => materialOf(old, id, old, young),
@@ -152,7 +152,7 @@ test("an authority is replaced in three rounds, each link is made anew, and no f
   await closeAll(a, b);
 });
 
-test("who stays on a connection from before, and has no other authority's certificate, is cut off in the end", async () => {
+test("a peer on an old connection is eventually cut off once its CA is no longer trusted", async () => {
   const [a, b] = await makePair({ tls: materialOf(old, "a", old, young) }, { tls: materialOf(young, "b", old, young) });
   b.links.setTls(materialOf(young, "b", young));
   await pass([a, b], limits.linkRenewMaxMs - 5_000);
@@ -162,7 +162,7 @@ test("who stays on a connection from before, and has no other authority's certif
   await closeAll(a, b);
 });
 
-test("the API shows a new certificate to new connections, and those that are open go on", async (t) => {
+test("the API uses a new certificate for new connections, and keeps open ones working", async (t) => {
   const listen = { host: "127.0.0.1", port: 0 };
   const options = { backend: new FakeBackend(), token: TOKEN, listen, system: new FakeSystem(), logger: false } as const;
   const api = await createApi({ ...options, tls: materialOf(old, "a") });

@@ -68,7 +68,7 @@ test("a proxy that accepts and then hangs up is no evidence", async (t) => {
   assert.deepEqual(exitsOf(a), []);
 });
 
-test("a refusal is no evidence while the peer's own connections stand, and is checked again when they end", async (t) => {
+test("a refusal isn't evidence while the peer has open connections, and is rechecked when they close", async (t) => {
   const { a, b, end } = await proxied(t);
   end();
   await unlinked(a, 2);

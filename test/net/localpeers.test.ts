@@ -12,7 +12,7 @@ import { closeAll, freePorts, makeNode, upCount, type TestNode } from "./harness
 
 const SOMEBODY = 65_534;
 
-test("the table of connections tells whose the other end is", () => {
+test("the connection table shows who owns the other end", () => {
   const row = (local: string, remote: string, state: string, user: number): string =>
     `   0: ${local} ${remote} ${state} 00000000:00000000 00:00000000 00000000  ${user}        0 1234 1 0000000000000000 20 4 30 10 -1`;
   const ends: Ends = { localPort: 7600, remotePort: 40_000 };
@@ -25,7 +25,7 @@ test("the table of connections tells whose the other end is", () => {
   assert.deepEqual(usersIn(table(row(`${mapped}:9C40`, `${mapped}:1DB0`, "01", 1000)), ends), [1000]);
 });
 
-test("a connection of another user is seen to be one", async (t) => {
+test("a connection from another user is detected", async (t) => {
   if (!requires(t, linux, rootUser)) return;
   const server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
@@ -70,7 +70,7 @@ test("a process of another user is refused until it proves that it has the same 
   await closeAll(a, b);
 });
 
-test("one that joins has no state yet, and proves what it is asked", async () => {
+test("a joining node has no state yet, and sends proof on request", async () => {
   const [a, b] = await pair(
     ["the token of all", "the token of all"],
     () => true,
@@ -82,7 +82,7 @@ test("one that joins has no state yet, and proves what it is asked", async () =>
   await closeAll(a, b);
 });
 
-test("without the token, or with another one, it is told what to do", async () => {
+test("a missing or wrong token gets an error with the remedy", async () => {
   for (const token of [undefined, "another token"]) {
     const [a, b] = await pair(["the token of all", token], () => true);
     for (let round = 1; round <= 3; round++) {
@@ -99,7 +99,7 @@ test("without the token, or with another one, it is told what to do", async () =
   }
 });
 
-test("while a member may be of the first version nobody is asked; what was let in then must prove it later", async () => {
+test("no proof is required while a member may be on version 1, but admitted peers must give it later", async () => {
   let isStrict = false;
   const [a, b] = await pair(["the token of all", undefined], () => isStrict);
   await Promise.all([a.watch.until(() => upCount(a, "b") === 1), b.watch.until(() => upCount(b, "a") === 1)]);

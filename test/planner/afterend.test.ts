@@ -19,7 +19,7 @@ function running(): Bench {
   return bench;
 }
 
-test("nothing is due while a run or its retries last, also over a restart; the interval starts when it ends, however", () => {
+test("nothing is due during a run or its retries, even across a restart; any outcome starts the interval", () => {
   const bench = running();
   bench.machine.result(bench.machine.only("a"), "failed", minute(30));
   bench.backAt(29);
@@ -126,7 +126,7 @@ test("the series starts and ends with its window or its number of runs, and a de
   assert.equal(bench.machine.state.jobs.pool.count, 0);
 });
 
-test("jobs after it run for each of its runs, a triggered one too", () => {
+test("dependants run after each of its runs, even a triggered one", () => {
   const bench = new Bench().add("a", afterEnd);
   for (const id of ["b", "c"]) bench.add(id, { kind: "after", upstreams: [{ jobId: "a", on: "success" }] });
   bench.add("join", { kind: "after", upstreams: ["b", "c"].map((jobId) => ({ jobId, on: "success" })) });

@@ -65,7 +65,7 @@ const create = (jobId: string, namespace: string, part: object = {}): Plannable 
   return { kind: "create", jobId, spec: spec(hourly, part, { namespace }) };
 };
 
-test("each may do what he was granted, where he was granted it, and a foreign job is not there", () => {
+test("grants apply only in their namespace, and jobs in other namespaces are invisible", () => {
   const cluster = new Cluster();
   const [viewer, ours, theirs] = [cluster.grant("v", "viewer@*"), cluster.grant("a", "submitter@a"), cluster.grant("b", "admin@b")];
   assert.match(cluster.ask(viewer, create("x", "a")), /^forbidden: v lacks jobs:write in a/);
@@ -83,7 +83,7 @@ test("each may do what he was granted, where he was granted it, and a foreign jo
   assert.match(cluster.ask(theirs, { kind: "create", jobId: "z", spec: after }), /^unprocessable: depends_on: there is no job x/);
 });
 
-test("nothing gets in behind a revocation, and a repeated key is still answered", () => {
+test("no change applies after a revocation, but a repeated key gets its reply", () => {
   const cluster = new Cluster();
   const number = cluster.grant("ci", "submitter@*");
   assert.equal(cluster.ask(number, create("x", "a"), "k"), "submitted");
@@ -112,7 +112,7 @@ test("a user's own token may do what the user may, or less", () => {
   assert.match(cluster.ask(token, create("z", "a")), /^unauthorized/);
 });
 
-test("a namespace has as many jobs as it may, alone or in a batch, and one more when one has gone", () => {
+test("a namespace's job quota applies to single jobs and batches, and a deletion frees quota", () => {
   const cluster = new Cluster();
   const { machine } = cluster;
   const make = (jobId: string, namespace = "a"): string => cluster.ask(0, create(jobId, namespace, { namespace }));
@@ -135,7 +135,7 @@ test("a namespace has as many jobs as it may, alone or in a batch, and one more 
   assert.equal(make("z2"), "submitted");
 });
 
-test("of a list counts what its jobs are, and one that is not allowed refuses all", () => {
+test("every job in a batch is authorized, and one forbidden job fails the batch", () => {
   const cluster = new Cluster();
   const [ours, programs] = [cluster.grant("a", "submitter@a"), cluster.grant("p", "submitter@a", "shell:write@a")];
   let made = 0;
@@ -159,7 +159,7 @@ test("of a list counts what its jobs are, and one that is not allowed refuses al
   assert.deepEqual([one?.namespace, two?.namespace], ["a", "a"]);
 });
 
-test("nobody grants what he lacks", () => {
+test("callers can only grant what they have", () => {
   const cluster = new Cluster();
   const boss = cluster.grant("boss", "admin@a");
   const value = (grant: string) => ({ kind: "user", name: "new", grants: [grant] }) as const;
@@ -171,7 +171,7 @@ test("nobody grants what he lacks", () => {
   assert.match(cluster.revoke(cluster.grant("other", "viewer@b"), boss), /^forbidden/);
 });
 
-test("a start is told the secrets that its payload names, as they are now, of its own namespace alone", () => {
+test("a run gets the current values of the secrets in its payload, from its own namespace only", () => {
   const cluster = new Cluster();
   const { machine } = cluster;
   const { state } = machine;
@@ -206,7 +206,7 @@ test("a start is told the secrets that its payload names, as they are now, of it
   assert.match(put("a", undefined), /^not_found/);
 });
 
-test("each change has its record, and one that is missing or changed shows", () => {
+test("each change is audited, and missing or altered records are detectable", () => {
   const cluster = new Cluster();
   const { machine } = cluster;
   cluster.grant("ci", "submitter@a");
@@ -228,7 +228,7 @@ test("each change has its record, and one that is missing or changed shows", () 
   assert.deepEqual([granted?.action, granted?.target, granted?.change], ["token.create", "ci", { grants: [[], ["submitter@a"]] }]);
 });
 
-test("what was done to a user is told in one word, with the namespace that it concerns, and without what did not change", () => {
+test("a user change is audited with its action and namespace, and without the unchanged fields", () => {
   const cluster = new Cluster();
   const row = () => [...cluster.machine.state.principals.rows.values()][0];
   const put = (value: PrincipalFields | undefined): string => {
@@ -259,7 +259,7 @@ test("what was done to a user is told in one word, with the namespace that it co
   );
 });
 
-test("a key that expires between the judgement and its entry lends no rights", () => {
+test("an idempotency key that expires in flight doesn't bypass authorization", () => {
   const cluster = new Cluster();
   const ours = cluster.grant("a", "submitter@a");
   assert.equal(cluster.ask(ours, create("x", "a"), "key"), "submitted");
@@ -282,7 +282,7 @@ test("nobody makes, widens or redirects an alert about jobs that they can't see"
   assert.equal(cluster.ask(ours, { kind: "update", jobId: "own", patch: { payload: {} } }), "updated");
 });
 
-test("an own token that names no grants is logged with its user's grants, once every member is new enough", () => {
+test("a personal token without grants is logged with its user's grants, once every member is new enough", () => {
   const cluster = new Cluster();
   const owner = cluster.grant("ann", "viewer@a");
   const made = (name: string): unknown => {

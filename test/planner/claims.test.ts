@@ -34,7 +34,7 @@ function assertWaited(waitedMs: number, fromS: number, toS: number): void {
   assert.ok(waitedMs >= fromS * SECOND && waitedMs <= toS * SECOND, `it waited ${waitedMs} ms, not ${fromS} to ${toS} s`);
 }
 
-test("a job that runs only alone gets its key from one that runs three at a time, after ten seconds", () => {
+test("a job that needs its key exclusively gets it after ten seconds, despite a job that runs three at a time", () => {
   const crowd = crowdOf([{ slots: 20 }], { many: busy(key(3)) });
   crowd.addOne("alone", key(1));
   assertWaited(crowd.until("alone", MINUTE).waitedMs, 10, 14);

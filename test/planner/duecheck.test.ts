@@ -45,7 +45,7 @@ function look(machine: Machine, book: ScheduleBook): number {
   return check.corrected;
 }
 
-test("H14: a job fires once a day, however often leaders with other zone data follow each other", (t) => {
+test("H14: a job fires once a day, however often leaders with different zone data alternate", (t) => {
   t.diagnostic(`PAWL_SEED=${SEED}`);
   const random = seeded(SEED);
   for (let round = 0; round < 150; round++) {
@@ -77,7 +77,7 @@ test("H14: a job fires once a day, however often leaders with other zone data fo
   }
 });
 
-test("a due time that lies ahead follows the schedule, and one that is right stays as it is", () => {
+test("a future run time is corrected to match the schedule, and a correct one is unchanged", () => {
   const machine = new Machine();
   const due = firstDue(daily("Etc/GMT-1"), NOON);
   machine.create("a", spec(daily("Etc/GMT-1")), due);
@@ -91,7 +91,7 @@ test("a due time that lies ahead follows the schedule, and one that is right sta
   assert.deepEqual([dueAtMs[machine.job("b")], dueAtMs[machine.job("c")]], [NOON + 7, 0]);
 });
 
-test("many wrong times are corrected in lots, and a lot that was lost again", () => {
+test("wrong times are corrected in batches, and a lost batch is resent", () => {
   const jobs = 2 * limits.dueCheckLotMax + 10;
   const machine = new Machine({ jobsMax: jobs, liveMax: 10 });
   const due = firstDue(daily("UTC"), NOON);

@@ -60,7 +60,7 @@ test("a user's grants follow the mappings, whatever the node that logged them in
   assert.deepEqual([leader.grantsOf("anna"), leader.grantsOf("ben")], [[], ["viewer@shop"]]);
 });
 
-test("a change that was judged before its mapping was removed has no effect", () => {
+test("a change authorized before its mapping was removed has no effect", () => {
   const leader = new Leader();
   const change = { kind: "record", action: "cluster.backup", permission: "cluster:admin" } as const;
   leader.map("ops", "admin@*");

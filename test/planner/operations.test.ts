@@ -127,7 +127,7 @@ function many(cluster: Cluster, count: number, of: (at: number) => Parameters<ty
   for (let at = 1; at <= count; at++) cluster.machine.create(`job-${at}`, spec(hourly, {}, of(at)), NOON + HOUR);
 }
 
-test("all that is selected is paused once, whoever leads and whatever is lost or applied twice", async () => {
+test("each selected job is paused once, despite failovers and lost or repeated steps", async () => {
   const cluster = new Cluster();
   many(cluster, 5_000);
   const number = cluster.begin({ action: "pause", select: {} });
@@ -151,7 +151,7 @@ test("all that is selected is paused once, whoever leads and whatever is lost or
   assert.equal(cluster.machine.cold.rows.size, written);
 });
 
-test("a job that changes between the look and the step is changed once, too; one that was made later is not", async () => {
+test("a job updated between the scan and the step is still changed once; a job created later is not", async () => {
   const cluster = new Cluster();
   many(cluster, 100);
   cluster.change({ kind: "cancel", jobId: "job-7", running: "leave" });
@@ -174,7 +174,7 @@ test("a job that changes between the look and the step is changed once, too; one
   );
 });
 
-test("a due time that has passed has its record before its job is paused; a resumed job is due next as its schedule says", async () => {
+test("an overdue run is recorded before its job is paused; a resumed job follows its schedule", async () => {
   const cluster = new Cluster();
   many(cluster, 3);
   cluster.machine.clockMs = NOON + HOUR;
@@ -188,7 +188,7 @@ test("a due time that has passed has its record before its job is paused; a resu
   assert.deepEqual([...state.jobs.dueAtMs.slice(1, 4)], Array(3).fill(NOON + 12 * HOUR));
 });
 
-test("a due time that comes between the look and the step, while the job is still paused, is lost like those before it", async () => {
+test("a run that comes due between the scan and the step, while the job is still paused, is dropped like earlier ones", async () => {
   const cluster = new Cluster();
   many(cluster, 3);
   const { machine } = cluster;
@@ -203,7 +203,7 @@ test("a due time that comes between the look and the step, while the job is stil
   assert.deepEqual([...machine.state.jobs.dueAtMs.slice(1, 5)], [...Array<number>(3).fill(NOON + 2 * HOUR), NOON + HOUR]);
 });
 
-test("why a job did not run tells who paused it among others, for as long as history is kept", async () => {
+test("job why reports who paused a job in bulk, for as long as history is kept", async () => {
   const cluster = new Cluster();
   cluster.machine.entry([{ kind: "raiseVersion", to: 2 }]);
   const { machine } = cluster;
@@ -264,7 +264,7 @@ test("labels, prefix, namespace, status, queue and type select together; a dry r
   assert.equal(cluster.paused().length, 0);
 });
 
-test("what is refused is named, ten of them, and the others go on", async () => {
+test("the first ten refusals are listed, and other jobs proceed", async () => {
   const cluster = new Cluster();
   many(cluster, 40);
   const after = (jobId: string) => ({ kind: "after", upstreams: [{ jobId, on: "success" }] }) as const;
@@ -274,7 +274,7 @@ test("what is refused is named, ten of them, and the others go on", async () => 
   assert.deepEqual([refusals[0]?.jobId, refusals[0]?.code], ["job-1", "has_dependants"]);
 });
 
-test("a rate holds, triggers wait for room, and one that is cancelled stops where it is", async () => {
+test("the rate is enforced, triggers wait for capacity, and cancelling stops the work", async () => {
   const cluster = new Cluster();
   many(cluster, 2_000);
   const number = cluster.begin({ action: "trigger", select: {}, rate: 100 });
@@ -297,7 +297,7 @@ test("a rate holds, triggers wait for room, and one that is cancelled stops wher
   assert.equal(cluster.of(quick).done + done, live.pool.count);
 });
 
-test("sixteen go on at once, each in its turn; ended ones are forgotten after a day", async () => {
+test("sixteen operations take turns; finished ones are forgotten after a day", async () => {
   const cluster = new Cluster();
   many(cluster, 10);
   const numbers = Array.from({ length: limits.operationsMax }, () => cluster.begin({ action: "pause", select: {}, isDry: true }));
@@ -309,7 +309,7 @@ test("sixteen go on at once, each in its turn; ended ones are forgotten after a 
   assert.deepEqual([...cluster.machine.state.operations.rows.keys()], [last]);
 });
 
-test("a backfill runs each due time once that has no completed or live execution, the oldest first and one at a time", async () => {
+test("a backfill runs each scheduled time that has no completed or live run once, oldest first and one at a time", async () => {
   const cluster = new Cluster();
   many(cluster, 1);
   const hours = (...of: readonly number[]): number[] => of.map((each) => NOON + each * HOUR);
@@ -347,7 +347,7 @@ test("a backfill runs each due time once that has no completed or live execution
   assert.ok(cluster.machine.cold.under("backfill/").length === 0);
 });
 
-test("a backfill ends with its job, and of a million due times only how many there are is told", async () => {
+test("a backfill ends with its job, and scheduled times beyond the limit are only counted", async () => {
   const cluster = new Cluster();
   many(cluster, 1);
   const { count, isMore, times } = await cluster.missing("job-1", NOON - 20_000 * HOUR, NOON);
@@ -370,7 +370,7 @@ test("a backfill is refused when its job was deleted after its due times were re
   assert.throws(() => cluster.change({ kind: "backfill", jobId: "job-1", times, fromMs: 0, toMs: NOON, most: 1, uid }), /no such job/);
 });
 
-test("a backfill of no job that an older leader began ends at its first step", async () => {
+test("an older leader's backfill of a missing job ends at its first step", async () => {
   const cluster = new Cluster();
   cluster.machine.entry([{ kind: "raiseVersion", to: 2 }]);
   const backfill = { jobId: "gone", job: 0, generation: 0, fromMs: 0, toMs: NOON, count: 1, most: 1 };

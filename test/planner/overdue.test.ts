@@ -25,7 +25,7 @@ function noticesOf(machine: Machine): Command[] {
 const waiting = (machine: Machine): string[] =>
   (machine.state.alerts.rows.get(machine.job("page-me"))?.events ?? []).map(({ event, jobId, text }) => `${event} ${jobId}: ${text}`);
 
-test("each due time is told once when it should have completed, by whichever leader", () => {
+test("each overdue run is reported once, even by two leaders", () => {
   const machine = machineWithAlert();
   for (const id of ["etl-runs", "etl-waits", "other"]) machine.create(id, spec(everySecond, { overlap: "skip" }), machine.clockMs + SECOND);
   machine.clockMs += SECOND;
@@ -42,7 +42,7 @@ test("each due time is told once when it should have completed, by whichever lea
   assert.equal(waiting(machine).length, 2);
 });
 
-test("trouble with a member is told when it begins and when it is over", () => {
+test("a member's problem is reported when it begins and when it ends", () => {
   const machine = machineWithAlert();
   const put = (text: string, from: string): void => {
     machine.one({ kind: "put", key: undefined, name: settingNames.trouble, text, from });

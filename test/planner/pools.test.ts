@@ -36,7 +36,7 @@ class Sessions {
   }
 }
 
-test("a placement is compared once with each sort of session, however many there are, wait, or plans are made (O1)", () => {
+test("a placement is compared once per kind of session, whatever the number of sessions, runs or plans (O1)", () => {
   const sessions = new Sessions();
   const sorts = [[], ["gpu"], ["gpu", "eu"]];
   const rows = Array.from({ length: 999 }, (_, i) => sessions.node(i + 1, sorts[i % 3] as string[], 10));
@@ -51,7 +51,7 @@ test("a placement is compared once with each sort of session, however many there
   assert.deepEqual(sessions.take(lines[2] as Line, 2), [1_000, 1_000], "another session is another answer");
 });
 
-test("a node that tells which types it runs is compared anew", () => {
+test("a node is matched again when it reports its job types", () => {
   const sessions = new Sessions();
   const node = sessions.node(1, [], 10);
   const special = line([]);
@@ -67,7 +67,7 @@ test("a node that tells which types it runs is compared anew", () => {
   assert.equal(take(), 1);
 });
 
-test("those that fit are taken in turn until none has a slot, also where others take of the same (O2, O3)", () => {
+test("matching sessions are used round robin until full, even when pools overlap (O2, O3)", () => {
   const sessions = new Sessions();
   const rows = [1, 2, 3, 4].map((session) => sessions.node(session, session > 2 ? ["gpu"] : [], 2));
   const [plain, gpu] = [line([]), line(["gpu"])];
@@ -83,7 +83,7 @@ test("those that fit are taken in turn until none has a slot, also where others 
   assert.deepEqual([sessions.pools.free, ...sessions.take(gpu, 2)], [1, 3, 0]);
 });
 
-test("the next plan goes on with the session whose turn it is", () => {
+test("the next plan continues the round robin", () => {
   const sessions = new Sessions();
   const rows = [1, 2, 3].map((session) => sessions.node(session, [], 100));
   const plain = line([]);
@@ -94,7 +94,7 @@ test("the next plan goes on with the session whose turn it is", () => {
   for (const session of [1, 2, 3]) assert.equal(taken.filter((each) => each === session).length, 3);
 });
 
-test("who needs more than a session has left goes to another one, and who needs less still gets that one", () => {
+test("a run that doesn't fit a session goes to another, and a smaller run can still use the first", () => {
   const sessions = new Sessions();
   const rows = [sessions.node(1, [], 10), sessions.node(2, [], 10)];
   sessions.pools.begin(rows);
@@ -104,7 +104,7 @@ test("who needs more than a session has left goes to another one, and who needs 
   assert.equal(sessions.take(line([]), 1).includes(0), false);
 });
 
-test("workers that leave when idle are given what is left, the fullest first, and are put in order only then (O4)", () => {
+test("workers that leave when idle get only the overflow, fullest first, and are sorted only when needed (O4)", () => {
   const sessions = new Sessions();
   const leaving = (session: number, slots: number, running: number): NodeRow => {
     const row = sessions.node(session, [], slots);
@@ -129,7 +129,7 @@ test("workers that leave when idle are given what is left, the fullest first, an
   assert.deepEqual(sessions.take(plain, 1), [200]);
 });
 
-test("jobs for nodes that are not there hold nobody up, and start once there is one", () => {
+test("jobs without a matching node block no others, and start once one joins", () => {
   const leader = new Leader();
   const { machine } = leader;
   machine.up("plain", { slots: 5 });

@@ -39,7 +39,7 @@ function refresh(machine: Machine, book: ScheduleBook): void {
   }
 }
 
-test("each due time is judged by the calendar that was in force, whoever led and however late he looked", (t) => {
+test("each run follows the calendar in force at its time, despite failovers and late refreshes", (t) => {
   t.diagnostic(`PAWL_SEED=${SEED}`);
   const random = seeded(SEED);
   for (let round = 0; round < 60; round++) {
@@ -83,7 +83,7 @@ test("each due time is judged by the calendar that was in force, whoever led and
   }
 });
 
-test("a calendar that jobs name is not deleted, and no job names one that is not there", () => {
+test("a calendar in use can't be deleted, and a job can't use a missing calendar", () => {
   const machine = new Machine();
   const remove = () => machine.one({ kind: "calendar", key: undefined, name: "off", by: "anna", text: "" });
   const create = (dueMs: number) => machine.create("a", spec(fourADay), dueMs);
@@ -93,7 +93,7 @@ test("a calendar that jobs name is not deleted, and no job names one that is not
   assert.deepEqual([codeOf(create(0)), codeOf(create(NOON + HOUR)), codeOf(remove())], ["unprocessable", "done", "in_use"]);
 });
 
-test("after a restart the calendar is there, and who was not looked at yet still waits for it", () => {
+test("a calendar survives a restart, and unrefreshed jobs still wait for the refresh", () => {
   const machine = new Machine();
   set(machine, []);
   machine.create("a", spec(fourADay), NOON + 6 * HOUR);
@@ -111,7 +111,7 @@ function stoppedIn({ state }: Machine): string[] {
   return calendarsOf(state, "off").flatMap(({ stopped }) => stopped.map(({ jobId }) => jobId));
 }
 
-test("a job that a calendar leaves without due times is told of and stays, until the calendar is mended", () => {
+test("a job that its calendar leaves without runs is reported and kept until the calendar is fixed", () => {
   const leader = new Leader(new Machine());
   const { machine } = leader;
   machine.up("n");
@@ -133,7 +133,7 @@ test("a job that a calendar leaves without due times is told of and stays, until
   assert.deepEqual([stoppedIn(machine), machine.state.jobs.dueAtMs[machine.job("a")]], [[], NOON + 12 * HOUR]);
 });
 
-test("a job whose schedule ends is not begun anew by a change of its calendar", () => {
+test("a calendar change doesn't restart a job whose schedule has ended", () => {
   const leader = new Leader(new Machine());
   const { machine } = leader;
   machine.up("n");

@@ -98,7 +98,7 @@ function running({ machine: { state } }: Play): number[] {
   return slots;
 }
 
-test("over any 1,000 starts 1,000 busy queues have as many each, and others in proportion to their weights", () => {
+test("1,000 busy queues of equal weight each get one of every 1,000 starts", () => {
   const queues = 1_000;
   const play = new Play({ slots: 1 });
   for (let i = 0; i < 2 * queues; i++) play.add(`j${i}`, at(NOON + 1 + (i % 7)), { queue: `q${i % queues}` });
@@ -111,7 +111,7 @@ test("over any 1,000 starts 1,000 busy queues have as many each, and others in p
   assert.equal(new Set(order.slice(0, queues - 1)).size, queues - 1, "nobody has a second turn before all had one");
 });
 
-test("weights: a queue has three starts for each one of another", () => {
+test("weights: a queue of weight 3 gets three times the starts", () => {
   const play = new Play({ slots: 4 });
   play.set(settingNames.queue("big"), { weight: 3 });
   for (let i = 0; i < 300; i++) play.add(`j${i}`, at(NOON + 1), { queue: i % 2 === 0 ? "big" : "small" });
@@ -121,7 +121,7 @@ test("weights: a queue has three starts for each one of another", () => {
   assert.ok(Math.abs(big - 60) <= 1, `${big} of 80`);
 });
 
-test("a queue that had nothing to start takes turns with the others from then on, and makes up for nothing", () => {
+test("a queue that was idle takes turns with the others, and gets no credit for its idle time", () => {
   const play = new Play({ slots: 1 });
   const { state } = play.machine;
   const next = (): void => play.end([state.live.pool.nextUsed(0)]);
@@ -136,7 +136,7 @@ test("a queue that had nothing to start takes turns with the others from then on
   assert.ok(late >= 4 && late <= 6, `${late} of 10`);
 });
 
-test("overlap queue: the newest passed due time runs when there is a place, those before it are one range", () => {
+test("overlap queue: the newest overdue run starts when there is room, and earlier ones are one range", () => {
   const play = new Play();
   play.leader.servedSinceMs = NOON - 1;
   play.add("a", everyTen, { overlap: "queue" });
@@ -146,7 +146,7 @@ test("overlap queue: the newest passed due time runs when there is a place, thos
   assert.deepEqual([play.dueOf("a"), play.records], [[40], ["completed 0", "skipped 10 x3"]]);
 });
 
-test("overlap cancel_running: the oldest is asked to stop, and the new one starts when it has ended, never beside it", () => {
+test("overlap cancel_running: the oldest run is asked to stop, and the new one starts only after it has ended", () => {
   const play = new Play();
   play.leader.servedSinceMs = NOON - 1;
   play.add("a", everyTen, { overlap: "cancel_running" });
@@ -176,7 +176,7 @@ test("max_concurrent: two run, each other one waits for its turn and none is ski
   );
 });
 
-test("a concurrency key holds over jobs, who waits for it is next in due order, and a changed key takes along what runs", () => {
+test("a concurrency key applies across jobs, and waiting runs start in the order they were due", () => {
   const play = new Play();
   const keyed = { concurrencyKey: "default/c7", maxConcurrent: 1 };
   for (const [i, jobId] of ["b", "c", "a"].entries()) play.add(jobId, at(NOON + 1 + i), keyed);
@@ -198,7 +198,7 @@ test("a concurrency key holds over jobs, who waits for it is next in due order, 
   assert.equal(groups.keys.size, 0, "a key that no job has is forgotten");
 });
 
-test("a rate holds in any minute, whoever leads, and nothing starts from a queue or at a node that is stopped", () => {
+test("a rate limit holds across failovers, and nothing starts in a paused queue or on a drained node", () => {
   const play = new Play();
   play.set(settingNames.queue("mail"), { weight: 1, rate: { count: 60, perMs: MINUTE, burst: 5 } });
   for (let i = 0; i < 200; i++) play.add(`j${i}`, at(NOON + 1), { queue: "mail" });
@@ -222,7 +222,7 @@ test("a rate holds in any minute, whoever leads, and nothing starts from a queue
   }
 });
 
-test("settings that were made from others than there are now are refused", () => {
+test("a settings change based on a stale value is refused", () => {
   const { machine } = new Play();
   const put = (weight: number, from?: string): string => {
     const reply = machine.one({ kind: "put", key: undefined, name: settingNames.queue("etl"), text: JSON.stringify({ weight }), from });
@@ -231,7 +231,7 @@ test("settings that were made from others than there are now are refused", () =>
   assert.deepEqual([put(2, ""), put(3, ""), put(3, '{"weight":2}'), put(4)], ["done", "conflict", "done", "done"]);
 });
 
-test("resources: a node is given no more than it offers, and none that says nothing of it", () => {
+test("resources: a node gets no more than it offers, and nothing until it makes an offer", () => {
   const play = new Play();
   const needs = { resources: { cpuMilli: 1_500, memoryMib: 100 } };
   for (const jobId of ["a", "b", "c"]) play.add(jobId, at(NOON + 1), needs);
@@ -257,7 +257,7 @@ function caughtUp(misfire: ClassSpec["misfire"], awayMs: number): { ran: number;
   return { ran: play.started.length, records: play.records.filter((text) => !text.startsWith("completed")) };
 }
 
-test("H9: what passed during a short break runs, one after the other; after a long one the policy decides about all of it", () => {
+test("H9: runs missed in a short outage catch up in order; after a long one the misfire policy decides for all", () => {
   const within = { withinMs: MINUTE, max: 100 };
   for (const policy of ["fire_once", "fire_all", "skip"] as const) {
     assert.deepEqual(caughtUp({ policy, ...within }, 29 * SECOND), { ran: 3, records: [] }, policy);
@@ -269,7 +269,7 @@ test("H9: what passed during a short break runs, one after the other; after a lo
   assert.deepEqual(caughtUp({ policy: "skip", ...within }, away), { ran: 6, records: ["missed 0 x24"] });
 });
 
-test("H9: what passed while a queue or the cluster was paused is caught up as after any break", () => {
+test("H9: runs missed while a queue or the cluster was paused catch up as after an outage", () => {
   for (const name of [settingNames.halt, settingNames.queueHalt("mail")]) {
     const play = new Play();
     play.leader.servedSinceMs = NOON - 1;
@@ -287,7 +287,7 @@ test("H9: what passed while a queue or the cluster was paused is caught up as af
   }
 });
 
-test("H9: what is to be caught up waits also for what was started while it was on its way", () => {
+test("H9: a catch-up run also waits for a run created while its entry was in flight", () => {
   const play = new Play();
   play.add("a", { ...everyTen, anchorMs: NOON + SECOND }, { overlap: "skip" });
   play.leader.pass(2 * SECOND);
@@ -304,7 +304,7 @@ test("H9: what is to be caught up waits also for what was started while it was o
   assert.deepEqual([play.started.length, play.records], [2, ["completed 0"]]);
 });
 
-test("H1f: what waits while its job is changed runs as it was meant, after what runs now", () => {
+test("H1f: a run waiting when its job changes still runs, after the current one", () => {
   for (const overlap of ["queue", "skip"] as const) {
     const play = new Play();
     const { machine, leader } = play;
@@ -332,7 +332,7 @@ test("H1f: what waits while its job is changed runs as it was meant, after what 
   }
 });
 
-test("H9: when a queue went on is known after a restart too", () => {
+test("H9: a queue's resume time survives a restart", () => {
   const play = new Play();
   play.add("a", everyTen, { queue: "mail" });
   play.set(settingNames.queueHalt("mail"), { reason: "", by: "admin", atMs: NOON });
@@ -341,7 +341,7 @@ test("H9: when a queue went on is known after a restart too", () => {
   for (const { state } of [play.machine, play.machine.restarted()]) assert.equal(state.settings.resumedAtMsOf("mail"), NOON + MINUTE);
 });
 
-test("H9: to resume what is not paused changes nothing", () => {
+test("H9: resuming when not paused changes nothing", () => {
   const play = new Play();
   for (const name of [settingNames.queueHalt("mail"), settingNames.halt]) {
     play.set(name, { reason: "", by: "admin", atMs: NOON });
@@ -365,7 +365,7 @@ test("queues that were paused once leave room for other settings", () => {
   assert.equal(play.machine.state.groups.queue("mail").settings?.weight, 3);
 });
 
-test("a rate that is raised counts from then on", () => {
+test("a raised rate limit applies at once", () => {
   const play = new Play();
   play.set(settingNames.queue("mail"), { weight: 1, rate: { count: 1, perMs: 24 * 60 * MINUTE, burst: 0 } });
   for (let i = 0; i < 5; i++) play.add(`j${i}`, at(NOON + 1), { queue: "mail" });
@@ -376,7 +376,7 @@ test("a rate that is raised counts from then on", () => {
   assert.equal(play.started.length, 5);
 });
 
-test("H12: what runs an older definition takes what that says: it is not asked for in vain, nor in the way, nor behind others", () => {
+test("H12: a run of an older definition uses its resources, without futile proposals, blocking others or losing its turn", () => {
   const play = new Play();
   const { leader, machine } = play;
   leader.servedSinceMs = NOON - 1;
@@ -401,7 +401,7 @@ test("H12: what runs an older definition takes what that says: it is not asked f
   );
 });
 
-test("H17e: a priority of which nothing could start saves nothing up", () => {
+test("H17e: a blocked priority doesn't save up turns", () => {
   const play = new Play({ slots: 1 });
   play.add("never", at(NOON + 1), { priority: "high", placement: { tags: ["gpu"], mode: "any" } });
   for (let i = 0; i < 400; i++) play.add(`m${i}`, at(NOON + 2), { priority: "medium" });
@@ -416,7 +416,7 @@ test("H17e: a priority of which nothing could start saves nothing up", () => {
   assert.ok(Math.abs(high - 80) <= 2, `${high} of 100`);
 });
 
-test("who waits is counted also when a job is gone", () => {
+test("waiting counts survive a job's deletion", () => {
   const play = new Play();
   const { machine, leader } = play;
   leader.servedSinceMs = NOON - 1;
@@ -429,7 +429,7 @@ test("who waits is counted also when a job is gone", () => {
   assert.deepEqual(leader.planner?.waits(machine.clockMs).queues, {});
 });
 
-test("cancel_running: who waits longer for a slot than for the next due time runs all the same", () => {
+test("cancel_running: a job still runs if the wait for a slot is longer than its interval", () => {
   const play = new Play({ slots: 1 });
   play.leader.servedSinceMs = NOON - 1;
   play.add("a", everyTen, { overlap: "cancel_running" });
@@ -442,7 +442,7 @@ test("cancel_running: who waits longer for a slot than for the next due time run
   assert.ok(runs >= 7, `${runs} of 40 starts`);
 });
 
-test("H9: a change of a job while all is paused makes no more of its due times run than the end of the pause would", () => {
+test("H9: changing a job while the cluster is paused causes no more catch-up runs than resuming would", () => {
   const play = new Play();
   play.leader.servedSinceMs = NOON - 1;
   play.set(settingNames.halt, { reason: "", by: "admin", atMs: NOON });
@@ -454,7 +454,7 @@ test("H9: a change of a job while all is paused makes no more of its due times r
   assert.deepEqual([play.dueOf("a"), play.records], [[290, 299, 300], ["missed 0 x29"]]);
 });
 
-test("H13: what was set by a wrong clock holds nobody up when that is set back", () => {
+test("H13: times from a wrong clock block nothing once it is set back", () => {
   const play = new Play();
   const { machine } = play;
   play.add("a", { ...everyTen, anchorMs: NOON + 1 }, { queue: "mail", overlap: "allow" });
@@ -481,7 +481,7 @@ test("resources: no more is proposed for a node than it has left", () => {
   assert.equal(play.leader.plan()?.count, 2);
 });
 
-test("a rate: no more is proposed than may start, however long nothing did", () => {
+test("rate limit: no more runs are proposed than may start, even after idling", () => {
   const play = new Play();
   play.set(settingNames.queue("mail"), { weight: 1, rate: { count: 60, perMs: MINUTE, burst: 4 } });
   for (let i = 0; i < 50; i++) play.add(`j${i}`, at(NOON + 1), { queue: "mail" });
@@ -489,7 +489,7 @@ test("a rate: no more is proposed than may start, however long nothing did", () 
   assert.equal(play.leader.plan()?.count, 5);
 });
 
-test("due order holds though who stood first somewhere is due later now", () => {
+test("due order holds when the head of a line is rescheduled", () => {
   const play = new Play({ slots: 1 });
   const { machine } = play;
   play.add("runs", at(NOON + 1));

@@ -48,7 +48,7 @@ test("a time must be one of the job's and lie ahead; undo takes back the earlies
   assert.deepEqual(shown(bench), { at: [minute(40)], next: minute(10) });
 });
 
-test("a job has a bounded number of skips, which go with it", () => {
+test("a job's skips are limited, and are deleted with it", () => {
   const bench = new Bench().add("a", every(1));
   for (let time = 1; time <= limits.skipsPerJobMax; time++) assert.equal(bench.skip("a", time), "changed");
   assert.match(bench.skip("a", 100), /^conflict: a job can have 32 skips/);
@@ -65,7 +65,7 @@ test("a repeated request doesn't skip a second run", () => {
   assert.equal(shown(bench), undefined);
 });
 
-test("what was planned before the skip, or before its undoing, follows the log", () => {
+test("log order decides for runs planned before a skip or its undo", () => {
   const bench = new Bench().add("a", tenMinutes, misfire("skip"));
   const plannedAt = (time: number, change: () => void): void => {
     const { clockMs } = bench.machine;

@@ -44,7 +44,7 @@ function played(leader: Leader, ms: number, stepMs = 10 * SECOND): Map<string, n
   return dueAt;
 }
 
-test("jobs share a schedule, each is always the same time later, and all end after the window", () => {
+test("jobs share a schedule, each has a constant jitter, and all end after the window", () => {
   const jobIds = ["a", "b", "c"];
   const endMs = NOON + 30 * MINUTE;
   const leader = made(jobIds, { kind: "any", of: [everyTenMinutes], startMs: NOON + 5 * MINUTE, endMs, jitterMs: 5 * MINUTE });
@@ -63,7 +63,7 @@ test("jobs share a schedule, each is always the same time later, and all end aft
   assert.equal(state.schedules.size, 0);
 });
 
-test("what was missed is counted in the time of the job, and no further than the window", () => {
+test("missed runs are counted with the job's jitter, and only within the window", () => {
   const leader = made(["a"], { kind: "any", of: [everyTenMinutes], endMs: NOON + 60 * MINUTE, jitterMs: 5 * MINUTE });
   const job = leader.machine.job("a");
   const delayMs = delayOf(hashText("a"), 5 * MINUTE);
@@ -77,11 +77,11 @@ test("what was missed is counted in the time of the job, and no further than the
   assert.equal(book.standIn(job, firstMs, 0, NOON), firstMs);
 });
 
-describe("a number of executions", () => {
+describe("max_executions", () => {
   const twice: AnySpec = { kind: "any", of: [everyTenMinutes], runsMax: 2 };
   const minutes = (...at: number[]): number[] => at.map((minute) => NOON + minute * MINUTE);
 
-  test("ends the job after as many, and jobs share the schedule all the same", () => {
+  test("ends the job after that many runs, and the schedule is still shared", () => {
     const leader = made(["a", "b"], twice);
     const { machine } = leader;
     machine.one({ kind: "trigger", key: undefined, ref: machine.ref("a") });
@@ -106,7 +106,7 @@ describe("a number of executions", () => {
     assert.deepEqual(played(leader, 30 * MINUTE).get("a"), minutes(30));
   });
 
-  test("is not begun anew by a pause during the last one, and cannot be lowered below what was made", () => {
+  test("isn't reset by a pause during the last run, and can't be set below the runs so far", () => {
     const leader = made(["a"], twice);
     const { machine } = leader;
     const book = new ScheduleBook(machine.state);

@@ -44,7 +44,7 @@ test("each link of a chain starts with the result of the one before", () => {
   );
 });
 
-test("where the entry is lost, or the job was paused meanwhile, nothing starts twice or not at all", () => {
+test("a dependant starts exactly once, even if the entry is lost or the job is paused meanwhile", () => {
   const leader = chain();
   const { machine } = leader;
   const results = machine.resultsOf([machine.only("a")], "completed");
@@ -60,7 +60,7 @@ test("where the entry is lost, or the job was paused meanwhile, nothing starts t
   assert.equal(machine.stateOf(machine.only("b")), "running");
 });
 
-test("what others made due is no misfire, however late it is", () => {
+test("a released dependant never misfires, however late", () => {
   const leader = chain();
   const { machine } = leader;
   machine.result(machine.only("a"), "completed");

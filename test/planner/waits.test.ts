@@ -94,7 +94,7 @@ for (const { reason, text, own = {}, set, isBeside, slots } of cases) {
   });
 }
 
-test("a due time that waits for its own job's execution says so; what runs, or is due later, waits for nothing", () => {
+test("a run that waits for its job's previous run says so; running and future runs have no wait reason", () => {
   const leader = leaderOf();
   const { machine } = leader;
   machine.up("a");

@@ -245,13 +245,13 @@ test("pawl apply", async (t) => {
   await node.ready();
   const project = (name: string): Project => new Project(folder, name, node, client);
   await t.test("creates, changes and prunes every kind, and names drift", () => everyKind(project("kinds")));
-  await t.test("names all kinds of problems in one try, as an import does", () => allProblems(project("problems")));
+  await t.test("reports all problems at once, as an import does", () => allProblems(project("problems")));
   await t.test("leaves alone what others made", () => ownership(project("owning")));
   await t.test("prunes only when told to, within bounds, and not if a file is broken", () => pruning(project("pruning")));
   await t.test("replaces a job whose depends_on changed, with those after it", () => chains(project("chains")));
-  await t.test("counts an ended one-shot as there, and needs secrets to exist", () => oneShotsAndSecrets(project("once")));
+  await t.test("treats a finished one-off as applied, and requires secrets", () => oneShotsAndSecrets(project("once")));
   await t.test("reads a crontab", () => crontab(project("cron")));
   await t.test("H25f: plans again after others, and doesn't apply an older commit", () => othersInBetween(project("racing")));
-  await t.test("keeps to the caller's rights", () => rights(project("rights")));
+  await t.test("respects permissions", () => rights(project("rights")));
   await t.test("finishes after kill -9 of the command and the node", () => kills(project("kills"), node, t));
 });

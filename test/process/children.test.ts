@@ -127,7 +127,7 @@ for (const [name, pawl, user, isBusy] of ways) {
   });
 }
 
-test("a worker passes on nothing that its starter left open; a node's files are closed to other users", { skip }, async (t) => {
+test("a worker passes on no inherited descriptors; other users can't access a node's files", { skip }, async (t) => {
   const { node, client, folder, plugins } = await oneNode(t);
   mkdirSync(node.dataDir, { mode: 0o755 });
   node.start();
@@ -149,7 +149,7 @@ test("a worker passes on nothing that its starter left open; a node's files are 
   );
 });
 
-test("the nodes of `pawl dev` get nothing that its starter left open", { skip }, async (t) => {
+test("`pawl dev` passes no inherited descriptors to its nodes", { skip }, async (t) => {
   const home = temporaryFolder(t);
   await withProcess(
     [...program, "dev", "--nodes", "1"],

@@ -167,7 +167,7 @@ async function restore({ cluster: { nodes, folder, client }, first }: Desk, back
   return stdout;
 }
 
-test("each credential ends with its owner at all nodes, and a restored cluster accepts no login of the old one", async (t) => {
+test("each credential is revoked with its owner on all nodes, and a restored cluster accepts no old login", async (t) => {
   const desk = new Desk(await layOut(t, ["a", "b", "c"]));
   const { nodes, folder } = desk.cluster;
   for (const node of nodes) node.start();

@@ -10,7 +10,7 @@ import { endAfter } from "../../bin/deadline.mjs";
 import { processesNaming, temporaryFolder, until } from "../support/processes.ts";
 import { installed, requires } from "../support/requires.ts";
 
-test("at the deadline, a run that hangs is named and ended with all that it started", async (t) => {
+test("at the deadline, a hung test file is named and killed with all its children", async (t) => {
   if (!requires(t, installed("ps"))) return;
   const folder = temporaryFolder(t, async () => spawnSync("/bin/sh", ["-c", `kill -9 ${processesNaming(folder).join(" ")}`]));
   const [file, left] = [join(folder, "stuck.test.mjs"), join(folder, "left.mjs")];

@@ -68,7 +68,7 @@ async function endedOf(client: Client): Promise<Map<string, Execution[]>> {
   return found;
 }
 
-test("leaders die between an end and what follows it: each runs once, each failure is told once", async (t) => {
+test("leaders die during a fan-out: each dependant runs once, each failure is reported once", async (t) => {
   const target = await openTarget(t);
   const cluster = await layOut(t, ["a", "b", "c"]);
   const { nodes, client } = cluster;

@@ -125,7 +125,7 @@ test("an HTTP worker at a real node", async (t) => {
   await worker.take();
   await t.test("gets inputs, checkpoints and upstream results, and reports output, warnings and results", () => chain(worker));
   await t.test("loses no run to a result or checkpoint that is too large", () => tooLarge(worker));
-  await t.test("can give up for good, and deliver alerts", () => alerted(worker));
+  await t.test("can give up, and deliver alerts", () => alerted(worker));
   await t.test("is told what is wrong with a call", () => refusals(worker));
   await t.test("loses its open call with its token", () => revoked(node, client));
   await t.test("ends its call by hanging up", () => hungUp(node, client));

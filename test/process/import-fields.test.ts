@@ -190,7 +190,7 @@ async function olderExport(project: Project): Promise<void> {
   assert.match(await imported(project, 1), /managed_by: unknown field/);
 }
 
-test("what people bring, with the fields for placement, inputs and codes", async (t) => {
+test("import and apply, with placement, inputs and codes", async (t) => {
   const {
     nodes: [node],
     client,
@@ -202,7 +202,7 @@ test("what people bring, with the fields for placement, inputs and codes", async
   const project = (name: string): Project => new Project(folder, name, node, client);
   await t.test("an apply sets, changes and removes each field", () => appliedFields(project("applied")));
   await t.test("so does an import with --update", () => importedFields(project("imported")));
-  await t.test("an export brings them back, without copies or state", () => exported(project("exported")));
+  await t.test("an export round-trips them, without copies or state", () => exported(project("exported")));
   await t.test("so does the export of an older command line", () => olderExport(project("older")));
   await t.test("a job without a namespace stays in its team's", () => namespaces(project("team")));
   await t.test("an apply refuses words that depend on the clock", () => words(project("words")));

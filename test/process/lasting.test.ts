@@ -74,7 +74,7 @@ test("a log on a full disk ends neither a node nor a worker", { skip }, async (t
   }
 });
 
-test("when their terminal is closed, a node and a worker stop in order", { skip }, async (t) => {
+test("a node and a worker stop cleanly when their terminal closes", { skip }, async (t) => {
   if (!requires(t, installed("/usr/bin/script"))) return;
   const { node, client, folder, start, worker } = await stage(t);
   const terminals = [worker, start].map((args, at) => {

@@ -14,7 +14,7 @@ const OLD = `if (!process.env.PAWL_LAUNCHED) {
   Object.defineProperty(process, "version", { value: "v20.20.2" });
 }`;
 
-test("a Node that is too old and a missing program are told with what to do about it", (t) => {
+test("an old Node.js and a missing program are reported with a remedy", (t) => {
   const folder = temporaryFolder(t);
   const old = join(folder, "old.cjs");
   writeFileSync(old, OLD);
@@ -42,14 +42,14 @@ test("a Node that is too old and a missing program are told with what to do abou
   }
 });
 
-test("what a command writes reaches its reader whole, also when that is more than a pipe holds", () => {
+test("a command's output arrives in full, even if it exceeds the pipe buffer", () => {
   const command = [join(root, "bin", "pawl"), "schedule", "next", "* * * * *", "--count", "10000", "--json"];
   const { status, stdout } = spawnSync(process.execPath, command, { encoding: "utf8" });
   assert.equal(status, 0);
   assert.ok(stdout.length > 4 * 65_536 && stdout.endsWith("\n"), `${stdout.length} characters came`);
 });
 
-test("a node stops in order when the launcher that started it is killed", async (t) => {
+test("a node stops cleanly when its launcher is killed", async (t) => {
   const folder = temporaryFolder(t, async () => {
     for (const pid of processesNaming(folder)) process.kill(pid, "SIGKILL");
   });

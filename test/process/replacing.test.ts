@@ -165,7 +165,7 @@ test("pawl apply replaces jobs", async (t) => {
   await t.test("and names those that it left missing", () => missingJobs(project("missing")));
   await t.test("and names the skips of single nodes as lost", () => skipsOfOneNode(project("copies")));
   await t.test("only after the names of those that it deletes first have been written", () => slowReader(project("slow")));
-  await t.test("only from the repository that has the name", () => repositories(project("ours/jobs"), project("theirs/jobs")));
+  await t.test("only from the repository that owns the name", () => repositories(project("ours/jobs"), project("theirs/jobs")));
 });
 
 test("the loss of the majority doesn't hide what a command has done so far", () => {

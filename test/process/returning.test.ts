@@ -7,7 +7,7 @@ import { TOKEN, layOut, type RealNode } from "../support/processes.ts";
 
 const ROUNDS = 3;
 
-test("a token that was made while a node was away is never unknown to it", async (t) => {
+test("a node never rejects a token created while it was down", async (t) => {
   const { nodes } = await layOut(t, ["a", "b", "c"]);
   for (const node of nodes) node.start();
   for (const node of nodes) await node.ready();

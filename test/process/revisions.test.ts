@@ -100,13 +100,13 @@ test("revisions on a real node", async (t) => {
     assert.deepEqual(await jobs.diff("report", { from: 1 }), { job_id: "report", from: 1, to: 4, changes: [] });
     assert.equal((await jobs.get("report")).status, "paused");
   });
-  await t.test("give no way to a command that the caller may not set", async () => {
+  await t.test("can't restore a command that the caller may not set", async () => {
     await jobs.submit({ job_id: "sh", job_type: "shell", schedule: yearly, payload: { argv: ["true"] } });
     await jobs.update("sh", { payload: { argv: ["false"] } });
     await assert.rejects(anna.jobs.rollback("sh", 1), { code: "forbidden" });
   });
   await t.test("name pawl apply, its commit and the drift", () => byApply(client, pawl));
-  await t.test("tell nothing of a payload in a refusal or the audit log", async () => {
+  await t.test("leak no payload in an error or the audit log", async () => {
     await hiddenPayloads(client, await as("wes", "viewer", "jobs:write", "audit:read"));
   });
   await t.test("name who imported a job", async () => {

@@ -53,7 +53,7 @@ async function newestRun(client: Client, jobId: string): Promise<Execution | und
   return undefined;
 }
 
-test("workers take work, outlive the member that they speak to, and leave in order", async (t) => {
+test("workers take work, survive the loss of their member, and stop cleanly", async (t) => {
   const { nodes, folder, client } = await layOut(t, ["n1", "n2", "n3"]);
   for (const node of nodes) node.start();
   await Promise.all(nodes.map((node) => node.ready()));

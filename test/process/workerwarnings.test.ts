@@ -7,7 +7,7 @@ import { layOut, until } from "../support/processes.ts";
 
 const WORKER = new URL("../../src/workernode.ts", import.meta.url).href;
 
-test("an application's worker doesn't fail in silence", async (t) => {
+test("an embedded worker doesn't fail silently", async (t) => {
   const {
     nodes: [node],
     client,

@@ -16,7 +16,7 @@ import { recorded, versions, type Version } from "./versions.ts";
 type Answers = Readonly<Record<string, unknown>>;
 const DATA_CALL = /^data of /;
 
-test("every call is answered as released versions did, or with more", async (t) => {
+test("responses match released versions, apart from added fields", async (t) => {
   const now = await play(await presentBuild(), temporaryFolder(t));
   assertAllKept(
     versions.map((version) => [version, recorded(version, "answers") as Answers]),
@@ -54,7 +54,7 @@ test("every route, command and client function of version 1 is called", () => {
   );
 });
 
-test("programs of released versions are compiled with the types of today", () => {
+test("programs written for a release compile with the current types", () => {
   const strict = ["--strict", "--exactOptionalPropertyTypes", "--noUncheckedIndexedAccess", "--skipLibCheck", "--noEmit", "--ignoreConfig"];
   const platform = ["--target", "es2024", "--module", "nodenext", "--types", "node"];
   const programs = ["program", "embedding"].map((name) => join(import.meta.dirname, "calls", `${name}.ts`));

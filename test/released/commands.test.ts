@@ -29,7 +29,7 @@ for (const [version, then] of recordings) {
 }
 
 // Each release gets its own node, because a call that it doesn't have would change the output of later calls.
-test("commands answer as those of each release did, or with more", { concurrency: true }, async (t) => {
+test("command output matches each release, except for additions", { concurrency: true }, async (t) => {
   await Promise.all(
     recordings.map(([version, then]) =>
       t.test(version.commit, async (inner) => {

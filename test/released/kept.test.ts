@@ -7,7 +7,7 @@ import { assertKept, differences } from "./kept.ts";
 const version = { number: 1, commit: "abc" };
 const released = { status: 200, body: { every: "P1M", tags: ["a"], error: null } };
 
-test("an answer may have more fields; a list is as long as it was, and every value the same", () => {
+test("a response may gain fields, but list lengths and values must stay the same", () => {
   assert.deepEqual(differences(released, { ...released, at: 1, body: { ...released.body, next: 2 } }), []);
   const changed = { status: 200, body: { every: "P28D", tags: ["a", "b"] } };
   assert.deepEqual(differences(released, changed), [
@@ -17,7 +17,7 @@ test("an answer may have more fields; a list is as long as it was, and every val
   ]);
 });
 
-test("a failure says the call, both answers, and the row by which a correction is written down; the row then holds", () => {
+test("a failure shows the call, both responses and a correction row, which is enforced once added", () => {
   const now = { status: 200, body: { every: "P28D", tags: ["a"] } };
   const message = /^GET \/x: not what abc answered.*every: was "P1M", now "P28D".*\{ call: "GET \/x", at: \["body","every"\], now: "P28D"/s;
   assert.throws(() => assertKept(version, "GET /x", released, now), { message });

@@ -71,7 +71,7 @@ function field(random: Random, piece: (random: Random) => Piece): Piece {
   return { text: pieces.map(({ text }) => text).join(","), fits: (day) => pieces.some(({ fits }) => fits(day)) };
 }
 
-test("every form of the day fields names the days that it should, over forty years", (t) => {
+test("every form of the day fields matches the right days, over forty years", (t) => {
   t.diagnostic(`PAWL_SEED=${SEED}`);
   const random = seeded(SEED);
   for (let round = 0; round < 200; round++) {

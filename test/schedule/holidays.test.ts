@@ -111,7 +111,7 @@ function compare(random: Random, timezone: string, clock: (second: number) => nu
   return expected.length;
 }
 
-test("due times around holidays are those that a plain matcher finds, near changes of the clocks too", (t) => {
+test("runs around holidays match a naive reference, even near DST changes", (t) => {
   t.diagnostic(`PAWL_SEED=${SEED}`);
   const random = seeded(SEED);
   let found = 0;
@@ -187,7 +187,7 @@ class Counted implements DueTimes {
   }
 }
 
-test("a calendar that takes every due time away leaves none, after a bounded search", () => {
+test("the search is bounded when a calendar excludes every run", () => {
   const calendars: readonly CalendarDays[] = [calendarDays([], weekdayNames), calendarDays([], ["SAT", "SUN"])];
   for (const [at, days] of calendars.entries()) {
     for (const onHoliday of at === 0 ? holidayPolicies : (["skip"] as const)) {
@@ -203,7 +203,7 @@ test("a calendar that takes every due time away leaves none, after a bounded sea
   assert.notEqual(aroundHolidays(daily("0 9 * * SAT"), "UTC", christmas, "next").nextAfter(NOW), undefined);
 });
 
-test("as many days off in a row as a calendar can have are passed in a bounded search", () => {
+test("the search is bounded for the longest possible stretch of holidays", () => {
   const dates = Array.from({ length: 4096 }, (_, day) => shifted("2026-12-21", day));
   for (const onHoliday of holidayPolicies) {
     const counted = new Counted(daily("*/7 * * * * *"));

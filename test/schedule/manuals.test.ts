@@ -55,7 +55,7 @@ describe("crontab(5)", () => {
 });
 
 // Fixed times run once, right after the DST gap if they fall into it. Wildcard schedules follow the clock.
-describe("cron(8), when the clocks change", () => {
+describe("cron(8), across DST changes", () => {
   const [spring, autumn] = ["2026-03-28 12:00", "2026-10-24 12:00"];
   check([
     ["30 2 * * *", ["2026-03-29 01:00", "30 00:30"], "Europe/Berlin", spring],
@@ -105,7 +105,7 @@ describe("Kubernetes, CronJob", () => {
   ]);
 });
 
-describe("Jenkins, its help of Build periodically: an H is one number for each job", () => {
+describe("Jenkins, Build periodically help: H is a fixed number for each job", () => {
   const ids = Array.from({ length: 40 }, (_, at) => `job-${at}`);
   /** Each predicate must hold for any job's runs over `days` days, starting on a Monday. */
   const rows: readonly (readonly [expression: string, days: number, isRight: (times: readonly Date[]) => boolean])[] = [

@@ -62,7 +62,7 @@ function today(text: string): CronFields | undefined {
   }
 }
 
-test("what was stored before keeps its times", (t) => {
+test("stored expressions keep their times", (t) => {
   t.diagnostic(`PAWL_SEED=${SEED}`);
   let read = 0;
   for (const text of texts(SEED)) {
@@ -83,7 +83,7 @@ test("what was stored before keeps its times", (t) => {
   assert.ok(read > TEXTS / 5, `only ${read} were read before`);
 });
 
-test("without a mark is stored only what those before read, and take for the same", () => {
+test("the marker is omitted only if the legacy parser gives the same times", () => {
   let [marked, plain] = [0, 0];
   for (const text of texts(SEED + 1)) {
     const now = today(text);

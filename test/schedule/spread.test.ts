@@ -37,7 +37,7 @@ describe("H", () => {
     });
   }
 
-  test("spreads jobs evenly over the minutes and hours, one apart from the other", () => {
+  test("spreads jobs evenly and independently over minutes and hours", () => {
     const perMinute = new Map<string, number>();
     for (const job of JOBS) {
       const [minute = "", hour = ""] = filled("H H(0-9) * * *", job).split(" ");
@@ -66,7 +66,7 @@ describe("jitter", () => {
   const spec = { kind: "any", of: [parseCron("0 9 * * *", "UTC", "skip", "first")], jitterMs: 300_000 } as const;
   const nineMs = Date.parse("2026-03-02T09:00Z");
 
-  test("each job is always the same time later; order and distance stay", () => {
+  test("each job has a constant delay, so its interval is unchanged", () => {
     for (const job of JOBS.slice(0, 100)) {
       const schedule = scheduleOfJob(spec, job);
       const firstMs = schedule.nextAfter(nineMs - 1) ?? 0;
@@ -76,7 +76,7 @@ describe("jitter", () => {
     }
   });
 
-  test("uses all of the time, from none to the last second", () => {
+  test("uses the whole range, from zero to the maximum", () => {
     const delays = JOBS.map((job) => delayOf(job, 300_000));
     assert.deepEqual([Math.min(...delays), Math.max(...delays)], [0, 300_000]);
     assert.ok(delays.every((delay) => delay % 1000 === 0));

@@ -40,7 +40,7 @@ describe("schedules in words", () => {
     });
   }
 
-  test("a name that stays at one offset says so", () => {
+  test("a fixed-offset zone shows its offset", () => {
     assert.equal(scheduleInWords(parseCron("0 9 * * *", "EST", "skip", "first")), "At 09:00, EST (UTC-5 all year)");
   });
 
@@ -60,7 +60,7 @@ describe("schedules in words", () => {
   });
 });
 
-test("what saving a stored schedule again would change is said, with the way to keep its times", () => {
+test("a warning explains how saving a legacy schedule would change it, and how to avoid that", () => {
   const told = (expression: string): string | undefined =>
     changedWhenSaved({ kind: "cron", expression, timezone: "UTC", gap: "skip", overlap: "first" });
   assert.match(told("0 0 */2 * MON") ?? "", /only when both day fields match; to keep its times, save it as "0 0 1-31\/2 \* MON"$/);

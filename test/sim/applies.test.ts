@@ -148,7 +148,7 @@ function replacer(simulation: Simulation, { jobId, spec: wanted, arrange, amount
   world.at(1_000, turn);
 }
 
-test("I22: of applies that race, only the newest changes anything, and replacements keep what was arranged", async () => {
+test("I22: only the newest of racing applies takes effect, and replacements keep skips, mutes and counts", async () => {
   const outcomes = new Map<string, number>();
   for (let seed = 1; seed <= sized(1, 12); seed++) {
     const simulation = new Simulation({ seed, nodes: 3, stormMs: sized(8_000, 20_000) });

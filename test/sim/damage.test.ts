@@ -8,7 +8,7 @@ import { Receiver, Sender } from "../storage/copies.ts";
 import { hard, logWrite, range, write } from "../storage/entries.ts";
 import { lostEnd } from "./faults/damage.ts";
 
-test("H8: a lost end reaches back to what the state saw of this log, also where the state was copied from another node", async () => {
+test("H8: a lost log tail reaches back to what the state saw of the log, even if the state came from another node", async () => {
   const receiver = await Receiver.open(1);
   const { crashable } = receiver;
   await receiver.layAll(await (await Sender.open(simBench().disk(), 3, 9)).copy("a", 500));

@@ -93,7 +93,7 @@ for (const how of ["killed behind a proxy", "vanished"] satisfies Exit[]) {
   });
 }
 
-test("a leader that restarts behind a proxy is replaced as soon as its new process is met", async () => {
+test("a leader that restarts behind a proxy is replaced as soon as its new process connects", async () => {
   const cluster = await Cluster.calm(3);
   assert.ok((await cluster.firstStartAfter((leader) => cluster.crash(leader, 100, "killed behind a proxy"))) <= AIM_MS);
 });

@@ -60,7 +60,7 @@ async function join(simulation: Simulation, jobRoom: number, as: "voter" | "lear
   return node;
 }
 
-test("H2c: a cluster grows only when every member is there and has the room", async () => {
+test("H2c: a cluster grows only if every member is up and has the capacity", async () => {
   const simulation = await begun(([, , n3]) => (n3.jobRoom = TOO_LITTLE));
   assert.match(await ask(simulation, "n2", grow), /but n3 has room for 79\. Set storage\.job_capacity to at least 80/);
   const n3 = nodeOf(simulation, "n3");

@@ -7,7 +7,7 @@ import { DeadRanges } from "../../src/storage/state/deadranges.ts";
 
 const PART = limits.deadBytesMin / 4;
 
-test("a region that goes as a whole is told once enough of it has gone, from its first key to its last, and then counted anew", () => {
+test("a region is reported, from first to last key, once enough of it is deleted, and its count then resets", () => {
   const dead = new DeadRanges();
   for (const [at, id] of ["0199-c", "0199-a", "0199-b"].entries()) {
     dead.add(`x/ended/${id}`, PART);
@@ -22,7 +22,7 @@ test("a region that goes as a whole is told once enough of it has gone, from its
   assert.equal(dead.worst(), undefined);
 });
 
-test("what a checkpoint removed comes to what others did; of a great many regions those with most stay", () => {
+test("deletions add up across checkpoints; with too many regions, only the largest are kept", () => {
   const [dead, later] = [new DeadRanges(), new DeadRanges()];
   dead.add("x/ended/0199-a", 3 * PART);
   for (let i = 0; i <= limits.deadRegionsMax; i++) later.add(`x/ended/${(0x1000 + i).toString(16)}`, 1);

@@ -16,7 +16,7 @@ function synced(openedAt: bigint, seen: readonly bigint[]): boolean[] {
 
 test("nothing is synced while nothing changes", () => assert.deepEqual(synced(1n, [1n, 1n]), [false, false]));
 
-test("a change is synced by the write that sees it and by the next one, which may bring another one in the same tick", () => {
+test("a change is synced by the write that sees it and by the next, in case of a second change in the same tick", () => {
   assert.deepEqual(synced(1n, [2n, 2n, 2n, 2n]), [true, true, false, false]);
   assert.deepEqual(synced(1n, [2n, 3n, 3n, 3n]), [true, true, true, false]);
 });

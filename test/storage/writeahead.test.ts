@@ -52,7 +52,7 @@ test("values of all sizes read as they were written, wherever they meet the end 
   assert.ok(readsFromFile(kv, keyOf(0)));
 });
 
-test("a page opens it again, and it can be read all the while", async () => {
+test("a range read reopens the database, which stays readable", async () => {
   const kv = await disk.open("db", options);
   const value = valueOf(100, 1);
   await put(kv, "a", value);

@@ -19,7 +19,7 @@ test("ten minutes later is ten minutes after the start", async () => {
   assert.deepEqual(ranAtMs, [Date.parse("2026-03-02T00:10:00Z")]);
 });
 
-test("a function that waits for a run is named", async () => {
+test("waiting for a run in `jobs` is an error", async () => {
   const polling = async (client: Client): Promise<void> => {
     await client.jobs.submit({ job_id: "a", job_type: "noop", schedule_time: hour.from });
     for (let status = ""; status !== "completed";) ({ status } = await client.jobs.get("a"));

@@ -22,7 +22,7 @@ function refusal(code: string, field: string | undefined, text: RegExp) {
   };
 }
 
-test("jobs run at their times: month ends, and local times that a change of clocks moves", async () => {
+test("jobs run on time at month ends and across DST changes", async () => {
   const monthEnd = await simulate({ from: "2026-02-27T00:00:00Z", for: "P3D", handlers, jobs: [at("0 9 L * *")] });
   assert.deepEqual(
     monthEnd.ran().map((run) => run.start_time),
@@ -37,7 +37,7 @@ test("jobs run at their times: month ends, and local times that a change of cloc
   );
 });
 
-test("what is due at the first instant runs, what is due at the last does not", async () => {
+test("the simulated period includes its start and excludes its end", async () => {
   const run = await simulate({ ...day, handlers, jobs: [at("0 0 * * *")] });
   assert.deepEqual(
     run.ran().map((each) => each.scheduled_at),
@@ -46,7 +46,7 @@ test("what is due at the first instant runs, what is due at the last does not", 
   assert.deepEqual(run.missed(), []);
 });
 
-test("while nodes are down due times are missed as the job says, and it is told why", async () => {
+test("while nodes are down, runs are missed by the misfire policy, with a reason", async () => {
   const jobs = (["fire_once", "skip"] as const).map((policy) => at("*/30 * * * *", { job_id: policy, misfire: { policy } }));
   const down = { nodes: "down", from: "2026-03-02T01:50:00Z", for: "PT2H" } as const;
   const run = await simulate({ ...day, for: "PT6H", handlers, jobs, failures: [down] });
@@ -63,7 +63,7 @@ test("while nodes are down due times are missed as the job says, and it is told 
   assert.equal(run.ran("fire_once").find((each) => each.lateness_ms !== 0)?.start_time, "2026-03-02T03:50:00.000Z");
 });
 
-test("a run that is not over when the next is due makes it skip, however long nothing else has happened", async () => {
+test("an unfinished run causes the next to be skipped, even after a long idle period", async () => {
   const run = await simulate({ ...day, for: "PT2H", handlers, jobs: [at("*/30 * * * *")], takes: { job: "PT40M" } });
   assert.deepEqual(
     run.ran().map((each) => each.start_time?.slice(11, 16)),
@@ -75,7 +75,7 @@ test("a run that is not over when the next is due makes it skip, however long no
   );
 });
 
-test("a node that dies takes its runs with it: they run again with a higher token, or nobody knows what became of them", async () => {
+test("the runs of a node that dies are retried with a higher token, or end as unknown", async () => {
   const seen: string[] = [];
   const note = ({ jobId, attempt, token }: SimulatedContext): void => void seen.push(`${jobId} ${attempt} ${token}`);
   const jobs = [at("0 9 * * *", { job_id: "again" }), at("0 10 * * *", { job_id: "once", delivery: "at_most_once" })];
@@ -143,7 +143,7 @@ test("the program's own function may submit the jobs, with calendars, queues and
   await assert.rejects(run.client.jobs.trigger("job"), refusal("conflict", undefined, /the simulation is over/));
 });
 
-test("the same seed gives the same run, to the last byte, and another one another", async () => {
+test("the same seed gives byte-identical results, and another seed differs", async () => {
   const options = (seed: number): SimulateOptions => ({
     ...day,
     seed,
@@ -186,7 +186,7 @@ test("a job is refused with the code, field and text that the API has for it", a
   await api.close();
 });
 
-test("of a list no job is left out, in whatever order it is, and one that was never due is told of", async () => {
+test("every job in a list is submitted in any order, and jobs that never ran are reported", async () => {
   const noop = { job_type: "noop", schedule: { every: "PT12H" } };
   const after = { job_id: "after", job_type: "noop", depends_on: [{ job_id: "job" }] };
   const run = await simulate({ ...day, handlers, jobs: [after, noop, noop, at("0 9 * * *"), at("0 9 31 * *", { job_id: "rare" })] });
@@ -196,7 +196,7 @@ test("of a list no job is left out, in whatever order it is, and one that was ne
   await assert.rejects(simulate({ ...day, handlers, jobs: twice }), refusal("exists", undefined, /job exists/));
 });
 
-test("what is misspelt in a test, or can never end, is named with the seed", async () => {
+test("invalid options and hung handlers are reported with the seed", async () => {
   const jobs = [at("0 9 * * *", { job_id: "report" })];
   const never = new Promise(() => undefined);
   const wrong: readonly (readonly [Partial<SimulateOptions> | object, string, string | undefined, RegExp])[] = [

@@ -54,7 +54,7 @@ test("files that are newer than the linter are formatted", () => {
   assert.equal(status, 0, `run \`npm run format\`\n${stdout}${stderr}`);
 });
 
-test("the list of older files has those that stood, where they are now, and no other", () => {
+test("the exempt list has only the original files, at their current paths", () => {
   const entries = entriesOf(readFileSync(join(root, LIST), "utf8"));
   for (const { from, now } of entries) {
     if (now === undefined) continue;
@@ -70,7 +70,7 @@ test("the list of older files has those that stood, where they are now, and no o
   assert.equal(createHash("sha256").update(stood).digest("hex"), STOOD_SHA256, `${LIST} names other files than stood: new ones are linted`);
 });
 
-test("a finding names file, line and rule; tests are linted, types count in the source alone, older files in nothing", (t) => {
+test("a finding names file, line and rule; tests are linted without type checks, and older files are exempt", (t) => {
   const folder = mkdtempSync(join(tmpdir(), "pawl-lint-"));
   t.after(() => rmSync(folder, { recursive: true }));
   const loose = "export async function again(): Promise<void> { again(); }\nexport const never = (a: number): boolean => a === NaN;\n";

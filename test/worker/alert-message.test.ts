@@ -39,7 +39,7 @@ test("each event reads as a sentence", () => {
   for (const [event, title, text] of cases) assert.deepEqual([titleOf(newsOf(event)), textOf(newsOf(event))], [title, text]);
 });
 
-test("a storm is counted, and fits wherever it is sent to", () => {
+test("a storm is summarized within the length limits", () => {
   const events = Array.from({ length: limits.alertEventsMax }, (_, n) => ({ ...failed, jobId: `job-${n}`, text: "e".repeat(512) }));
   const storm = { events, more: 99_980 };
   assert.equal(titleOf(storm), "job-0 failed, and 99,999 more");
@@ -52,12 +52,12 @@ test("a storm is counted, and fits wherever it is sent to", () => {
   assert.ok(titleOf(newsOf({ jobId: "j".repeat(128) }, 99_999)).length <= limits.alertTitleMaxChars);
 });
 
-test("only what is over, or a test, is no error", () => {
+test("only recoveries and tests aren't errors", () => {
   assert.equal(severityOf(newsOf({ event: "recovered" })), "info");
   assert.equal(severityOf({ events: [failed, { ...failed, event: "recovered" }], more: 0 }), "error");
 });
 
-test("what an event says is never read as a place, and has no line breaks", () => {
+test("event text is never read as a placeholder, and has no line breaks", () => {
   const words = wordsOf(newsOf({ text: "{{title}}\r\n$& \u001b[31mred\ud800 {{text}}" }), "x-9");
   const filled = new Template(words).fill({ a: ["{{text}} of {{ execution_id }}", 1, null], "{{text}}": "{{other}}" });
   const text = "load failed at 2026-12-20T02:10:00.000Z after 3 attempts: {{title}} $& [31mred\ufffd {{text}}";
@@ -66,7 +66,7 @@ test("what an event says is never read as a place, and has no line breaks", () =
   assert.throws(() => new Template(words).fill(many), { code: "unprocessable", message: /^payload: at most 32 placeholders/ });
 });
 
-test("a request keeps its form whatever the news says", () => {
+test("a request stays well-formed with any event text", () => {
   const news = newsOf({ text: 'a "b" & <c>\n☃' });
   const line = 'load failed at 2026-12-20T02:10:00.000Z after 3 attempts: a "b" & <c>';
   const told = (payload: object): Record<string, unknown> => toldPayload(payload, news, "x-9") as Record<string, unknown>;

@@ -128,7 +128,7 @@ for (const [name, { job_type: type, payload }] of Object.entries(forms)) {
   });
 }
 
-test("a service gets the text as it is, and no mention out of it", () => {
+test("services get the text verbatim, without active mentions", () => {
   const sent = JSON.stringify(taken);
   assert.ok(sent.includes("<!channel> @everyone") && !sent.includes("{{title}}"));
   for (const each of taken) if (Value.Check(slack, each)) assert.doesNotMatch(each.text, /[<>&]/);
@@ -139,7 +139,7 @@ test("a service gets the text as it is, and no mention out of it", () => {
   ]);
 });
 
-test("what is none of their URLs or keys is refused by name", () => {
+test("an invalid URL or key is refused with its field", () => {
   assert.throws(() => alertForms.slack("#ops"), { code: "invalid", field: "slack", message: /^slack: expected a webhook URL/ });
   assert.throws(() => alertForms.pagerduty("https://events.pagerduty.com"), { code: "invalid", field: "pagerduty" });
   assert.deepEqual(alertForms.email("ops@example.com"), { job_type: "email", payload: { to: "ops@example.com" } });

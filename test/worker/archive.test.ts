@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { archiveOf, firstFileIn } from "../../src/worker/container/archive.ts";
 
-test("tar reads what is written here, and here is read what it writes", (t) => {
+test("tar reads our archives, and we read tar's", (t) => {
   const folder = mkdtempSync(join(tmpdir(), "archive-"));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
   for (const text of ["", "é7\n", "x".repeat(512)]) {
@@ -26,7 +26,7 @@ test("tar reads what is written here, and here is read what it writes", (t) => {
   }
 });
 
-test("what is too large, cut off or no file is refused with its reason", (t) => {
+test("oversized, truncated and non-file entries are refused", (t) => {
   const folder = mkdtempSync(join(tmpdir(), "archive-"));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
   writeFileSync(join(folder, "huge"), "");

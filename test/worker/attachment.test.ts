@@ -62,7 +62,7 @@ class Attached {
 
 const heldTokens = ({ held }: WorkerHello): number[] => held.map(({ token }) => token).sort((a, b) => a - b);
 
-test("each member is told what runs, what has ended until it is in the log, and the newest that ever arrived", () => {
+test("the hello lists running attempts, uncommitted results, and the newest token received", () => {
   const worker = new Attached();
   assert.deepEqual([worker.connect().turn, worker.end.isAttached], [1, true]);
   worker.start(3, 4, 6);
@@ -77,14 +77,14 @@ test("each member is told what runs, what has ended until it is in the log, and 
   assert.deepEqual(heldTokens(worker.connect()), [3, 6]);
 });
 
-test("what has reached a worker is said at once, since its work is to be left alone for long", () => {
+test("a worker with a long lost-after time confirms its starts at once", () => {
   const worker = new Attached();
   worker.connect();
   worker.start(3, 4);
   assert.deepEqual(worker.sent.at(-1), { kind: "beat", atMs: worker.nowMs, wallMs: 5, leaving: false, newest: 4 });
 });
 
-test("nothing begins without a lease, which counts from the beat that was answered", () => {
+test("nothing starts without a lease, which counts from the acknowledged heartbeat", () => {
   const worker = new Attached();
   worker.connect();
   worker.start(1);
@@ -97,7 +97,7 @@ test("nothing begins without a lease, which counts from the beat that was answer
   assert.equal(worker.started[2]?.notAfterMs, worker.nowMs + 9_000, "no longer than the member says, whatever it says of the lease");
 });
 
-test("a member that says nothing, or repeats what it started, is left", () => {
+test("a worker leaves a member that is silent or repeats a start", () => {
   const worker = new Attached();
   worker.connect();
   worker.nowMs += limits.workerMemberSilenceMs;
@@ -113,7 +113,7 @@ test("a member that says nothing, or repeats what it started, is left", () => {
   assert.deepEqual(heldTokens(worker.connect()), [5]);
 });
 
-test("who has lost its name, or comes to another cluster, ends what it runs and begins from nothing", () => {
+test("a worker that loses its name or joins another cluster stops its attempts and starts over", () => {
   const worker = new Attached();
   worker.connect();
   worker.start(5, 6);

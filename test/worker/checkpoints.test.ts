@@ -16,7 +16,7 @@ import { commandContext, shellIn } from "./shellparts.ts";
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), "pawl-checkpoints-"));
 after(() => fs.rmSync(folder, { recursive: true, force: true }));
 
-test("at most one a second is sent, the newest counts, and a failure waits for it", async () => {
+test("only the newest is sent, at most once a second, and a failure waits for it", async () => {
   const system = new TestSystem();
   const sent: string[] = [];
   const checkpoints = new Checkpoints(
@@ -40,7 +40,7 @@ test("at most one a second is sent, the newest counts, and a failure waits for i
   assert.deepEqual([sent, system.timersCount], [["1", "3", "5"], 0]);
 });
 
-test("what cannot be saved now is sent again, what never can is told once", async () => {
+test("a temporary save error is retried, and a permanent one isn't", async () => {
   const system = new TestSystem();
   const answers = [new PawlError("no_quorum", "no majority"), undefined, new PawlError("stale_token", "not the newest")];
   const [sent, told]: string[][] = [[], []];
@@ -64,7 +64,7 @@ test("what cannot be saved now is sent again, what never can is told once", asyn
   assert.deepEqual([sent, told, system.timersCount], [["1", "1", "2"], ["no majority"], 0]);
 });
 
-test("a handler begins where the attempt before it got to, and hears at once that 5 KiB are too much", async () => {
+test("a handler resumes from the last checkpoint, and saving 5 KiB throws at once", async () => {
   const saved: string[] = [];
   const run = ({ checkpoint, save }: HandlerContext): void => {
     const { row } = (checkpoint ?? { row: 0 }) as { row: number };
@@ -81,7 +81,7 @@ test("a handler begins where the attempt before it got to, and hears at once tha
   assert.equal(pawlHeaders(context)["pawl-checkpoint"], '{"row":41}');
 });
 
-test("the runner hands on what is saved with the token, before it reports the failure", async () => {
+test("the runner saves checkpoints with the token before it reports a failure", async () => {
   const hand = new HandMade();
   const { runner, rows, saved, system, log } = runnerWith([hand]);
   const written = Promise.withResolvers<void>();
@@ -96,7 +96,7 @@ test("the runner hands on what is saved with the token, before it reports the fa
   assert.deepEqual([saved, rows().map(({ error }) => error), system.timersCount], [["x-5 7 4", "x-5 7 5"], ["no"], 0]);
 });
 
-test("a command reads what the one before it wrote, and is looked at each second and at its end", async () => {
+test("a command reads the previous checkpoint, and its file is polled each second and on exit", async () => {
   const system = new ProcessSystem();
   const shell = shellIn(folder, system);
   const run = async (command: string, checkpoint?: string) => {

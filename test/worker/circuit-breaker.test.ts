@@ -36,7 +36,7 @@ class Targets {
 
 const refused = Object.assign(new Error("refused"), { code: "ECONNREFUSED" });
 
-test("ten in a row that find nobody open the circuit of their target, for a rest that doubles to a minute", () => {
+test("ten failed connections in a row open the circuit, with a cooldown that doubles up to a minute", () => {
   const targets = new Targets();
   const { circuits } = targets;
   targets.dial(refused, circuitFailures - 1);
@@ -50,7 +50,7 @@ test("ten in a row that find nobody open the circuit of their target, for a rest
   assert.deepEqual(rests, [10_000, 20_000, 40_000, circuitRestMaxMs, circuitRestMaxMs]);
 });
 
-test("a connection or an answer ends the count; what is wrong with a name or a certificate is none of it", () => {
+test("a connection or a response resets the count; DNS and certificate errors don't count", () => {
   const targets = new Targets();
   const { circuits, system } = targets;
   for (const end of [() => targets.dial(null), () => circuits.answered(A), () => system.advance(circuitForgetMs + 1)]) {
@@ -67,7 +67,7 @@ test("a connection or an answer ends the count; what is wrong with a name or a c
   assert.deepEqual([circuits.openCount, circuits.restMs(A), circuits.restMs(A)], [0, 0, 0], "nobody asked for it any more");
 });
 
-test("an http job is given back, unsent, with the reason and the time, until its target is there again", async () => {
+test("an http job is handed back unsent, with a reason and a delay, until its target recovers", async () => {
   const system = new TestSystem();
   const executor = httpExecutor({ system, allowAddresses: ["127.0.0.1"] });
   let requests = 0;
@@ -96,7 +96,7 @@ test("an http job is given back, unsent, with the reason and the time, until its
   second.close();
 });
 
-test("what is given back is reported as not started, with the time that it waits", () => {
+test("a handed-back attempt is reported as not started, with its retry time", () => {
   const outcome = { ok: false, error: "later", waitMs: 5_000, isGivenBack: true } as const;
   const { runner, rows, batches, system } = runnerWith([{ type: "x", validate: () => undefined, run: () => outcome }]);
   runner.start(startBatch([{ sequence: 1, token: 1, type: "x", details: {} }]));

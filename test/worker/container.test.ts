@@ -59,7 +59,7 @@ async function started(mounts: readonly string[] = [], dataDir = folderOf(), eng
   return { engine: own, system, executor, run, errorOf };
 }
 
-test("a container runs with what its job says and no more, and is removed", async () => {
+test("a container runs with exactly its job's settings, and is removed", async () => {
   const { engine, run } = await started();
   let body: unknown;
   const words = { entrypoint: ["/bin/tool"], command: ["say", "out", "err"] };
@@ -89,7 +89,7 @@ test("a container runs with what its job says and no more, and is removed", asyn
   assert.equal(engine.containers.size, 0);
 });
 
-test("its exit code decides, and the memory that it may use", async () => {
+test("exit code and memory limit decide the outcome", async () => {
   const { engine, errorOf } = await started();
   assert.equal(await errorOf({ command: ["exit", "3"] }), "exit code 3");
   assert.equal(await errorOf({ command: ["hog"], memory_mb: 512 }), "used more than 512 MB");
@@ -118,7 +118,7 @@ test("at the timeout or a cancellation it gets a TERM, and five seconds later a 
   }
 });
 
-test("what a program writes into its files is kept, as of a command", async () => {
+test("a container's result file is kept, like a command's", async () => {
   const { engine, executor } = await started();
   const doneWith = async (write: (container: FakeContainer) => void, overrides: Partial<RunContext> = {}) => {
     const { context, text } = contextOf({ image: "tool:1", command: ["wait"] }, overrides);
@@ -143,7 +143,7 @@ test("what a program writes into its files is kept, as of a command", async () =
   await doneWith((container) => assert.throws(() => container.fileOf("PAWL_RESULT"), /it has no/));
 });
 
-test("an attempt goes on from where the one before it says that it got", async () => {
+test("an attempt resumes from the previous attempt's checkpoint", async () => {
   const { engine, system, run } = await started();
   const begin = async () => {
     const saved: string[] = [];
@@ -176,7 +176,7 @@ test("an attempt goes on from where the one before it says that it got", async (
   assert.equal(system.timersCount, 0);
 });
 
-test("what a container took of its machine is told, once it has run for a while", async () => {
+test("a container's resource usage is reported once it has run for a while", async () => {
   const { engine, executor, system, run } = await started();
   const { answer } = await run({ command: ["wait"] });
   const container = await new Promise<FakeContainer>((resolve) => (engine.begun = resolve));
@@ -233,7 +233,7 @@ test("an image is asked for by name and tag, never all of its tags", () => {
   );
 });
 
-test("volumes are mounted by name, folders only where the settings open them, behind links too", async () => {
+test("volumes are mounted by name, and folders only where allowed, even through symlinks", async () => {
   const folder = folderOf();
   for (const name of ["open/in", "closed"]) mkdirSync(join(folder, name), { recursive: true });
   symlinkSync(join(folder, "closed"), join(folder, "open/way"));
@@ -277,7 +277,7 @@ test("a container finds all upstream results in its file, even if they don't fit
   );
 });
 
-test("what an earlier process of the same node left is removed at the next start, and nobody else's", async () => {
+test("containers left by the node's previous process are removed at startup, but no others", async () => {
   const dataDir = folderOf();
   const { engine, run } = await started([], dataDir);
   const other = await started([], folderOf(), engine);
@@ -343,7 +343,7 @@ test("without /proc, only the containers of ended processes are removed, whateve
   assert.deepEqual([...engine.containers.keys()], ["of-the-original"]);
 });
 
-test("what watches a worker removes its containers once it is gone", async () => {
+test("the guardian removes a worker's containers once it exits", async () => {
   const dataDir = folderOf();
   const { engine, run } = await started([], dataDir);
   await run({ command: ["wait"] });
@@ -389,7 +389,7 @@ test("a payload that can never run is refused by field", async () => {
   assert.throws(() => executor.validate({ image: "x", env: { A: "{{text}}" } }, true), /read \$PAWL_TEXT/);
 });
 
-test("where nobody answers that is said, and the socket is looked for in the usual places", async () => {
+test("an unreachable engine is reported, and the socket is found in the usual places", async () => {
   const socket = join(folderOf(), "none.sock");
   const answer = await openEngine({ socket, mounts: [] }, folderOf(), new ProcessSystem(), silent);
   assert.equal(answer, `can't reach Docker or Podman at ${socket}`);
@@ -404,7 +404,7 @@ test("where nobody answers that is said, and the socket is looked for in the usu
   );
 });
 
-test("an engine that has dropped the usual API is asked in its oldest", async () => {
+test("an engine without the default API version gets its oldest", async () => {
   const engine = await new FakeEngine().open();
   closings.push(() => engine.close());
   engine.oldestApi = "1.47";

@@ -48,7 +48,7 @@ test("a secret is masked whether the command prints it as it got it or in its ow
   }
 });
 
-test("an encoding that nobody knows is refused when a job is made or changed", async () => {
+test("an unknown encoding is refused when a job is created or updated", async () => {
   const { api } = await face();
   const job = { job_id: "a", job_type: "noop", schedule: { every: "PT1H" } };
   const answers = [

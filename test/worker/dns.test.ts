@@ -45,7 +45,7 @@ class Stage {
   }
 }
 
-test("who wants the same name shares a look-up, and names beyond the first few wait for a place (N1, N2)", () => {
+test("requests for the same name share a lookup, and further names wait for a slot (N1, N2)", () => {
   const stage = new Stage();
   stage.ask("a", "b", "a", "c", "a");
   assert.deepEqual([...stage.here.keys()], ["a", "b"]);
@@ -58,7 +58,7 @@ test("who wants the same name shares a look-up, and names beyond the first few w
   assert.deepEqual([stage.apart.length, stage.system.timersCount], [0, 0]);
 });
 
-test("slow names for which nobody waits are no reason for a process apart; the first who would have to wait is", () => {
+test("slow lookups start a helper process only when another lookup would have to wait", () => {
   const stage = new Stage();
   stage.ask("slow-1", "slow-2");
   stage.system.advance(limits.nameTimeoutMs);
@@ -70,7 +70,7 @@ test("slow names for which nobody waits are no reason for a process apart; the f
   assert.deepEqual(stage.take(), ["good 1"], "a place here is free sooner");
 });
 
-test("names that hang are given up after their time, and stop nobody: a process apart takes the others (N2)", () => {
+test("hung lookups time out and block no others, which go to a helper process (N2)", () => {
   const stage = new Stage();
   stage.ask("dead-1", "dead-2", "good");
   stage.system.advance(limits.nameSlowMs);
@@ -93,7 +93,7 @@ test("names that hang are given up after their time, and stop nobody: a process 
   assert.equal(helper?.closed, true);
 });
 
-test("a process apart in which too many hang is replaced, and what others wait for is asked again (N3)", () => {
+test("a helper with too many hung lookups is replaced, and pending lookups are retried (N3)", () => {
   const stage = new Stage();
   stage.fill();
   stage.apart[0]?.ready();
@@ -107,7 +107,7 @@ test("a process apart in which too many hang is replaced, and what others wait f
   assert.deepEqual(stage.take(), ["good 1"]);
 });
 
-test("a process apart that ends is not waited for: its names are looked up here, and the next slow one starts another", () => {
+test("if the helper exits, its lookups run in-process, and the next slow one starts a new helper", () => {
   const stage = new Stage();
   stage.fill();
   stage.apart[0]?.ready();
@@ -130,7 +130,7 @@ test("more names than limits.namesMax are refused by name", async () => {
   assert.deepEqual(stage.take(), [`one more was not looked up: ${limits.namesMax} other DNS lookups are in progress`]);
 });
 
-test("the process apart gives the system's own answers, errors too, and ends when it is closed", async () => {
+test("the helper returns the system's results and errors, and exits when closed", async () => {
   let apart: ReturnType<typeof startNamesApart> | undefined;
   const ended = new Promise<void>((resolve, reject) => {
     const ready = (): void =>

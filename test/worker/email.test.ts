@@ -89,7 +89,7 @@ test("a message arrives with sender, recipients, subject and text, each attempt 
   assert.deepEqual([headerOf(first, "Message-ID"), headerOf(second, "Message-ID")], Array(2).fill("<space-1z@example.com>"));
 });
 
-test("without subject and text it tells the news, the ends before it, or the due time", async () => {
+test("subject and text default to the alert, the upstream runs or the scheduled time", async () => {
   const { arrived, port } = await mailServer();
   const to = "ops@example.com";
   const news: News = { events: [{ event: "failed", atMs: 0, jobId: "load", text: "bad\r\nBcc: all@example.com\r\n\r\nx" }], more: 0 };
@@ -118,7 +118,7 @@ test("without subject and text it tells the news, the ends before it, or the due
   );
 });
 
-test("TLS comes first or is offered, by an authority that is known", async () => {
+test("implicit TLS and STARTTLS work, and need a trusted CA", async () => {
   const secure = await mailServer({ secure: true });
   const offering = await mailServer();
   const to = { to: "ops@example.com" };
@@ -134,7 +134,7 @@ test("TLS comes first or is offered, by an authority that is known", async () =>
   assert.match(none.error ?? "", /TLS handshake failed; if the server doesn't support TLS/);
 });
 
-test("what was not taken says why, in words that name the setting or the field", async () => {
+test("a rejection gives the reason, and names the setting or field", async () => {
   const { arrived, port } = await mailServer();
   const to = "ops@example.com";
   const place = `${host}:${port}`;
@@ -318,7 +318,7 @@ test("each recipient gets a message once, however often others are refused", asy
   assert.equal(headerOf(arrived[1] as Arrived, "To"), headerOf(arrived[0] as Arrived, "To"));
 });
 
-test("an alert is delivered once everybody has it who can ever get it, but its test fails", async () => {
+test("an alert counts as delivered despite a permanently bad address, but its test fails", async () => {
   const { arrived, port } = await mailServer();
   const newsOf = (event: "failed" | "test"): News => ({ events: [{ event, atMs: 0, jobId: "load", text: "" }], more: 0 });
   const to = "ops@example.com, gone@example.com";
@@ -329,7 +329,7 @@ test("an alert is delivered once everybody has it who can ever get it, but its t
   assert.match((await attemptsOf(port, "gone@example.com", { news: newsOf("failed") })()).error ?? "", /rejected the recipients/);
 });
 
-test("a server that says nothing holds an attempt no longer than its timeout", async () => {
+test("a silent server can't hold an attempt beyond its timeout", async () => {
   const silent = net.createServer((socket) => void socket.on("error", () => undefined)).listen(0, host);
   await new Promise((resolve) => silent.once("listening", resolve));
   closings.push(() => silent.close());
@@ -355,7 +355,7 @@ test("the server's name is resolved by the system, so /etc/hosts comes before DN
   assert.equal(error, `mail.invalid:${port}: host not found (ENOTFOUND)`);
 });
 
-test("what is no message is refused with its field", () => {
+test("an invalid payload is refused with its field", () => {
   const executor = mailer(1);
   const cases: [unknown, string][] = [
     [null, "payload.to"],

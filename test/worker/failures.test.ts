@@ -18,7 +18,7 @@ test("each failure names host and code, and never its library's words", () => {
   }
 });
 
-test("several addresses that fail in the same way are told once", () => {
+test("the same failure on several addresses is reported once", () => {
   const both = (...of: readonly string[]): Error =>
     Object.assign(
       new AggregateError(
@@ -32,7 +32,7 @@ test("several addresses that fail in the same way are told once", () => {
   assert.equal(failureText(both("ENETUNREACH", "ETIMEDOUT"), url), text);
 });
 
-test("certificates: whose names they are for, and how to believe an authority; Pawl's own words stay as they are", () => {
+test("certificate errors list the hostnames or explain how to trust a CA; Pawl's own errors are unchanged", () => {
   const cert = { subjectaltname: "DNS:b.example, DNS:*.c.example, IP Address:10.0.0.1, DNS:d.example" };
   const other = "a.example:8443: the target's certificate is for other hostnames: b.example, *.c.example, 10.0.0.1";
   assert.equal(failureText(coded("ERR_TLS_CERT_ALTNAME_INVALID", { cert }), url), `${other} (ERR_TLS_CERT_ALTNAME_INVALID)`);

@@ -37,7 +37,7 @@ async function outcomeOf(executor: Executor, payload: unknown, overrides: Partia
   return { outcome: await executor.run(context), log: text("log"), stdout: text("stdout") };
 }
 
-test("a command reads whom it follows, and writes what it gives back", async () => {
+test("a command reads its upstream runs and writes its result", async () => {
   const shell = shellIn(folder, new ProcessSystem());
   const run = (command: string, overrides: Partial<RunContext> = {}) => outcomeOf(shell, { command }, { keepsResult: true, ...overrides });
   const followed = await run('printf %s "$PAWL_UPSTREAM"; echo "{\\"a\\": 1}" > "$PAWL_RESULT"', { upstream });
@@ -73,7 +73,7 @@ test("an alert's text reaches a command through variables and input alone", asyn
   assert.equal((await outcomeOf(shell, { command: "echo '{{text}}'" }, {})).stdout, "{{text}}\n");
 });
 
-test("a handler gets them as values, and what it returns is kept", async () => {
+test("a handler gets upstream results, and its result is kept", async () => {
   const seen: HandlerContext[] = [];
   const returning = (value: unknown) => handlerExecutor("mine", (context) => (seen.push(context), value));
   const { outcome } = await outcomeOf(returning({ a: 1 }), { say: "{{title}}" }, { keepsResult: true, upstream, news });
@@ -92,7 +92,7 @@ test("a handler gets them as values, and what it returns is kept", async () => {
   assert.deepEqual([odd.outcome, odd.log], omitted("JSON can't represent a BigInt or a circular reference"));
 });
 
-test("a request names them, and its answer is kept", async (t) => {
+test("HTTP: sends upstream ids, keeps the response", async (t) => {
   const executor = httpExecutor({ system: new TestSystem(), allowAddresses: ["127.0.0.0/8"] });
   const asked: http.IncomingMessage[] = [];
   const server = http.createServer((request, response) => {
@@ -119,7 +119,7 @@ test("a request names them, and its answer is kept", async (t) => {
   assert.equal(asked.at(-1)?.headers["pawl-upstream"], undefined);
 });
 
-test("a part of a wide fan-in never passes for the whole", async () => {
+test("a truncated fan-in is always marked as such", async () => {
   const run = { status: "completed", result: JSON.stringify("r".repeat(200)) };
   const many = Array.from({ length: 1_000 }, (_, n) => ({ ...run, jobId: `job-${n}`, executionId: `x-${n}` }));
   const shell = shellIn(folder, new ProcessSystem());

@@ -8,7 +8,7 @@ import { HandMade, runnerWith, startBatch } from "./fixtures.ts";
 
 const asked = { sequence: 5, token: 7, type: "hand", timeoutMs: 600_000 };
 
-test("silence ends an attempt as failed, whatever it says afterwards; each sign of life puts that off", async () => {
+test("a silent attempt fails, whatever it reports afterwards; any activity resets the timer", async () => {
   const hand = new HandMade();
   const { runner, rows, system } = runnerWith([hand]);
   runner.start(startBatch([{ ...asked, details: { heartbeatMs: 60_000 } }]));
@@ -37,7 +37,7 @@ test("silence ends an attempt as failed, whatever it says afterwards; each sign 
   assert.deepEqual([runner.silenced, system.timersCount], [1, 0]);
 });
 
-test("without a limit silence is no failure, and the time limit counts beside one", async () => {
+test("silence is fine without a heartbeat timeout, and the job timeout applies", async () => {
   const hand = new HandMade();
   const { runner, rows, system } = runnerWith([hand]);
   runner.start(

@@ -9,7 +9,7 @@ import { contextOf } from "./fixtures.ts";
 
 const NOON = Date.UTC(2026, 10, 21, 12);
 
-test("Retry-After: seconds, or a date of any of the three forms, by the target's own clock where it tells it", () => {
+test("Retry-After: seconds, or any of the three date formats, relative to the Date header if present", () => {
   const cases: [headers: Record<string, string>, waitMs: number][] = [
     [{ "retry-after": "120" }, 120_000],
     [{ "retry-after": " 7 " }, 7_000],
@@ -28,7 +28,7 @@ test("Retry-After: seconds, or a date of any of the three forms, by the target's
   for (const [headers, waitMs] of cases) assert.equal(askedWaitMs(headers, NOON), waitMs, JSON.stringify(headers));
 });
 
-test("an unexpected status is named for what it is, and shows nothing of a URL that may be a token", () => {
+test("an unexpected status is explained, and URL parts that may be tokens are masked", () => {
   const request = parseRequest({ url: "https://a.example/hook/s3cret?key=s3cret" });
   const cases: [status: number, location: string | undefined, text: string][] = [
     [302, "https://b.example:8443/s3cret?s3cret#s3cret", ": redirects are not followed (to https://b.example:8443/***)"],
@@ -53,7 +53,7 @@ test("an unexpected status is named for what it is, and shows nothing of a URL t
   assert.equal(statusError(request, 204, {}, 0), undefined);
 });
 
-test("a body becomes UTF-8 from the charset that its type names, wherever its parts are cut", () => {
+test("a body is converted from its charset to UTF-8, across any chunk boundaries", () => {
   const shown = (type: string | undefined, bytes: readonly number[], more: Record<string, string> = {}): string => {
     const { context, text } = contextOf(null);
     const body = new BodyText({ ...(type === undefined ? {} : { "content-type": type }), ...more }, context.output);
@@ -73,7 +73,7 @@ test("a body becomes UTF-8 from the charset that its type names, wherever its pa
   assert.equal(shown("text/plain; charset=utf-16le", plain, { "content-encoding": "br" }), "abc", "it is packed: no text yet");
 });
 
-test("of a body limits.responseMaxBytes are kept", () => {
+test("a body is cut at limits.responseMaxBytes", () => {
   const { context, text } = contextOf(null);
   const body = new BodyText({}, context.output);
   for (let n = 0; n < 3; n++) body.write(Buffer.alloc(limits.responseMaxBytes - 1, "x"));

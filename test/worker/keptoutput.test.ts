@@ -60,7 +60,7 @@ test("output expires no sooner than asked, and at most an eighth or a second lat
   );
 });
 
-test("when its time is over it leaves memory and disk, though nothing else is written", async (t) => {
+test("expired output is removed from memory and disk, even without further writes", async (t) => {
   const node = nodeIn(t);
   await node.write("x-1", "private", HOUR);
   await node.write("x-2", "usual");
@@ -72,7 +72,7 @@ test("when its time is over it leaves memory and disk, though nothing else is wr
   assert.deepEqual([node.files.droppedBytes, node.system.timersCount], [0, 0]);
 });
 
-test("a restart keeps its order and its time, also for what was read back into memory", async (t) => {
+test("order and expiry survive a restart, even for output read back into memory", async (t) => {
   const first = nodeIn(t);
   // This creates the lowest-numbered file, which will also hold the later part of x-1.
   await first.write("x-0", "other", 1.5 * HOUR);
@@ -112,7 +112,7 @@ test("it leaves room for other output", async (t) => {
   assert.equal((await (await node.restarted()).text("y-0")).length, 500);
 });
 
-test("a worker tells its member how long to keep it, and says nothing new about other output", () => {
+test("a worker sends the retention time with such output, and other frames are unchanged", () => {
   const system = new TestSystem();
   const sent: Uint8Array[] = [];
   const outgoing = new OutgoingOutputs(system, (frames) => sent.push(...frames.map(encodeWorkerFrame)));

@@ -26,7 +26,7 @@ const SHARING = ["x=$(head -c 4000000 /dev/zero | tr '\\0' a)", ...Array<string>
   "\n",
 );
 
-test("a command that uses more than its job says is killed, and fails with the number; what is shared counts once", { skip }, async () => {
+test("a command over its memory limit is killed, and the error names the limit; shared memory counts once", { skip }, async () => {
   const sharing = commandContext({ command: SHARING }, { executionId: "space-sharing", memoryMib: 32 });
   const ready = Promise.withResolvers<void>();
   const stopped = shell.run({ ...sharing.context, output: { write: () => ready.resolve() } });
@@ -40,7 +40,7 @@ test("a command that uses more than its job says is killed, and fails with the n
   assert.deepEqual(await stopped, { ok: false, error: "killed by SIGTERM" });
 });
 
-test("one that stays below is left alone, and what has ended well has ended well", { skip }, async () => {
+test("a command that stays below its limit succeeds", { skip }, async () => {
   const outcome = await shell.run(commandContext({ command: "head -c 64000000 /dev/zero | tail -c 1" }, { memoryMib: 32 }).context);
   assert.deepEqual(outcome, { ok: true });
 });

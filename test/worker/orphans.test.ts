@@ -46,7 +46,7 @@ async function begun(command: string, marks: Readonly<Record<string, string>> = 
   return { group, pids, exit };
 }
 
-test("a number that belongs to strangers meanwhile is left alone (L1)", async (t) => {
+test("a pid reused by another process is left alone (L1)", async (t) => {
   if (!requires(t, linux)) return;
   const { group, exit } = await begun("echo $$; exec sleep 600");
   const file = path.join(folder, String(group));
@@ -67,7 +67,7 @@ test("a number that belongs to strangers meanwhile is left alone (L1)", async (t
   assert.deepEqual(await exit, [null, "SIGKILL"]);
 });
 
-test("members of a session whose first process is gone are killed only when they carry its marks (L1)", async (t) => {
+test("once a session's leader is gone, its processes are killed only if they have the run's ids (L1)", async (t) => {
   if (!requires(t, linux)) return;
   const carried = [[`${ownId}-8`, "64"], [`${ownId}-88`, "64"], [`${ownId}-8`, "65"], undefined] as const;
   for (const marks of carried) {
@@ -80,7 +80,7 @@ test("members of a session whose first process is gone are killed only when they
   }
 });
 
-test("what the first version noted, without a token, is understood: also what has left the session", async (t) => {
+test("version 1 records without a token work, even for processes that left the session", async (t) => {
   if (!requires(t, linux)) return;
   const marks = { PAWL_EXECUTION_ID: `${ownId}-9`, PAWL_FENCING_TOKEN: "128" };
   const stay = "sh -c 'echo $$; exec sleep 600'";

@@ -118,7 +118,7 @@ test("without /proc a stopped command takes its group and its children's childre
   assert.deepEqual([await stopped, numbers.filter(isAlive)], [{ ok: false, error: "killed by SIGTERM" }, []]);
 });
 
-test("what a killed node leaves ends at the next start (H6h)", async (t) => {
+test("a killed node's commands are killed on restart (H6h)", async (t) => {
   if (!requires(t, linux)) return;
   const own = (name: string): string => path.join(folder, `killed ${name}`);
   const child = nodeProcess(

@@ -14,7 +14,7 @@ function outgoing(): { readonly system: TestSystem; readonly sent: (readonly [st
   return { system, sent, outputs: new OutgoingOutputs(system, (all, isAnswered) => sent.push([text(all), isAnswered])) };
 }
 
-test("who writes faster than the line carries loses the middle, and nothing piles up (O1)", () => {
+test("output that outpaces the connection loses its middle, and doesn't pile up (O1)", () => {
   const { system, sent, outputs } = outgoing();
   const sink = outputs.open("x-5", 1);
   sink.write("stdout", "first");
@@ -35,7 +35,7 @@ test("who writes faster than the line carries loses the middle, and nothing pile
   assert.deepEqual(sent[2], ["on", true]);
 });
 
-test("what an attempt wrote leaves before its result, also while the line is busy; characters stay whole (O2)", () => {
+test("output is sent before the result, even on a busy connection, and characters aren't split (O2)", () => {
   const { system, sent, outputs } = outgoing();
   const [one, other] = [outputs.open("x-5", 1), outputs.open("x-6", 1)];
   one.write("log", "begin");

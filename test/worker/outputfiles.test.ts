@@ -28,7 +28,7 @@ async function textOf(files: OutputFiles, executionId: string): Promise<string> 
 const write = (files: OutputFiles, executionId: string, text: string, attempt = 1): void =>
   files.append({ executionId, attempt, stream: "stdout", data: Buffer.from(text) });
 
-test("what was written is there after a restart, up to the frame that was torn", async () => {
+test("output survives a restart, up to a torn frame", async () => {
   const folder = newFolder();
   const files = open(folder);
   write(files, "x-1", "one");
@@ -50,7 +50,7 @@ test("what was written is there after a restart, up to the frame that was torn",
   assert.equal(await textOf(open(folder), "x-1"), "1 stdout one");
 });
 
-test("all together stay within the bound, and the oldest segment goes whole (F2)", async () => {
+test("the total stays within the limit by dropping the oldest segment (F2)", async () => {
   const folder = newFolder();
   const files = open(folder);
   for (let n = 0; n < 100; n++) {
@@ -86,7 +86,7 @@ test("a disk that is nearly full, too slow or gone loses output, not work (F3)",
   assert.deepEqual([openOutputFiles(options), openOutputFiles({ ...options, maxBytes: 0 })], [undefined, undefined]);
 });
 
-test("what memory lacks comes from files, which are looked through once", async () => {
+test("output missing from memory is read from disk only once", async () => {
   const folder = newFolder();
   const files = open(folder);
   const before = new OutputStore(undefined, undefined, files);
@@ -114,7 +114,7 @@ test("what memory lacks comes from files, which are looked through once", async 
   assert.deepEqual(await all("x-2"), ["1 stdout abc"]);
 });
 
-test("few look through files at once, the others are told so, and a damaged frame of another one hides nothing (F4)", async () => {
+test("readers beyond the limit are refused, and another run's damaged frame hides nothing (F4)", async () => {
   const folder = newFolder();
   const files = open(folder);
   write(files, "x-1", "broken");

@@ -6,7 +6,7 @@ import { limits } from "../../src/limits.ts";
 import { Rounds } from "../../src/worker/container/poll-timer.ts";
 import { TestSystem, settled } from "./fixtures.ts";
 
-test("one is looked at after the other, and an engine that takes long gets its rest", async () => {
+test("containers are polled in turn, and a slow engine is polled less often", async () => {
   const system = new TestSystem();
   const rounds = new Rounds(system);
   const begun = system.now;

@@ -41,7 +41,7 @@ function machine(sought?: "everywhere") {
   return { rows, read, table, system, look };
 }
 
-test("a process is a run's by its session, its parent, or as an orphan by its ids (F1)", () => {
+test("a process belongs to a run by session, by parent, or by its ids if orphaned (F1)", () => {
   const { rows, look } = machine();
   rows.set(101, { parent: 100, session: 100 });
   rows.set(102, { parent: 101, session: 102 });
@@ -52,7 +52,7 @@ test("a process is a run's by its session, its parent, or as an orphan by its id
   assert.deepEqual(look(), { isSure: true, pids: [100, 101, 102, 103, 104, 105, 90] });
 });
 
-test("nobody else's is taken for it: neither who copied the ids, nor another attempt, nor what it was started by (F1)", () => {
+test("a process that copied the ids, another attempt and the run's own parent are never included (F1)", () => {
   const { rows, look } = machine();
   rows.set(201, { parent: SHELL, session: SHELL, ids: own });
   rows.set(202, { parent: INIT, session: 202, ids: { ...own, token: "128" } });
@@ -70,7 +70,7 @@ test("an earlier node's orphans may have any parent", () => {
   assert.deepEqual(look(), { isSure: true, pids: [100, 201] });
 });
 
-test("a number that was given out anew is a stranger's, as a member's and as the session's (F2)", () => {
+test("a reused pid is unrelated, both as a member and as a session id (F2)", () => {
   const { rows, look } = machine();
   rows.set(101, { parent: 100, session: 100 });
   assert.deepEqual(look().pids, [100, 101]);
@@ -80,7 +80,7 @@ test("a number that was given out anew is a stranger's, as a member's and as the
   assert.deepEqual(look(), { isSure: true, pids: [] });
 });
 
-test("what was its once stays its, whatever it leaves (F2)", () => {
+test("a process stays with its run after it detaches (F2)", () => {
   const { rows, look } = machine();
   rows.set(101, { parent: 100, session: 101 });
   look();
@@ -89,7 +89,7 @@ test("what was its once stays its, whatever it leaves (F2)", () => {
   assert.deepEqual(look(), { isSure: true, pids: [101] });
 });
 
-test("a look that may have missed a child is not sure; what never tells who it is does not hold it up for ever (F3)", () => {
+test("a scan that may have missed a child is uncertain, but an unreadable process can't block it forever (F3)", () => {
   const { rows, table, system, look } = machine();
   rows.set(101, { parent: INIT, session: 101, ids: "untold" });
   assert.deepEqual(look(), { isSure: false, pids: [100] });
@@ -111,7 +111,7 @@ test("a look that may have missed a child is not sure; what never tells who it i
   assert.equal(look().isSure, true);
 });
 
-test("strangers are looked at once a second (F2)", () => {
+test("other processes are read once a second (F2)", () => {
   const { rows, read, system, look } = machine();
   for (let pid = 1000; pid < 1100; pid++) rows.set(pid, { parent: SHELL, session: SHELL });
   look();
@@ -123,7 +123,7 @@ test("strangers are looked at once a second (F2)", () => {
   assert.ok(read.length > 100);
 });
 
-test("a child whose parent ended during the look is nobody's stranger: the next look finds whose it is (F3)", () => {
+test("a child whose parent exits during a scan isn't ruled out: the next scan finds its run (F3)", () => {
   const { rows, look } = machine();
   rows.set(300, { parent: 299, session: 300, ids: own });
   assert.deepEqual(look(), { isSure: false, pids: [100] });

@@ -66,7 +66,7 @@ test("it has its own name, home and groups, and writes where it may", async (t) 
   assert.equal("result" in taken.outcome && taken.outcome.result !== undefined, false, "what it may not read is not read for it");
 });
 
-test("who cannot be one's user for commands is refused by name", () => {
+test("an unknown user and root are refused as the shell user", () => {
   assert.throws(() => accountOf("no-such-user-here"), { code: "config", message: "user no-such-user-here not found" });
   assert.throws(() => accountOf("root"), { code: "config", message: "user root has full access to this machine" });
 });

@@ -25,7 +25,7 @@ function accepts(name: string, { headers, body }: ReturnType<typeof signed>): bo
   }
 }
 
-test("any library for the specification takes a signed request, and no other", () => {
+test("the reference library accepts only a correctly signed request", () => {
   const request = signed({ body: { order: "ü", amount: 12 }, sign: { $secret: "hook" } });
   assert.ok(accepts("hook", request));
   assert.ok(!accepts("other", request));
@@ -33,7 +33,7 @@ test("any library for the specification takes a signed request, and no other", (
   assert.deepEqual(signed({ body: "x" }).headers, {});
 });
 
-test("while one secret takes the place of another, targets that have either take the request", () => {
+test("during a secret rotation, receivers with either secret accept the request", () => {
   const request = signed({ body: [1], sign: [{ $secret: "old" }, { $secret: "fresh" }] });
   assert.deepEqual(
     ["old", "fresh", "other"].map((name) => accepts(name, request)),
@@ -41,7 +41,7 @@ test("while one secret takes the place of another, targets that have either take
   );
 });
 
-test("the fencing token has a signature of its own, which is none of a request", () => {
+test("the fencing token's signature can't be used as a request signature", () => {
   const { headers, body } = signed({ body: {}, sign: { $secret: "hook" } });
   const key = Buffer.from(secretOf("hook").slice(6), "base64");
   const text = `fence:451.space-1z.${headers["webhook-timestamp"]}`;
@@ -50,7 +50,7 @@ test("the fencing token has a signature of its own, which is none of a request",
   assert.deepEqual([accepts("hook", { headers, body }), accepts("hook", { headers: swapped, body })], [true, false]);
 });
 
-test("a secret that cannot sign is refused by its form, and without a word of it", () => {
+test("a malformed signing secret is refused without revealing it", () => {
   const request = parseRequest({ url, sign: { $secret: "hook" } }, () => "whsec_c2hvcnQ=");
   assert.throws(
     () => signatureHeaders(request, { executionId: "a-1", token: "1" }, 0),
@@ -60,7 +60,7 @@ test("a secret that cannot sign is refused by its form, and without a word of it
   );
 });
 
-test("what sign may say", () => {
+test("sign is validated", () => {
   const many = Array.from({ length: limits.signersMax + 1 }, () => ({ $secret: "a" }));
   for (const sign of ["hook", [], {}, { $secret: "a b" }, { $secret: "a", prefix: "x" }, { $secret: "a", more: 1 }, many]) {
     assert.throws(() => parseRequest({ url, sign }), { code: "unprocessable" }, JSON.stringify(sign));

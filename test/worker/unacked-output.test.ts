@@ -26,7 +26,7 @@ class Line {
   }
 }
 
-test("what a member has not taken goes to the next one, in order, and what it has does not (U1)", () => {
+test("only unacknowledged output is resent to the next member, in order (U1)", () => {
   const line = new Line();
   line.write("a");
   line.write("b", false);
@@ -45,7 +45,7 @@ test("what a member has not taken goes to the next one, in order, and what it ha
   assert.equal(line.sent, "");
 });
 
-test("without a member the oldest goes beyond what one keeps, and its writer goes on (U2)", () => {
+test("while disconnected, the oldest output is dropped and its writer continues (U2)", () => {
   const line = new Line();
   line.isOpen = false;
   for (const name of ["1", "2", "3"]) {

@@ -48,7 +48,7 @@ test("errors and results show the name in place of the value, whether they come 
   assert.deepEqual(kept, ["completed", '{"value":"Bearer [secret stripe]"}']);
 });
 
-test("an attempt without its secret fails by name, before anything is done", async () => {
+test("a missing secret fails the attempt before it starts, and is named", async () => {
   const never = telling(() => assert.fail("it ran"));
   const other = new Vault();
   other.take(["o".repeat(43)]);
@@ -69,7 +69,7 @@ test("a node that does not have the cluster's key yet gives the attempt back", a
   assert.equal((await outcomeOf(never, "stripe", { stripe: sealed }, new Vault()))[0], "not_started");
 });
 
-test("a reference may stand where it is looked for, and nowhere else", () => {
+test("secret references are allowed only in supported fields", () => {
   const it = { $secret: "a" };
   checkReferences("http", { url: "x", headers: { a: it }, sign: [it], body: { a: [1, null] } });
   checkReferences("shell", { env: { A: it } });

@@ -15,7 +15,7 @@ function vaultOf(...own: readonly string[]): Vault {
   return vault;
 }
 
-test("what is sealed opens for its own name and key only, also after the key was replaced", () => {
+test("a secret decrypts only with its own name and key, even after a key rotation", () => {
   const [old = "", fresh = ""] = keys;
   const sealed = vaultOf(old).encrypt("reports", "stripe", "sk_live_ä", nonce);
   assert.ok(!sealed.includes("sk_live"));
@@ -73,7 +73,7 @@ test("writes that split a secret do not show it, and nothing else is lost", () =
   );
 });
 
-test("a beginning that somebody cut off is masked too; a few characters are not", () => {
+test("a truncated secret is masked too, unless only a few characters remain", () => {
   const secrets = new Map([["db", "secretvalue"]]);
   assert.equal(shown([Buffer.from("x secretva")], secrets), "x [secret db]");
   assert.equal(shown([Buffer.from("x sec")], secrets), "x sec");

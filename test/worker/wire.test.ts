@@ -88,7 +88,7 @@ const ofMember: fc.Arbitrary<MemberFrame> = fc.oneof(
   fc.record({ kind: fc.constant("heard" as const), executionId: text, token }),
 );
 
-test("what either end writes, the other one reads", () => {
+test("frames round-trip in both directions", () => {
   fc.assert(fc.property(ofWorker, (frame) => assert.deepEqual(decodeWorkerFrame(encodeWorkerFrame(frame)), structuredClone(frame))));
   fc.assert(fc.property(ofMember, (frame) => assert.deepEqual(encodeMemberFrame(frame).map(decodeMemberFrame), [structuredClone(frame)])));
 });
@@ -106,7 +106,7 @@ test("many starts are cut into frames, in their order", () => {
   assert.deepEqual(Buffer.concat(batches.map(({ details }) => details.bytes)), Buffer.from(batch.details.bytes));
 });
 
-test("what does not read is refused, and nothing else happens", () => {
+test("malformed frames throw only invalid errors", () => {
   const isRefused = (read: () => unknown): void => {
     try {
       read();

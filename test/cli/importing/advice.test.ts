@@ -71,7 +71,7 @@ test("every trigger of a Quartz file is named by its line", () => {
   assert.ok(refused[1]?.reason.endsWith(flags) && refused[1].reason.includes("assumed to be UTC"), refused[1]?.reason);
 });
 
-test("with a time zone, a refusal asks for a local time", () => {
+test("with a time zone, an error asks for a local time", () => {
   const timezone = "Europe/Berlin";
   const rows: readonly (readonly [object, RegExp])[] = [
     [{ every: "P2W", anchor: "05/01/2026 09:00" }, /^schedule\.anchor: expected a local time like 2026-01-05T09:00 or 2026-05-01T09:00,/],

@@ -15,7 +15,7 @@ function jobsOf(...lines: readonly string[]): NewJob[] {
   return readCrontab(lines.join("\n"), options).jobs.map(({ job }) => job);
 }
 
-test("two hundred lines of a server: every line is a job, a setting, a comment, or refused with its reason", () => {
+test("in a 200-line server crontab, every line is a job, a setting, a comment, or rejected with a reason", () => {
   assert.ok(isCrontab(server));
   const { jobs, refused, notes } = readCrontab(server, options);
   assert.equal(jobs.length, 159);
@@ -56,7 +56,7 @@ test("a job does what cron did", () => {
   });
 });
 
-test("behind the first bare percent sign is the input", () => {
+test("text after the first unescaped % is stdin", () => {
   const cases: readonly (readonly [string, string, string | undefined])[] = [
     ["mail a%Hello,%%bye", "mail a", "Hello,\n\nbye\n"],
     ["mail a%Hello%", "mail a", "Hello\n"],
@@ -70,7 +70,7 @@ test("behind the first bare percent sign is the input", () => {
   }
 });
 
-test("nicknames, zones, times by chance and comments", () => {
+test("nicknames, zones, random times and comments", () => {
   const jobs = jobsOf(
     "@daily a",
     "CRON_TZ=UTC",
@@ -96,7 +96,7 @@ test("nicknames, zones, times by chance and comments", () => {
   assert.equal(jobsOf("0~9 5 * * * c")[0]?.schedule?.cron, chance, "the same time whenever it is read");
 });
 
-test("the user column of /etc is known by its users, or given", () => {
+test("the user column is detected by name, or set explicitly", () => {
   const text = "17 *\t* * *\troot    cd / && run-parts /etc/cron.hourly\n25 6 * * * www-data /usr/bin/php cron.php\n";
   const { jobs, notes } = readCrontab(text, options);
   assert.deepEqual(
@@ -112,7 +112,7 @@ test("the user column of /etc is known by its users, or given", () => {
   assert.deepEqual(jobsOf("0 0 * * * alice backup")[0]?.payload, { command: "alice backup", cwd: "~" });
 });
 
-test("ids are those of the commands, wherever the lines stand and whenever they run", () => {
+test("ids depend on the command, not on its position or schedule", () => {
   const before = jobsOf("0 9 * * * /opt/report.sh --all", "0 1 * * * a", "0 2 * * * a").map(({ job_id: id }) => id);
   const after = jobsOf("PATH=/bin", "0 1 * * * a", "5 2 * * * a", "", "30 9 * * 1 /opt/report.sh --all").map(({ job_id: id }) => id);
   assert.deepEqual(after.toSorted(), before.toSorted());
@@ -121,13 +121,13 @@ test("ids are those of the commands, wherever the lines stand and whenever they 
   assert.equal(prefixed, `web1-${before[0]}`);
 });
 
-test("prose, settings and tables are no crontabs", () => {
+test("prose, settings and CSV aren't crontabs", () => {
   const texts = ["a = 1\nb = 2", "0 apples and 3 pears fell from it", "1,2,3,4,5,6\n1,2,3,4,5,6", "# a comment", "apiVersion: v1", ""];
   assert.deepEqual(texts.filter(isCrontab), []);
   assert.ok(isCrontab("\n# x\nMAILTO=a\n@daily b"));
 });
 
-test("a job is named after its program, wherever that is and whatever stands around it", () => {
+test("a job is named after its program, ignoring paths, wrappers and redirections", () => {
   const commands = [
     "$HOME/bin/backup.sh >> log 2>&1",
     "${HOME}/bin/backup.sh",
@@ -201,7 +201,7 @@ test("BSD's options and nicknames", () => {
   }
 });
 
-test("@reboot runs at boot once it has a place, and a command in the background runs to its end", () => {
+test("@reboot runs at boot once it has a placement, and background commands are awaited", () => {
   const text = "@reboot a && b 2>&1 &\n@reboot screen -dmS w /bin/worker\n@daily a & b &";
   const { jobs, notes } = readCrontab(text, { ...options, place });
   assert.deepEqual([jobs[0]?.job.schedule, jobs[0]?.job.payload], [{ at_boot: true }, { command: "a && b 2>&1", cwd: "~" }]);
@@ -221,7 +221,7 @@ test("a step is written out only where daylight saving time makes a difference",
   );
 });
 
-test("a copy of a file in /etc/cron.d is known by its comments, and a doubt is named", () => {
+test("a cron.d file is recognized by its comments, and unclear cases get a note", () => {
   const read = (text: string): unknown[] => {
     const { jobs, notes } = readCrontab(text, options);
     return [jobs[0]?.job.labels, notes.some((note) => note.endsWith("add --user-column"))];

@@ -115,7 +115,7 @@ test("@manually becomes a job that is never due, with its other fields as usual"
   assert.match(onlyJob(bounded).notes, /not imported: expires_at, ephemeral/);
 });
 
-test("what works differently is noted", () => {
+test("behavior differences get a note", () => {
   const rows: readonly (readonly [object, RegExp])[] = [
     [shell(), /assumed to be UTC; use --tz/],
     [shell({ schedule: "@daily", timezone: "Asia/Tokyo" }), /Dkron ignores a job's timezone/],
@@ -130,7 +130,7 @@ test("what works differently is noted", () => {
   for (const [file, note] of rows) assert.match(onlyJob(file).notes, note);
 });
 
-test("what would do other work, or run at other times or elsewhere, is refused", () => {
+test("a job whose work, schedule or placement would change is rejected", () => {
   const rows: readonly (readonly [object, RegExp])[] = [
     [shell({ executor: "kafka" }), /^its `executor` is kafka/],
     [shell({ tags: { role: "web:2" } }), /runs on 2 nodes at a time/],
@@ -153,7 +153,7 @@ test("names in other alphabets get ids that differ", () => {
   assert.equal(notes.filter((note) => note.includes("its id is")).length, 3);
 });
 
-test("a child follows its parent, in a list and in objects in a row", () => {
+test("a child follows its parent, in a JSON array and in NDJSON", () => {
   const one = { tags: { role: "dkron:1" } };
   const jobs = [shell({ name: "after", schedule: undefined, parent_job: "job1", ...one }), shell(one)];
   for (const text of [JSON.stringify(jobs, undefined, 1), jobs.map((job) => JSON.stringify(job)).join("\n")]) {

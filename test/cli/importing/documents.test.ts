@@ -6,7 +6,7 @@ import { refuseForeign } from "../../../src/cli/import/schedulers/detect.ts";
 import { isForeign } from "../../../src/cli/import/schedulers/detect-json.ts";
 import { read } from "./translated.ts";
 
-test("jobs of Pawl in YAML, and what YAML is mistaken in", () => {
+test("Pawl jobs in YAML, and common YAML mistakes", () => {
   const text = "# mine\n- job_id: a\n  job_type: noop\n  schedule: {cron: '*/5 * * * *'}\n---\njob_id: b\npayload: {n: 7}\n";
   const { jobs } = read(text, undefined, "f");
   assert.deepEqual(jobs, [

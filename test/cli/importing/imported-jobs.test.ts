@@ -77,7 +77,7 @@ test("the same jobs, whatever the file looks like", async (t) => {
   assert.equal((await run(["import", "-"], pretty)).stdout, "submitted 2\n");
 });
 
-test("nothing is stored of a file that is damaged or foreign, and it is named", async (t) => {
+test("a damaged or unsupported file is reported, and nothing is stored", async (t) => {
   const { backend, bring } = await cluster(t);
   const many = `${JSON.stringify({ ...noop })}\n`.repeat(9_000);
   const cases: readonly (readonly [string | Uint8Array, RegExp])[] = [
@@ -115,7 +115,7 @@ test("a second import changes nothing; --update changes what differs, --keep lea
   assert.match((await bring(other, "--keep", "--update")).stderr, /only one of --update and --keep/);
 });
 
-test("of a job that several lines name the last one wins", async (t) => {
+test("if several lines have the same id, the last wins", async (t) => {
   const { backend, bring } = await cluster(t);
   const named = (priority: string): string => JSON.stringify({ ...noop, job_id: "a", priority });
   await bring(named("low"));
@@ -124,7 +124,7 @@ test("of a job that several lines name the last one wins", async (t) => {
   assert.equal(backend.jobs.get("a")?.spec.class.priority, "low");
 });
 
-test("a crontab is moved by one command, and what is not is named by line, text and reason", async (t) => {
+test("one command imports a crontab, and reports rejected lines with their text and reason", async (t) => {
   const { backend, bring } = await cluster(t);
   const text = "MAILTO=ops@example.com\n@reboot /opt/warm\n*/5 * * * * /opt/ping\n0 25 * * * /opt/never\n";
   const { code, stdout, stderr } = await bring(text, "--tz", "Europe/Berlin");
@@ -162,7 +162,7 @@ test("a dry run shows each job with its next times, and changes nothing", async 
   assert.equal(backend.changes.length, made);
 });
 
-test("a dry run knows the days off of calendars, and that an id decides what an H is", async (t) => {
+test("a dry run applies calendars, and notes that H depends on the job's id", async (t) => {
   const { backend, bring } = await cluster(t);
   backend.calendars.set("de-by", {
     name: "de-by",
@@ -190,7 +190,7 @@ test("a dry run knows the days off of calendars, and that an id decides what an 
   assert.match(stderr, /schedule\.calendar: there is no calendar de-bx; import it first\n/);
 });
 
-test("whatever is exported can be imported, and is the same then", async (t) => {
+test("every export can be imported again unchanged", async (t) => {
   const { backend, bring, run } = await cluster(t);
   await fc.assert(
     fc.asyncProperty(fc.array(newJobs, { minLength: 1, maxLength: 5 }), async (definitions) => {

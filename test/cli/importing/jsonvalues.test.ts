@@ -15,7 +15,7 @@ function linesOf(text: string, size = text.length + 1): { lines: string[]; at: r
   return { lines: Buffer.from(out, "latin1").toString().split("\n").slice(0, -1), at: values.lines };
 }
 
-test("whatever the layout and the pieces, the same values come out, each on a line", () => {
+test("any layout and chunk size yields the same values, one per line", () => {
   const objects = fc.array(fc.dictionary(fc.string(), fc.jsonValue({ maxDepth: 3 }), { maxKeys: 4 }), { minLength: 1, maxLength: 6 });
   const layouts: readonly ((all: readonly object[]) => string)[] = [
     (all) => JSON.stringify(all),
@@ -37,13 +37,13 @@ test("whatever the layout and the pieces, the same values come out, each on a li
   );
 });
 
-test("the text of a value stays, and its line is known", () => {
+test("a value keeps its text and its line number", () => {
   const { lines, at } = linesOf('[\n  {"n": 12345678901234567890,\n\n   "m": 1 2},\n  "x", no\n]');
   assert.deepEqual(lines, ['{"n": 12345678901234567890, "m": 1 2}', '"x"', "no"]);
   assert.deepEqual(at, [2, 5, 5]);
 });
 
-test("what does not end is refused with the line on which it began", () => {
+test("an unterminated value is rejected with its starting line", () => {
   const cases: readonly (readonly [string, RegExp])[] = [
     ['[\n{"a": 1},\n{"b": 2\n', /^f: line 3: the value that starts here isn't closed/],
     ['[{"a": 1}\n', /^f: line 2: the list isn't closed: a \] is missing/],
@@ -53,7 +53,7 @@ test("what does not end is refused with the line on which it began", () => {
   for (const [text, message] of cases) assert.throws(() => linesOf(text), { message, code: "config" });
 });
 
-test("a list with a job on each line is known by its first", () => {
+test("NDJSON is detected from the first line", () => {
   const lists = ['{"a":1}\n{"b":2}', ' {"a":{"b":["}"]}} \r\n'];
   const others = ['[{"a":1}]', '{\n"a":1}', '{"a":1},\n{"b":2}', "{}{}", '{"a":"x', "x", ""];
   assert.deepEqual([...lists, ...others].filter(isOnePerLine), lists);

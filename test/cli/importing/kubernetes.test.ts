@@ -81,7 +81,7 @@ test("an image alone is enough, and the defaults that kubectl prints add no note
   assert.match(notes, /^line 1: it runs in Docker or Podman[^\n]*$/);
 });
 
-test("what works differently is noted", () => {
+test("behavior differences get a note", () => {
   const rows: readonly (readonly [object, RegExp])[] = [
     [cronJob(), /server's time zone here, which is assumed to be UTC; use --tz/],
     [cronJob({}, { podFailurePolicy: { rules: [{}] } }), /not imported: podFailurePolicy/],
@@ -95,7 +95,7 @@ test("what works differently is noted", () => {
   assert.match(JSON.stringify(onlyJob(cronJob(), "Asia/Tokyo").job["schedule"]), /Asia\/Tokyo/);
 });
 
-test("what would do other work, or run elsewhere, is refused", () => {
+test("a change in work or placement is rejected", () => {
   const fromSecret = { name: "KEY", valueFrom: { secretKeyRef: { name: "s", key: "k" } } };
   const affinity = { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{}] } } };
   const volumes = [{ name: "v", persistentVolumeClaim: { claimName: "c" } }];

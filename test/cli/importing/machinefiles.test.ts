@@ -117,7 +117,7 @@ test("jobs for every node, at boot and after the end are worded without times", 
   ]);
 });
 
-test("the same line of a second machine never takes the job away from the first", async (t) => {
+test("the same line on a second machine never takes the job away from the first", async (t) => {
   const { backend, bring } = await machine(t);
   await bring("tab", "@daily /bin/a");
   assert.equal((await bring("tab", "@daily /bin/a", "--node", "web1", "--update")).stdout, "submitted 0, updated 1\n");
@@ -144,7 +144,7 @@ test("--update names the jobs that are no longer in the file", async (t) => {
   }
 });
 
-test("a dry run shows chains and alerts, also those of an export", async (t) => {
+test("a dry run shows chains and alerts, even from an export", async (t) => {
   const { bring, run } = await machine(t);
   const text = lines(
     { job_id: "a", ...daily },
@@ -224,7 +224,7 @@ test("an anacrontab is known by its lines, and keeps its names, hours and delays
   assert.equal((await (await machine(t)).bring("tab", text)).stdout, "submitted 2\n");
 });
 
-test("lines pass whole, however the text is cut", async () => {
+test("lines stay intact across chunk boundaries", async () => {
   const bytes = Buffer.from("größe\n\n€ b\nlast");
   for (let size = 1; size <= bytes.length; size++) {
     const pieces = async function* (): AsyncGenerator<Uint8Array> {
@@ -236,7 +236,7 @@ test("lines pass whole, however the text is cut", async () => {
   }
 });
 
-test("--label marks the jobs of every kind of file, beside their own labels", async (t) => {
+test("--label adds to the jobs' own labels, for every kind of file", async (t) => {
   const { backend, bring } = await machine(t);
   const files = {
     tab: "@daily /bin/a",
@@ -286,7 +286,7 @@ test("a tag in a translated file that no node has gets one note", async (t) => {
   assert.equal(stderr.match(/no node is tagged role-web, so jobs that need it won't run/g)?.length, 1);
 });
 
-test("--namespace takes the jobs that name none", async (t) => {
+test("--namespace applies to jobs without one", async (t) => {
   const { backend, bring } = await machine(t);
   await bring("tab", "@daily /bin/a", "--namespace", "cron");
   const list = lines({ job_id: "a", ...daily, namespace: null }, { job_id: "b", ...daily, namespace: "shop" });

@@ -10,7 +10,7 @@ function ini(kind: string, ...lines: readonly string[]): string {
   return [`[${kind} "a"]`, "schedule = @hourly", ...lines].join("\n");
 }
 
-test("each kind of job runs what it ran", () => {
+test("each job kind keeps its command", () => {
   const rows: readonly (readonly [string, object])[] = [
     [
       ini("job-local", "Command = touch 'a b' c\"\\\\\" d", "dir = /tmp/", "environment = A=1", "environment = B=x=y"),
@@ -48,14 +48,14 @@ test("each kind of job runs what it ran", () => {
   assert.deepEqual(overlaps, ["skip", "allow"]);
 });
 
-test("what works differently is noted, without passwords", () => {
+test("behavior differences get a note, without passwords", () => {
   const { notes } = onlyJob(`[global]\nsmtp-password = hunter2\n\n${ini("job-local", 'command = sh -c "a b"; c', "save-folder = /x")}`);
   const wanted = [/^line 1: not imported: smtp-password;/, /^line 4: not imported: save-folder/m, /ends at the ;/, /single quotes do/];
   for (const note of [...wanted, /--node NAME/, /assumed to be UTC/]) assert.match(notes, note);
   assert.doesNotMatch(notes, /hunter2/);
 });
 
-test("what is unclear or can't run is refused", () => {
+test("unclear or unrunnable jobs are rejected", () => {
   const local = (...lines: readonly string[]): string => ini("job-local", "command = date", ...lines);
   const rows: readonly (readonly [string, RegExp])[] = [
     [local("schedule = 0 1 * * *"), /five fields mean "0 1 \* \* \* \*" up to ofelia 0\.3 and "0 0 1 \* \* \*" since 0\.4/],

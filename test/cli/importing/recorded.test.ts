@@ -55,7 +55,7 @@ function timesIfTyped(cron: string, after: string): string | undefined {
   }
 }
 
-test("a typed expression of Quartz or EventBridge has the same times, or its refusal has a spelling that does", () => {
+test("a Quartz or EventBridge expression keeps its times, or its error suggests one that does", () => {
   const withoutSpelling: string[] = [];
   for (const [, , after = "", schedule = "", times] of recorded("quartz.tsv").filter(([, zone]) => zone === "UTC")) {
     const found = timesIfTyped(schedule, after);

@@ -21,7 +21,7 @@ function timesOf(schedule: NewJob["schedule"], from: string): string[] {
 
 const options = { timezone: "UTC", userColumn: false, prefix: "" };
 
-test("a line of a crontab runs when cron ran it, also when the clocks change", () => {
+test("a crontab line runs when cron ran it, even across DST changes", () => {
   const noted: string[] = [];
   for (const { text, zone, from, times } of recordedRows("cron")) {
     const { jobs, notes } = readCrontab(`${text} true`, { ...options, timezone: zone });
@@ -43,7 +43,7 @@ test("a line of an anacrontab runs when anacron ran it on a machine that was alw
   }
 });
 
-test("a calendar event runs when systemd says, also when the clocks change", () => {
+test("a calendar event runs when systemd says, even across DST changes", () => {
   const refused: Record<string, string> = {};
   const kept = recordedRows("systemd").flatMap((row) => {
     try {
@@ -67,7 +67,7 @@ test("a calendar event runs when systemd says, also when the clocks change", () 
   );
 });
 
-test("a line with seconds runs when robfig/cron says, also when the clocks change", () => {
+test("a line with seconds runs when robfig/cron says, even across DST changes", () => {
   const rows = recordedRows("robfig");
   assert.ok(rows.length > 0);
   for (const { text, zone, from, times } of rows) {
@@ -77,7 +77,7 @@ test("a line with seconds runs when robfig/cron says, also when the clocks chang
   }
 });
 
-test("a line with a year runs when cronexpr says, or a note names the change of the clocks", () => {
+test("a line with a year runs when cronexpr says, or gets a note about DST", () => {
   const rows = recordedRows("cronexpr");
   assert.ok(rows.length > 0);
   for (const { text, zone, from, times } of rows) {

@@ -154,7 +154,7 @@ test("a command gets the arguments that systemd.service(5) says", async () => {
   for (const [service, output] of cases) assert.deepEqual(await ran(service), [0, output], service);
 });
 
-test("steps, conditions and environment files decide a run as they did", async (t) => {
+test("steps, conditions and environment files behave as under systemd", async (t) => {
   const file = join(folder(t), "env");
   writeFileSync(file, "A=file\n");
   const cases: readonly (readonly [string, number, string])[] = [
@@ -169,7 +169,7 @@ test("steps, conditions and environment files decide a run as they did", async (
   for (const [service, code, output] of cases) assert.deepEqual(await ran(service), [code, output], service);
 });
 
-test("what can't keep its meaning is refused with the setting and the reason", async () => {
+test("an untranslatable unit is rejected with the setting and the reason", async () => {
   const cases: readonly (readonly [string, string, RegExp])[] = [
     ["OnBootSec=1min", ONESHOT, /--node NAME, --every-node or --tag TAG/],
     ["OnCalendar=25:00", ONESHOT, /^OnCalendar=25:00: the hour 25 isn't/],
@@ -216,7 +216,7 @@ test("the service, its template and the drop-ins are found next to the timer", a
   assert.match((await tried(join(root, "dump@.service"))).stderr, /without a \[Timer\] section; import the \.timer file/);
 });
 
-test("`systemctl cat` brings several timers with their drop-ins, and a bare pipe is told to use it", async () => {
+test("`systemctl cat` output imports several timers with drop-ins, and a bare unit gets a hint", async () => {
   const printed = [
     "# /lib/systemd/system/a.timer\n[Timer]\nOnCalendar=daily",
     "# /etc/systemd/system/a.timer.d/override.conf\n[Timer]\nOnCalendar=\nOnCalendar=hourly",

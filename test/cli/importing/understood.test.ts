@@ -52,12 +52,12 @@ test("a field of the wrong shape isn't also reported as missing", () => {
   assert.throws(() => wholeJob(JSON.stringify(job), 0), { message: /^(?!.*a job needs)schedule: .*; timeout: / });
 });
 
-test("all wrong fields of a job are named in one try", () => {
+test("all invalid job fields are reported at once", () => {
   const job = { job_type: "noop", schedule: { every: "often" }, timeout: "long", retry: { initial_delay: "5" } };
   assert.throws(() => wholeJob(JSON.stringify(job), 0), { message: /^schedule\.every: .*; retry\.initial_delay: .*; timeout: / });
 });
 
-test("another tool's file or expression is named for what it is", () => {
+test("another tool's file or expression is identified", () => {
   const files = { CloudFormation: "Resources: {a: 1}", Ansible: "- {hosts: all, tasks: []}", Vercel: '{"crons": []}' };
   for (const [tool, text] of Object.entries(files)) assert.match(read(text).refused[0]?.reason ?? "", new RegExp(tool));
   const texts = { Jenkinsfile: "pipeline {\n}", TOML: '[[jobs]]\njob_id = "a"', launchd: '<?xml?>\n<plist version="1.0">' };

@@ -49,7 +49,7 @@ test("lines that YAML joins for lack of a | get a note from both readers", () =>
   assert.deepEqual(read(job("command: a long line\n    that a tool wrapped")).notes, []);
 });
 
-test("what is clear is read without a word", () => {
+test("unambiguous values get no note", () => {
   const fields = ["a: &n 1.5 # why", "b: *n", "c: '! #x'", "d: !!str 010", "010: it's # fine", "null: 1", "<<: {e: 2}"];
   const text = `${job(fields.join("\n  "))}priority: low #x\n`;
   const { jobs, notes } = read(text, undefined, "f");
