@@ -40,7 +40,7 @@ type Records = (bench: string) => BenchRecord | undefined;
 type Read = (bench: string, figure: string) => number;
 type Point = readonly [x: number, y: number];
 
-export function needsOf(workload: Workload, records: Records = readRecord): Needs {
+export function estimateNeeds(workload: Workload, records: Records = readRecord): Needs {
   const read = readerOf(records);
   const drained = read("burst", "drained");
   const load = (workload.runsPerDay / read("peak", "due") + workload.oneShotsPerDay / drained) / DAY_SECONDS;
@@ -59,11 +59,11 @@ export function needsOf(workload: Workload, records: Records = readRecord): Need
   const restarts: Point[] = [[0, read("start", "to ready, able to lead")], [MILLION, million], ...large];
   return {
     clusters,
-    memoryMib: memoryOf(share, read),
-    diskMib: diskOf(share, read),
-    latenessMs: latenessOf(share, read),
+    memoryMib: estimateMemory(share, read),
+    diskMib: estimateDisk(share, read),
+    latenessMs: estimateLateness(share, read),
     peakSeconds: share.peak / drained,
-    restartSeconds: along(restarts, share.jobs) / 1000,
+    restartSeconds: interpolate(restarts, share.jobs) / 1000,
   };
 }
 
@@ -89,7 +89,7 @@ function largeMemory(read: Read): Point[] {
 }
 
 /** Interpolates linearly between measured points, and extrapolates past the last one. */
-function along(points: readonly Point[], x: number): number {
+function interpolate(points: readonly Point[], x: number): number {
   const above = points.findIndex(([each], at) => at > 0 && each >= x);
   const to = above < 0 ? points.length - 1 : above;
   const [[x0, y0], [x1, y1]] = points.slice(to - 1, to + 1) as [Point, Point];
@@ -101,28 +101,28 @@ function perSecond({ runsPerDay, oneShotsPerDay }: Workload): number {
 }
 
 /** Memory used by idle jobs, plus the extra needed at peak load. */
-function memoryOf(workload: Workload, read: Read): number {
+function estimateMemory(workload: Workload, read: Read): number {
   const idle = read("start", "one of three: own memory");
   const million = read("start", "a million schedules: memory beyond that of an empty node: half a minute after they were submitted");
   const atRest: Point[] = [[0, idle], [MILLION, idle + million], ...largeMemory(read)];
   const highest = "own memory of a node, highest";
   const burstJobs = read("burst", "jobs due in one second");
-  const ofPeak = Math.min(1, workload.peak / burstJobs) * (read("burst", highest) - along(atRest, burstJobs));
-  const ofRate = Math.min(1, perSecond(workload) / read("sustained", "due")) * (read("sustained", highest) - idle);
-  return along(atRest, workload.jobs) + Math.max(ofPeak, ofRate);
+  const peakMib = Math.min(1, workload.peak / burstJobs) * (read("burst", highest) - interpolate(atRest, burstJobs));
+  const rateMib = Math.min(1, perSecond(workload) / read("sustained", "due")) * (read("sustained", highest) - idle);
+  return interpolate(atRest, workload.jobs) + Math.max(peakMib, rateMib);
 }
 
 /** Disk space for the log, the jobs, their run history and retained one-shots that have finished. */
-function diskOf({ jobs, runsPerDay, oneShotsPerDay, payloadBytes, retentionDays }: Workload, read: Read): number {
+function estimateDisk({ jobs, runsPerDay, oneShotsPerDay, payloadBytes, retentionDays }: Workload, read: Read): number {
   const log = read("sustained", "minute 1: disk of a node");
-  const ofJobs = jobs * (read("grown", "in the end: disk for a million") / MILLION + (DEFINITION_BYTES + payloadBytes) / MIB);
-  const ofRun = read("history", "at rest") / MIB;
-  const ofEnded = read("ended", "quarter 4: disk") / read("ended", "quarter 4: finished jobs kept");
-  return log + ofJobs + retentionDays * (runsPerDay * ofRun + oneShotsPerDay * ofEnded);
+  const jobsMib = jobs * (read("grown", "in the end: disk for a million") / MILLION + (DEFINITION_BYTES + payloadBytes) / MIB);
+  const runMib = read("history", "at rest") / MIB;
+  const endedMib = read("ended", "quarter 4: disk") / read("ended", "quarter 4: finished jobs kept");
+  return log + jobsMib + retentionDays * (runsPerDay * runMib + oneShotsPerDay * endedMib);
 }
 
 /** Returns the worst lateness among the benchmarks that apply to the workload's rate and size. */
-function latenessOf(workload: Workload, read: Read): number {
+function estimateLateness(workload: Workload, read: Read): number {
   const rate = perSecond(workload);
   const firing = "lateness p95 while firing";
   return Math.max(
@@ -164,27 +164,27 @@ const examples: readonly (readonly [string, Workload])[] = [
 /** Builds the table in docs/capacity.md. */
 export function exampleTable(): { readonly head: readonly string[]; readonly rows: readonly (readonly string[])[] } {
   const rows = examples.map(([name, workload]) => {
-    const needs = needsOf(workload);
+    const needs = estimateNeeds(workload);
     return [name, ...columns.map(([, cell]) => cell(needs))];
   });
   return { head: ["Workload", ...columns.map(([head]) => head)], rows };
 }
 
 /** Parses a count like "200k", "2.5M" or "1_000". Returns undefined if the option wasn't given. */
-function countOf(option: string, text: string | undefined): number | undefined {
+function parseCount(option: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   const [, digits, unit = ""] = /^(\d+(?:\.\d+)?)([km]?)$/.exec(text.replaceAll("_", "").toLowerCase()) ?? [];
   if (digits === undefined) return refuse(`--${option}: expected a number like 5000, 200k or 2.5M, got ${text}`);
   return Number(digits) * (unit === "m" ? MILLION : unit === "k" ? 1_000 : 1);
 }
 
-function askedWorkload(): Workload {
+function parseWorkload(): Workload {
   const text = { type: "string" } as const;
   const { values } = taskArguments(
     { jobs: text, "runs-per-day": text, "one-shots-per-day": text, peak: text, "payload-bytes": text, "retention-days": text },
     [],
   );
-  const count = (option: keyof typeof values): number | undefined => countOf(option, values[option]);
+  const count = (option: keyof typeof values): number | undefined => parseCount(option, values[option]);
   const peak = count("peak") ?? 0;
   const jobs = Math.max(count("jobs") ?? 0, peak);
   if (jobs === 0) refuse("the number of jobs is required, like --jobs 2M");
@@ -211,6 +211,6 @@ const HELP = `Estimates what a workload needs. Write numbers like 5000, 200k or 
 if (import.meta.main && process.argv.includes("--help")) {
   process.stdout.write(HELP);
 } else if (import.meta.main) {
-  const needs = needsOf(askedWorkload());
+  const needs = estimateNeeds(parseWorkload());
   for (const [head, cell] of columns) process.stdout.write(`${head.padEnd(20)}${cell(needs)}\n`);
 }

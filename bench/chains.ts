@@ -9,7 +9,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import { ask } from "./asking.ts";
 import { BenchCluster, WORK, type BenchNode } from "./cluster.ts";
 import { type BenchOptions, type Figure, known, quantile, say, type Scale } from "./figure.ts";
-import { HOLDS_FOLDER, HOLDS_WRITTEN_MS, longestHoldsMs } from "./holds.ts";
+import { HOLDS_FOLDER, HOLDS_WRITTEN_MS, longestStallsMs } from "./holds.ts";
 
 const LINKS = ["a", "b", "c"];
 /** Delay before the first job is due, long enough to load all jobs. */
@@ -46,8 +46,8 @@ export async function benchChains(scale: Scale, { nodes: count = 1, jobs = 10_00
     const [leader] = (await cluster.leaderFirst()) as [BenchNode];
     const [plainMs, chainedMs]: [number[], number[]] = [[], []];
     for (let round = 0; round < plan.rounds; round++) {
-      plainMs.push(quantile(await plain(cluster, leader, plan, round), 0.95));
-      chainedMs.push(quantile(await chained(cluster, leader, plan, round), 0.95));
+      plainMs.push(quantile(await runPlain(cluster, leader, plan, round), 0.95));
+      chainedMs.push(quantile(await runChains(cluster, leader, plan, round), 0.95));
       say(`round ${round + 1}: plain ${plainMs.at(-1)} ms, chained ${chainedMs.at(-1)} ms`);
     }
     const ratio = quantile(
@@ -61,7 +61,7 @@ export async function benchChains(scale: Scale, { nodes: count = 1, jobs = 10_00
         { figure: "from one job's end to the next start, p95", value: quantile(chainedMs, 0.5), unit: "ms" },
         { figure: "p95, chained / plain", value: ratio, unit: "times", aim: "<= 1.5" },
       ]),
-      ...(await fanned(cluster, leader, plan, holds)),
+      ...(await runFanOut(cluster, leader, plan, holds)),
     ];
   } finally {
     await cluster.stop();
@@ -70,7 +70,7 @@ export async function benchChains(scale: Scale, { nodes: count = 1, jobs = 10_00
 }
 
 /** Runs one-shots at the same rate as the chained jobs, and returns how late each one started. */
-async function plain(cluster: BenchCluster, node: BenchNode, { customers, seconds, leadMs }: Plan, round: number): Promise<number[]> {
+async function runPlain(cluster: BenchCluster, node: BenchNode, { customers, seconds, leadMs }: Plan, round: number): Promise<number[]> {
   const count = LINKS.length * customers;
   const fromMs = Date.now() + leadMs;
   const named = Array.from({ length: count }, (_, at) => [`plain-${round}-${at}`, fromMs + (at * 1_000 * seconds) / count] as const);
@@ -79,11 +79,11 @@ async function plain(cluster: BenchCluster, node: BenchNode, { customers, second
     node,
     named.map(([id, atMs]) => once(id, atMs)),
   );
-  return (await done(cluster, node, `plain-${round}-`, count)).map(({ lateness_ms: ms }) => ms);
+  return (await waitForRuns(cluster, node, `plain-${round}-`, count)).map(({ lateness_ms: ms }) => ms);
 }
 
 /** Returns the delay from each job's end to the start of the next job in its chain. */
-async function chained(cluster: BenchCluster, node: BenchNode, { customers, seconds, leadMs }: Plan, round: number): Promise<number[]> {
+async function runChains(cluster: BenchCluster, node: BenchNode, { customers, seconds, leadMs }: Plan, round: number): Promise<number[]> {
   const fromMs = Date.now() + leadMs;
   const idOf = (link: number, customer: number): string => `chain-${round}-${customer}-${LINKS[link]}`;
   const lines = Array.from({ length: customers }, (_, at): Line[] => [
@@ -91,27 +91,27 @@ async function chained(cluster: BenchCluster, node: BenchNode, { customers, seco
     ...[1, 2].map((link) => ({ job_id: idOf(link, at), job_type: WORK, depends_on: [{ job_id: idOf(link - 1, at) }] })),
   ]);
   await send(cluster, node, lines.flat());
-  const executions = await done(cluster, node, `chain-${round}-`, LINKS.length * customers);
-  const by = new Map(executions.map((each) => [each.job_id, each]));
+  const executions = await waitForRuns(cluster, node, `chain-${round}-`, LINKS.length * customers);
+  const byJobId = new Map(executions.map((each) => [each.job_id, each]));
   const gapOf = (link: number, at: number): number => {
-    const [before, after] = [by.get(idOf(link - 1, at)), by.get(idOf(link, at))];
+    const [before, after] = [byJobId.get(idOf(link - 1, at)), byJobId.get(idOf(link, at))];
     return Date.parse(after?.start_time ?? "") - Date.parse(before?.end_time ?? "");
   };
   return Array.from({ length: customers }, (_, at) => [gapOf(1, at), gapOf(2, at)]).flat();
 }
 
 /** Measures a fan-out: one job finishes and releases all the others. */
-async function fanned(cluster: BenchCluster, node: BenchNode, { fan, leadMs }: Plan, holds: string): Promise<Figure[]> {
+async function runFanOut(cluster: BenchCluster, node: BenchNode, { fan, leadMs }: Plan, holds: string): Promise<Figure[]> {
   const atMs = Date.now() + 2 * leadMs;
   const after = Array.from({ length: fan }, (_, at) => ({ job_id: `fan-0-${at}`, job_type: WORK, depends_on: [{ job_id: "fan-first" }] }));
   await send(cluster, node, [once("fan-first", atMs)]);
   await send(cluster, node, after);
   await wait(Math.max(0, atMs - Date.now() - HOLDS_WRITTEN_MS));
   const fromMs = Date.now();
-  const executions = await done(cluster, node, "fan-0-", fan);
+  const executions = await waitForRuns(cluster, node, "fan-0-", fan);
   const startedMs = executions.map(({ start_time: text }) => Date.parse(text));
   await wait(HOLDS_WRITTEN_MS);
-  const [heldMs] = longestHoldsMs(holds, "core", [[fromMs, quantile(startedMs, 1)]]);
+  const [heldMs] = longestStallsMs(holds, "core", [[fromMs, quantile(startedMs, 1)]]);
   return known([
     { figure: "jobs that run after one job", value: fan, unit: "jobs" },
     { figure: "from its end to the last start", value: quantile(startedMs, 1) - atMs, unit: "ms" },
@@ -137,7 +137,7 @@ async function send(cluster: BenchCluster, node: BenchNode, lines: readonly Line
 }
 
 /** Waits for all jobs with this id prefix to complete, and returns their executions. */
-async function done(cluster: BenchCluster, node: BenchNode, prefix: string, count: number): Promise<Execution[]> {
+async function waitForRuns(cluster: BenchCluster, node: BenchNode, prefix: string, count: number): Promise<Execution[]> {
   for (const untilMs = performance.now() + DRAIN_MAX_MS; performance.now() < untilMs; await wait(500)) {
     let left = 0;
     for (const status of ["waiting", "scheduled", "queued", "running"]) {

@@ -17,9 +17,9 @@ import { BenchCluster, WORK, type BenchNode } from "./cluster.ts";
 import { coreRanOf, cpuOf, memoryOf } from "./cpu.ts";
 import { type BenchOptions, type Figure, figuresOf, known, progress, quantile, say, type Scale } from "./figure.ts";
 import { fill } from "./filled.ts";
-import { HOLDS_FOLDER, HOLDS_WRITTEN_MS, longestHoldsMs, type Thread } from "./holds.ts";
-import { burden, type Looking } from "./onlookers.ts";
-import { opened } from "./opening.ts";
+import { HOLDS_FOLDER, HOLDS_WRITTEN_MS, longestStallsMs, type Thread } from "./holds.ts";
+import { measureViewers, type ViewerPlan } from "./onlookers.ts";
+import { timePageLoads } from "./opening.ts";
 import { firstSearch, laterSearches, searchText } from "./searching.ts";
 import { caughtUp } from "./ticking.ts";
 
@@ -36,14 +36,14 @@ type Plan = {
   readonly settleMs: number;
   /** How many times to reload the dashboard in a browser after the first load. */
   readonly openings: number;
-  readonly looking: Looking;
+  readonly looking: ViewerPlan;
 };
-type Place = { readonly cluster: BenchCluster; readonly node: BenchNode; readonly holds: string };
+type Setup = { readonly cluster: BenchCluster; readonly node: BenchNode; readonly holds: string };
 
 const later = (hours: number): string => encodeURIComponent(new Date(Date.now() + hours * HOUR_MS).toISOString());
 
 /** Each path is built per request, because it may contain the current time. */
-const questions: readonly (readonly [name: string, path: () => string])[] = [
+const queries: readonly (readonly [name: string, path: () => string])[] = [
   ["activity of a day", () => `/activity?from=${later(-24)}&step_minutes=15`],
   ["forecast of a day", () => "/forecast"],
   ["forecast of a week", () => `/forecast?to=${later(167)}`],
@@ -56,7 +56,7 @@ const questions: readonly (readonly [name: string, path: () => string])[] = [
 ];
 
 /** The queries of the overview and the job list, whose first call is timed separately (D2). */
-const firstLooks = questions.slice(0, 4);
+const coldQueries = queries.slice(0, 4);
 
 /** Worst-case searches, which match the last job or none (D1). */
 const searches: readonly (readonly [name: string, path: string])[] = [
@@ -93,21 +93,21 @@ export async function benchDashboard(scale: Scale, { jobs = limits.jobsMax, rate
     };
     await caughtUp(cluster, place.node, TICKS);
     await wait(plan.settleMs);
-    for (const [name, path] of firstLooks) add(await asked(place, 1, `first look: ${name}`, path));
-    add(await opened(cluster, place.node, plan.openings));
+    for (const [name, path] of coldQueries) add(await timeQuery(place, 1, `first look: ${name}`, path));
+    add(await timePageLoads(cluster, place.node, plan.openings));
     await load(cluster, [place.node], { kind: "ticks", count: TICKS });
     await addLast(place);
     await wait(plan.settleMs);
     for (const [name, path] of searches) {
-      add(await searched(place, name, path));
-      add(await asked(place, plan.asks, name, () => path));
+      add(await timeSearch(place, name, path));
+      add(await timeQuery(place, plan.asks, name, () => path));
     }
-    add(await searchedTexts(place, plan));
-    for (const [name, path] of questions) add(await asked(place, plan.asks, name, path));
+    add(await timeTextSearches(place, plan));
+    for (const [name, path] of queries) add(await timeQuery(place, plan.asks, name, path));
     await load(cluster, [place.node], { kind: "ticks", from: TICKS, count: plan.perSecond - TICKS });
     await wait(plan.settleMs);
     await caughtUp(cluster, place.node, plan.perSecond);
-    add(await burden(cluster, place.node, plan.looking));
+    add(await measureViewers(cluster, place.node, plan.looking));
     return figures;
   } finally {
     await cluster.stop();
@@ -115,26 +115,26 @@ export async function benchDashboard(scale: Scale, { jobs = limits.jobsMax, rate
   }
 }
 
-async function searchedTexts(place: Place, { jobs, asks }: Plan): Promise<Figure[]> {
+async function timeTextSearches(place: Setup, { jobs, asks }: Plan): Promise<Figure[]> {
   const { cluster, node } = place;
   const memoryMib = (): number => memoryOf(node.pid)?.anonymousMib ?? Number.NaN;
   const beforeMib = memoryMib();
-  const first = await timed(place, 1, firstSearch.name, (at) => searchText(cluster, node, firstSearch, at));
+  const first = await timeCalls(place, 1, firstSearch.name, (at) => searchText(cluster, node, firstSearch, at));
   // The latency target applies only to repeated searches.
   const figures = first.map(({ aim, ...figure }): Figure => (figure.figure === "p99" || aim === undefined ? figure : { ...figure, aim }));
   for (const search of laterSearches(jobs)) {
     if (search.name.includes("again")) await searchText(cluster, node, search, 0);
-    figures.push(...(await timed(place, asks, search.name, (at) => searchText(cluster, node, search, at))));
+    figures.push(...(await timeCalls(place, asks, search.name, (at) => searchText(cluster, node, search, at))));
   }
   return [...figures, ...known([{ figure: "memory that all searches added", value: memoryMib() - beforeMib, unit: "MiB" }])];
 }
 
-function asked(place: Place, times: number, name: string, path: () => string): Promise<Figure[]> {
-  return timed(place, times, name, () => ask(place.cluster, place.node, path()));
+function timeQuery(place: Setup, times: number, name: string, path: () => string): Promise<Figure[]> {
+  return timeCalls(place, times, name, () => ask(place.cluster, place.node, path()));
 }
 
 /** Times sequential calls, with a short pause between them. */
-async function timed({ node, holds }: Place, times: number, name: string, once: (at: number) => Promise<unknown>): Promise<Figure[]> {
+async function timeCalls({ node, holds }: Setup, times: number, name: string, once: (at: number) => Promise<unknown>): Promise<Figure[]> {
   const tookMs: number[] = [];
   const spans: (readonly [fromMs: number, toMs: number])[] = [];
   const before = cpuOf(node.pid);
@@ -149,7 +149,7 @@ async function timed({ node, holds }: Place, times: number, name: string, once: 
   const after = cpuOf(node.pid);
   const usedMs = (thread: Thread): number => (1000 * ((after?.[thread] ?? Number.NaN) - (before?.[thread] ?? Number.NaN))) / times;
   await wait(HOLDS_WRITTEN_MS);
-  const held = (thread: Thread): number[] => longestHoldsMs(holds, thread, spans);
+  const held = (thread: Thread): number[] => longestStallsMs(holds, thread, spans);
   const { p50Ms, p99Ms } = latencyOf(tookMs);
   return figuresOf(
     name,
@@ -166,7 +166,7 @@ async function timed({ node, holds }: Place, times: number, name: string, once: 
 }
 
 /** Times a search that follows the pages until it finds a job or reaches the end. */
-async function searched({ cluster, node }: Place, name: string, path: string): Promise<Figure[]> {
+async function timeSearch({ cluster, node }: Setup, name: string, path: string): Promise<Figure[]> {
   const headers = { authorization: `Bearer ${cluster.token}` };
   const sinceMs = performance.now();
   const ranS = coreRanOf(node.pid) ?? Number.NaN;
@@ -192,7 +192,7 @@ async function searched({ cluster, node }: Place, name: string, path: string): P
 }
 
 /** Adds a labeled, failing job as the last row of the table. */
-async function addLast({ cluster, node }: Place): Promise<void> {
+async function addLast({ cluster, node }: Setup): Promise<void> {
   const job = { job_id: LAST, job_type: WORK, schedule: { every: "PT24H" }, labels: { place: "last" }, retry: { max_attempts: 1 } };
   await ask(cluster, node, "/jobs", "POST", { ...job, payload: { fails: true } });
   await ask(cluster, node, `/jobs/${LAST}/trigger`, "POST", {});

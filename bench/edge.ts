@@ -23,14 +23,14 @@ export async function benchEdge(scale: Scale, { jobs = 100_000, rate = 20, minut
   }
   const cluster = await BenchCluster.start({ nodes: 1, slots: SLOTS, within: machine?.enter ?? [] });
   try {
-    return await measured(cluster, plan, machine);
+    return await measure(cluster, plan, machine);
   } finally {
     await cluster.stop();
     machine?.remove();
   }
 }
 
-async function measured(cluster: BenchCluster, plan: Plan, machine: SmallMachine | undefined): Promise<Figure[]> {
+async function measure(cluster: BenchCluster, plan: Plan, machine: SmallMachine | undefined): Promise<Figure[]> {
   const node = cluster.nodes[0] as BenchNode;
   const loading = await during(cluster, [node], async () => {
     await load(cluster, [node], { kind: "ticks", count: plan.ticks });
@@ -38,15 +38,16 @@ async function measured(cluster: BenchCluster, plan: Plan, machine: SmallMachine
   });
   await caughtUp(cluster, node, plan.ticks);
   const firing = await watch(cluster, [node], plan.seconds);
-  const again = await cluster.restart(node);
-  const { result: after, window: starting } = await during(cluster, [again], async () => {
-    await caughtUp(cluster, again, plan.ticks);
+  const restarted = await cluster.restart(node);
+  const { result: after, window: starting } = await during(cluster, [restarted], async () => {
+    await caughtUp(cluster, restarted, plan.ticks);
     await wait(Math.min(10, plan.seconds) * 1_000);
-    return scrape(cluster, again);
+    return scrape(cluster, restarted);
   });
   // Some one-shots have finished by now: they make up a tenth of the mix and are due within a day.
-  const kept = after.get("pawl_jobs") ?? 0;
-  if (kept < 0.99 * (plan.jobs + plan.ticks)) throw new Error(`${kept} of ${plan.jobs + plan.ticks} schedules were there after the kill`);
+  const remaining = after.get("pawl_jobs") ?? 0;
+  if (remaining < 0.99 * (plan.jobs + plan.ticks))
+    throw new Error(`${remaining} of ${plan.jobs + plan.ticks} schedules were there after the kill`);
   return known([
     { figure: "schedules", value: plan.jobs, unit: "jobs" },
     { figure: "loaded", value: loading.result.perSecond, unit: "jobs/s" },
@@ -58,6 +59,6 @@ async function measured(cluster: BenchCluster, plan: Plan, machine: SmallMachine
     { figure: "lateness p50", value: latenessMs(firing, 0.5), unit: "ms" },
     { figure: "lateness p99", value: latenessMs(firing, 0.99), unit: "ms", aim: "<= 100" },
     { figure: "processor time while they fire", value: firing.cores && 100 * firing.cores, unit: "% of a core" },
-    { figure: "killed, and ready again after", value: again.readyMs, unit: "ms", aim: "<= 10000" },
+    { figure: "killed, and ready again after", value: restarted.readyMs, unit: "ms", aim: "<= 10000" },
   ]);
 }

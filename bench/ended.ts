@@ -20,10 +20,10 @@ const MIB = 2 ** 20;
 const QUARTERS = 4;
 const BATCH_MS = 100;
 const STEP_MS = 5;
-const FASTEST = 40;
+const SPEEDUP_MAX = 40;
 const WRITE_MS = 300;
 const SAMPLES = 400;
-const SAID = 20;
+const PROGRESS_LINES = 20;
 
 type Plan = { readonly perSecond: number; readonly seconds: number; readonly daySeconds: number; readonly retentionDays: number };
 
@@ -81,7 +81,7 @@ class Load {
       const untilMs = sinceMs + batch * BATCH_MS;
       await this.turnsUntil(() => clock.monotonicMs() >= untilMs);
       if (batch % perSample === 0) samples.push(this.sample());
-      if (batch % Math.ceil(batches / SAID) === 0) tell(samples.at(-1));
+      if (batch % Math.ceil(batches / PROGRESS_LINES) === 0) printProgress(samples.at(-1));
       if ((batch * BATCH_MS) % (plan.daySeconds * 1_000) === 0) await this.endDay();
     }
     return samples;
@@ -103,14 +103,14 @@ class Load {
 
   /** Advances the clock until the condition holds, slowing to real time if the node falls behind (G2). */
   private async turnsUntil(isReached: () => boolean): Promise<void> {
-    const most = this.plan.perSecond;
+    const max = this.plan.perSecond;
     while (!isReached()) {
       await new Promise((resolve) => void setImmediate(resolve));
       const nowMs = performance.now();
       const tookMs = nowMs - this.turnedMs;
       this.turnedMs = nowMs;
-      const keepsUp = this.node.underWay <= most && this.writingMs < WRITE_MS;
-      const stepMs = Math.min(STEP_MS, tookMs * (keepsUp ? FASTEST : 1));
+      const keepsUp = this.node.underWay <= max && this.writingMs < WRITE_MS;
+      const stepMs = Math.min(STEP_MS, tookMs * (keepsUp ? SPEEDUP_MAX : 1));
       const { isBusy, stats } = this.node.assembled.replica.writer;
       this.writingMs = isBusy && stats.writes === this.writes ? this.writingMs + stepMs : 0;
       this.writes = stats.writes;
@@ -124,13 +124,13 @@ class Load {
   }
 }
 
-function tell(sample: Sample | undefined): void {
+function printProgress(sample: Sample | undefined): void {
   if (sample !== undefined) say(`${sample.ended} one-shots ended, ${sample.kept} kept, ${Math.round(sample.bytes / MIB)} MiB`);
 }
 
 function figures(samples: readonly Sample[], { perSecond }: Plan): Figure[] {
   const size = Math.floor(samples.length / QUARTERS);
-  const quarters = Array.from({ length: QUARTERS }, (_, at) => told(samples.slice(at * size, (at + 1) * size)));
+  const quarters = Array.from({ length: QUARTERS }, (_, at) => summarize(samples.slice(at * size, (at + 1) * size)));
   const [, second, , last] = quarters;
   const ratio = last && second && last.mib / second.mib;
   return [
@@ -152,7 +152,7 @@ function figures(samples: readonly Sample[], { perSecond }: Plan): Figure[] {
 }
 
 /** Returns the averages for part of the run, and the number of jobs that expired per second. */
-function told(part: readonly Sample[]): { readonly mib: number; readonly kept: number; readonly forgotten: number } {
+function summarize(part: readonly Sample[]): { readonly mib: number; readonly kept: number; readonly forgotten: number } {
   const [first, last] = [part[0] as Sample, part.at(-1) as Sample];
   const mean = (of: (each: Sample) => number): number => part.reduce((sum, each) => sum + of(each), 0) / part.length;
   const gone = last.ended - last.kept - (first.ended - first.kept);

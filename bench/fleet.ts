@@ -5,12 +5,12 @@ import { setTimeout as wait } from "node:timers/promises";
 import { limits } from "../src/limits.ts";
 import { realSystem } from "../src/system.ts";
 import { Attachment } from "../src/worker/remote/attachment.ts";
-import { MemberLine } from "../src/worker/remote/connection.ts";
+import { MemberConnection } from "../src/worker/remote/connection.ts";
 import { decodeMemberFrame } from "../src/worker/remote/wire.ts";
 import type { ResultBatch, StartBatch } from "../src/worker/types.ts";
 import type { BenchCluster, BenchNode } from "./cluster.ts";
 
-type FleetWorker = { readonly line: MemberLine; readonly attachment: Attachment };
+type FleetWorker = { readonly line: MemberConnection; readonly attachment: Attachment };
 
 export class Fleet {
   /** Delay from the due time until a first attempt reaches its worker. */
@@ -36,7 +36,7 @@ export class Fleet {
     const offer = { types: [type], namespaces: [], version: "", cpuMilli: 1_000, memoryMib: 1_024 };
     const birth = 1 + Math.floor(realSystem.random() * 1e9);
     const about = { node, birth, slots: limits.workerSlots, tags: [], lostAfterMs: limits.workerLostMinMs, offer };
-    const line: MemberLine = new MemberLine(
+    const line: MemberConnection = new MemberConnection(
       { servers, ca: undefined, system: realSystem, token: () => token },
       {
         connected: () => attachment.connected(),

@@ -9,14 +9,14 @@ import { isMainThread } from "node:worker_threads";
 
 /** The node's environment variable that names the output folder. */
 export const HOLDS_FOLDER = "BENCH_HOLDS";
-const LOOK_MS = 1;
-const TOLD_FROM_MS = 1.5;
+const POLL_MS = 1;
+const STALL_MIN_MS = 1.5;
 const WRITE_MS = 100;
 
 export type Thread = "core" | "face";
 
 /** Returns a function that reads how many milliseconds this thread has waited for a CPU. Always 0 outside Linux. */
-function waiting(): () => number {
+function cpuWaitReader(): () => number {
   if (process.platform !== "linux") return () => 0;
   const file = openSync("/proc/thread-self/schedstat", "r");
   const text = Buffer.alloc(64);
@@ -24,15 +24,15 @@ function waiting(): () => number {
 }
 
 function watch(file: string): void {
-  const waitedMs = waiting();
+  const waitedMs = cpuWaitReader();
   const busyMs = (): number => performance.eventLoopUtilization().active - waitedMs();
   let before = busyMs();
   let lines = "";
   setInterval(() => {
     const now = busyMs();
-    if (now - before >= TOLD_FROM_MS) lines += `${Date.now()} ${(now - before).toFixed(2)}\n`;
+    if (now - before >= STALL_MIN_MS) lines += `${Date.now()} ${(now - before).toFixed(2)}\n`;
     before = now;
-  }, LOOK_MS).unref();
+  }, POLL_MS).unref();
   setInterval(() => {
     if (lines !== "") appendFileSync(file, lines);
     lines = "";
@@ -40,11 +40,11 @@ function watch(file: string): void {
 }
 
 /** Returns the thread's longest stall in each span, or 0 for none. Wait `HOLDS_WRITTEN_MS` after the last span before calling. */
-export function longestHoldsMs(folder: string, thread: Thread, spans: readonly (readonly [fromMs: number, toMs: number])[]): number[] {
+export function longestStallsMs(folder: string, thread: Thread, spans: readonly (readonly [fromMs: number, toMs: number])[]): number[] {
   const lines = readFileSync(join(folder, thread), "utf8").trimEnd().split("\n");
-  const holds = lines.map((line) => line.split(" ").map(Number) as [atMs: number, heldMs: number]);
+  const stalls = lines.map((line) => line.split(" ").map(Number) as [atMs: number, heldMs: number]);
   return spans.map(([fromMs, toMs]) => {
-    const within = holds.filter(([atMs]) => atMs >= fromMs && atMs <= toMs);
+    const within = stalls.filter(([atMs]) => atMs >= fromMs && atMs <= toMs);
     return Math.max(0, ...within.map(([, heldMs]) => heldMs));
   });
 }

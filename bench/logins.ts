@@ -31,21 +31,21 @@ export function benchLogins(scale: Scale, { rate = 1_000 }: BenchOptions): Promi
     const [node] = nodes as [BenchNode];
     const spans = { alone: [] as Pair[], refused: [] as Pair[], wrong: [] as Pair[] };
     const answers = new Map<number, number>();
-    const span = async (into: Pair[], ask?: Ask): Promise<number> => {
-      const asked = ask && askOften(node, plan, ask);
+    const span = async (into: Pair[], traffic?: Traffic): Promise<number> => {
+      const sending = traffic && sendTraffic(node, plan, traffic);
       await wait(plan.leadSeconds * 1000);
       const before = await scrape(cluster, node);
       await wait(plan.seconds * 1000);
       into.push({ before, after: await scrape(cluster, node) });
-      await asked;
+      await sending;
       return p99Ms(into.slice(-1));
     };
     for (let round = 0; round < plan.rounds; round++) {
       const aloneMs = await span(spans.alone);
       const refusedMs = await span(spans.refused, { path: "/api/v1/jobs", prefix: `job-${round}`, answers: new Map() });
       const wrongMs = await span(spans.wrong, { path: "/api/v1/auth/login", prefix: `user-${round}`, answers });
-      const told = [aloneMs, refusedMs, wrongMs].map((ms) => ms.toFixed(1));
-      say(`round ${round + 1}: p99 alone ${told[0]} ms, beside requests ${told[1]} ms, beside logins ${told[2]} ms`);
+      const texts = [aloneMs, refusedMs, wrongMs].map((ms) => ms.toFixed(1));
+      say(`round ${round + 1}: p99 alone ${texts[0]} ms, beside requests ${texts[1]} ms, beside logins ${texts[2]} ms`);
     }
     const seconds = plan.rounds * (plan.seconds + plan.leadSeconds);
     const all = [...answers.values()].reduce((sum, each) => sum + each, 0);
@@ -67,20 +67,20 @@ function p99Ms(spans: readonly Pair[]): number {
 }
 
 /** `answers` counts responses by status: 401 for a wrong password, 429 or 503 if the password wasn't checked. */
-type Ask = { readonly path: string; readonly prefix: string; readonly answers: Map<number, number> };
+type Traffic = { readonly path: string; readonly prefix: string; readonly answers: Map<number, number> };
 
 /** Sends requests at a steady rate without waiting for responses, as independent callers would. */
-async function askOften(node: BenchNode, { logins, seconds, leadSeconds }: Plan, ask: Ask): Promise<void> {
+async function sendTraffic(node: BenchNode, { logins, seconds, leadSeconds }: Plan, traffic: Traffic): Promise<void> {
   const sinceMs = performance.now();
-  const tries: Promise<void>[] = [];
-  for (const all = logins * (leadSeconds + seconds); tries.length < all; await wait(1000 / logins)) {
+  const requests: Promise<void>[] = [];
+  for (const all = logins * (leadSeconds + seconds); requests.length < all; await wait(1000 / logins)) {
     const due = Math.min(all, Math.ceil(((performance.now() - sinceMs) / 1000) * logins));
-    while (tries.length < due) tries.push(askOnce(node, ask, tries.length));
+    while (requests.length < due) requests.push(sendOne(node, traffic, requests.length));
   }
-  await Promise.all(tries);
+  await Promise.all(requests);
 }
 
-function askOnce({ api }: BenchNode, { path, prefix, answers }: Ask, at: number): Promise<void> {
+function sendOne({ api }: BenchNode, { path, prefix, answers }: Traffic, at: number): Promise<void> {
   return new Promise((resolve, reject) => {
     // Only Linux treats all of 127.0.0.0/8 as loopback.
     const from = process.platform === "linux" ? { localAddress: `127.0.0.${1 + (at % ADDRESSES)}` } : {};

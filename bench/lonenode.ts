@@ -14,7 +14,7 @@ import type { ResultBatch, StartBatch } from "../src/worker/types.ts";
 const SELF = "alone";
 const LOG_BYTES = 2 ** 26;
 
-const ignored = (): void => undefined;
+const noop = (): void => undefined;
 
 export type LoneNodeOptions = {
   readonly dataDir: string;
@@ -59,7 +59,7 @@ export class LoneNode {
       pace: { ...usualPace, ...pace },
       votes: () => Promise.resolve(),
       capabilitiesOf: () => undefined,
-      events: { fatal: failed, role: ignored, members: ignored, events: ignored, alarm: ignored, replaced: ignored },
+      events: { fatal: failed, role: noop, members: noop, events: noop, alarm: noop, replaced: noop },
     });
     const { replica } = assembled;
     node = new LoneNode(assembled, disk);
@@ -90,12 +90,12 @@ export class LoneNode {
   }
 
   /** After a disk timeout the outcome is unknown, so the batch is resent. Jobs that already exist are then rejected. */
-  private send(count: number, batch: Uint8Array<ArrayBuffer>, isAgain: boolean): void {
+  private send(count: number, batch: Uint8Array<ArrayBuffer>, isRetry: boolean): void {
     const change: Change = { kind: "create_many", batch };
     this.assembled.replica.submit(change, undefined, batch.length, (outcome) => {
       if ("code" in outcome && outcome.code === "no_quorum") return this.send(count, batch, true);
       this.asked -= count;
-      if ("status" in outcome && (isAgain || (outcome.refused ?? []).length === 0)) this.made += count;
+      if ("status" in outcome && (isRetry || (outcome.refused ?? []).length === 0)) this.made += count;
       else this.broken ??= new Error(`jobs were not taken: ${JSON.stringify(outcome)}`);
     });
   }

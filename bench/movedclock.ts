@@ -2,12 +2,12 @@
 
 import { realSystem, type System, type Timer } from "../src/system.ts";
 
-type Waiting = { readonly atMs: number; readonly run: () => void };
+type PendingTimer = { readonly atMs: number; readonly run: () => void };
 
 export class MovedClock implements System {
   private nowMs = 0;
   private aheadMs: number;
-  private readonly timers = new Set<Waiting>();
+  private readonly timers = new Set<PendingTimer>();
   readonly random = realSystem.random;
   readonly soon = realSystem.soon;
 

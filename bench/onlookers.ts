@@ -11,7 +11,7 @@ import { coreRanOf } from "./cpu.ts";
 import { type Figure, figuresOf, known, quantile, say } from "./figure.ts";
 import { growth, scrape } from "./scrape.ts";
 
-export type Looking = {
+export type ViewerPlan = {
   readonly dashboards: number;
   readonly rounds: number;
   readonly seconds: number;
@@ -43,7 +43,7 @@ const forecast: readonly Poll[] = [{ path: () => `/forecast?to=${instant(24)}`, 
 /** Six in ten viewers are on the overview. */
 const pages = [overview, jobs, overview, ticks, overview, overview, forecast, overview, jobs, overview];
 
-class Onlookers {
+class Viewers {
   readonly tookMs = new Map<string, number[]>();
   private readonly stop = new AbortController();
   private readonly pool: Pool;
@@ -72,12 +72,12 @@ class Onlookers {
       // Stagger the dashboards, since real ones aren't all opened at once.
       await wait(Math.random() * everyMs, undefined, { signal });
       for (;;) {
-        const asked = path();
+        const url = path();
         const sinceMs = performance.now();
-        const { statusCode, body } = await this.pool.request({ path: `/api/v1${asked}`, method: "GET", headers, signal });
+        const { statusCode, body } = await this.pool.request({ path: `/api/v1${url}`, method: "GET", headers, signal });
         const text = await body.text();
-        if (statusCode !== 200) throw new Error(`${asked}: ${statusCode} ${text}`);
-        const name = asked.replace(/(from|to)=[^&]*&?/, "").replace(/[?&]$/, "");
+        if (statusCode !== 200) throw new Error(`${url}: ${statusCode} ${text}`);
+        const name = url.replace(/(from|to)=[^&]*&?/, "").replace(/[?&]$/, "");
         this.tookMs.set(name, [...(this.tookMs.get(name) ?? []), performance.now() - sinceMs]);
         await wait(everyMs, undefined, { signal });
       }
@@ -102,7 +102,7 @@ class Onlookers {
 type Span = { readonly usedS: number; readonly completed: number };
 
 /** Measures the core's CPU time and the number of completed executions over a period. */
-async function spanOf(cluster: BenchCluster, node: BenchNode, seconds: number): Promise<Span> {
+async function measureSpan(cluster: BenchCluster, node: BenchNode, seconds: number): Promise<Span> {
   const before = await scrape(cluster, node);
   const ranS = coreRanOf(node.pid) ?? Number.NaN;
   await wait(seconds * 1000);
@@ -113,19 +113,19 @@ async function spanOf(cluster: BenchCluster, node: BenchNode, seconds: number): 
 }
 
 /** Measures the extra CPU time that open dashboards cost the core (O1). */
-export async function burden(cluster: BenchCluster, node: BenchNode, looking: Looking): Promise<Figure[]> {
+export async function measureViewers(cluster: BenchCluster, node: BenchNode, looking: ViewerPlan): Promise<Figure[]> {
   const { dashboards, rounds, seconds, perSecond } = looking;
-  const alone = [await spanOf(cluster, node, seconds)];
+  const alone = [await measureSpan(cluster, node, seconds)];
   const more: number[] = [];
   const tookMs = new Map<string, number[]>();
   for (let round = 0; round < rounds; round++) {
-    const onlookers = new Onlookers(cluster, node, dashboards);
+    const viewers = new Viewers(cluster, node, dashboards);
     await wait(seconds * SETTLE_SHARE * 1000);
-    const watched = await spanOf(cluster, node, seconds);
-    await onlookers.leave();
-    for (const [name, took] of onlookers.tookMs) tookMs.set(name, [...(tookMs.get(name) ?? []), ...took]);
+    const watched = await measureSpan(cluster, node, seconds);
+    await viewers.leave();
+    for (const [name, took] of viewers.tookMs) tookMs.set(name, [...(tookMs.get(name) ?? []), ...took]);
     await wait(seconds * SETTLE_SHARE * 1000);
-    alone.push(await spanOf(cluster, node, seconds));
+    alone.push(await measureSpan(cluster, node, seconds));
     const [before, after] = alone.slice(-2) as [Span, Span];
     const eachS = (before.usedS + after.usedS) / (before.completed + after.completed);
     more.push((watched.usedS - eachS * watched.completed) / seconds);
@@ -144,11 +144,11 @@ export async function burden(cluster: BenchCluster, node: BenchNode, looking: Lo
     ]),
     ...[...tookMs].flatMap(([name, took]) => {
       const { p50Ms, p99Ms } = latencyOf(took);
-      const told = [
+      const latencies = [
         { figure: "p50", value: p50Ms, unit: "ms" },
         { figure: "p99", value: p99Ms, unit: "ms" },
       ];
-      return figuresOf(`while jobs fire: ${name}`, known(told));
+      return figuresOf(`while jobs fire: ${name}`, known(latencies));
     }),
   ];
 }

@@ -18,10 +18,10 @@ const DRAWN = `globalThis.drawn = Promise.all([".facts b", ".two section"].map((
   look();
 })));`;
 
-type Opened = readonly [figuresMs: number, allMs: number];
+type LoadTimes = readonly [figuresMs: number, allMs: number];
 
 /** Returns no results if Chromium isn't installed. */
-export async function opened(cluster: BenchCluster, node: BenchNode, times: number): Promise<Figure[]> {
+export async function timePageLoads(cluster: BenchCluster, node: BenchNode, times: number): Promise<Figure[]> {
   const path = onThisMachine();
   if (path === undefined) {
     say("no Chromium on this machine: how soon the dashboard opens is not measured");
@@ -30,29 +30,32 @@ export async function opened(cluster: BenchCluster, node: BenchNode, times: numb
   const browser = await launch(path);
   try {
     const first = await open(browser, cluster, node);
-    const later: Opened[] = [];
+    const later: LoadTimes[] = [];
     while (later.length < times) later.push(await open(browser, cluster, node));
-    return [...told("dashboard in a browser, the first time", [first]), ...told(`dashboard in a browser, ${times} times more`, later)];
+    return [
+      ...summarize("dashboard in a browser, the first time", [first]),
+      ...summarize(`dashboard in a browser, ${times} times more`, later),
+    ];
   } finally {
     await browser.close();
   }
 }
 
 /** Loads the dashboard in a fresh browser context (P2). */
-async function open(browser: Browser, cluster: BenchCluster, node: BenchNode): Promise<Opened> {
+async function open(browser: Browser, cluster: BenchCluster, node: BenchNode): Promise<LoadTimes> {
   const { code } = await ask<{ code: string }>(cluster, node, "/auth/codes", "POST", {});
   const context = await browser.newContext({ viewport: { width: 1280, height: 900 } });
   try {
     const tab = await context.newPage();
     await tab.addInitScript(DRAWN);
     await tab.goto(`${node.api}/#code=${code}`);
-    return (await tab.evaluate("drawn")) as Opened;
+    return (await tab.evaluate("drawn")) as LoadTimes;
   } finally {
     await context.close();
   }
 }
 
-function told(name: string, all: readonly Opened[]): Figure[] {
+function summarize(name: string, all: readonly LoadTimes[]): Figure[] {
   const of = (which: 0 | 1, share: number): number =>
     quantile(
       all.map((each) => each[which]),

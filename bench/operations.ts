@@ -13,7 +13,7 @@ import { caughtUp } from "./ticking.ts";
 /** Any run later than this is a one-shot that came due while paused. */
 const CAUGHT_UP_S = 1;
 const LATENESS = "pawl_start_lateness_seconds";
-const LOOK_MS = 250;
+const POLL_MS = 250;
 const QUEUE = "others";
 
 type Plan = { readonly jobs: number; readonly perSecond: number; readonly settleMs: number; readonly besideMs: number };
@@ -37,7 +37,7 @@ export async function benchOperations(scale: Scale, { jobs = limits.jobsMax, rat
     await caughtUp(cluster, node, plan.perSecond);
     const figures: Figure[] = [];
     for (const action of ["pause", "resume"] as const) {
-      const measured = await beside(cluster, node, plan, action);
+      const measured = await measureAction(cluster, node, plan, action);
       progress(measured);
       figures.push(...measured);
     }
@@ -62,23 +62,23 @@ async function addOthers(cluster: BenchCluster, node: BenchNode, count: number):
     return fetch(`${node.api}/api/v1/jobs/batch?results=errors`, { method: "POST", headers, body: lines.join("\n") });
   };
   let response = await send();
-  let answer = await response.text();
+  let text = await response.text();
   // A new cluster accepts queues only once it knows that every node runs the latest version.
-  for (; answer.includes("upgrade_pending"); await wait(LOOK_MS)) {
+  for (; text.includes("upgrade_pending"); await wait(POLL_MS)) {
     response = await send();
-    answer = await response.text();
+    text = await response.text();
   }
-  if (!response.ok || !answer.includes('"refused":0')) throw new Error(`jobs were not taken: ${answer.slice(0, 500)}`);
+  if (!response.ok || !text.includes('"refused":0')) throw new Error(`jobs were not taken: ${text.slice(0, 500)}`);
 }
 
-async function beside(cluster: BenchCluster, node: BenchNode, plan: Plan, action: "pause" | "resume"): Promise<Figure[]> {
+async function measureAction(cluster: BenchCluster, node: BenchNode, plan: Plan, action: "pause" | "resume"): Promise<Figure[]> {
   const before = await latenessDuring(cluster, node, () => wait(plan.besideMs));
   const sinceMs = performance.now();
   let ended: Operation | undefined;
   const meanwhile = await latenessDuring(cluster, node, async () => {
     const { operation_id: id } = await ask<Operation>(cluster, node, "/operations", "POST", { action, select: { queue: "default" } });
     do {
-      await wait(LOOK_MS);
+      await wait(POLL_MS);
       ended = await ask<Operation>(cluster, node, `/operations/${id}`);
     } while (ended.status === "running");
   });

@@ -13,7 +13,7 @@ import { during, totalUs } from "./window.ts";
 
 const python = process.env["PAWL_TEST_PYTHON"] ?? "python3";
 const WAIT_MAX_MS = 300_000;
-const LOOK_EVERY_MS = 50;
+const POLL_MS = 50;
 
 export function hasPython(): boolean {
   return spawnSync(python, ["-c", "import sys; assert sys.version_info >= (3, 9)"]).status === 0;
@@ -46,8 +46,8 @@ async function measure(cluster: BenchCluster, client: Client, kind: string, jobs
     worker.stdin.write("\n");
     return Number((await lines.next()).value);
   };
-  const waitUntil = async (what: string, look: () => Promise<boolean>): Promise<void> => {
-    for (const sinceMs = performance.now(); !(await look()); await wait(LOOK_EVERY_MS)) {
+  const waitUntil = async (what: string, check: () => Promise<boolean>): Promise<void> => {
+    for (const sinceMs = performance.now(); !(await check()); await wait(POLL_MS)) {
       if (worker.exitCode !== null || performance.now() - sinceMs > WAIT_MAX_MS) throw new Error(`gave up waiting until ${what}`);
     }
   };

@@ -10,7 +10,7 @@ export type Target = { readonly url: string; requests(): Promise<number>; stop()
 const ROLE = "pawl-bench-target";
 const BACKLOG = 65_535;
 const BODY = '{"ok":true}';
-const ANSWER = Buffer.from(`HTTP/1.1 200 OK\r\ncontent-type: application/json\r\ncontent-length: ${BODY.length}\r\n\r\n${BODY}`);
+const RESPONSE = Buffer.from(`HTTP/1.1 200 OK\r\ncontent-type: application/json\r\ncontent-length: ${BODY.length}\r\n\r\n${BODY}`);
 
 /** Listens on a free port of 127.0.0.1. */
 export async function startTarget(): Promise<Target> {
@@ -36,7 +36,7 @@ function requestLength(text: string): number {
   return headEnd + 4 + Number(/\r\ncontent-length: *(\d+)/i.exec(text.slice(0, headEnd))?.[1] ?? 0);
 }
 
-function answer(socket: Socket, count: () => void): void {
+function respond(socket: Socket, count: () => void): void {
   let unread = "";
   socket.on("error", () => socket.destroy());
   socket.on("data", (chunk: Buffer) => {
@@ -44,14 +44,14 @@ function answer(socket: Socket, count: () => void): void {
     for (let length = requestLength(unread); length <= unread.length; length = requestLength(unread)) {
       unread = unread.slice(length);
       count();
-      socket.write(ANSWER);
+      socket.write(RESPONSE);
     }
   });
 }
 
 if (workerData === ROLE) {
   let requests = 0;
-  const server = createServer({ noDelay: true }, (socket) => answer(socket, () => void requests++));
+  const server = createServer({ noDelay: true }, (socket) => respond(socket, () => void requests++));
   const sendPort = (): void => parentPort?.postMessage((server.address() as AddressInfo).port, []);
   server.listen({ host: "127.0.0.1", port: 0, backlog: BACKLOG }, sendPort);
   parentPort?.on("message", () => parentPort?.postMessage(requests, []));

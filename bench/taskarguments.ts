@@ -30,8 +30,8 @@ export function taskArguments<const Options extends ParseArgsOptionsConfig>(opti
 /** Exits with an error unless `text` is one of `names`. */
 export function known(option: string, text: string, names: readonly string[], flags = ""): void {
   if (names.includes(text)) return;
-  const there = names.length === 0 ? flags : list(names);
-  refuse(`${option}${option && ": "}there is no "${text}"; ${there}`);
+  const choices = names.length === 0 ? flags : list(names);
+  refuse(`${option}${option && ": "}there is no "${text}"; ${choices}`);
 }
 
 /** Parses an option's value as a positive number. Allows "_" as a thousands separator. */

@@ -16,17 +16,17 @@ import { PawlError } from "./base/errors.ts";
 import { processArguments, startThread } from "./base/packed.ts";
 import { version } from "./base/version.ts";
 import { accountOf } from "./config/account.ts";
-import { isOpen } from "./config/exposure.ts";
+import { isWorldReadable } from "./config/exposure.ts";
 import type { SavedProgress } from "./jobs/about.ts";
 import { limits } from "./limits.ts";
 import { realSystem } from "./system.ts";
-import type { Findings } from "./worker/alerts/context.ts";
+import type { AlertFindings } from "./worker/alerts/context.ts";
 import { usualSocket, type ContainerSettings } from "./worker/container/discovery.ts";
 import type { InboxSettings } from "./worker/email/inbox.ts";
 import type { Executor } from "./worker/executor.ts";
 import { buildExecutors, offeredTypes } from "./worker/executors.ts";
 import type { Handler, PluginRow } from "./worker/plugin.ts";
-import { OutgoingOutputs } from "./worker/remote/output-upload.ts";
+import { OutputUploader } from "./worker/remote/output-upload.ts";
 import type { FromThread, ThreadOptions, ToThread } from "./worker/remote/port.ts";
 import { handingBack } from "./worker/remote/hand-back.ts";
 import { Runner } from "./worker/runner.ts";
@@ -121,14 +121,14 @@ export async function createWorker(options: WorkerOptions): Promise<RunningWorke
 export async function startWorker(
   options: WorkerOptions & { readonly inbox?: InboxSettings | undefined },
 ): Promise<RunningWorker & { readonly attached: Promise<void> }> {
-  const name = options.name ?? usualName();
+  const name = options.name ?? defaultName();
   checkOptions(options, name);
   withholdDescriptors();
   const logger = options.logger ?? pino({ level: "silent" });
   const container = containerOf(options);
   const { shellUser, shell: shellEnabled = shellUser !== undefined } = options;
   const shellAccount = shellEnabled && shellUser !== undefined ? shellAccountOf(shellUser) : undefined;
-  if (shellAccount !== undefined && options.tokenFile !== undefined && isOpen(absolute(options.tokenFile))) {
+  if (shellAccount !== undefined && options.tokenFile !== undefined && isWorldReadable(absolute(options.tokenFile))) {
     logger.warn({}, `${options.tokenFile} is readable by every user of this machine, including ${shellAccount.name}: chmod 600 it`);
   }
   const folder = shellEnabled || container !== undefined ? guardedFolder(container?.socket) : undefined;
@@ -170,7 +170,7 @@ function shellAccountOf(name: string): Account {
   }
 }
 
-function usualName(): string {
+function defaultName(): string {
   const digits = Math.floor(realSystem.random() * 65_536)
     .toString(16)
     .padStart(4, "0");
@@ -236,7 +236,7 @@ class RemoteWorker implements RunningWorker {
   private readonly logger: Logger;
   private readonly thread: Worker;
   private readonly runner: Runner;
-  private readonly outputs = new OutgoingOutputs(realSystem, (outputs, isAnswered) => this.post({ kind: "outputs", outputs, isAnswered }));
+  private readonly outputs = new OutputUploader(realSystem, (outputs, isAnswered) => this.post({ kind: "outputs", outputs, isAnswered }));
   private readonly questions = new Map<number, (reply: Reply) => void>();
   private lastQuestion = 0;
   private cluster = "";
@@ -354,7 +354,7 @@ class RemoteWorker implements RunningWorker {
   }
 
   /** A worker has neither the state nor the output, so it asks its member. */
-  private async investigate(executionId: string, withinMs: number): Promise<Findings | undefined> {
+  private async investigate(executionId: string, withinMs: number): Promise<AlertFindings | undefined> {
     const timeoutMs = withinMs + Math.min(withinMs, limits.alertFetchRelayMs);
     const reply = await this.ask({ kind: "investigate", id: ++this.lastQuestion, executionId, withinMs }, timeoutMs);
     return reply?.kind === "findings" ? reply.findings : undefined;

@@ -5,7 +5,7 @@
 import { extname } from "node:path";
 import { gzipSync } from "node:zlib";
 import Type from "typebox";
-import { COMPANY_RETURN_PATH } from "../base/oidc.ts";
+import { OIDC_REDIRECT_PATH } from "../base/oidc.ts";
 import { ownFilesIn, readOwn } from "../base/packed.ts";
 import { reads } from "./endpoint.ts";
 import { route, type Result, type Route } from "./registry.ts";
@@ -32,7 +32,7 @@ const types: Readonly<Record<string, string>> = {
 const pages = [
   "/", "/jobs", "/jobs/{job_id}", "/jobs/{job_id}/edit", "/new", "/executions", "/executions/{execution_id}", "/failures", "/queues",
   "/forecast", "/alerts", "/nodes", "/nodes/{node_id}", "/cluster", "/people", "/secrets", "/audit", "/settings", "/login",
-  COMPANY_RETURN_PATH, "/wall",
+  OIDC_REDIRECT_PATH, "/wall",
 ];
 
 const folder = "dist/dashboard";
@@ -47,7 +47,7 @@ export function dashboardRoutes(hasInbox = false): readonly Route[] {
   return [...paths.map((path) => fileRoute(path, index)), ...served];
 }
 
-const TAKES_GZIP = /\bgzip\b(?! *; *q=0(\.0*)?(,|$))/;
+const ACCEPTS_GZIP = /\bgzip\b(?! *; *q=0(\.0*)?(,|$))/;
 
 function fileRoute(path: string, file: string): Route {
   const contentType = types[extname(file)] ?? "application/octet-stream";
@@ -63,7 +63,7 @@ function fileRoute(path: string, file: string): Route {
     vary: "accept-encoding",
   };
   const plain = (): Result => ({ body: (body ??= Buffer.from(readOwn(file))), contentType, headers });
-  const packed = (): Result => {
+  const compressed = (): Result => {
     gzipped ??= gzipSync(readOwn(file));
     return { body: gzipped, contentType, headers: { ...headers, "content-encoding": "gzip" } };
   };
@@ -74,6 +74,6 @@ function fileRoute(path: string, file: string): Route {
     isPage: true,
     answers: { 200: Type.String() },
     contentType,
-    handle: ({ header }) => (TAKES_GZIP.test(header("accept-encoding") ?? "") ? packed() : plain()),
+    handle: ({ header }) => (ACCEPTS_GZIP.test(header("accept-encoding") ?? "") ? compressed() : plain()),
   });
 }

@@ -8,22 +8,22 @@
 /** The smallest gap between the clocks that counts as sleep. Smaller gaps come from the uptime clock's low resolution. */
 const ASLEEP_MIN_MS = 1_000;
 /** How often to check the uptime clock when there is no sign of sleep (A3). Each check reads a file. */
-const LOOK_MS = 10_000;
-const MOMENT_MS = 50;
+const CHECK_MS = 10_000;
+const READ_GAP_MAX_MS = 50;
 
-/** Both clocks count from boot, but `runsMs` stops during sleep and `passesMs` doesn't. `wallMs` only triggers a check (A3). */
-export function withSleep(runsMs: () => number, passesMs: () => number, wallMs: () => number): () => number {
+/** Both clocks count from boot, but `awakeMs` stops during sleep and `uptimeMs` doesn't. `wallMs` only triggers a check (A3). */
+export function withSleep(awakeMs: () => number, uptimeMs: () => number, wallMs: () => number): () => number {
   let asleepMs = 0;
-  let lookedAtMs = Number.NEGATIVE_INFINITY;
+  let checkedAtMs = Number.NEGATIVE_INFINITY;
   let wallAheadMs = 0;
   return () => {
-    const nowMs = runsMs();
+    const nowMs = awakeMs();
     const aheadMs = wallMs() - nowMs;
-    if (nowMs - lookedAtMs < LOOK_MS && Math.abs(aheadMs - wallAheadMs) < ASLEEP_MIN_MS / 2) return nowMs + asleepMs;
-    const passedMs = passesMs();
-    const afterMs = runsMs();
-    if (afterMs - nowMs > MOMENT_MS) return afterMs + asleepMs;
-    lookedAtMs = nowMs;
+    if (nowMs - checkedAtMs < CHECK_MS && Math.abs(aheadMs - wallAheadMs) < ASLEEP_MIN_MS / 2) return nowMs + asleepMs;
+    const passedMs = uptimeMs();
+    const afterMs = awakeMs();
+    if (afterMs - nowMs > READ_GAP_MAX_MS) return afterMs + asleepMs;
+    checkedAtMs = nowMs;
     wallAheadMs = aheadMs;
     if (passedMs - afterMs - asleepMs >= ASLEEP_MIN_MS) asleepMs = passedMs - afterMs;
     return afterMs + asleepMs;

@@ -1,12 +1,12 @@
 // Runs async work with a concurrency limit.
 
-/** Processes the items in order, up to `most` at a time. Rejects on the first failure, and starts no more items after that. */
-export async function atOnce<Item>(items: Iterable<Item>, most: number, run: (item: Item) => Promise<void>): Promise<void> {
-  const left = each(items);
+/** Processes the items in order, up to `limit` at a time. Rejects on the first failure, and starts no more items after that. */
+export async function forEachLimited<Item>(items: Iterable<Item>, limit: number, run: (item: Item) => Promise<void>): Promise<void> {
+  const remaining = each(items);
   const work = async (): Promise<void> => {
-    for (const item of left) await run(item);
+    for (const item of remaining) await run(item);
   };
-  await Promise.all(Array.from({ length: most }, work));
+  await Promise.all(Array.from({ length: limit }, work));
 }
 
 /** The workers share one generator, so when one of them throws, the generator closes for all. */

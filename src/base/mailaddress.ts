@@ -5,7 +5,7 @@ export type MailAddress = { readonly name: string; readonly address: string };
 const ADDRESS = /^[^\s\p{Cc}@<>(),;:\\"[\]]{1,64}@[\p{L}\p{N}](?:[\p{L}\p{N}.-]{0,252}[\p{L}\p{N}])?$/u;
 const NAMED = /^(?:"([^"\p{Cc}]*)"|([^"<>\p{Cc}]*))\s*<([^<>]*)>$/u;
 /** Matches commas outside quotes. */
-const BETWEEN = /,(?=(?:[^"]*"[^"]*")*[^"]*$)/;
+const SEPARATOR = /,(?=(?:[^"]*"[^"]*")*[^"]*$)/;
 
 export function parseMailAddress(text: string): MailAddress | undefined {
   const named = NAMED.exec(text.trim());
@@ -15,7 +15,7 @@ export function parseMailAddress(text: string): MailAddress | undefined {
 
 export function splitMailAddresses(text: string): string[] {
   return text
-    .split(BETWEEN)
+    .split(SEPARATOR)
     .map((part) => part.trim())
     .filter((part) => part !== "");
 }

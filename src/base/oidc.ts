@@ -20,4 +20,4 @@ export type CompanySettings = {
 };
 
 /** The dashboard page that the provider redirects back to. */
-export const COMPANY_RETURN_PATH = "/login/company";
+export const OIDC_REDIRECT_PATH = "/login/company";

@@ -13,9 +13,9 @@ export function warnOfMisspelledVariables(command: Command, { env, stderr }: Io)
   for (const [variable, value] of Object.entries(env)) {
     const name = /^PAWL_(\w+)$/i.exec(variable)?.[1];
     if (name === undefined || !value) continue;
-    const meant = nearest(name, known, EDITS_MAX) ?? completed(name, known);
-    if (meant === undefined || env[`PAWL_${meant}`]) continue;
-    stderr.write(`warning: this command ignores ${variable}; did you mean PAWL_${meant}?\n`);
+    const suggestion = nearest(name, known, EDITS_MAX) ?? matchBySuffix(name, known);
+    if (suggestion === undefined || env[`PAWL_${suggestion}`]) continue;
+    stderr.write(`warning: this command ignores ${variable}; did you mean PAWL_${suggestion}?\n`);
   }
 }
 
@@ -26,7 +26,7 @@ function variablesOf({ options, parent }: Command): string[] {
 }
 
 /** Returns the known name with this suffix if there is exactly one, such as NODE_DATA_DIR for DATA_DIR. */
-function completed(name: string, known: readonly string[]): string | undefined {
+function matchBySuffix(name: string, known: readonly string[]): string | undefined {
   const found = known.filter((each) => each.endsWith(`_${name}`));
   return found.length === 1 ? found[0] : undefined;
 }

@@ -3,7 +3,7 @@
 import type * as answers from "../api/answers.ts";
 import type * as schemas from "../api/access/schemas.ts";
 import type { Caller, ClientCall } from "./caller.ts";
-import { companyCalls, type CompanyCalls } from "./oidc.ts";
+import { oidcCalls, type CompanyCalls } from "./oidc.ts";
 import type { ChangeOptions, Page, PageOptions } from "./types.ts";
 import type { AddedLater, Input, Override, Shape } from "./derive.ts";
 
@@ -14,9 +14,9 @@ export type User = Shape<typeof schemas.user>;
 /** `code` is only returned once. It is null if the request is a repeat. */
 export type UserCode = Shape<typeof schemas.userCode>;
 export type AccessToken = Shape<typeof schemas.token>;
-export type NewAccessToken = Input<Shape<typeof schemas.newOwnOrService>>;
+export type NewAccessToken = Input<Shape<typeof schemas.tokenRequest>>;
 /** `token` is only returned once. It is null if the request is a repeat. */
-export type MadeToken = Shape<typeof schemas.madeToken>;
+export type MadeToken = Shape<typeof schemas.createdToken>;
 export type LoggedIn = Shape<typeof answers.signedIn>;
 export type Me = AddedLater<Shape<typeof answers.me>, "may_everywhere">;
 export type AuditRecord = Override<
@@ -34,7 +34,7 @@ export type AccessParts = {
 
 type Deleted = Shape<typeof schemas.deleted>;
 type UserChange = Input<Shape<typeof schemas.userChange>>;
-type LoginBy = { name: string; password: string } | { code: string; password?: string };
+type LoginCredentials = { name: string; password: string } | { code: string; password?: string };
 
 export type AccessCalls = CompanyCalls & {
   readonly users: {
@@ -56,7 +56,7 @@ export type AccessCalls = CompanyCalls & {
   };
   readonly auth: {
     /** Logs in with a name and password, or with a code and a new password. Returns the session token. */
-    login(by: LoginBy): Promise<LoggedIn>;
+    login(by: LoginCredentials): Promise<LoggedIn>;
     logout(): Promise<{ status: "signed_out" }>;
     setPassword(password: string, next: string): Promise<LoggedIn>;
     me(): Promise<Me>;
@@ -75,7 +75,7 @@ export function accessCalls({ caller, json, page, pages }: AccessParts): AccessC
     json<T>({ method, path: API + path, body, change: true, idempotencyKey: options?.idempotencyKey });
   const user = (name: string, rest = ""): string => `/users/${encodeURIComponent(name)}${rest}`;
   return {
-    ...companyCalls(json),
+    ...oidcCalls(json),
     users: {
       list: () => get("/users"),
       get: (name) => get(user(name)),

@@ -18,13 +18,13 @@ export const alertForms = {
   discord: (url: string): AlertForm => post(withDiscordVersion(url), "discord", serviceBodies.discord()),
 
   /** `key` is an Events API v2 integration key. */
-  pagerduty: (key: string, url: string = PAGERDUTY): AlertForm => page(key, url, "pagerduty"),
+  pagerduty: (key: string, url: string = PAGERDUTY): AlertForm => pagerDutyJob(key, url, "pagerduty"),
 
   /** For an account in PagerDuty's EU service region. */
-  "pagerduty-eu": (key: string): AlertForm => page(key, PAGERDUTY_EU, "pagerduty-eu"),
+  "pagerduty-eu": (key: string): AlertForm => pagerDutyJob(key, PAGERDUTY_EU, "pagerduty-eu"),
 
   /** The URL receives {"text", "details", "events", "more"}. */
-  webhook: (url: string): AlertForm => ({ job_type: "http", payload: { url: checkedUrl(url, "webhook") } }),
+  webhook: (url: string): AlertForm => ({ job_type: "http", payload: { url: validateUrl(url, "webhook") } }),
 
   /** `to` is a comma-separated list of addresses. */
   email: (to: string): AlertForm => ({ job_type: "email", payload: { to } }),
@@ -33,7 +33,7 @@ export const alertForms = {
   command: (command: string): AlertForm => ({ job_type: "shell", payload: { command } }),
 } as const;
 
-function page(key: string, url: string, field: string): AlertForm {
+function pagerDutyJob(key: string, url: string, field: string): AlertForm {
   if (/^[A-Za-z0-9]{32}$/.test(key)) return post(url, field, serviceBodies.pagerduty(key));
   throw new PawlError("invalid", `${field}: expected an Events API v2 integration key of 32 letters and digits`, { field });
 }
@@ -55,10 +55,10 @@ export function alertWarnings(kind: keyof typeof alertForms, target: string, on:
 }
 
 function post(url: string, field: string, body: object): AlertForm {
-  return { job_type: "http", payload: { url: checkedUrl(url, field), body } };
+  return { job_type: "http", payload: { url: validateUrl(url, field), body } };
 }
 
-function checkedUrl(url: string, field: string): string {
+function validateUrl(url: string, field: string): string {
   if (URL.canParse(url) && /^https?:$/.test(new URL(url).protocol)) return url;
   throw new PawlError("invalid", `${field}: expected a webhook URL like https://...`, { field });
 }

@@ -9,7 +9,7 @@ import type { Input, Override } from "./derive.ts";
 export type ApplyCommit = NonNullable<Static<typeof schemas.beginBody>["commit"]>;
 
 /** `version` rises with every change that an apply makes. `last_apply.by` is empty unless you may read the audit log. */
-export type AppliedName = Static<typeof schemas.appliedAnswer>;
+export type AppliedName = Static<typeof schemas.appliedResponse>;
 
 export type ApplyItem = Readonly<Input<Static<typeof schemas.planBody>["items"][number]>>;
 
@@ -26,7 +26,7 @@ export type ItemError = { code: ErrorCode; message: string; outcome?: Outcome };
  * Summed over a plan, `frees` and `needs` tell whether it fits.
  */
 export type PlannedItem = Override<
-  NonNullable<Static<typeof schemas.planAnswer>["results"][number]["plan"]>,
+  NonNullable<Static<typeof schemas.planResponse>["results"][number]["plan"]>,
   { changes?: FieldChange[]; adopted?: true }
 >;
 

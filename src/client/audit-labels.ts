@@ -1,6 +1,6 @@
 // Display labels for audit log actions in the dashboard and CLI. The record's target is printed after the label.
 
-export const auditWords: Readonly<Record<string, string>> = {
+export const auditLabels: Readonly<Record<string, string>> = {
   "user.create": "added the user",
   "user.delete": "deleted the user",
   "user.password": "set a new password for",

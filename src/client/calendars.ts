@@ -16,7 +16,7 @@ export type ListedCalendar = Omit<Calendar, "dates"> & { days: number; next: Hol
 
 const CALENDARS = "/api/v1/calendars";
 
-type Parts = { readonly json: <T>(call: ClientCall) => Promise<T>; readonly queryOf: (read: ReadOptions) => string };
+type Deps = { readonly json: <T>(call: ClientCall) => Promise<T>; readonly queryOf: (read: ReadOptions) => string };
 
 export type CalendarCalls = {
   list(read?: ReadOptions): Promise<ListedCalendar[]>;
@@ -27,7 +27,7 @@ export type CalendarCalls = {
   remove(name: string, options?: ChangeOptions): Promise<{ status: "deleted"; calendar: string }>;
 };
 
-export function calendarCalls({ json, queryOf }: Parts): CalendarCalls {
+export function calendarCalls({ json, queryOf }: Deps): CalendarCalls {
   const path = (name: string): string => `${CALENDARS}/${encodeURIComponent(name)}`;
   return {
     list: async (read = {}) => json({ method: "GET", path: `${CALENDARS}${queryOf(read)}` }),

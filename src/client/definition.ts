@@ -13,7 +13,7 @@ export const stateFields = [
 ] as const;
 
 const states: ReadonlySet<string> = new Set(stateFields);
-const alive: ReadonlySet<unknown> = new Set(["scheduled", "waiting", "paused", "queued"]);
+const activeStatuses: ReadonlySet<unknown> = new Set(["scheduled", "waiting", "paused", "queued"]);
 
 /** Returns undefined if the job must not be recreated (D1). */
 export function definitionOf(job: Readonly<Record<string, unknown>>): NewJob | undefined {
@@ -21,11 +21,11 @@ export function definitionOf(job: Readonly<Record<string, unknown>>): NewJob | u
   // The cluster creates the copies of an every-node job itself.
   if (job["copy_of"] !== undefined) return undefined;
   const isRecurring = schedule !== null;
-  if (!alive.has(status) && !(isRecurring && status === "running")) return undefined;
+  if (!activeStatuses.has(status) && !(isRecurring && status === "running")) return undefined;
   const unused = unusedFields(job);
   // Omit the default queue, so that older clusters accept the job too.
-  const isUsual = queue === (typeof namespace === "string" ? (usualQueue(namespace) ?? "default") : "default");
-  const kept = Object.entries(job).filter(([name]) => !states.has(name) && !unused.includes(name) && !(isUsual && name === "queue"));
+  const isDefaultQueue = queue === (typeof namespace === "string" ? (usualQueue(namespace) ?? "default") : "default");
+  const kept = Object.entries(job).filter(([name]) => !states.has(name) && !unused.includes(name) && !(isDefaultQueue && name === "queue"));
   return { ...Object.fromEntries(kept), ...(status === "paused" ? { paused: true } : {}) } as NewJob;
 }
 

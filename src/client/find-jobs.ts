@@ -1,6 +1,6 @@
 // Fetches many jobs by id in concurrent batches, falling back to one request per job on older servers.
 
-import { atOnce } from "../base/concurrency.ts";
+import { forEachLimited } from "../base/concurrency.ts";
 import { PawlError } from "../base/errors.ts";
 import { limits } from "../limits.ts";
 import type { Job } from "./types.ts";
@@ -11,26 +11,26 @@ export type Asking = {
   readonly one: (jobId: string) => Promise<Job>;
 };
 
-export async function findJobs(jobIds: Iterable<string>, asking: Asking): Promise<Map<string, Job>> {
+export async function findJobs(jobIds: Iterable<string>, fetcher: Asking): Promise<Map<string, Job>> {
   const found = new Map<string, Job>();
-  await atOnce(groupsOf(new Set(jobIds)), limits.findRequestsAtOnce, async (ids) => {
-    await addAll(found, ids, asking);
+  await forEachLimited(batchIds(new Set(jobIds)), limits.findRequestsAtOnce, async (ids) => {
+    await addAll(found, ids, fetcher);
   });
   return found;
 }
 
 /** Splits the ids into batches that fit in a URL. */
-function* groupsOf(jobIds: Iterable<string>): Generator<readonly string[], void, undefined> {
+function* batchIds(jobIds: Iterable<string>): Generator<readonly string[], void, undefined> {
   let group: string[] = [];
   let chars = 0;
   for (const jobId of jobIds) {
-    const own = encodeURIComponent(`${jobId},`).length;
-    if (group.length >= limits.listedIdsMax || (group.length > 0 && chars + own > limits.listedIdsMaxChars)) {
+    const idChars = encodeURIComponent(`${jobId},`).length;
+    if (group.length >= limits.listedIdsMax || (group.length > 0 && chars + idChars > limits.listedIdsMaxChars)) {
       yield group;
       [group, chars] = [[], 0];
     }
     group.push(jobId);
-    chars += own;
+    chars += idChars;
   }
   if (group.length > 0) yield group;
 }
@@ -42,13 +42,13 @@ async function addAll(found: Map<string, Job>, jobIds: readonly string[], { seve
   } catch (error) {
     if (!(error instanceof PawlError) || error.field !== "job_ids") throw error;
   }
-  await atOnce(jobIds, limits.findRequestsAtOnce, async (jobId) => {
-    const job = await one(jobId).catch(unlessMissing);
+  await forEachLimited(jobIds, limits.findRequestsAtOnce, async (jobId) => {
+    const job = await one(jobId).catch(ignoreNotFound);
     if (job !== undefined) found.set(jobId, job);
   });
 }
 
-function unlessMissing(error: unknown): undefined {
+function ignoreNotFound(error: unknown): undefined {
   if (error instanceof PawlError && error.code === "not_found") return undefined;
   throw error;
 }

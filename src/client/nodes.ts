@@ -8,7 +8,7 @@ import type { TakeAnswer, TakeRequest } from "./take.ts";
 import type { ReadOptions } from "./types.ts";
 import type { AddedLater } from "./derive.ts";
 
-type Parts = {
+type Deps = {
   readonly json: <T>(call: ClientCall) => Promise<T>;
   readonly queryOf: (given: Readonly<Record<string, string | undefined>>) => string;
 };
@@ -27,24 +27,24 @@ export type DemandOptions = {
 /** `wanted` is the number of worker slots needed. `running`, `waiting` and `coming` (due soon) count jobs that match the tags. */
 export type Demand = Static<typeof answers.demand>;
 
-type OfNode<Status extends string> = { status: Status; node_id: string };
+type NodeResult<Status extends string> = { status: Status; node_id: string };
 
 const API = "/api/v1";
 
 export type NodeCalls = {
   readonly list: (read?: ReadOptions) => Promise<Node[]>;
   /** Stops new runs from starting on the node until it is resumed. Runs in progress continue. */
-  readonly drain: (id: string, reason?: string) => Promise<OfNode<"draining">>;
-  readonly resume: (id: string) => Promise<OfNode<"resumed">>;
+  readonly drain: (id: string, reason?: string) => Promise<NodeResult<"draining">>;
+  readonly resume: (id: string) => Promise<NodeResult<"resumed">>;
   /** Returns how many worker slots are needed for the given tags. */
   readonly demand: (options?: DemandOptions) => Promise<Demand>;
   /** The low-level HTTP worker call. createWorker() is easier to use. */
   readonly take: (name: string, request: TakeRequest, options?: { readonly signal?: AbortSignal }) => Promise<TakeAnswer>;
 };
 
-export function nodeCalls({ json, queryOf }: Parts): NodeCalls {
+export function nodeCalls({ json, queryOf }: Deps): NodeCalls {
   const path = (id: string, rest: string): string => `${API}/nodes/${encodeURIComponent(id)}${rest}`;
-  const listed = (names: readonly string[] | undefined): string | undefined => (names?.length ? names.join(",") : undefined);
+  const joinNames = (names: readonly string[] | undefined): string | undefined => (names?.length ? names.join(",") : undefined);
   return {
     list: async (read = {}) => json({ method: "GET", path: `${API}/nodes${queryOf(read)}` }),
     drain: async (id, reason) =>
@@ -59,6 +59,6 @@ export function nodeCalls({ json, queryOf }: Parts): NodeCalls {
         waitMs: parseDuration(body.wait ?? "0s", "wait"),
       }),
     demand: async ({ tags, types, ahead } = {}) =>
-      json({ method: "GET", path: `${API}/workers/demand${queryOf({ tags: listed(tags), types: listed(types), ahead })}` }),
+      json({ method: "GET", path: `${API}/workers/demand${queryOf({ tags: joinNames(tags), types: joinNames(types), ahead })}` }),
   };
 }

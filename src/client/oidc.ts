@@ -25,16 +25,16 @@ export type CompanyCalls = {
   };
 };
 
-export function companyCalls(json: <T>(call: ClientCall) => Promise<T>): CompanyCalls {
+export function oidcCalls(json: <T>(call: ClientCall) => Promise<T>): CompanyCalls {
   const login = "/api/v1/auth/company";
-  const changing = (group: string, options: ChangeOptions | undefined): Omit<ClientCall, "method"> => {
+  const groupChange = (group: string, options: ChangeOptions | undefined): Omit<ClientCall, "method"> => {
     return { path: `/api/v1/groups/${encodeURIComponent(group)}`, change: true, idempotencyKey: options?.idempotencyKey };
   };
   return {
     groups: {
       list: () => json({ method: "GET", path: "/api/v1/groups" }),
-      map: (group, grants, options) => json({ method: "PUT", ...changing(group, options), body: { grants } }),
-      unmap: (group, options) => json({ method: "DELETE", ...changing(group, options) }),
+      map: (group, grants, options) => json({ method: "PUT", ...groupChange(group, options), body: { grants } }),
+      unmap: (group, options) => json({ method: "DELETE", ...groupChange(group, options) }),
     },
     companyLogin: {
       offer: () => json({ method: "GET", path: login }),

@@ -11,6 +11,6 @@ export type RevisionChanges = Pick<JobDiff, "changes" | "more">;
 
 export type JobRevision = JobRevisions["revisions"][number];
 
-export type JobRevisions = Static<typeof schemas.revisionsAnswer>;
+export type JobRevisions = Static<typeof schemas.revisionsResponse>;
 
-export type JobDiff = Static<typeof schemas.diffAnswer>;
+export type JobDiff = Static<typeof schemas.diffResponse>;

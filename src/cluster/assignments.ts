@@ -20,7 +20,7 @@ import type { StartBatch } from "../worker/types.ts";
 
 export type CallClocks = { readonly nowMs: number; readonly wallMs: number };
 
-type Assigned = {
+type Assignment = {
   readonly slot: number;
   readonly token: number;
   /** When this member first knew that the worker had the attempt, and when the attempt last showed progress. */
@@ -35,7 +35,7 @@ export class Assignments {
   readonly session: number;
   private readonly state: State;
   /** In token order. Finished attempts stay until prune(). */
-  private readonly byToken = new Map<number, Assigned>();
+  private readonly byToken = new Map<number, Assignment>();
   private reports: ResultWriter | undefined;
 
   constructor(state: State, session: number) {
@@ -72,7 +72,7 @@ export class Assignments {
     return assigned !== undefined && !this.isCancelling(assigned);
   }
 
-  private isCancelling({ slot }: Assigned): boolean {
+  private isCancelling({ slot }: Assignment): boolean {
     return this.state.live.state[slot] === liveState.cancelling;
   }
 
@@ -149,7 +149,7 @@ export class Assignments {
   report(result: CallResult, clocks: CallClocks): boolean {
     const assigned = this.byToken.get(result.token);
     if (assigned === undefined) return false;
-    if (!isDue(assigned, clocks)) return true;
+    if (!isReportDue(assigned, clocks)) return true;
     const startAtMs = this.startOf(assigned, result.durationMs, clocks);
     if (result.outcome === "completed") this.writeSuccess(assigned, result, startAtMs, clocks);
     else this.writeFailure(assigned, result, startAtMs, clocks);
@@ -161,12 +161,12 @@ export class Assignments {
     return this.state.version < 3;
   }
 
-  private startOf({ slot }: Assigned, durationMs: number | undefined, { wallMs }: CallClocks): number {
+  private startOf({ slot }: Assignment, durationMs: number | undefined, { wallMs }: CallClocks): number {
     const assignedAtMs = this.state.live.startedAtMs[slot] as number;
     return Math.min(wallMs, durationMs === undefined ? assignedAtMs : Math.max(assignedAtMs, wallMs - durationMs));
   }
 
-  private writeSuccess(assigned: Assigned, { result, omission, warning: own }: CallResult, startAtMs: number, clocks: CallClocks): void {
+  private writeSuccess(assigned: Assignment, { result, omission, warning: own }: CallResult, startAtMs: number, clocks: CallClocks): void {
     const keepsResult = (result ?? omission) !== undefined && this.describe(assigned.token)[0]?.keepsResult === true;
     const kept = keepsResult ? (result ?? "") : "";
     const warning = joinedWarnings(keepsResult ? omission : undefined, own);
@@ -174,7 +174,7 @@ export class Assignments {
     else this.write(assigned, resultOutcome.warned, startAtMs, warnedText(warning, kept), clocks);
   }
 
-  private writeFailure(assigned: Assigned, result: CallResult, startAtMs: number, clocks: CallClocks): void {
+  private writeFailure(assigned: Assignment, result: CallResult, startAtMs: number, clocks: CallClocks): void {
     const { outcome, error = outcome, retryAfterMs = 0 } = result;
     if (this.isCancelling(assigned)) return this.write(assigned, resultOutcome.cancelled, startAtMs, error, clocks);
     if (outcome === "failed") {
@@ -188,8 +188,8 @@ export class Assignments {
     this.write(assigned, resultOutcome.notStarted, 0, why, clocks, result.retryAfterMs || limits.takeGivenBackMs);
   }
 
-  private write(assigned: Assigned, outcome: number, startAtMs: number, text: string, clocks: CallClocks, waitMs = 0): void {
-    if (!isDue(assigned, clocks)) return;
+  private write(assigned: Assignment, outcome: number, startAtMs: number, text: string, clocks: CallClocks, waitMs = 0): void {
+    if (!isReportDue(assigned, clocks)) return;
     assigned.reportedAtMs = clocks.nowMs;
     const { slot, token, jobId } = assigned;
     const { wallMs } = clocks;
@@ -211,6 +211,6 @@ export class Assignments {
   }
 }
 
-function isDue({ reportedAtMs }: Assigned, { nowMs }: CallClocks): boolean {
+function isReportDue({ reportedAtMs }: Assignment, { nowMs }: CallClocks): boolean {
   return nowMs - reportedAtMs >= limits.resultResendMs;
 }

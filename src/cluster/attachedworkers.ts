@@ -18,7 +18,7 @@ export type FromWorkers = readonly (readonly [worker: string, message: WorkerMes
 export type ToWorkers = readonly (readonly [worker: string, message: LeaderMessage | Refused])[];
 
 /** The replica that the workers are attached to. It is unavailable while a snapshot is being installed. */
-type Behind = {
+type Backend = {
   readonly replica: { readonly state: State; readonly workers: { toLeader(messages: FromWorkers): void } };
   readonly history: { record(ordinal: number): HistoryRow | undefined };
 };
@@ -26,7 +26,7 @@ type Behind = {
 /** The maximum number of unacknowledged heartbeats tracked per worker. */
 const BEATS_MAX = 16;
 
-class Attached {
+class AttachedWorker {
   readonly connection: number;
   readonly hello: WorkerHello;
   readonly session: WorkerSession;
@@ -53,23 +53,23 @@ export class AttachedWorkers {
   /** Created on the first call from an HTTP worker. HTTP workers share this class's leader channel and apply callbacks. */
   private http: HttpWorkers | undefined;
   private readonly system: Pick<System, "monotonicMs" | "soon">;
-  private readonly behind: () => Behind | undefined;
+  private readonly behind: () => Backend | undefined;
   private readonly deliver: (messages: readonly ToWorker[]) => void;
-  private readonly attached = new Map<number, Attached>();
-  private readonly bySession = new Map<number, Attached>();
+  private readonly attached = new Map<number, AttachedWorker>();
+  private readonly bySession = new Map<number, AttachedWorker>();
   /** Workers by token, for attempts whose result hasn't been applied yet. */
-  private readonly ending = new Map<number, Attached>();
-  private readonly withStarts = new Set<Attached>();
+  private readonly ending = new Map<number, AttachedWorker>();
+  private readonly withStarts = new Set<AttachedWorker>();
   private toLeader: (readonly [string, WorkerMessage])[] = [];
   private toWorkers: ToWorker[] = [];
 
   constructor(
     system: Pick<System, "monotonicMs" | "soon">,
-    behind: () => Behind | undefined,
+    backend: () => Backend | undefined,
     toWorkers: (messages: readonly ToWorker[]) => void,
   ) {
     this.system = system;
-    this.behind = behind;
+    this.behind = backend;
     this.deliver = toWorkers;
   }
 
@@ -123,19 +123,19 @@ export class AttachedWorkers {
       ended: (token) => void this.ending.set(token, one),
       recordOf: (ordinal) => this.behind()?.history.record(ordinal),
     });
-    const one = new Attached(connection, hello, session, nowMs);
+    const one = new AttachedWorker(connection, hello, session, nowMs);
     this.attached.set(connection, one);
     session.takeUp(hello.held);
     session.renew(nowMs, 0);
   }
 
-  private forget({ connection }: Attached, token: number): void {
+  private forget({ connection }: AttachedWorker, token: number): void {
     this.ending.delete(token);
     this.post({ kind: "forget", connection, tokens: [token] });
   }
 
   /** Forwards a worker's heartbeat to renew its lease (G2). */
-  private beat(one: Attached, { atMs, wallMs, leaving, newest }: Beat): void {
+  private beat(one: AttachedWorker, { atMs, wallMs, leaving, newest }: Beat): void {
     const nowMs = this.system.monotonicMs();
     one.heardAtMs = nowMs;
     one.wallMs = wallMs;
@@ -146,7 +146,7 @@ export class AttachedWorkers {
     else one.session.renew(nowMs, wallMs);
   }
 
-  private gone(one: Attached, isOver: boolean): void {
+  private gone(one: AttachedWorker, isOver: boolean): void {
     const {
       session: { number },
       hello: { node, birth },
@@ -158,12 +158,12 @@ export class AttachedWorkers {
     this.attached.delete(connection);
     this.bySession.delete(number);
     this.withStarts.delete(one);
-    for (const [token, of] of this.ending) if (of === one) this.ending.delete(token);
+    for (const [token, owner] of this.ending) if (owner === one) this.ending.delete(token);
   }
 
   // Messages to and from the leader.
 
-  private tell(one: Attached, message: SessionMessage): boolean {
+  private tell(one: AttachedWorker, message: SessionMessage): boolean {
     const { hello, connection, newest } = one;
     if (message.kind === "beat") this.say(hello.node, { ...message, newest: one.confirmed });
     else if (message.kind !== "join") this.say(hello.node, message);
@@ -213,7 +213,7 @@ export class AttachedWorkers {
     }
   }
 
-  private renewed(one: Attached, { session, sentAtMs, alive }: Extract<LeaderMessage, { kind: "beat_reply" }>): void {
+  private renewed(one: AttachedWorker, { session, sentAtMs, alive }: Extract<LeaderMessage, { kind: "beat_reply" }>): void {
     one.session.beatReply(session, sentAtMs, alive);
     const atMs = one.beats.get(sentAtMs);
     one.beats.delete(sentAtMs);

@@ -87,7 +87,7 @@ export class HttpWorkers {
   }
 
   private callerOf(about: CallingWorker, nowMs: number): Caller {
-    const key = keyOf(about);
+    const key = callerKey(about);
     const caller = this.callers.get(key) ?? new Caller(about);
     caller.about = about;
     caller.calledAtMs = nowMs;
@@ -104,20 +104,20 @@ export class HttpWorkers {
 
   private describe(about: CallingWorker, tokens: readonly number[], nowMs: number): CallVerdict {
     const state = this.io.state();
-    if (state === undefined) return refused("unavailable", "this member is installing a snapshot; retry, or try another member");
+    if (state === undefined) return rejection("unavailable", "this member is installing a snapshot; retry, or try another member");
     if (tokens.some((token) => token > state.tokenCounter)) return { kind: "ahead" };
     const assignments = this.assignmentsOf(this.callerOf(about, nowMs), state);
     return { kind: "described", attempts: tokens.flatMap((token) => assignments?.describe(token) ?? []) };
   }
 
-  private begin(id: number, taken: TakeCall, nowMs: number): void {
-    const caller = this.callerOf(taken.worker, nowMs);
-    const highest = Math.max(taken.newest, ...taken.running, ...taken.results.map(({ token }) => token));
-    const call = { ...taken, id, highest, arrivedAtMs: nowMs, session: 0 };
+  private begin(id: number, request: TakeCall, nowMs: number): void {
+    const caller = this.callerOf(request.worker, nowMs);
+    const highest = Math.max(request.newest, ...request.running, ...request.results.map(({ token }) => token));
+    const call = { ...request, id, highest, arrivedAtMs: nowMs, session: 0 };
     const [oldest] = caller.calls;
     // The oldest is the one most likely to have been abandoned.
     if (oldest !== undefined && caller.calls.size >= limits.takeCallsPerWorkerMax) {
-      this.answer(oldest, refused("overloaded", `a worker can have at most ${limits.takeCallsPerWorkerMax} open calls per member`));
+      this.answer(oldest, rejection("overloaded", `a worker can have at most ${limits.takeCallsPerWorkerMax} open calls per member`));
     }
     caller.calls.add(call);
     this.open.set(id, [caller, call]);
@@ -173,7 +173,7 @@ export class HttpWorkers {
     const before = caller.calls.size;
     let isWaitingForLog = false;
     for (const call of caller.calls) {
-      const verdict = (state && this.judge(caller, call, state, clocks)) ?? overdue(caller, call, clocks.nowMs);
+      const verdict = (state && this.judge(caller, call, state, clocks)) ?? rejectIfStuck(caller, call, clocks.nowMs);
       if (verdict !== undefined) this.answer(call, verdict);
       else isWaitingForLog ||= call.session === 0 || call.results.length > 0 || call.isLeaving;
     }
@@ -210,7 +210,7 @@ export class HttpWorkers {
     const row = state.nodes.find(caller.about.node);
     if (assignments === undefined) return this.attach(caller, call, row, nowMs);
     const changed = call.session === 0 ? changedField(call.worker, row as NodeRow) : undefined;
-    if (changed !== undefined) return refused("invalid", `${changed}: differs from this instance's first call; use a new instance`);
+    if (changed !== undefined) return rejection("invalid", `${changed}: differs from this instance's first call; use a new instance`);
     call.session = assignments.session;
     caller.newest = Math.max(caller.newest, call.newest);
     let isStored = true;
@@ -223,10 +223,10 @@ export class HttpWorkers {
   private news(caller: Caller, call: OpenCall, assignments: Assignments, clocks: CallClocks): CallVerdict | undefined {
     const starts = assignments.handOut(call.newest, call.limit, clocks, this.io.recordOf);
     const cancel = call.running.filter((token) => !assignments.isWanted(token));
-    const hasNews = starts !== undefined || call.results.length > 0 || cancel.some((token) => !caller.told.has(token));
+    const hasUpdates = starts !== undefined || call.results.length > 0 || cancel.some((token) => !caller.told.has(token));
     // Resend cancellations after a short wait, in case the last response was lost.
     const waitMs = cancel.length > 0 ? Math.min(call.waitMs, limits.workerBeatMs) : call.waitMs;
-    if (!hasNews && clocks.nowMs - call.arrivedAtMs < waitMs) return undefined;
+    if (!hasUpdates && clocks.nowMs - call.arrivedAtMs < waitMs) return undefined;
     if (call.running.length > 0) caller.told = new Set(cancel);
     caller.newest = Math.max(caller.newest, starts?.tokens.at(-1) ?? 0);
     // Send a heartbeat now: the worker may go silent, and the leader revokes starts that look undelivered (dispatch/unconfirmed.ts).
@@ -245,7 +245,7 @@ export class HttpWorkers {
     const { about } = caller;
     // This instance has run attempts before, so it predates the one that now holds the name.
     if (call.highest > 0 && row?.worker !== undefined && row.session !== 0) {
-      return refused("conflict", `another process has taken over the name ${about.node}; stop this one`);
+      return rejection("conflict", `another process has taken over the name ${about.node}; stop this one`);
     }
     if (nowMs - caller.sentAtMs < limits.workerBeatsMs) return undefined;
     caller.sentAtMs = nowMs;
@@ -258,7 +258,7 @@ export class HttpWorkers {
   fromLeader(worker: string, message: LeaderMessage | Refused): boolean {
     const caller =
       message.kind === "refused"
-        ? this.callers.get(keyOf({ node: worker, birth: message.connection }))
+        ? this.callers.get(callerKey({ node: worker, birth: message.connection }))
         : this.bySession.get(message.session);
     if (caller === undefined) return false;
     if (message.kind === "refused") this.refuse(caller, message);
@@ -275,7 +275,7 @@ export class HttpWorkers {
     const nowMs = this.system.monotonicMs();
     for (const call of caller.calls) {
       if (call.session !== 0 || (code === "conflict" && nowMs - call.arrivedAtMs < limits.takeNameWaitMs)) continue;
-      this.answer(call, refused(code, text));
+      this.answer(call, rejection(code, text));
     }
     // End the other instance's open calls, since a call can outlive its machine. A live process will call again.
     for (const [other, call] of this.open.values()) {
@@ -328,11 +328,11 @@ export class HttpWorkers {
   }
 }
 
-function keyOf({ node, birth }: Pick<CallingWorker, "node" | "birth">): string {
+function callerKey({ node, birth }: Pick<CallingWorker, "node" | "birth">): string {
   return `${node} ${birth}`;
 }
 
-function refused(code: Extract<CallVerdict, { kind: "refused" }>["code"], text: string): CallVerdict {
+function rejection(code: Extract<CallVerdict, { kind: "refused" }>["code"], text: string): CallVerdict {
   return { kind: "refused", code, text };
 }
 
@@ -341,12 +341,12 @@ function hasLease({ leaseFromMs }: Caller, nowMs: number): boolean {
 }
 
 /** Fails a stuck call early enough for the worker to try another member before its lease expires. */
-function overdue({ leaseFromMs }: Caller, call: OpenCall, nowMs: number): CallVerdict | undefined {
+function rejectIfStuck({ leaseFromMs }: Caller, call: OpenCall, nowMs: number): CallVerdict | undefined {
   const ageMs = nowMs - call.arrivedAtMs;
   const isCutOff = call.session !== 0 && Math.min(ageMs, nowMs - leaseFromMs) >= limits.workerMemberSilenceMs;
   const isStuck = ageMs >= limits.workerWelcomeMs + (call.session === 0 || call.results.length > 0 ? 0 : call.waitMs);
   if (!isCutOff && !isStuck) return undefined;
-  return refused("unavailable", "this member can't reach a leader; retry, or try another member");
+  return rejection("unavailable", "this member can't reach a leader; retry, or try another member");
 }
 
 /** Returns the name of a request field that has changed since the session was opened. */

@@ -2,41 +2,41 @@
 
 import { eventCode } from "../jobs/tables/eventlog.ts";
 import type { Answer, FiguresView, NodeView, Page, Query, QueueView, Waits } from "../jobs/views.ts";
-import { queuesIn, waitsOfSome } from "../jobs/views/queues.ts";
+import { queuesIn, waitsInNamespaces } from "../jobs/views/queues.ts";
 import type { LeaderWaits } from "./answers/stats/leaderwaits.ts";
 import type { Queries } from "./answers/queries.ts";
-import { figuresOf, lateIn, slotsIn, type Counted } from "./figures/livestats.ts";
+import { liveStatsOf, startDelayP99Ms, totalSlots, type StatsSource } from "./figures/livestats.ts";
 import { within } from "./answers/namespaces/visibility.ts";
 
-type Core = Counted & { readonly queries: Queries };
+type Core = StatsSource & { readonly queries: Queries };
 type Leader = Pick<LeaderWaits, "now" | "forTeams">;
-type Asked<Kind> = Extract<Query, { readonly kind: Kind }>;
+type QueryOf<Kind> = Extract<Query, { readonly kind: Kind }>;
 
 const NO_WAITS: Waits = { queues: {}, spaces: {}, reasons: { slot: 0, self: 0, key: 0, queue: 0, rate: 0, paused: 0, placement: 0 } };
 
-export async function figuresFor(query: Asked<"cluster">, core: Core, leader: Leader): Promise<FiguresView> {
-  const figures = await countedFor(query, core, leader);
-  if (query.withHeldBack !== true) return figures;
+export async function figuresFor(query: QueryOf<"cluster">, core: Core, leader: Leader): Promise<FiguresView> {
+  const stats = await baseStats(query, core, leader);
+  if (query.withHeldBack !== true) return stats;
   const { namespaces: names } = within(core.replica.state, query);
-  const all = figures.dueWaiting + figures.queued + figures.retrying === 0 ? NO_WAITS : await leader.forTeams();
-  return { ...figures, heldBack: await core.queries.heldBack.of(names === undefined ? all : waitsOfSome(all, names), names) };
+  const all = stats.dueWaiting + stats.queued + stats.retrying === 0 ? NO_WAITS : await leader.forTeams();
+  return { ...stats, heldBack: await core.queries.heldBack.of(names === undefined ? all : waitsInNamespaces(all, names), names) };
 }
 
-async function countedFor(query: Asked<"cluster">, core: Core, leader: Leader): Promise<FiguresView> {
+async function baseStats(query: QueryOf<"cluster">, core: Core, leader: Leader): Promise<FiguresView> {
   const {
     replica: { state },
     queries: { spaceCounts, followUps },
   } = core;
   const { namespaces: names } = within(state, query);
-  if (names === undefined) return figuresOf(core);
+  if (names === undefined) return liveStatsOf(core);
   const { jobs, running, queued, retrying, failing } = await spaceCounts.of(names);
-  const waits = waitsOfSome(await leader.forTeams(), names);
+  const waits = waitsInNamespaces(await leader.forTeams(), names);
   const due = Object.values(waits?.queues ?? {}).reduce((sum, { count }) => sum + count, 0);
   const deadLetters = await followUps.lettersIn(names);
   const spaces = names.flatMap((name) => state.groups.spaces.get(name) ?? []);
   return {
     running,
-    slots: slotsIn(state),
+    slots: totalSlots(state),
     queued,
     retrying,
     // If the leader is unreachable, at least the queued runs are known to be waiting.
@@ -45,7 +45,7 @@ async function countedFor(query: Asked<"cluster">, core: Core, leader: Leader): 
     failing,
     ...(state.version > 1 && { deadLetters }),
     started: spaces.reduce((sum, { counts }) => sum + (counts[eventCode["execution.started"]] as number), 0),
-    lateMs: lateIn(state, new Set(spaces.map(({ number }) => number))),
+    lateMs: startDelayP99Ms(state, new Set(spaces.map(({ number }) => number))),
   };
 }
 
@@ -63,12 +63,12 @@ export async function answerFor(
   } = core;
   if (query.kind === "queues") return { kind: "queues", page: await queuesFor(query, core, leader) };
   if (query.kind === "demand") return { kind: "demand", demand: await queries.demands.of(query, leader) };
-  const answer = await queries.answer(query);
-  if (answer.kind !== "nodes") return answer;
+  const response = await queries.answer(query);
+  if (response.kind !== "nodes") return response;
   const hasWorkers = state.nodes.rows.some(({ session, worker }) => session !== 0 && worker !== undefined);
   const { leaving = [] } = (hasWorkers ? await leader.forTeams() : undefined) ?? {};
   // The state keeps a removed member's row, because the history refers to it.
-  const present = answer.nodes.filter(({ nodeId, kind, state: now }) => now !== "down" || kind === "worker" || isMember(nodeId));
+  const present = response.nodes.filter(({ nodeId, kind, state: now }) => now !== "down" || kind === "worker" || isMember(nodeId));
   const nodes = present.map((node): NodeView => {
     const version = node.version ?? versionOf(node.nodeId);
     return { ...node, version, state: node.state !== "down" && leaving.includes(node.nodeId) ? "leaving" : node.state };
@@ -77,7 +77,7 @@ export async function answerFor(
 }
 
 /** Restricted callers see the queues that their jobs use, plus any queue named after one of their namespaces. */
-export async function queuesFor(query: Asked<"queues">, core: Core, leader: Leader): Promise<Page<QueueView>> {
+export async function queuesFor(query: QueryOf<"queues">, core: Core, leader: Leader): Promise<Page<QueueView>> {
   const {
     replica: { state },
     queries: { spaceCounts },
@@ -86,5 +86,5 @@ export async function queuesFor(query: Asked<"queues">, core: Core, leader: Lead
   if (names === undefined) return queuesIn(state, await leader.now(), query);
   const { queues: running } = await spaceCounts.of(names);
   for (const name of names) if (state.groups.queues.has(name) && !running.has(name)) running.set(name, 0);
-  return queuesIn(state, waitsOfSome(await leader.forTeams(), names), query, running);
+  return queuesIn(state, waitsInNamespaces(await leader.forTeams(), names), query, running);
 }

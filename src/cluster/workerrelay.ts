@@ -8,7 +8,7 @@ import type { System } from "../system.ts";
 import type { Frame } from "./frames.ts";
 import type { AttachedWorkers, FromWorkers, ToWorkers } from "./attachedworkers.ts";
 
-type Mailing = {
+type ReplicaView = {
   readonly id: string;
   readonly raft: { status(): RaftStatus };
   readonly leadership: { readonly desk: LeaderDesk } | undefined;
@@ -16,17 +16,17 @@ type Mailing = {
   wake(): void;
 };
 
-type Letters = Extract<Frame, { kind: "workers" | "gate" }>;
+type RelayFrame = Extract<Frame, { kind: "workers" | "gate" }>;
 
 export class WorkerMail {
   /** Counts results from all nodes while this node is the leader. */
   readonly counts = new ResultCounts();
-  private readonly replica: Mailing;
+  private readonly replica: ReplicaView;
   private readonly system: Pick<System, "soon" | "monotonicMs">;
-  private readonly send: (to: string, frame: Letters) => void;
+  private readonly send: (to: string, frame: RelayFrame) => void;
   private byMember = new Map<string, (readonly [string, LeaderMessage | Refused])[]>();
 
-  constructor(replica: Mailing, system: Pick<System, "soon" | "monotonicMs">, send: (to: string, frame: Letters) => void) {
+  constructor(replica: ReplicaView, system: Pick<System, "soon" | "monotonicMs">, send: (to: string, frame: RelayFrame) => void) {
     this.replica = replica;
     this.system = system;
     this.send = send;
@@ -51,18 +51,18 @@ export class WorkerMail {
     for (const [member, messages] of all) this.pass(member, { kind: "gate", term, messages });
   }
 
-  private pass(to: string, letters: Letters): void {
-    if (to === this.replica.id) this.take(to, letters);
-    else this.send(to, letters);
+  private pass(to: string, batch: RelayFrame): void {
+    if (to === this.replica.id) this.take(to, batch);
+    else this.send(to, batch);
   }
 
-  take(from: string, letters: Letters): void {
+  take(from: string, batch: RelayFrame): void {
     const { leadership, attached, raft } = this.replica;
-    if (letters.kind === "gate") {
-      if (letters.term >= raft.status().term) attached?.fromLeader(letters.messages);
+    if (batch.kind === "gate") {
+      if (batch.term >= raft.status().term) attached?.fromLeader(batch.messages);
     } else {
       const nowMs = this.system.monotonicMs();
-      for (const [worker, message] of letters.messages) leadership?.desk.receive(worker, message, nowMs, from);
+      for (const [worker, message] of batch.messages) leadership?.desk.receive(worker, message, nowMs, from);
     }
     this.replica.wake();
   }

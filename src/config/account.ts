@@ -9,16 +9,16 @@ const CAPABILITIES = [5n, 6n, 7n];
 
 /** Throws a "config" error whose message is meant to follow "shell.user: ". */
 export function accountOf(name: string): Account {
-  const row = rowOf(name).split(":");
+  const row = passwdEntry(name).split(":");
   const [uid, gid] = [Number(row[2]), Number(row[3])];
   if (row[0] !== name || !Number.isInteger(uid) || !Number.isInteger(gid)) throw new PawlError("config", `user ${name} not found`);
   if (uid === 0) throw new PawlError("config", `user ${name} has full access to this machine`);
-  if (!mayBecomeOthers()) throw new PawlError("config", `this process is not allowed to run commands as ${name}`);
+  if (!canSwitchUser()) throw new PawlError("config", `this process is not allowed to run commands as ${name}`);
   return { name, uid, gid, home: row[5] || "/" };
 }
 
 /** Returns the user's passwd entry, or "". Prefers getent, since users may be defined outside /etc/passwd. */
-function rowOf(name: string): string {
+function passwdEntry(name: string): string {
   // Loaded lazily to keep startup fast.
   const { spawnSync } = process.getBuiltinModule("node:child_process");
   withholdDescriptors();
@@ -31,7 +31,7 @@ function rowOf(name: string): string {
   );
 }
 
-function mayBecomeOthers(): boolean {
+function canSwitchUser(): boolean {
   if (process.geteuid?.() === 0) return true;
   if (process.platform !== "linux") return false;
   const effective = BigInt(`0x${/^CapEff:\s+([0-9a-f]+)$/m.exec(readFileSync("/proc/self/status", "utf8"))?.[1] ?? "0"}`);

@@ -9,8 +9,8 @@ const BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----[^]*?-----END \1-----/g;
 
 /** Also accepts a single DER certificate, as Windows exports them. Throws a "config" error that describes an invalid file. */
 export function readAuthorities(file: string): string {
-  const bytes = bytesOf(file);
-  const binary = bytes[0] === 0x30 ? certificate(bytes) : undefined;
+  const bytes = readBytes(file);
+  const binary = bytes[0] === 0x30 ? tryParseCertificate(bytes) : undefined;
   if (binary !== undefined) return binary.toString();
   const blocks = [...textOfFile(bytes, file).matchAll(BLOCK)];
   const certificates = blocks.filter(([, kind]) => kind === "CERTIFICATE").map(([pem]) => pem);
@@ -18,12 +18,12 @@ export function readAuthorities(file: string): string {
     const instead = blocks[0] === undefined ? "" : `; it starts with a ${blocks[0][1]?.toLowerCase()}`;
     throw new PawlError("config", `${file} contains no certificate (-----BEGIN CERTIFICATE-----)${instead}`);
   }
-  const damaged = certificates.findIndex((pem) => certificate(pem) === undefined);
+  const damaged = certificates.findIndex((pem) => tryParseCertificate(pem) === undefined);
   if (damaged >= 0) throw new PawlError("config", `${file}: certificate ${damaged + 1} of ${certificates.length} is damaged`);
   return certificates.join("\n");
 }
 
-function bytesOf(file: string): Uint8Array {
+function readBytes(file: string): Uint8Array {
   try {
     return readFileSync(file);
   } catch (error) {
@@ -31,7 +31,7 @@ function bytesOf(file: string): Uint8Array {
   }
 }
 
-function certificate(content: string | Uint8Array): X509Certificate | undefined {
+function tryParseCertificate(content: string | Uint8Array): X509Certificate | undefined {
   try {
     return new (process.getBuiltinModule("node:crypto").X509Certificate)(content);
   } catch {

@@ -18,13 +18,13 @@ type Settings = Pick<Config, "auth" | "tls" | "shell" | "api">;
 export function exposures({ auth: { adminTokenFile }, tls, shell, api }: Settings): readonly Exposure[] {
   const found: Exposure[] = [];
   const note = (about: Exposure["about"], text: string): void => void found.push({ about, text });
-  if (isOpen(adminTokenFile)) {
+  if (isWorldReadable(adminTokenFile)) {
     note("admin_token", `${adminTokenFile} is readable by every user of this machine, which gives them admin access: chmod 600 it`);
   }
   if (isWeak(adminTokenFile)) {
     note("admin_token", `the token in ${adminTokenFile} is easy to guess: create a longer one with openssl rand -hex 32`);
   }
-  if (tls !== undefined && isOpen(tls.key)) {
+  if (tls !== undefined && isWorldReadable(tls.key)) {
     note("node_key", `${tls.key} is readable by every user of this machine, which lets them join the cluster: chmod 600 it`);
   }
   if (shell.enabled && shell.account === undefined && !isLoopback(api.host)) {
@@ -39,7 +39,7 @@ export function exposureSamples(config: Settings): readonly (readonly [Exposure[
 }
 
 /** Whether the file is world-readable and all its parent folders are world-searchable. */
-export function isOpen(file: string): boolean {
+export function isWorldReadable(file: string): boolean {
   if (process.platform === "win32") return false;
   const mode = modeOf(file);
   if (mode === undefined || (mode & OTHERS_READ) === 0) return false;

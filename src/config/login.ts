@@ -32,13 +32,13 @@ export function loginOf(sources: Sources, pathOf: (setting: Setting<string>) => 
     nameClaim: text(keys.loginNameClaim),
     scopes: settingOf<readonly string[]>(sources, keys.loginScopes)?.value,
     proxy: text(keys.loginProxy),
-    ca: caFile && authoritiesIn(pathOf(caFile), caFile),
+    ca: caFile && loadCa(pathOf(caFile), caFile),
     ...(deviceId !== undefined && { deviceClient: { clientId: deviceId, clientSecret: deviceSecret } }),
   };
   return { login };
 }
 
-function authoritiesIn(file: string, { place }: Setting<string>): string {
+function loadCa(file: string, { place }: Setting<string>): string {
   try {
     return readAuthorities(file);
   } catch (error) {

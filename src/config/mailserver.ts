@@ -22,15 +22,15 @@ const GREETING_NAME = /^(?:[a-z0-9][a-z0-9.-]{0,252}|\[(?:IPv6:)?[0-9a-f:.]{2,45
 export function parseMailServer(text: string): MailServer | undefined {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   const port = PORTS[url?.protocol ?? ""];
-  const asked = url && parseQuery(url.searchParams);
-  if (url === undefined || port === undefined || !asked || url.hostname === "" || !/^\/?$/.test(url.pathname)) return undefined;
+  const options = url && parseQuery(url.searchParams);
+  if (url === undefined || port === undefined || !options || url.hostname === "" || !/^\/?$/.test(url.pathname)) return undefined;
   if (url.hash !== "") return undefined;
   return {
     host: url.hostname.replace(/^\[(.*)\]$/, "$1"),
     port: url.port === "" ? port : Number(url.port),
     isSecure: url.protocol === "smtps:",
-    ...asked,
-    ...(url.username !== "" && { login: { user: decoded(url.username), password: decoded(url.password) } }),
+    ...options,
+    ...(url.username !== "" && { login: { user: percentDecode(url.username), password: percentDecode(url.password) } }),
   };
 }
 
@@ -42,7 +42,7 @@ function parseQuery(query: URLSearchParams): Pick<MailServer, "tls" | "name"> | 
 }
 
 /** Leaves invalid percent escapes unchanged, since a password may contain a literal %. */
-function decoded(text: string): string {
+function percentDecode(text: string): string {
   return text.replace(/(?:%[0-9a-f]{2})+/gi, (part) => {
     try {
       return decodeURIComponent(part);

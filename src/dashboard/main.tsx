@@ -3,9 +3,9 @@
 import { render, type ComponentType } from "preact";
 import { useEffect, useErrorBoundary, useRef } from "preact/hooks";
 import { signedOut } from "./app/api.ts";
-import { handOverTo } from "./access/oidc.ts";
-import { showPlain } from "./app/sanitize-hook.ts";
-import { needing } from "./overview/failing-jobs.ts";
+import { cliCallbackUrl } from "./access/oidc.ts";
+import { installSanitizer } from "./app/sanitize-hook.ts";
+import { failureCount } from "./overview/failing-jobs.ts";
 import { listenToKeys } from "./app/keyboard.ts";
 import { live, lostSinceMs, startClock } from "./app/live-stats.ts";
 import { Alerts } from "./pages/alerts.tsx";
@@ -26,19 +26,19 @@ import { Queues } from "./pages/queues.tsx";
 import { Secrets } from "./pages/secrets.tsx";
 import { Settings } from "./pages/settings.tsx";
 import { Wall } from "./pages/wall.tsx";
-import { Account } from "./access/account-menu.tsx";
-import { Notices, Questions, ToldOnce } from "./actions/buttons.tsx";
+import { AccountMenu } from "./access/account-menu.tsx";
+import { Notices, ActionDialogs, SecretNotice } from "./actions/buttons.tsx";
 import { Head } from "./ui/page-layout.tsx";
 import { ClusterPause } from "./cluster/pause-banner.tsx";
-import { HandOver } from "./access/cli-login-consent.tsx";
+import { CliLoginConsent } from "./access/cli-login-consent.tsx";
 import { openPalette } from "./app/command-palette.tsx";
 import { SignIn } from "./access/sign-in.tsx";
 import { State } from "./ui/status-badge.tsx";
-import { Trouble } from "./app/connection-banner.tsx";
+import { ConnectionBanner } from "./app/connection-banner.tsx";
 import type { Permission } from "./access/permissions.ts";
-import { followAddress, place, to } from "./app/router.ts";
-import { invitation, isKnown, me, refusal, rights, startSession } from "./app/session.ts";
-import { applySettings, otherZone, zoneWord } from "./app/preferences.ts";
+import { startRouter, currentRoute, to } from "./app/router.ts";
+import { invitation, isSessionLoaded, me, loginError, rights, startSession } from "./app/session.ts";
+import { applySettings, cycleZone, zoneLabel } from "./app/preferences.ts";
 
 type Page = {
   readonly path: readonly string[];
@@ -75,17 +75,17 @@ const pages: readonly Page[] = [
   { path: ["settings"], show: Settings, title: "Settings", isOfAccount: true },
 ];
 
-function pagesHere(): readonly Page[] {
+function availablePages(): readonly Page[] {
   return pages.filter(({ path }) => path[0] !== "inbox" || me.value?.inbox === true);
 }
 
 function pageAt(parts: readonly string[]): Page | undefined {
-  return pagesHere().find(({ path }) => path.length === parts.length && path.every((part, i) => part === "*" || part === parts[i]));
+  return availablePages().find(({ path }) => path.length === parts.length && path.every((part, i) => part === "*" || part === parts[i]));
 }
 
 function findAnything(): void {
   if (me.value === undefined) return;
-  const allowed = pagesHere().filter(({ permission }) => permission === undefined || rights.value.mayAnywhere(permission));
+  const allowed = availablePages().filter(({ permission }) => permission === undefined || rights.value.mayAnywhere(permission));
   openPalette(allowed.flatMap(({ path, title }) => (title === undefined ? [] : [{ name: title, address: to(path) }])));
 }
 
@@ -97,9 +97,9 @@ function findJob(): void {
   return field.select();
 }
 
-function Bar() {
-  const [open = ""] = place.value.parts;
-  const failing = needing(live.value);
+function NavBar() {
+  const [open = ""] = currentRoute.value.parts;
+  const failing = failureCount(live.value);
   const nav = useRef<HTMLElement>(null);
   // On narrow screens the navigation scrolls, so keep the current page's link in view.
   useEffect(() => {
@@ -116,7 +116,7 @@ function Bar() {
         Pawl <span>{me.value?.cluster.name}</span>
       </a>
       <nav ref={nav} class="pages" aria-label="Pages">
-        {pagesHere()
+        {availablePages()
           .filter(({ title, isOfAccount }) => title !== undefined && isOfAccount !== true)
           .map(({ path, title }) => (
             <a key={title} href={to(path)} aria-current={open === (path[0] ?? "") ? "page" : undefined}>
@@ -132,11 +132,11 @@ function Bar() {
           </span>
           <kbd>{navigator.userAgent.includes("Mac") ? "⌘K" : "Ctrl K"}</kbd>
         </button>
-        <button type="button" class="plain zone" title="Switch the time zone (Alt+T)" onClick={otherZone}>
-          {zoneWord.value}
+        <button type="button" class="plain zone" title="Switch the time zone (Alt+T)" onClick={cycleZone}>
+          {zoneLabel.value}
         </button>
         {lostSinceMs.value === undefined ? <State state="up" word="Live" /> : <State state="down" word="Not live" />}
-        <Account
+        <AccountMenu
           pages={pages.filter(({ isOfAccount, permission: need }) => {
             return isOfAccount === true && (need === undefined || rights.value.mayAnywhere(need));
           })}
@@ -146,7 +146,7 @@ function Bar() {
   );
 }
 
-function Nowhere() {
+function NotFound() {
   return (
     <Head title="Not found">
       Page not found.{" "}
@@ -157,9 +157,9 @@ function Nowhere() {
   );
 }
 
-function Open() {
+function CurrentPage() {
   const [error, reset] = useErrorBoundary();
-  const { parts } = place.value;
+  const { parts } = currentRoute.value;
   if (error !== undefined && error !== null) {
     return (
       <Head title="Failed">
@@ -173,18 +173,18 @@ function Open() {
       </Head>
     );
   }
-  const Show = pageAt(parts)?.show ?? Nowhere;
+  const Show = pageAt(parts)?.show ?? NotFound;
   return <Show />;
 }
 
 function App() {
-  if (handOverTo.value !== undefined) return <HandOver address={handOverTo.value} />;
-  if (!isKnown.value)
-    return refusal.value === undefined ? null : (
+  if (cliCallbackUrl.value !== undefined) return <CliLoginConsent address={cliCallbackUrl.value} />;
+  if (!isSessionLoaded.value)
+    return loginError.value === undefined ? null : (
       <main>
         <h1 class="unseen">Pawl</h1>
         <p class="why" role="alert">
-          The node isn't responding yet: {refusal.value}. Retrying…
+          The node isn't responding yet: {loginError.value}. Retrying…
         </p>
       </main>
     );
@@ -200,21 +200,21 @@ function App() {
       <button type="button" class="skip" onClick={() => document.getElementById("main")?.focus()}>
         Skip to content
       </button>
-      <Bar />
+      <NavBar />
       <ClusterPause />
-      <Trouble />
+      <ConnectionBanner />
       <main id="main" tabIndex={-1} aria-labelledby="title">
-        <Open key={[me.value.name, ...place.value.parts].join("/")} />
+        <CurrentPage key={[me.value.name, ...currentRoute.value.parts].join("/")} />
       </main>
       <Notices />
-      <Questions />
-      <ToldOnce />
+      <ActionDialogs />
+      <SecretNotice />
       {signedOut.value || invitation.value !== undefined ? <SignIn again={signedOut.value} /> : null}
     </>
   );
 }
 
-showPlain();
+installSanitizer();
 applySettings();
 startClock();
 listenToKeys({ findJob, findAnything });
@@ -222,4 +222,4 @@ const root = document.getElementById("page");
 if (root !== null) render(<App />, root);
 // Must run before the router, because it removes the login code from the URL.
 void startSession();
-followAddress();
+startRouter();

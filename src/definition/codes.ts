@@ -44,7 +44,7 @@ type Range = { readonly word: string; readonly from: number; readonly to: number
 export type CodeRules = { readonly ranges: readonly Range[]; readonly other: CodeMeaning | undefined };
 
 /** Synonyms from other tools, used only for "did you mean" hints. */
-const lookalikes: ReadonlyMap<string, CodeMeaning> = new Map([
+const synonyms: ReadonlyMap<string, CodeMeaning> = new Map([
   ["success", "ok"],
   ["ignore", "ok"],
   ["warning", "warn"],
@@ -57,14 +57,14 @@ const lookalikes: ReadonlyMap<string, CodeMeaning> = new Map([
 export function parseCodes(text: string, field: CodeField): CodeRules {
   const ranges: Range[] = [];
   let other: CodeMeaning | undefined;
-  for (const rule of rulesIn(text, field)) {
+  for (const rule of splitRules(text, field)) {
     const [codes = "", word = "", ...rest] = rule.split("=");
     if (codes === "" || word === "" || rest.length > 0) throw notARule(rule, field);
-    const meaning = meaningIn(word, rule, field);
+    const meaning = parseMeaning(word, rule, field);
     for (const code of codes.split(",")) {
-      if (code !== "other") ranges.push(checkedAgainst(ranges, { word: code, ...boundsOf(code, field), meaning }, field));
+      if (code !== "other") ranges.push(checkOverlap(ranges, { word: code, ...parseBounds(code, field), meaning }, field));
       else if (other === undefined) other = meaning;
-      else throw refused(field, '"other" appears twice');
+      else throw fieldError(field, '"other" appears twice');
     }
   }
   return { ranges: ranges.sort((a, b) => a.to - a.from - (b.to - b.from)), other };
@@ -76,7 +76,7 @@ export function meaningOf({ ranges, other }: CodeRules, code: number, isSuccess:
 }
 
 /** A comma after a meaning separates two rules. Any other comma separates the codes of one rule. */
-function rulesIn(text: string, field: CodeField): readonly string[] {
+function splitRules(text: string, field: CodeField): readonly string[] {
   const spaced = text
     .toLowerCase()
     .replaceAll(/\s*([=,])\s*/g, "$1")
@@ -86,32 +86,35 @@ function rulesIn(text: string, field: CodeField): readonly string[] {
   return rules;
 }
 
-function meaningIn(word: string, rule: string, field: CodeField): CodeMeaning {
+function parseMeaning(word: string, rule: string, field: CodeField): CodeMeaning {
   const meaning = codeMeanings.find((each) => each === word);
   if (meaning !== undefined) return meaning;
-  const near = lookalikes.get(word) ?? nearest(word, codeMeanings);
+  const near = synonyms.get(word) ?? nearest(word, codeMeanings);
   const hint = near === undefined ? "use ok, warn, retry or give-up" : `did you mean ${near}?`;
-  throw refused(field, `unknown word ${JSON.stringify(word)} in ${JSON.stringify(rule)}; ${hint}`);
+  throw fieldError(field, `unknown word ${JSON.stringify(word)} in ${JSON.stringify(rule)}; ${hint}`);
 }
 
-function boundsOf(code: string, field: CodeField): Pick<Range, "from" | "to"> {
+function parseBounds(code: string, field: CodeField): Pick<Range, "from" | "to"> {
   const { noun, min, max } = field;
   const range = field === statusCodeField ? code.replace(/^(\d)xx$/, (_, digit: string) => `${digit}00-${digit}99`) : code;
   const [, first, last = first] = /^(\d+)(?:-(\d+))?$/.exec(range) ?? [];
   const [from, to] = [Number(first), Number(last)];
   if (first === undefined || Math.min(from, to) < min || Math.max(from, to) > max) {
-    throw refused(field, `${JSON.stringify(code)} is not ${noun}; use a number from ${min} to ${max}, a range of them, or "other"`);
+    throw fieldError(field, `${JSON.stringify(code)} is not ${noun}; use a number from ${min} to ${max}, a range of them, or "other"`);
   }
-  if (from > to) throw refused(field, `the range ${JSON.stringify(code)} runs backwards; write ${to}-${from}`);
+  if (from > to) throw fieldError(field, `the range ${JSON.stringify(code)} runs backwards; write ${to}-${from}`);
   return { from, to };
 }
 
-function checkedAgainst(earlier: readonly Range[], range: Range, field: CodeField): Range {
+function checkOverlap(earlier: readonly Range[], range: Range, field: CodeField): Range {
   for (const each of earlier) {
     const [isInside, isAround] = [contains(each, range), contains(range, each)];
-    if (isInside && isAround) throw refused(field, `${JSON.stringify(range.word)} appears twice`);
+    if (isInside && isAround) throw fieldError(field, `${JSON.stringify(range.word)} appears twice`);
     if (isInside || isAround || range.to < each.from || each.to < range.from) continue;
-    throw refused(field, `${JSON.stringify(range.word)} overlaps ${JSON.stringify(each.word)}; a range can only lie wholly inside another`);
+    throw fieldError(
+      field,
+      `${JSON.stringify(range.word)} overlaps ${JSON.stringify(each.word)}; a range can only lie wholly inside another`,
+    );
   }
   return range;
 }
@@ -121,10 +124,10 @@ function contains(outer: Range, inner: Range): boolean {
 }
 
 function notARule(word: string, field: CodeField): PawlError {
-  return refused(field, `${JSON.stringify(word)} is not a rule; write rules like ${JSON.stringify(field.example)}`);
+  return fieldError(field, `${JSON.stringify(word)} is not a rule; write rules like ${JSON.stringify(field.example)}`);
 }
 
-function refused({ name }: CodeField, why: string): PawlError {
+function fieldError({ name }: CodeField, why: string): PawlError {
   return new PawlError("unprocessable", `${name}: ${why}`, { field: name });
 }
 
@@ -139,7 +142,7 @@ export function checkCodes(body: NamedCodes, jobType: string | undefined): void 
     if (jobType !== undefined && !field.jobTypes.includes(jobType)) {
       const fitting = codeFields.find(({ jobTypes }) => jobTypes.includes(jobType));
       const instead = fitting === undefined ? "" : `; use ${fitting.name}`;
-      throw refused(field, `only for ${field.jobTypes.join(" and ")} jobs, and this job's type is ${jobType}${instead}`);
+      throw fieldError(field, `only for ${field.jobTypes.join(" and ")} jobs, and this job's type is ${jobType}${instead}`);
     }
     parseCodes(text, field);
   }

@@ -55,9 +55,9 @@ export function valueProblem(values: InputValues): string | undefined {
 /** Merges the given values over the job's defaults, ignoring undeclared names. Returns undefined if the result is empty. */
 export function inputsOfRun(declared: InputValues | undefined, given: InputValues = {}): InputValues | undefined {
   if (declared === undefined) return undefined;
-  const values = Object.entries(declared).flatMap(([name, usual]): (readonly [string, string])[] => {
+  const values = Object.entries(declared).flatMap(([name, fallback]): (readonly [string, string])[] => {
     if (Object.hasOwn(given, name)) return [[name, given[name] as string]];
-    return usual === "" ? [] : [[name, usual]];
+    return fallback === "" ? [] : [[name, fallback]];
   });
   return values.length === 0 ? undefined : Object.fromEntries(values);
 }

@@ -19,9 +19,9 @@ import type {
 } from "./spec.ts";
 import { isOmitted, policyFields, propertyFields, valuesOf, type Field, type FieldValues } from "./table.ts";
 
-const usual = { timezone: "UTC", gap: "run_at_gap_end", overlap: "first" } as const;
-const usualClass = { jobType: "", ...valuesOf(policyFields, "omitted"), hasPayload: false };
-const usualSpec = { schedule: undefined, class: undefined, payload: null, ...valuesOf(propertyFields, "omitted") };
+const zoneDefaults = { timezone: "UTC", gap: "run_at_gap_end", overlap: "first" } as const;
+const defaultClass = { jobType: "", ...valuesOf(policyFields, "omitted"), hasPayload: false };
+const defaultSpec = { schedule: undefined, class: undefined, payload: null, ...valuesOf(propertyFields, "omitted") };
 
 type StoredZone = { readonly zone?: string; readonly gap?: "skip"; readonly overlap?: "second" | "both" };
 type StoredRule =
@@ -46,8 +46,8 @@ export function specText(spec: JobSpec): string {
   const { schedule, class: shared, payload } = spec;
   const stored: Record<string, unknown> = storedSchedule(schedule);
   stored["type"] = shared.jobType;
-  const unusual = unusualIn(shared, schedule);
-  if (unusual !== undefined) stored["class"] = unusual;
+  const overrides = cachedOverrides(shared, schedule);
+  if (overrides !== undefined) stored["class"] = overrides;
   if (payload !== null && payload !== undefined) stored["payload"] = payload;
   for (const field of propertyFields) {
     const value = (spec as FieldValues)[field.key];
@@ -60,8 +60,8 @@ export function specFrom(bytes: Uint8Array): JobSpec {
   const stored = JSON.parse(utf8Text(bytes)) as Stored;
   const schedule = scheduleFrom(stored);
   const payload = stored["payload"] ?? null;
-  const shared = { ...usualClass, jobType: stored.type, overlap: usualOverlap(schedule), hasPayload: carriesPayload(payload) };
-  const spec: Record<string, unknown> = { ...usualSpec, schedule, class: Object.assign(shared, stored.class), payload };
+  const shared = { ...defaultClass, jobType: stored.type, overlap: usualOverlap(schedule), hasPayload: carriesPayload(payload) };
+  const spec: Record<string, unknown> = { ...defaultSpec, schedule, class: Object.assign(shared, stored.class), payload };
   for (const { key } of propertyFields) if (stored[key] !== undefined) spec[key] = stored[key];
   return spec as JobSpec;
 }
@@ -70,7 +70,7 @@ const UNTIMED = [utf8Bytes('{"after"'), utf8Bytes('{"alert"')];
 
 /** Whether a stored spec belongs to a dependent job or an alert. Relies on the schedule being the first key. */
 export function isUntimed(bytes: Uint8Array): boolean {
-  return UNTIMED.some((begin) => begin.every((byte, at) => bytes[at] === byte));
+  return UNTIMED.some((prefix) => prefix.every((byte, at) => bytes[at] === byte));
 }
 
 export function usualOverlap(schedule: Pick<WhenSpec, "kind">): ClassSpec["overlap"] {
@@ -78,29 +78,29 @@ export function usualOverlap(schedule: Pick<WhenSpec, "kind">): ClassSpec["overl
   return schedule.kind === "at" ? "allow" : "skip";
 }
 
-type Unusual = { readonly kind: WhenSpec["kind"]; readonly of: Partial<ClassSpec> | undefined };
+type Overrides = { readonly kind: WhenSpec["kind"]; readonly of: Partial<ClassSpec> | undefined };
 /** Cached per class, because a bulk request can have a million jobs that share one. */
-const unusuals = new WeakMap<ClassSpec, Unusual>();
+const overridesCache = new WeakMap<ClassSpec, Overrides>();
 
-function unusualIn(shared: ClassSpec, schedule: WhenSpec): Partial<ClassSpec> | undefined {
-  const known = unusuals.get(shared);
-  if (known?.kind === schedule.kind) return known.of;
-  const made = { kind: schedule.kind, of: unusualOf(shared, schedule) };
-  unusuals.set(shared, made);
-  return made.of;
+function cachedOverrides(shared: ClassSpec, schedule: WhenSpec): Partial<ClassSpec> | undefined {
+  const cached = overridesCache.get(shared);
+  if (cached?.kind === schedule.kind) return cached.of;
+  const entry = { kind: schedule.kind, of: findOverrides(shared, schedule) };
+  overridesCache.set(shared, entry);
+  return entry.of;
 }
 
 /** Returns the class's non-default fields, or undefined if there are none. */
-function unusualOf(shared: ClassSpec, schedule: WhenSpec): Partial<ClassSpec> | undefined {
-  let unusual: Record<string, unknown> | undefined;
+function findOverrides(shared: ClassSpec, schedule: WhenSpec): Partial<ClassSpec> | undefined {
+  let overrides: Record<string, unknown> | undefined;
   for (const field of policyFields) {
     const value = (shared as FieldValues)[field.key];
-    if (field.key === "overlap" ? value !== usualOverlap(schedule) : !isOmitted(field, value)) (unusual ??= {})[field.key] = value;
+    if (field.key === "overlap" ? value !== usualOverlap(schedule) : !isOmitted(field, value)) (overrides ??= {})[field.key] = value;
   }
-  return shared.namespace === undefined ? unusual : { ...unusual, namespace: shared.namespace };
+  return shared.namespace === undefined ? overrides : { ...overrides, namespace: shared.namespace };
 }
 
-export function isUsualRetry(retry: RetrySpec): boolean {
+export function isDefaultRetry(retry: RetrySpec): boolean {
   return policyFields.some((field) => field.key === "retry" && isOmitted(field, retry));
 }
 
@@ -137,9 +137,9 @@ type Zoned = Pick<DaysSpec, "timezone" | "gap" | "overlap">;
 
 function storedZone({ timezone, gap, overlap }: Zoned): Record<string, unknown> {
   return {
-    ...(timezone === usual.timezone ? undefined : { zone: timezone }),
-    ...(gap === usual.gap ? undefined : { gap }),
-    ...(overlap === usual.overlap ? undefined : { overlap }),
+    ...(timezone === zoneDefaults.timezone ? undefined : { zone: timezone }),
+    ...(gap === zoneDefaults.gap ? undefined : { gap }),
+    ...(overlap === zoneDefaults.overlap ? undefined : { overlap }),
   };
 }
 
@@ -166,7 +166,7 @@ function scheduleFrom(stored: StoredSchedule): WhenSpec {
 function ruleFrom(stored: StoredRule): RuleSpec {
   if ("every" in stored && stored.afterEnd) return { kind: "every", everyMs: stored.every, anchorMs: 0, afterEnd: true };
   if ("every" in stored) return { kind: "every", everyMs: stored.every, anchorMs: stored.anchor ?? 0 };
-  const { zone: timezone = usual.timezone, gap = usual.gap, overlap = usual.overlap } = stored;
+  const { zone: timezone = zoneDefaults.timezone, gap = zoneDefaults.gap, overlap = zoneDefaults.overlap } = stored;
   if ("everyDays" in stored) return { kind: "days", everyDays: stored.everyDays, anchorMs: stored.first, timezone, gap, overlap };
   const { cron, days } = stored;
   return { kind: "cron", expression: cron, timezone, gap, overlap, ...(days === undefined ? undefined : { days }) };
@@ -180,10 +180,10 @@ export function scheduleText(schedule: WhenSpec): string {
   if (schedule.kind === "at" || schedule.kind === "boot") return "";
   if (schedule.kind === "every") return JSON.stringify({ kind: "every", everyMs: schedule.everyMs, afterEnd: schedule.afterEnd });
   if (!isTimed(schedule)) return JSON.stringify(schedule);
-  if (schedule.kind !== "any") return JSON.stringify(inOrder(schedule));
+  if (schedule.kind !== "any") return JSON.stringify(canonicalRule(schedule));
   const { kind, of, startMs, endMs, jitterMs, runsMax, calendar } = schedule;
   const named = calendar && { name: calendar.name, onHoliday: calendar.onHoliday };
-  const shared = JSON.stringify({ kind, of: of.map(inOrder), startMs, endMs, jitterMs, calendar: named });
+  const shared = JSON.stringify({ kind, of: of.map(canonicalRule), startMs, endMs, jitterMs, calendar: named });
   return runsMax === undefined ? shared : `${runsMax} runs ${shared}`;
 }
 
@@ -195,7 +195,7 @@ export function splitText(scheduleText: string): { readonly shared: string; read
 }
 
 /** Copies the rule with its fields in a fixed order. */
-function inOrder(rule: RuleSpec): RuleSpec {
+function canonicalRule(rule: RuleSpec): RuleSpec {
   if (rule.kind === "every" && rule.afterEnd) return { kind: rule.kind, everyMs: rule.everyMs, anchorMs: 0, afterEnd: true };
   if (rule.kind === "every") return { kind: rule.kind, everyMs: rule.everyMs, anchorMs: rule.anchorMs };
   const { timezone, gap, overlap } = rule;

@@ -58,7 +58,7 @@ export const shownFields: readonly Field[] = inOrder(
     "concurrency_key resources keep_result",
 ).filter(({ name }) => name !== "paused");
 /** An Idempotency-Key is tied to the exact request body, so the same flags must always produce the same bytes. */
-export const typedFields: readonly Field[] = inOrder(
+export const cliFields: readonly Field[] = inOrder(
   "priority description labels timeout heartbeat_timeout overlap misfire delivery placement max_concurrent concurrency_key queue " +
     "namespace resources retry paused keep_result",
 );

@@ -5,9 +5,9 @@ import { limits } from "../limits.ts";
 export type RunTimes = { readonly startAtMs: number; readonly endAtMs: number };
 
 /** `startedAtMs` is the timestamp of the log entry that started the attempt. */
-export function runTimes(told: RunTimes, startedAtMs: number): RunTimes {
-  const { startAtMs, endAtMs } = told;
-  if (startAtMs === 0 || startAtMs >= startedAtMs - limits.clockSkewMaxMs) return told;
+export function runTimes(reported: RunTimes, startedAtMs: number): RunTimes {
+  const { startAtMs, endAtMs } = reported;
+  if (startAtMs === 0 || startAtMs >= startedAtMs - limits.clockSkewMaxMs) return reported;
   // The clock may have been corrected during the attempt.
   return { startAtMs: startedAtMs, endAtMs: endAtMs < startedAtMs ? startedAtMs + Math.max(0, endAtMs - startAtMs) : endAtMs };
 }

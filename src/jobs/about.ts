@@ -45,7 +45,7 @@ export type News = {
 /** How many of a message's events an earlier message failed to deliver, and that message's last error. */
 export type Undelivered = { readonly count: number; readonly error: string };
 
-export function countOf({ events, more }: Pick<News, "events" | "more">): number {
+export function countEvents({ events, more }: Pick<News, "events" | "more">): number {
   return events.length + more;
 }
 

@@ -28,7 +28,7 @@ const admin: readonly Permission[] = [...operator, "access:admin", "audit:read"]
 
 export const roles = { viewer, submitter, operator, admin } as const;
 /** Permissions that the admin role includes only as admin@*, because they affect all namespaces or are just as powerful. */
-const ofAll: readonly Permission[] = ["cluster:admin", "shell:write", "worker:run"];
+const globalAdminOnly: readonly Permission[] = ["cluster:admin", "shell:write", "worker:run"];
 
 /** Whether this job type runs programs on the node's machine, which requires shell:write. */
 export function runsPrograms(jobType: string): boolean {
@@ -39,14 +39,14 @@ export type Grant = { readonly what: string; readonly namespace: string; readonl
 
 const NAMESPACE = /^(?:\*|[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?)$/;
 
-export function grantIn(text: string): Grant | undefined {
+export function parseGrant(text: string): Grant | undefined {
   const at = text.lastIndexOf("@");
   const [what, namespace] = [text.slice(0, at), text.slice(at + 1)];
   if (at < 1 || !NAMESPACE.test(namespace)) return undefined;
   if ((permissions as readonly string[]).includes(what)) return { what, namespace, may: new Set([what as Permission]) };
   if (!Object.hasOwn(roles, what)) return undefined;
   const own = roles[what as keyof typeof roles];
-  return { what, namespace, may: new Set(what === "admin" && namespace === "*" ? [...own, ...ofAll] : own) };
+  return { what, namespace, may: new Set(what === "admin" && namespace === "*" ? [...own, ...globalAdminOnly] : own) };
 }
 
 /** A caller's effective permissions: the intersection of several grant lists, such as a token's and its owner's. */
@@ -56,7 +56,7 @@ export class Rights {
   private readonly places = new Map<Permission, ReadonlySet<string> | undefined>();
 
   constructor(...holders: readonly (readonly string[])[]) {
-    this.holders = holders.map((texts) => texts.flatMap((text) => grantIn(text) ?? []));
+    this.holders = holders.map((texts) => texts.flatMap((text) => parseGrant(text) ?? []));
   }
 
   /** Pass "*" to require the permission in all namespaces. */
@@ -86,7 +86,7 @@ export class Rights {
 
   /** Requires access:admin and every permission being granted (G1). */
   mayGrant(text: string): boolean {
-    const grant = grantIn(text);
+    const grant = parseGrant(text);
     return grant !== undefined && [...grant.may, "access:admin" as const].every((permission) => this.may(permission, grant.namespace));
   }
 }

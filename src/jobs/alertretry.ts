@@ -9,7 +9,7 @@ import type { Alerts } from "./tables/alerts.ts";
 import { coldKeys, type ColdRows } from "./tables/cold.ts";
 import { jobFlags, type JobTable } from "./tables/jobtable.ts";
 import type { LiveTable } from "./tables/livetable.ts";
-import { isUsualRetry } from "../definition/stored.ts";
+import { isDefaultRetry } from "../definition/stored.ts";
 
 /** The subset of State used here, redeclared because state.ts imports this file. */
 type State = {
@@ -39,22 +39,22 @@ export function isMessage(state: State, slot: number): boolean {
 }
 
 /** An alert that has changed gets no extended retries, because its events are better sent in a new message. */
-function isPatient(state: State, slot: number): boolean {
+function hasLongRetry(state: State, slot: number): boolean {
   const { live, jobs } = state;
   const job = live.job[slot] as number;
   if (!state.alerts.rows.has(job) || live.version[slot] !== jobs.revision[job] || jobs.has(job, jobFlags.paused)) return false;
   const { retry, delivery } = state.classOf(job).spec;
-  if (delivery === "at_most_once" || !isUsualRetry(retry) || (jobs.liveCount[job] as number) > limits.alertMessagesMax) return false;
+  if (delivery === "at_most_once" || !isDefaultRetry(retry) || (jobs.liveCount[job] as number) > limits.alertMessagesMax) return false;
   return state.clockMs - (live.queuedAtMs[slot] as number) < limits.alertPatienceMs && isMessage(state, slot);
 }
 
 /** Returns the job's policies, with extended retries if this execution is an alert message that qualifies. */
 export function withPatience(state: State, slot: number, spec: ClassSpec): ClassSpec {
-  if (state.version < 3 || !isPatient(state, slot)) return spec;
+  if (state.version < 3 || !hasLongRetry(state, slot)) return spec;
   // A receiver that accepts the connection and never answers would otherwise hold up all later events for an hour.
-  const isCut = spec.jobType === "http" && spec.timeoutMs === limits.timeoutDefaultMs;
+  const capsTimeout = spec.jobType === "http" && spec.timeoutMs === limits.timeoutDefaultMs;
   const retry = { ...spec.retry, maxAttempts: limits.attemptsMax };
-  return { ...spec, retry, timeoutMs: isCut ? limits.alertRequestTimeoutMs : spec.timeoutMs };
+  return { ...spec, retry, timeoutMs: capsTimeout ? limits.alertRequestTimeoutMs : spec.timeoutMs };
 }
 
 /**
@@ -62,8 +62,8 @@ export function withPatience(state: State, slot: number, spec: ClassSpec): Class
  * don't count as an attempt. Returns the retry policy for that case, and undefined otherwise.
  */
 export function retryBeyondLast(state: State, slot: number): RetrySpec | undefined {
-  if (state.version !== 2 || !isPatient(state, slot)) return undefined;
+  if (state.version !== 2 || !hasLongRetry(state, slot)) return undefined;
   const { retry } = state.classOf(state.live.job[slot] as number).spec;
-  const tries = (state.live.attempt[slot] as number) - (state.live.losses[slot] as number);
-  return tries < retry.maxAttempts ? undefined : { ...retry, maxAttempts: limits.requeuesMax };
+  const attempts = (state.live.attempt[slot] as number) - (state.live.losses[slot] as number);
+  return attempts < retry.maxAttempts ? undefined : { ...retry, maxAttempts: limits.requeuesMax };
 }

@@ -3,7 +3,7 @@
 
 import { specFrom } from "../definition/stored.ts";
 import { specOf } from "./definition.ts";
-import { readyNodeOf, selects } from "./everynode.ts";
+import { readyNodeOf, selectsNode } from "./everynode.ts";
 import type { State } from "./state.ts";
 import { definitionOf } from "./tables/definitionrows.ts";
 import { jobFlags } from "./tables/jobtable.ts";
@@ -30,7 +30,7 @@ export function waitsThrough(state: State, job: number, after: SpecAfter | undef
   const [before, spec] = [specOf(definitionOf(state, copy?.parent ?? job)), specFrom(after)];
   if (before.class.everyNode !== spec.class.everyNode || JSON.stringify(before.schedule) !== JSON.stringify(spec.schedule)) return false;
   const node = copy && state.nodes.find(copy.node);
-  if (copy !== undefined && (node === undefined || !selects(spec.class, node))) return false;
+  if (copy !== undefined && (node === undefined || !selectsNode(spec.class, node))) return false;
   // This run starts however late it is, so it can keep the definition that it was due with.
   const runsAnyway = before.schedule.kind === "at" && before.class.misfire.policy !== "skip";
   return isAway || (before.class.queue === spec.class.queue && !runsAnyway);

@@ -7,7 +7,7 @@ import { PawlError } from "../base/errors.ts";
 /** `jobsMax` is a new cluster's initial limit. `jobRoom` is how many rows this node reserves, and defaults to `jobsMax`. */
 export type Capacity = { readonly jobsMax: number; readonly liveMax: number; readonly jobRoom?: number | undefined };
 
-export const ROOM_SETTING = "storage.job_capacity";
+export const CAPACITY_SETTING = "storage.job_capacity";
 
 export function roomIn({ jobsMax, jobRoom }: Capacity): number {
   return jobRoom ?? jobsMax;
@@ -18,5 +18,5 @@ export function checkRoom(capacity: Capacity, jobsMax: number): void {
   const room = roomIn(capacity);
   if (jobsMax <= room) return;
   const problem = `the cluster has grown to ${jobsMax} jobs, but this node has room for ${room}`;
-  throw new PawlError("config", `${problem}. Set ${ROOM_SETTING} to at least ${jobsMax} and try again; no data is lost`);
+  throw new PawlError("config", `${problem}. Set ${CAPACITY_SETTING} to at least ${jobsMax} and try again; no data is lost`);
 }

@@ -3,18 +3,18 @@
 
 const PREFIX = "group ";
 
-type Granted = { readonly kind: string; readonly name: string; readonly grants: readonly string[] };
+type Grantee = { readonly kind: string; readonly name: string; readonly grants: readonly string[] };
 
 export function rowNameOfGroup(group: string): string {
   return PREFIX + group;
 }
 
-export function groupOfRow({ name }: Pick<Granted, "name">): string {
+export function groupOfRow({ name }: Pick<Grantee, "name">): string {
   return name.slice(PREFIX.length);
 }
 
 /** The grants are sorted and deduplicated. */
-export function groupGrantsIn(rows: Iterable<Granted>): (groups: readonly string[]) => readonly string[] {
+export function groupGrantsIn(rows: Iterable<Grantee>): (groups: readonly string[]) => readonly string[] {
   const mapped = new Map<string, readonly string[]>();
   for (const row of rows) if (row.kind === "group") mapped.set(groupOfRow(row), row.grants);
   return (groups) => [...new Set(groups.flatMap((group) => mapped.get(group) ?? []))].sort();

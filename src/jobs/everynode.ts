@@ -5,7 +5,7 @@ import { copyId, copySpec } from "../definition/copies.ts";
 import type { ClassSpec } from "../definition/spec.ts";
 import { classText, scheduleText, specBytes, splitText } from "../definition/stored.ts";
 import { limits } from "../limits.ts";
-import { carries, takes } from "./apply/admission.ts";
+import { matchesTags, acceptsJob } from "./apply/admission.ts";
 import { calendarProblem } from "./apply/applycalendars.ts";
 import { quotaProblem, roomFor, tableIsFull } from "./apply/newjob.ts";
 import type { DefinitionFields, JobRef } from "./command.ts";
@@ -34,14 +34,16 @@ export type MissedRuns = { readonly fromMs: number; readonly toMs: number; reado
 export const NODE_GONE = "node_gone";
 
 /** Selects among the nodes that can run the job: members by default, and workers only if a placement tag matches. */
-export function selects(parent: ClassSpec, node: NodeRow): boolean {
+export function selectsNode(parent: ClassSpec, node: NodeRow): boolean {
   const { placement } = parent;
-  return (node.worker === undefined || placement.tags.length > 0) && node.slots > 0 && carries(node, placement) && takes(node, parent);
+  return (
+    (node.worker === undefined || placement.tags.length > 0) && node.slots > 0 && matchesTags(node, placement) && acceptsJob(node, parent)
+  );
 }
 
 export function lacksCopy(state: State, parent: number, node: NodeRow): boolean {
   const { everyNode } = state;
-  return everyNode.copyOn(parent, node.id) === 0 && selects(state.classOf(parent).spec, node) && !everyNode.hasEndedOn(parent, node.id);
+  return everyNode.copyOn(parent, node.id) === 0 && selectsNode(state.classOf(parent).spec, node) && !everyNode.hasEndedOn(parent, node.id);
 }
 
 /** A one-shot job that has started on a node must neither count as completed there nor start again if the node returns. */

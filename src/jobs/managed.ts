@@ -81,7 +81,7 @@ export type ApplyStep = ManagedItem & {
 };
 
 /** An item's current state in the cluster. */
-export type ItemStanding = {
+export type ManagedItemState = {
   /** Changes whenever the definition does. Empty if there is nothing to delete. */
   readonly fingerprint: string;
   readonly row: ItemRow | undefined;
@@ -89,10 +89,10 @@ export type ItemStanding = {
   readonly text: string | undefined;
   /** Whether the existing item is the one that `row` manages. */
   readonly isManaged: boolean;
-  readonly job?: JobStanding | undefined;
+  readonly job?: ManagedJobState | undefined;
 };
 
-export type JobStanding = {
+export type ManagedJobState = {
   readonly uid: number;
   readonly hasEnded: boolean;
   readonly isPaused: boolean;
@@ -116,12 +116,17 @@ export type JobArrangements = {
   readonly rowCount: number;
 };
 
-export type ClusterRoom = { readonly jobs: number; readonly everyNodeJobs: number; readonly alerts: number; readonly dependencies: number };
+export type ClusterHeadroom = {
+  readonly jobs: number;
+  readonly everyNodeJobs: number;
+  readonly alerts: number;
+  readonly dependencies: number;
+};
 /** For a class of jobs: its namespace's count and limit, and how many nodes would get a copy. */
-export type ClassRoom = { readonly jobs: number; readonly jobsMax: number | null; readonly copies: number };
+export type ClassHeadroom = { readonly jobs: number; readonly jobsMax: number | null; readonly copies: number };
 
 /** "same" means that the set manages the item and it matches the query. "hidden" means that the caller may not see it. */
-export type ItemLook = ItemStanding | "same" | "hidden";
+export type ItemLookup = ManagedItemState | "same" | "hidden";
 
 export type ManagedQuestion =
   | { readonly kind: "managed_set"; readonly set: string; readonly limit: number; readonly cursor?: string | undefined }
@@ -137,6 +142,6 @@ export type ManagedAnswer =
       readonly items: readonly (ManagedItem & { readonly source: string | undefined })[];
       readonly cursor: string | undefined;
     }
-  | { readonly kind: "managed_room"; readonly cluster: ClusterRoom; readonly classes: readonly ClassRoom[] }
+  | { readonly kind: "managed_room"; readonly cluster: ClusterHeadroom; readonly classes: readonly ClassHeadroom[] }
   /** May cover only the first items of the query, but always at least one. */
-  | { readonly kind: "managed_items"; readonly looks: readonly ItemLook[] };
+  | { readonly kind: "managed_items"; readonly looks: readonly ItemLookup[] };

@@ -2,7 +2,7 @@
 
 import type { OperationAction, OperationRow, Selection } from "./tables/operations.ts";
 
-export type OperationAsked = {
+export type OperationParams = {
   readonly action: OperationAction;
   readonly select: Selection;
   readonly rate?: number | undefined;
@@ -11,7 +11,7 @@ export type OperationAsked = {
   readonly dependants?: "cancel" | undefined;
 };
 
-export type BackfillAsked = {
+export type BackfillParams = {
   readonly jobId: string;
   readonly times: readonly number[];
   readonly fromMs: number;
@@ -24,8 +24,8 @@ export type BackfillAsked = {
 };
 
 export type ManyJobsChange =
-  | ({ readonly kind: "operate" } & OperationAsked)
-  | ({ readonly kind: "backfill" } & BackfillAsked)
+  | ({ readonly kind: "operate" } & OperationParams)
+  | ({ readonly kind: "backfill" } & BackfillParams)
   | { readonly kind: "end_operation"; readonly number: number };
 
 /** Asks which past due times a backfill would run. `isAll` includes those that already ran. */

@@ -23,7 +23,7 @@ export function encodeStep(out: ByteWriter, { number, at, next, isLast, rights, 
 }
 
 /** `count` consecutive jobs from `first`, with the same generation and revision. For a resume, `value` is the next due time. */
-export type JobRun = {
+export type JobRange = {
   readonly isForbidden: boolean;
   readonly first: number;
   readonly count: number;
@@ -31,14 +31,14 @@ export type JobRun = {
   readonly revision: number;
   readonly value: number;
 };
-export type Letter = { readonly isForbidden: boolean; readonly jobId: string; readonly sequence: number };
+export type RedriveStepItem = { readonly isForbidden: boolean; readonly jobId: string; readonly sequence: number };
 
 const RUN_MAX = 0xffff;
 
-export class RunWriter {
+export class JobRangeWriter {
   count = 0;
   private readonly out = new ByteWriter(1024);
-  private run: { -readonly [Field in keyof JobRun]: JobRun[Field] } | undefined;
+  private run: { -readonly [Field in keyof JobRange]: JobRange[Field] } | undefined;
 
   get bytes(): number {
     return this.out.length;
@@ -76,7 +76,7 @@ export class RunWriter {
   }
 }
 
-export function* runsIn(items: Uint8Array): Generator<JobRun, void> {
+export function* decodeRanges(items: Uint8Array): Generator<JobRange, void> {
   const input = new ByteReader(items);
   while (input.left > 0) {
     yield {
@@ -90,7 +90,7 @@ export function* runsIn(items: Uint8Array): Generator<JobRun, void> {
   }
 }
 
-export function encodeLetters(letters: readonly Letter[]): Uint8Array {
+export function encodeLetters(letters: readonly RedriveStepItem[]): Uint8Array {
   const out = new ByteWriter(1024);
   for (const { isForbidden, jobId, sequence } of letters) {
     out.u8(Number(isForbidden));
@@ -100,7 +100,7 @@ export function encodeLetters(letters: readonly Letter[]): Uint8Array {
   return out.take();
 }
 
-export function* lettersIn(items: Uint8Array): Generator<Letter, void> {
+export function* decodeLetters(items: Uint8Array): Generator<RedriveStepItem, void> {
   const input = new ByteReader(items);
   while (input.left > 0) yield { isForbidden: input.u8() === 1, jobId: input.string(), sequence: input.u48() };
 }

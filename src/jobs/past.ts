@@ -29,14 +29,14 @@ export type Turn = {
   readonly withOthers?: boolean | undefined;
 };
 /** `turns` holds every change since `sinceMs`, oldest first. */
-export type Past = { readonly sinceMs: number; readonly turns: readonly Turn[]; readonly oldest?: OldestRevision | undefined };
+export type ChangeHistory = { readonly sinceMs: number; readonly turns: readonly Turn[]; readonly oldest?: OldestRevision | undefined };
 /** The revision left after undoing all recorded changes. Its time is unknown if it predates revision tracking. */
 export type OldestRevision = Partial<Pick<Turn, "atMs" | "did" | "by" | "apply">> & { readonly revision: number };
 
 /** The change history fields of a job's view. */
 export type Remembered = {
   readonly createdAtMs: number;
-  /** The JSON-encoded `Past`. */
+  /** The JSON-encoded `ChangeHistory`. */
   readonly past?: string | undefined;
   /** The exact stored spec, which the newest undo applies to. Set together with `past`. */
   readonly storedSpec?: string | undefined;
@@ -46,34 +46,34 @@ export type Remembered = {
   readonly byMany?: readonly Turn[] | undefined;
 };
 
-type Changed = Pick<Definition, "createdAtMs" | "past">;
+type HistorySource = Pick<Definition, "createdAtMs" | "past">;
 
 /** Returns undefined if the job's last change predates change tracking. `revision` is the definition's revision. */
-export function pastOf({ createdAtMs, past }: Changed, revision: number): Past | undefined {
-  if (past !== undefined) return JSON.parse(past) as Past;
+export function readChanges({ createdAtMs, past }: HistorySource, revision: number): ChangeHistory | undefined {
+  if (past !== undefined) return JSON.parse(past) as ChangeHistory;
   return revision === 1 ? { sinceMs: createdAtMs, turns: [] } : undefined;
 }
 
 /** For a job with no recorded revisions, treats the current one as the oldest. */
-export function onlyRevision({ createdAtMs }: Changed, revision: number): OldestRevision {
+export function onlyRevision({ createdAtMs }: HistorySource, revision: number): OldestRevision {
   return revision === 1 ? { revision, atMs: createdAtMs } : { revision };
 }
 
 export function pastWith(
-  definition: Changed,
+  definition: HistorySource,
   revision: number,
   nowMs: number,
   turn: Omit<Turn, "atMs"> | undefined,
   keepsRevisions = false,
 ): string {
-  const { sinceMs, turns, oldest } = pastOf(definition, revision) ?? { sinceMs: nowMs, turns: [] };
+  const { sinceMs, turns, oldest } = readChanges(definition, revision) ?? { sinceMs: nowMs, turns: [] };
   const all = turn === undefined ? turns : [...turns, { atMs: nowMs, ...turn }];
   const whole = { sinceMs, turns: all, oldest: oldest ?? (keepsRevisions ? onlyRevision(definition, revision) : undefined) };
-  return JSON.stringify(withFewTurns(withFewRevisions(whole)));
+  return JSON.stringify(pruneChanges(pruneRevisions(whole)));
 }
 
 /** Prunes old revisions, but keeps the newest undo whatever its size. Changes that explain due times outlive their revisions. */
-function withFewRevisions(past: Past): Past {
+function pruneRevisions(past: ChangeHistory): ChangeHistory {
   const first = past.turns.findIndex(({ revision }) => revision !== undefined);
   if (first < 0) return past;
   const since = past.turns.slice(first);
@@ -82,11 +82,11 @@ function withFewRevisions(past: Past): Past {
   if (since.length <= limits.revisionsKeptMax && !isLarge) return past;
   const { atMs, did, by, apply, schedule, revision = 0 } = since[0] as Turn;
   const turns = past.turns.toSpliced(first, 1, ...(did === "edit" ? [] : [{ atMs, did, by, schedule }]));
-  return withFewRevisions({ ...past, turns, oldest: { revision, atMs, did, by, apply } });
+  return pruneRevisions({ ...past, turns, oldest: { revision, atMs, did, by, apply } });
 }
 
 /** Edits don't count, so they never evict a pause. An evicted change has already lost its revision, as the limits are equal. */
-function withFewTurns(past: Past): Past {
+function pruneChanges(past: ChangeHistory): ChangeHistory {
   const [first, ...others] = past.turns.filter(({ did }) => did !== "edit");
   if (first === undefined || others.length < limits.turnsKeptMax) return past;
   return { ...past, sinceMs: first.atMs, turns: past.turns.filter((turn) => turn !== first) };

@@ -21,7 +21,7 @@ class NoEnd {
 export const noEnd: End = new NoEnd();
 
 /** Merges two outcomes of one job. The newer one (`second` on a tie) is kept and extended to cover both. */
-export function merged(first: End, second: End): End {
+export function mergeEnds(first: End, second: End): End {
   const [stays, goes] = first.to > second.to ? [first, second] : [second, first];
   return goes.to === 0 || goes.from >= stays.from ? stays : { ...stays, from: goes.from };
 }
@@ -29,25 +29,31 @@ export function merged(first: End, second: End): End {
 /** Inserts a numbered outcome into a list sorted by `to`. If the list is full, the two oldest are merged. */
 export function withEnd(ends: readonly End[], end: End, hasRoom: boolean): readonly End[] {
   const same = ends.find(({ to }) => to === end.to);
-  if (same !== undefined) return ends.map((each) => (each === same ? merged(same, end) : each));
+  if (same !== undefined) return ends.map((each) => (each === same ? mergeEnds(same, end) : each));
   const all = [...ends, end].sort((one, other) => one.to - other.to);
   const [oldest, next, ...rest] = all;
-  return hasRoom || oldest === undefined || next === undefined ? all : [merged(oldest, next), ...rest];
+  return hasRoom || oldest === undefined || next === undefined ? all : [mergeEnds(oldest, next), ...rest];
 }
 
-/** The span from the oldest to the newest run, at or above `least`, that every list covers. Undefined if there is none. */
-export function commonSpan(lists: readonly (readonly DueSpan[])[], least: number): DueSpan | undefined {
-  const to = agree(lists, Number.POSITIVE_INFINITY, (spans, run) => Math.min(run, spans.findLast(({ from }) => from <= run)?.to ?? -1));
-  if (to < least) return undefined;
+/** The span from the oldest to the newest run, at or above `minRun`, that every list covers. Undefined if there is none. */
+export function commonSpan(lists: readonly (readonly DueSpan[])[], minRun: number): DueSpan | undefined {
+  const to = findCommonRun(lists, Number.POSITIVE_INFINITY, (spans, run) =>
+    Math.min(run, spans.findLast(({ from }) => from <= run)?.to ?? -1),
+  );
+  if (to < minRun) return undefined;
   if (to === 0) return unnumbered;
-  const from = agree(lists, Math.max(1, least), (spans, run) => {
+  const from = findCommonRun(lists, Math.max(1, minRun), (spans, run) => {
     return Math.max(run, Math.min(...spans.filter((span) => span.to >= run).map((span) => span.from)));
   });
   return { from, to };
 }
 
 /** Searches from `start` for a run that all lists cover. `nearest` returns a list's next covered run in the search direction. */
-function agree(lists: readonly (readonly DueSpan[])[], start: number, nearest: (spans: readonly DueSpan[], run: number) => number): number {
+function findCommonRun(
+  lists: readonly (readonly DueSpan[])[],
+  start: number,
+  nearest: (spans: readonly DueSpan[], run: number) => number,
+): number {
   let run = start;
   for (let agreed = 0, at = 0; agreed < lists.length && run >= 0; at = (at + 1) % lists.length) {
     const next = nearest(lists[at] as readonly DueSpan[], run);

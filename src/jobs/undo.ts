@@ -27,7 +27,7 @@ export function undoOf(older: Uint8Array, newer: Uint8Array): Undo | undefined {
 }
 
 /** Rebuilds the older spec, though not necessarily in its original field order. */
-export function undone(newer: Uint8Array, undo: Undo): Uint8Array {
+export function applyUndo(newer: Uint8Array, undo: Undo): Uint8Array {
   const texts = fieldTexts(newer);
   for (const [key, head, tail, text] of undo) {
     const to = texts.get(key) ?? "";

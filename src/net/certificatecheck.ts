@@ -38,30 +38,30 @@ export function certificateTerm({ tls, cluster, node }: Settings, nowMs: number)
 
 export function checkCertificates(directory: string, tls: TlsMaterial, holder: CertificateHolder, nowMs: number): CertificateTerm {
   const [caFile, certFile, keyFile] = [join(directory, "ca.pem"), join(directory, "node.pem"), join(directory, "node-key.pem")];
-  const authorities = parsed(tls.ca, caFile);
-  const [own, ...between] = parsed(tls.cert, certFile) as [X509Certificate, ...X509Certificate[]];
-  checkKey(own, tls.key, certFile, keyFile);
-  const uri = certificateUri(own.subjectAltName);
+  const authorities = parseCertificates(tls.ca, caFile);
+  const [leaf, ...intermediates] = parseCertificates(tls.cert, certFile) as [X509Certificate, ...X509Certificate[]];
+  checkKey(leaf, tls.key, certFile, keyFile);
+  const uri = certificateUri(leaf.subjectAltName);
   const wanted = serverUri(holder.cluster, holder.node);
   if (uri !== wanted) {
-    throw refused(certFile, `is for ${uri ?? "an unknown holder"}, but this node is ${wanted}`, "copy this node's own files here");
+    throw configError(certFile, `is for ${uri ?? "an unknown holder"}, but this node is ${wanted}`, "copy this node's own files here");
   }
-  const signers = chainOf(own, between, authorities);
+  const signers = chainOf(leaf, intermediates, authorities);
   if (signers === undefined) {
-    throw refused(certFile, `was not signed by the CA in ${caFile}`, "copy both from the same folder");
+    throw configError(certFile, `was not signed by the CA in ${caFile}`, "copy both from the same folder");
   }
-  const terms = [{ file: certFile, certificate: own }, ...signers.map((certificate) => ({ file: caFile, certificate }))];
+  const terms = [{ file: certFile, certificate: leaf }, ...signers.map((certificate) => ({ file: caFile, certificate }))];
   // The CA wins a tie: the certificates that it signed expire with it, so it must be renewed first.
   const first = terms.reduce((a, b) => (expiryOf(b.certificate) <= expiryOf(a.certificate) ? b : a));
   const expiresAtMs = expiryOf(first.certificate);
   if (expiresAtMs <= nowMs) {
     const renew = `renew the certificates ${GUIDE}, or correct this machine's clock`;
     const next = unusedCertificateWarning(directory, holder.node) ?? renew;
-    throw refused(first.file, `expired at ${formatInstant(expiresAtMs)} (this machine's time is ${formatInstant(nowMs)})`, next);
+    throw configError(first.file, `expired at ${formatInstant(expiresAtMs)} (this machine's time is ${formatInstant(nowMs)})`, next);
   }
   checkUsable(tls, certFile);
   const file = first.file === certFile ? "node.pem" : "ca.pem";
-  return { file, expiresAtMs, warning: warningOf(first.file, expiresAtMs, own, certFile, nowMs) };
+  return { file, expiresAtMs, warning: warningOf(first.file, expiresAtMs, leaf, certFile, nowMs) };
 }
 
 /** The TLS library has its own requirements, such as a minimum key size. */
@@ -69,25 +69,25 @@ function checkUsable(tls: TlsMaterial, certFile: string): void {
   try {
     createSecureContext(tls);
   } catch (error) {
-    throw refused(certFile, `can't be used for TLS (${messageOf(error)})`, `create new certificates ${GUIDE}`);
+    throw configError(certFile, `can't be used for TLS (${messageOf(error)})`, `create new certificates ${GUIDE}`);
   }
 }
 
-function warningOf(file: string, expiresAtMs: number, own: X509Certificate, certFile: string, nowMs: number): string | undefined {
-  const fromMs = Date.parse(own.validFrom);
+function warningOf(file: string, expiresAtMs: number, leaf: X509Certificate, certFile: string, nowMs: number): string | undefined {
+  const fromMs = Date.parse(leaf.validFrom);
   if (fromMs > nowMs) return `${certFile} is not valid until ${formatInstant(fromMs)}: check this machine's clock`;
   const days = Math.floor((expiresAtMs - nowMs) / DAY_MS);
   if (days >= limits.certificateWarningDays) return undefined;
   return `${file} expires in ${days} days, at ${formatInstant(expiresAtMs)}: renew all nodes' certificates ${GUIDE}`;
 }
 
-function refused(file: string, what: string, next: string): PawlError {
+function configError(file: string, what: string, next: string): PawlError {
   return new PawlError("config", `${file} ${what}; ${next}`);
 }
 
-function parsed(text: string, file: string): X509Certificate[] {
+function parseCertificates(text: string, file: string): X509Certificate[] {
   const blocks = text.match(/-----BEGIN CERTIFICATE-----[\s\S]*?-----END CERTIFICATE-----/g);
-  if (blocks === null) throw refused(file, "contains no certificate", "check whether two of the files were swapped");
+  if (blocks === null) throw configError(file, "contains no certificate", "check whether two of the files were swapped");
   return blocks.map((block) => {
     try {
       return new X509Certificate(block);
@@ -97,29 +97,29 @@ function parsed(text: string, file: string): X509Certificate[] {
   });
 }
 
-function checkKey(own: X509Certificate, key: string, certFile: string, keyFile: string): void {
+function checkKey(leaf: X509Certificate, key: string, certFile: string, keyFile: string): void {
   let fits: boolean;
   try {
-    fits = own.checkPrivateKey(createPrivateKey(key));
+    fits = leaf.checkPrivateKey(createPrivateKey(key));
   } catch (error) {
     const what = /ENCRYPTED/.test(key) ? "is protected by a passphrase; store it without one" : "contains no private key; copy it again";
     throw new PawlError("config", `${keyFile} ${what}`, { cause: error });
   }
-  if (!fits) throw refused(keyFile, `does not match ${certFile}`, "copy both from the same folder");
+  if (!fits) throw configError(keyFile, `does not match ${certFile}`, "copy both from the same folder");
 }
 
 function chainOf(
-  own: X509Certificate,
-  between: readonly X509Certificate[],
+  leaf: X509Certificate,
+  intermediates: readonly X509Certificate[],
   authorities: readonly X509Certificate[],
 ): X509Certificate[] | undefined {
   const signed = (by: X509Certificate, certificate: X509Certificate): boolean =>
     certificate.checkIssued(by) && certificate.verify(by.publicKey);
   const chain: X509Certificate[] = [];
-  for (let last = own; chain.length <= between.length;) {
+  for (let last = leaf; chain.length <= intermediates.length;) {
     const authority = authorities.find((each) => signed(each, last));
     if (authority !== undefined) return [...chain, authority];
-    const next = between.find((each) => !chain.includes(each) && signed(each, last));
+    const next = intermediates.find((each) => !chain.includes(each) && signed(each, last));
     if (next === undefined) return undefined;
     chain.push(next);
     last = next;
@@ -128,13 +128,13 @@ function chainOf(
 }
 
 /** Whether a peer's certificate chains to one of these CAs. */
-export function hangsOn(ca: string, shown: X509Certificate | undefined): boolean {
-  if (shown === undefined) return false;
-  const between: X509Certificate[] = [];
-  for (let each = shown.issuerCertificate; each !== undefined && between.length < CHAIN_MAX; each = each.issuerCertificate) {
-    between.push(each);
+export function hangsOn(ca: string, presented: X509Certificate | undefined): boolean {
+  if (presented === undefined) return false;
+  const intermediates: X509Certificate[] = [];
+  for (let each = presented.issuerCertificate; each !== undefined && intermediates.length < CHAIN_MAX; each = each.issuerCertificate) {
+    intermediates.push(each);
   }
-  return chainOf(shown, between, parsed(ca, "ca.pem")) !== undefined;
+  return chainOf(presented, intermediates, parseCertificates(ca, "ca.pem")) !== undefined;
 }
 
 function expiryOf(certificate: X509Certificate): number {

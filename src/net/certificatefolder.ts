@@ -7,7 +7,7 @@ import { PawlError, messageOf } from "../base/errors.ts";
 import { authorityName, type Certificate, type CertificateMember } from "./certificates.ts";
 import { certificateUri, serverUri } from "./identity.ts";
 
-export type MadeBefore = {
+export type CertFolder = {
   readonly cluster: string;
   readonly authority: Certificate;
   readonly expiresAtMs: number;
@@ -15,24 +15,24 @@ export type MadeBefore = {
 };
 
 /** Throws a PawlError("config") that names what is missing. */
-export function madeBefore(folder: string): MadeBefore {
+export function readCertFolder(folder: string): CertFolder {
   const keyFile = join(folder, "ca-key.pem");
-  const key = textOf(keyFile);
+  const key = readText(keyFile);
   const nodes = readdirSync(folder).filter((name) => existsSync(join(folder, name, "node.pem")));
   // Most folders have ca.pem only in the per-node subfolders.
   const files = [join(folder, "ca.pem"), ...nodes.map((name) => join(folder, name, "ca.pem"))].filter((file) => existsSync(file));
-  const authority = files.flatMap((file) => certificatesIn(textOf(file))).find((each) => belongsTo(each, key, keyFile));
+  const authority = files.flatMap((file) => parseCertificates(readText(file))).find((each) => belongsTo(each, key, keyFile));
   const refused = (why: string): PawlError => new PawlError("config", `${folder}: ${why}`);
   if (authority === undefined) throw refused("no ca.pem there matches ca-key.pem; use the folder that has both");
   const cluster = clusterOf(authority);
   if (cluster === undefined) throw refused("its CA was not created by `pawl cluster certs`");
   const members = nodes
-    .flatMap((name) => certificatesIn(textOf(join(folder, name, "node.pem"))).slice(0, 1))
+    .flatMap((name) => parseCertificates(readText(join(folder, name, "node.pem"))).slice(0, 1))
     .flatMap((certificate) => memberOf(certificate, cluster));
   return { cluster, authority: { cert: String(authority), key }, expiresAtMs: Date.parse(authority.validTo), members };
 }
 
-function textOf(file: string): string {
+function readText(file: string): string {
   try {
     return readFileSync(file, "utf8");
   } catch (error) {
@@ -40,7 +40,7 @@ function textOf(file: string): string {
   }
 }
 
-function certificatesIn(text: string): X509Certificate[] {
+function parseCertificates(text: string): X509Certificate[] {
   return (text.match(/-----BEGIN CERTIFICATE-----[\s\S]*?-----END CERTIFICATE-----/g) ?? []).map((block) => new X509Certificate(block));
 }
 

@@ -11,7 +11,7 @@ import type { System } from "../system.ts";
 /** Identifies a connection. The TLS socket and the underlying TCP socket report the same values. */
 type Peer = { readonly remoteAddress?: string | undefined; readonly remotePort?: number | undefined };
 type Server = { maxConnections: number; on(event: "connection", listener: (socket: Socket) => void): unknown };
-type Open = {
+type OpenConnection = {
   readonly key: string;
   readonly socket: Socket;
   readonly sinceMs: number;
@@ -29,19 +29,19 @@ export type Connections = {
 
 export function boundConnections(server: Server, system: System, max: number = limits.connectionsMax): Connections {
   /** Oldest first. */
-  const open = new Map<string, Open>();
+  const open = new Map<string, OpenConnection>();
   const perAddress = new Map<string, number>();
   // Allow one extra, or Node would drop the new connection before we could choose one to evict.
   server.maxConnections = max + 1;
   let workers = 0;
-  const countWorkers = (more: number): void => {
-    workers += more;
-    server.maxConnections += more;
+  const countWorkers = (delta: number): void => {
+    workers += delta;
+    server.maxConnections += delta;
   };
 
-  const unknown = (address: string): Open[] => {
+  const anonymousFrom = (address: string): OpenConnection[] => {
     const beforeMs = system.monotonicMs() - limits.silenceGraceMs;
-    const found: Open[] = [];
+    const found: OpenConnection[] = [];
     for (const each of open.values()) {
       if (each.sinceMs > beforeMs) break;
       if (!each.isKnown && each.address === address) found.push(each);
@@ -56,39 +56,39 @@ export function boundConnections(server: Server, system: System, max: number = l
   };
 
   /** Stops counting the connection immediately, because its close event comes later. */
-  const end = ({ key, socket }: Open): void => {
+  const evict = ({ key, socket }: OpenConnection): void => {
     open.delete(key);
     socket.destroy();
   };
 
   server.on("connection", (socket) => {
     const address = socket.remoteAddress ?? "";
-    const key = keyOf(socket);
+    const key = peerKey(socket);
     const own = { key, socket, sinceMs: system.monotonicMs(), address, isKnown: false, isWorkers: false };
     open.set(key, own);
-    const fromThere = (perAddress.get(address) ?? 0) + 1;
-    perAddress.set(address, fromThere);
+    const addressCount = (perAddress.get(address) ?? 0) + 1;
+    perAddress.set(address, addressCount);
     socket.once("close", () => {
       if (own.isWorkers) return countWorkers(-1);
       if (open.get(key) === own) open.delete(key);
       leave(address);
     });
-    if (fromThere > limits.silentPerAddressMax) {
-      for (const other of unknown(address).slice(0, -limits.silentPerAddressMax)) end(other); // Per-address limit (N2).
+    if (addressCount > limits.silentPerAddressMax) {
+      for (const other of anonymousFrom(address).slice(0, -limits.silentPerAddressMax)) evict(other); // Per-address limit (N2).
     }
-    if (open.size > max) end(oldestUnknown(open.values()) ?? own); // Overall limit (N1).
+    if (open.size > max) evict(oldestAnonymous(open.values()) ?? own); // Overall limit (N1).
   });
   return {
     known: (peer) => {
-      const one = open.get(keyOf(peer));
-      if (one !== undefined) one.isKnown = true;
+      const connection = open.get(peerKey(peer));
+      if (connection !== undefined) connection.isKnown = true;
     },
     attached: (peer) => {
-      const one = open.get(keyOf(peer));
-      if (one === undefined || workers >= limits.workerConnectionsMax) return false;
-      one.isWorkers = true;
-      open.delete(one.key);
-      leave(one.address);
+      const connection = open.get(peerKey(peer));
+      if (connection === undefined || workers >= limits.workerConnectionsMax) return false;
+      connection.isWorkers = true;
+      open.delete(connection.key);
+      leave(connection.address);
       countWorkers(1);
       return true;
     },
@@ -106,11 +106,11 @@ export function decideUpgrades(server: { listenerCount(event: "upgrade"): number
   Object.assign(server, { shouldUpgradeCallback });
 }
 
-function oldestUnknown(open: Iterable<Open>): Open | undefined {
+function oldestAnonymous(open: Iterable<OpenConnection>): OpenConnection | undefined {
   for (const each of open) if (!each.isKnown) return each;
   return undefined;
 }
 
-function keyOf({ remoteAddress, remotePort }: Peer): string {
+function peerKey({ remoteAddress, remotePort }: Peer): string {
   return `${remoteAddress} ${remotePort}`;
 }

@@ -5,22 +5,22 @@
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http2";
 import { limits } from "../limits.ts";
-import { usersAt, type Ends } from "./localusers.ts";
+import { usersAt, type PortPair } from "./localusers.ts";
 
 export type NeighbourOptions = {
   /** Whether all members support the challenge, which is true from state version 2 on. */
   readonly isStrict: () => boolean;
   /** This node's admin tokens, if any. The first one signs its proofs. */
   readonly secrets: () => readonly string[];
-  readonly usersAt?: ((ends: Ends) => readonly number[] | undefined) | undefined;
+  readonly usersAt?: ((ends: PortPair) => readonly number[] | undefined) | undefined;
 };
 
 /** The signature covers sender, receiver and handshake role, so the other end can't replay it. */
-type Way = { readonly from: string; readonly to: string; readonly lane: string; readonly part: "hello" | "answer" };
+type ProofScope = { readonly from: string; readonly to: string; readonly lane: string; readonly part: "hello" | "answer" };
 
-const DRAWN = "pawl-drawn";
-const PROOF = "pawl-proof";
-const DRAWN_TEXT = /^[0-9a-f]{32}$/;
+const NONCE_HEADER = "pawl-drawn";
+const PROOF_HEADER = "pawl-proof";
+const NONCE_PATTERN = /^[0-9a-f]{32}$/;
 
 export class Neighbours {
   private readonly options: NeighbourOptions;
@@ -36,55 +36,55 @@ export class Neighbours {
   }
 
   /** Whether the peer runs as this user or root. Also true if the OS can't tell. */
-  isOwn(ends: Ends): boolean {
+  isOwn(ends: PortPair): boolean {
     const users = (this.options.usersAt ?? usersAt)(ends);
     return users === undefined || (users.length > 0 && users.every((user) => user === 0 || user === process.geteuid?.()));
   }
 
   /** Returns the headers that challenge the peer. */
-  ask(way: Way): Record<string, string> {
-    const drawn = randomBytes(16).toString("hex");
-    const key = keyOf(way);
+  ask(scope: ProofScope): Record<string, string> {
+    const nonce = randomBytes(16).toString("hex");
+    const key = scopeKey(scope);
     this.drawn.delete(key);
-    this.drawn.set(key, drawn);
+    this.drawn.set(key, nonce);
     for (const oldest of this.drawn.keys()) {
       if (this.drawn.size <= limits.linkConnectionsMax) break;
       this.drawn.delete(oldest);
     }
-    return { [DRAWN]: drawn };
+    return { [NONCE_HEADER]: nonce };
   }
 
   /** Extracts the peer's nonce, for our next proof. */
   askedIn(headers: IncomingHttpHeaders): string | undefined {
-    const drawn = headers[DRAWN];
-    return typeof drawn === "string" && DRAWN_TEXT.test(drawn) ? drawn : undefined;
+    const nonce = headers[NONCE_HEADER];
+    return typeof nonce === "string" && NONCE_PATTERN.test(nonce) ? nonce : undefined;
   }
 
   /** Returns the headers that answer a challenge, or none if there is no token. */
-  prove(drawn: string | undefined, way: Way): Record<string, string> {
-    const [secret] = drawn === undefined ? [] : this.options.secrets();
-    return secret === undefined || drawn === undefined ? {} : { [PROOF]: signature(secret, drawn, way).toString("hex") };
+  prove(nonce: string | undefined, scope: ProofScope): Record<string, string> {
+    const [secret] = nonce === undefined ? [] : this.options.secrets();
+    return secret === undefined || nonce === undefined ? {} : { [PROOF_HEADER]: signature(secret, nonce, scope).toString("hex") };
   }
 
   /** Each nonce can be used only once. */
-  hasProven(headers: IncomingHttpHeaders, way: Way): boolean {
-    const drawn = this.drawn.get(keyOf(way));
-    const proof = Buffer.from(String(headers[PROOF] ?? ""), "hex");
-    if (drawn === undefined || proof.length === 0) return false;
-    this.drawn.delete(keyOf(way));
+  hasProven(headers: IncomingHttpHeaders, scope: ProofScope): boolean {
+    const nonce = this.drawn.get(scopeKey(scope));
+    const proof = Buffer.from(String(headers[PROOF_HEADER] ?? ""), "hex");
+    if (nonce === undefined || proof.length === 0) return false;
+    this.drawn.delete(scopeKey(scope));
     return this.options.secrets().some((secret) => {
-      const expected = signature(secret, drawn, way);
+      const expected = signature(secret, nonce, scope);
       return expected.length === proof.length && timingSafeEqual(expected, proof);
     });
   }
 }
 
-function keyOf({ from, to, lane, part }: Way): string {
+function scopeKey({ from, to, lane, part }: ProofScope): string {
   return `${part} ${from} ${to} ${lane}`;
 }
 
-function signature(secret: string, drawn: string, way: Way): Buffer {
+function signature(secret: string, nonce: string, scope: ProofScope): Buffer {
   return createHmac("sha256", secret)
-    .update(`pawl link ${drawn} ${keyOf(way)}`)
+    .update(`pawl link ${nonce} ${scopeKey(scope)}`)
     .digest();
 }

@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 
 /** A connection's ports, as seen from this process. */
-export type Ends = { readonly localPort?: number | undefined; readonly remotePort?: number | undefined };
+export type PortPair = { readonly localPort?: number | undefined; readonly remotePort?: number | undefined };
 
 const TABLES = ["/proc/net/tcp", "/proc/net/tcp6"];
 /** In any other state, a socket may be orphaned, and the table then reports user 0. */
@@ -11,7 +11,7 @@ const ESTABLISHED = "01";
 const column = { local: 1, remote: 2, state: 3, user: 7 } as const;
 
 /** The possible owners of the other end: several if its port is also used on other addresses. Undefined without /proc. */
-export function usersAt(ends: Ends): readonly number[] | undefined {
+export function usersAt(ports: PortPair): readonly number[] | undefined {
   const tables = TABLES.flatMap((file) => {
     try {
       return [readFileSync(file, "latin1")];
@@ -19,16 +19,16 @@ export function usersAt(ends: Ends): readonly number[] | undefined {
       return [];
     }
   });
-  return tables.length === 0 ? undefined : tables.flatMap((table) => usersIn(table, ends));
+  return tables.length === 0 ? undefined : tables.flatMap((table) => usersIn(table, ports));
 }
 
-export function usersIn(table: string, { localPort, remotePort }: Ends): readonly number[] {
+export function usersIn(table: string, { localPort, remotePort }: PortPair): readonly number[] {
   const [there, here] = [portText(remotePort), portText(localPort)];
   return table.split("\n").flatMap((line) => {
     if (!line.includes(there)) return [];
     const fields = line.trim().split(/\s+/);
-    const isIt = fields[column.local]?.endsWith(there) && fields[column.remote]?.endsWith(here) && fields[column.state] === ESTABLISHED;
-    return isIt ? [Number(fields[column.user])] : [];
+    const isMatch = fields[column.local]?.endsWith(there) && fields[column.remote]?.endsWith(here) && fields[column.state] === ESTABLISHED;
+    return isMatch ? [Number(fields[column.user])] : [];
   });
 }
 

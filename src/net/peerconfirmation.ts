@@ -7,8 +7,8 @@ import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
 import { isLinkName, type Word } from "./identity.ts";
 
-const ASK = "member?";
-const TOLD = "member!";
+const QUERY = "member?";
+const REPLY = "member!";
 
 export type VouchingIo = {
   readonly self: string;
@@ -20,11 +20,11 @@ export type VouchingIo = {
   send(to: string, message: readonly unknown[]): boolean;
 };
 
-type Asked = { readonly atMs: number; word: "member" | "stranger" | undefined };
+type Inquiry = { readonly atMs: number; word: "member" | "stranger" | undefined };
 
 export class Vouching {
   private readonly io: VouchingIo;
-  private readonly asked = new Map<string, Asked>();
+  private readonly asked = new Map<string, Inquiry>();
 
   constructor(io: VouchingIo) {
     this.io = io;
@@ -34,15 +34,15 @@ export class Vouching {
     const { io } = this;
     if (io.leader() === io.self) return "stranger";
     const nowMs = io.system.monotonicMs();
-    const asked = this.asked.get(node);
-    if (asked === undefined || nowMs - asked.atMs >= limits.vouchCountsMs) return this.ask(node, nowMs) ? "asked" : "silence";
-    return asked.word ?? (nowMs - asked.atMs < limits.vouchPatienceMs ? "asked" : "silence");
+    const inquiry = this.asked.get(node);
+    if (inquiry === undefined || nowMs - inquiry.atMs >= limits.vouchCountsMs) return this.ask(node, nowMs) ? "asked" : "silence";
+    return inquiry.word ?? (nowMs - inquiry.atMs < limits.vouchPatienceMs ? "asked" : "silence");
   }
 
   /** Returns false if there is no member to ask. */
   private ask(node: string, nowMs: number): boolean {
     this.asked.delete(node);
-    const sent = this.io.askable().filter((member) => this.io.send(member, [ASK, node]));
+    const sent = this.io.askable().filter((member) => this.io.send(member, [QUERY, node]));
     if (sent.length === 0) return false;
     this.asked.set(node, { atMs: nowMs, word: undefined });
     for (const oldest of this.asked.keys()) {
@@ -54,18 +54,18 @@ export class Vouching {
 
   /** Handles a peer's message. Returns false if it isn't a vouching message. */
   take(from: string, [kind, node, isMember]: readonly unknown[]): boolean {
-    if (kind !== ASK && kind !== TOLD) return false;
+    if (kind !== QUERY && kind !== REPLY) return false;
     if (typeof node !== "string" || !isLinkName(node)) return true;
-    if (kind === ASK) this.io.send(from, [TOLD, node, this.ownWord(node)]);
+    if (kind === QUERY) this.io.send(from, [REPLY, node, this.ownWord(node)]);
     else if (this.io.isMember(from)) this.heard(node, isMember);
     return true;
   }
 
   private heard(node: string, isMember: unknown): void {
-    const asked = this.asked.get(node);
-    if (asked === undefined || typeof isMember !== "boolean") return;
-    if (isMember) asked.word = "member";
-    else asked.word ??= "stranger";
+    const inquiry = this.asked.get(node);
+    if (inquiry === undefined || typeof isMember !== "boolean") return;
+    if (isMember) inquiry.word = "member";
+    else inquiry.word ??= "stranger";
   }
 
   /** Returns null if this node's membership may be out of date (V1). */

@@ -12,15 +12,15 @@ export type RelayedRequest = {
   /** Aborts when the connection closes. */
   readonly signal: AbortSignal;
 };
-export type RelayedAnswer = { readonly status: number; readonly body: string };
+export type RelayedResponse = { readonly status: number; readonly body: string };
 /** Returning undefined or rejecting drops the connection. */
-export type Relaying = (request: RelayedRequest) => Promise<RelayedAnswer | undefined>;
+export type RelayHandler = (request: RelayedRequest) => Promise<RelayedResponse | undefined>;
 export type Relay = { readonly url: string; breakConnections(): void; close(): void };
 
 const PASSED_HEADERS = ["authorization", "content-type"];
 
-export async function openRelay(relaying: Relaying): Promise<Relay> {
-  const server = createServer((request, response) => void relay(request, response, relaying).catch(() => response.destroy()));
+export async function openRelay(handler: RelayHandler): Promise<Relay> {
+  const server = createServer((request, response) => void relay(request, response, handler).catch(() => response.destroy()));
   server.keepAliveTimeout = limits.keepAliveMs;
   await new Promise<void>((resolve, reject) => server.once("error", reject).listen(0, "127.0.0.1", resolve));
   return {
@@ -30,7 +30,7 @@ export async function openRelay(relaying: Relaying): Promise<Relay> {
   };
 }
 
-async function relay(request: IncomingMessage, response: ServerResponse, relaying: Relaying): Promise<void> {
+async function relay(request: IncomingMessage, response: ServerResponse, handler: RelayHandler): Promise<void> {
   const closing = new AbortController();
   response.once("close", () => closing.abort());
   let body = "";
@@ -39,8 +39,8 @@ async function relay(request: IncomingMessage, response: ServerResponse, relayin
     if (body.length > 2 * limits.bodyMaxBytes) return void response.destroy();
   }
   const headers = Object.fromEntries(PASSED_HEADERS.map((name) => [name, String(request.headers[name] ?? "")]));
-  const answer = await relaying({ method: request.method ?? "GET", path: request.url ?? "/", headers, body, signal: closing.signal });
-  if (answer === undefined) return void response.destroy();
-  const type = answer.status < 400 ? "application/json" : "application/problem+json";
-  response.writeHead(answer.status, { "content-type": type, "content-length": Buffer.byteLength(answer.body) }).end(answer.body);
+  const result = await handler({ method: request.method ?? "GET", path: request.url ?? "/", headers, body, signal: closing.signal });
+  if (result === undefined) return void response.destroy();
+  const type = result.status < 400 ? "application/json" : "application/problem+json";
+  response.writeHead(result.status, { "content-type": type, "content-length": Buffer.byteLength(result.body) }).end(result.body);
 }

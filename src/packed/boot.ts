@@ -32,12 +32,12 @@ function read(name: string): Buffer {
 }
 
 /** The build emits only ASCII, so latin1 is safe. */
-function textOf(name: string): string {
+function readText(name: string): string {
   return read(name).toString("latin1");
 }
 
 function addon(name: string): unknown {
-  const refusals: string[] = [];
+  const errors: string[] = [];
   for (const folder of folders.toReversed()) {
     let own: string | undefined;
     try {
@@ -48,16 +48,16 @@ function addon(name: string): unknown {
       process.dlopen(module, file);
       return module.exports;
     } catch (error) {
-      refusals.push(error instanceof Error ? error.message : String(error));
+      errors.push(error instanceof Error ? error.message : String(error));
     } finally {
       if (own !== undefined) rmSync(own, { recursive: true, force: true });
     }
   }
-  throw new Error(`can't load a library from any folder; set TMPDIR to one that allows executables: ${refusals.join("; ")}`);
+  throw new Error(`can't load a library from any folder; set TMPDIR to one that allows executables: ${errors.join("; ")}`);
 }
 
 /** The bundler exposes a CommonJS package to `import()` only as `default`. This adds its named exports, as Node does. */
-function withNames(exports: Exports): Exports {
+function withNamedExports(exports: Exports): Exports {
   const { default: whole } = exports;
   if (Object.keys(exports).join() !== "default" || !(whole instanceof Object)) return exports;
   return Object.create(whole, { default: { value: whole }, __esModule: { value: true } }) as Exports;
@@ -67,13 +67,13 @@ function load(name: string): unknown {
   const known = loaded.get(name);
   if (known !== undefined) return known.exports;
   const cachedData = files.includes(`${name}.compiled`) ? read(`${name}.compiled`) : undefined;
-  const script = new Script(textOf(name), { filename: name, ...(cachedData && { cachedData }) });
+  const script = new Script(readText(name), { filename: name, ...(cachedData && { cachedData }) });
   noted(name, script);
   const module: Module = { exports: {} };
   loaded.set(name, module);
   const run = script.runInThisContext() as (module: Module, exports: unknown, require: (name: string) => unknown) => void;
   run(module, module.exports, requireOwn);
-  module.exports = withNames(module.exports as Exports);
+  module.exports = withNamedExports(module.exports as Exports);
   return module.exports;
 }
 
@@ -92,7 +92,7 @@ function runText(text: string): void {
 /** A stand-in for the "pawl" package, which plugins import but which may not be installed next to the executable. */
 const PAWL = "data:text/javascript,export const definePlugin = (plugin) => plugin;";
 
-function resolved(specifier: string, context: ResolveHookContext, next: NextResolve): ResolveFnOutput {
+function resolveHook(specifier: string, context: ResolveHookContext, next: NextResolve): ResolveFnOutput {
   try {
     return next(specifier, context);
   } catch (error) {
@@ -107,16 +107,16 @@ const own: Packed = {
   read,
   folders,
   addon,
-  boot: isMainThread ? textOf("boot.js") : "",
+  boot: isMainThread ? readText("boot.js") : "",
   importModule: (name) => {
-    registerHooks({ resolve: resolved });
+    registerHooks({ resolve: resolveHook });
     return (importing.runInThisContext() as (name: string) => Promise<unknown>)(name);
   },
 };
 Object.assign(globalThis, { pawlPacked: own });
 
 /** Like bin/pawl, uses small heaps and one malloc arena below 1 GiB of RAM. Re-execs, as glibc reads that only at startup. */
-function fitSmall(): void {
+function tuneForLowMemory(): void {
   if (process.argv[2] !== "start" || Math.min(totalmem(), process.constrainedMemory() || Infinity) >= SMALL_BYTES) return;
   setFlagsFromString("--max-semi-space-size=2");
   const { MALLOC_ARENA_MAX: arenas } = process.env;
@@ -125,7 +125,7 @@ function fitSmall(): void {
   process.execve?.(process.execPath, [process.execPath, ...process.argv.slice(2)], env);
 }
 
-if (isMainThread) fitSmall();
+if (isMainThread) tuneForLowMemory();
 // Same as in bin/pawl: LevelDB, file I/O and DNS lookups share this thread pool.
 process.env["UV_THREADPOOL_SIZE"] ??= "10";
 const entry = (part: string): unknown => load(`${part.replaceAll("/", "-")}.js`);

@@ -3,7 +3,7 @@
 
 import { PawlError } from "../base/errors.ts";
 import { executionId, parseExecutionId } from "../base/token.ts";
-import { everything, grantIn, runsPrograms, type Permission, type Rights } from "../jobs/access.ts";
+import { everything, parseGrant, runsPrograms, type Permission, type Rights } from "../jobs/access.ts";
 import { findJob } from "../jobs/apply/applychanges.ts";
 import { Bulk } from "../jobs/bulk.ts";
 import type { Actor, AuditTold } from "../jobs/command.ts";
@@ -17,17 +17,17 @@ import type { Principal, PrincipalFields } from "../jobs/tables/principals.ts";
 import { settingNames } from "../jobs/tables/settings.ts";
 import type { Change } from "../jobs/views.ts";
 import type { Plannable } from "./changes.ts";
-import { judgeManaging } from "./managed.ts";
+import { authorizeManage } from "./managed.ts";
 import { selectionText } from "./operations.ts";
 import { auditedDetails, isOtherInputs } from "./inputauthorization.ts";
 
-export type Judged = { readonly actor: Actor; readonly event: AuditTold };
+export type AuthorizedChange = { readonly actor: Actor; readonly event: AuditTold };
 
 /** Matches no row, so the state machine can replay the stored reply but never makes the change, even if the key has expired. */
 const UNJUDGED = -1;
 
 /** Throws forbidden or not_found. `isKnown` checks for a repeated Idempotency-Key, whose reply is simply replayed. */
-export function judge(state: State, change: Plannable, isKnown: () => boolean): Judged | undefined {
+export function judge(state: State, change: Plannable, isKnown: () => boolean): AuthorizedChange | undefined {
   const { by } = change;
   if (by === undefined) return undefined;
   const { number, principal } = by;
@@ -35,13 +35,13 @@ export function judge(state: State, change: Plannable, isKnown: () => boolean): 
   const isRepeated = number !== 0 && change.kind !== "save" && isKnown();
   const rights = number === 0 || isRepeated ? everything : state.principals.rightsOf(number);
   if (rights === undefined) throw new PawlError("unauthorized", "this token is unknown, expired or revoked");
-  const judgement = new Judgement(state, rights, principal);
-  if (change.kind === "save") return judgement.mayReport(change.executionId);
-  const event = judgement.of(change);
+  const authorizer = new Authorizer(state, rights, principal);
+  if (change.kind === "save") return authorizer.mayReport(change.executionId);
+  const event = authorizer.of(change);
   return { actor: { ...by, index: isRepeated ? UNJUDGED : state.principals.indexOf(number) }, event };
 }
 
-const words: Readonly<Partial<Record<Change["kind"], readonly [action: string, permission: Permission]>>> = {
+const jobActions: Readonly<Partial<Record<Change["kind"], readonly [action: string, permission: Permission]>>> = {
   update: ["job.update", "jobs:write"],
   cancel: ["job.cancel", "jobs:write"],
   pause: ["job.pause", "jobs:write"],
@@ -55,7 +55,7 @@ const words: Readonly<Partial<Record<Change["kind"], readonly [action: string, p
 };
 
 /** The audit verb for a change to a user or token. */
-function doneTo(before: Principal | undefined, value: PrincipalFields | undefined): string {
+function auditVerb(before: Principal | undefined, value: PrincipalFields | undefined): string {
   if (value === undefined) return "delete";
   if (before === undefined) return "create";
   if (value.password !== before.password) return "password";
@@ -63,7 +63,7 @@ function doneTo(before: Principal | undefined, value: PrincipalFields | undefine
   return (value.endedLogins?.length ?? 0) > 0 && value.endedLogins?.at(-1)?.id !== before.endedLogins?.at(-1)?.id ? "logout" : "update";
 }
 
-class Judgement {
+class Authorizer {
   private readonly state: State;
   private readonly rights: Rights;
   private readonly name: string;
@@ -109,7 +109,7 @@ class Judgement {
         return this.ofOperation(change);
       case "manage_begin":
       case "manage_step":
-        return judgeManaging(this.state, change, this.rights, { need: (...what) => this.need(...what), of: (inner) => this.of(inner) });
+        return authorizeManage(this.state, change, this.rights, { need: (...what) => this.need(...what), of: (inner) => this.of(inner) });
       case "end_operation":
         return this.ofEnd(change.number);
       case "calendar":
@@ -153,8 +153,8 @@ class Judgement {
     for (let at = 0; isNeeded && at < bulk.count; at++) {
       const schedule = bulk.schedule(at);
       const when = schedule === 0 ? undefined : untimed[schedule - 1];
-      const its = classes[bulk.class(at)] as ClassSpec;
-      if (when !== undefined) this.mayMake(spaceOf(its), its, when);
+      const jobClass = classes[bulk.class(at)] as ClassSpec;
+      if (when !== undefined) this.mayMake(spaceOf(jobClass), jobClass, when);
     }
     const [namespace, ...others] = new Set(classes.map(spaceOf));
     return { book: "work", action: "job.create", target: `${bulk.count} jobs`, namespace: others.length === 0 ? namespace : undefined };
@@ -168,7 +168,7 @@ class Judgement {
   }
 
   private ofJob(change: Exclude<Plannable, { kind: "save" }> & { readonly jobId: string }): AuditTold {
-    const [action, permission] = words[change.kind] as readonly [string, Permission];
+    const [action, permission] = jobActions[change.kind] as readonly [string, Permission];
     const spec = this.specOf(change.jobId);
     // Leave it to the state machine to report a missing job (J1).
     if (spec === undefined) return { book: "work", action, target: change.jobId };
@@ -194,7 +194,7 @@ class Judgement {
 
   /** Each job is authorized later, in its step. This only fails fast for a caller who couldn't change any of them. */
   private ofOperation({ action, select, isDry }: Extract<Plannable, { kind: "operate" }>): AuditTold {
-    const [, permission] = words[action] as readonly [string, Permission];
+    const [, permission] = jobActions[action] as readonly [string, Permission];
     const { namespace } = select;
     if (namespace !== undefined && this.rights.may("jobs:read", namespace)) this.need(permission, namespace);
     else if (!this.rights.mayAnywhere(permission)) this.need(permission, "*");
@@ -207,7 +207,7 @@ class Judgement {
     const told = { book: "work", action: "operation.cancel", target: String(number) } as const;
     const operation = this.state.operations.rows.get(number);
     if (operation === undefined || operation.by.principal === this.name) return told;
-    const [, permission] = words[operation.action] as readonly [string, Permission];
+    const [, permission] = jobActions[operation.action] as readonly [string, Permission];
     this.need(permission, operation.select.namespace ?? "*");
     return told;
   }
@@ -227,8 +227,8 @@ class Judgement {
     if (slot === 0) return undefined;
     const { namespace } = specOf(definitionOf(this.state, live.job[slot] as number));
     // Reporting progress doesn't require read access.
-    const isThere = this.rights.may(permission === "executions:report" ? permission : "executions:read", namespace);
-    if (!isThere && !this.rights.may("executions:read", namespace)) throw new PawlError("not_found", "no such execution");
+    const isVisible = this.rights.may(permission === "executions:report" ? permission : "executions:read", namespace);
+    if (!isVisible && !this.rights.may("executions:read", namespace)) throw new PawlError("not_found", "no such execution");
     this.need(permission, namespace);
     return namespace;
   }
@@ -236,8 +236,8 @@ class Judgement {
   /** `name` is a setting name from tables/settings.ts, such as "drain/node-b", "queue/etl" or "pause". */
   private ofSetting(name: string, what: string, value: object | undefined): AuditTold {
     const isOfNodes = name.startsWith("drain/") || name === "pause";
-    const ofAdmins = { namespace: "access:admin", revoked: "cluster:admin" } as const;
-    const permission = ofAdmins[name.split("/")[0] as keyof typeof ofAdmins] ?? (isOfNodes ? "cluster:operate" : "settings:write");
+    const adminOnly = { namespace: "access:admin", revoked: "cluster:admin" } as const;
+    const permission = adminOnly[name.split("/")[0] as keyof typeof adminOnly] ?? (isOfNodes ? "cluster:operate" : "settings:write");
     this.need(permission, "*");
     if (name === settingNames.adminLogouts) return { book: "access", action: "user.logout", target: this.name };
     const [sort = name, of] = name.split("/");
@@ -270,9 +270,9 @@ class Judgement {
     const kind = before?.kind ?? value?.kind ?? "user";
     const [was, is] = [this.grantsOf(before), this.grantsOf(value)];
     const change = was.join() === is.join() ? {} : { change: { grants: [was, is] } as const };
-    const spaces = new Set([...was, ...is].map((grant) => grantIn(grant)?.namespace));
+    const spaces = new Set([...was, ...is].map((grant) => parseGrant(grant)?.namespace));
     const [space = "*"] = spaces;
     const namespace = spaces.size === 1 && space !== "*" ? { namespace: space } : {};
-    return { book: "access", action: `${kind}.${doneTo(before, value)}`, target: name, ...namespace, ...change };
+    return { book: "access", action: `${kind}.${auditVerb(before, value)}`, target: name, ...namespace, ...change };
   }
 }

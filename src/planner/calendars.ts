@@ -6,7 +6,7 @@ import type { State } from "../jobs/state.ts";
 import type { CalendarRow } from "../jobs/tables/calendars.ts";
 import { calendarDays, type CalendarDays } from "../schedule/holidays.ts";
 
-const daysOf = new WeakMap<CalendarRow, CalendarDays>();
+const daysCache = new WeakMap<CalendarRow, CalendarDays>();
 
 export function calendarFor({ calendars }: State, schedule: WhenSpec | SharedSchedule): CalendarRow | undefined {
   const use: CalendarUse | undefined = schedule.kind === "any" ? schedule.calendar : undefined;
@@ -17,11 +17,11 @@ export function withDays<T extends WhenSpec | SharedSchedule>(state: State, sche
   const calendar = calendarFor(state, schedule);
   if (calendar === undefined || schedule.kind !== "any") return schedule;
   const days =
-    daysOf.get(calendar) ??
+    daysCache.get(calendar) ??
     calendarDays(
       calendar.dates.map(({ date }) => date),
       calendar.weekend,
     );
-  daysOf.set(calendar, days);
+  daysCache.set(calendar, days);
   return { ...schedule, calendar: { ...schedule.calendar, days } };
 }

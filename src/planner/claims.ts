@@ -7,7 +7,7 @@ import { sharedObstacle } from "../jobs/apply/admission.ts";
 import type { State } from "../jobs/state.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
 import { limits } from "../limits.ts";
-import { RunClaim, type Line, type Want } from "./line.ts";
+import { RunClaim, type Line, type ClaimTarget } from "./line.ts";
 import type { Pools } from "./pools.ts";
 import type { Reserved } from "./reserved.ts";
 
@@ -18,7 +18,7 @@ export interface Heads {
 }
 
 /** In order of impact: reserving a key blocks the fewest other runs, and reserving a node blocks the most. */
-const WANTS: readonly Want[] = ["key", "queue", "node"];
+const WANTS: readonly ClaimTarget[] = ["key", "queue", "node"];
 
 export class Claims {
   private readonly state: State;
@@ -56,7 +56,7 @@ export class Claims {
   }
 
   /** The wait counts from the last start of a similar run, so that a backlog doesn't lock out other work. */
-  private newClaim(line: Line, want: Want): RunClaim | undefined {
+  private newClaim(line: Line, want: ClaimTarget): RunClaim | undefined {
     if (this.nowMs - (want === "key" ? line : line.flow).startedAtMs < limits.claimAfterMs) return undefined;
     const sinceMs = this.heads.waitingSinceMs(line);
     if (sinceMs === undefined || this.nowMs - sinceMs < limits.claimAfterMs || !this.canStart(line)) return undefined;
@@ -90,7 +90,7 @@ export class Claims {
     line.claim = undefined;
   }
 
-  private holdsBack(line: Line, sinceMs: number, want: Want, seat: object | undefined): boolean {
+  private holdsBack(line: Line, sinceMs: number, want: ClaimTarget, seat: object | undefined): boolean {
     const claim = seat && this.seats.get(seat);
     if (seat === undefined || claim === undefined || sinceMs <= claim.sinceMs) return false;
     if (!this.stands(claim)) {
@@ -121,7 +121,7 @@ export class Claims {
   }
 
   /** Whether the resource has capacity for a run of this line, after `more` other starts. */
-  private has({ shared, flow, needs }: Line, want: Want, more = 0): boolean {
+  private has({ shared, flow, needs }: Line, want: ClaimTarget, more = 0): boolean {
     if (want === "node") return this.pools.suited(needs).some((node) => this.reserved.shortage(node, needs) === 0);
     const key = want === "key" ? this.reserved.withKey(shared.key) + more : Number.NEGATIVE_INFINITY;
     const obstacle = sharedObstacle(this.state, shared, this.nowMs, { queue: flow.share.inFlight + more, key });
@@ -129,7 +129,7 @@ export class Claims {
   }
 
   /** Whether the resource has capacity for this claim's run and isn't reserved by an older run. */
-  private canTake(claim: RunClaim, want: Want): boolean {
+  private canTake(claim: RunClaim, want: ClaimTarget): boolean {
     const { line } = claim;
     const isOpen = (seat: object | undefined): boolean => {
       const other = seat && this.seats.get(seat);
@@ -139,19 +139,19 @@ export class Claims {
     return this.pools.suited(line.needs).some((node) => this.reserved.shortage(node, line.needs) === 0 && isOpen(node));
   }
 
-  private keeps(claim: RunClaim, from: Line, want: Want, seat: object): boolean {
+  private keeps(claim: RunClaim, from: Line, want: ClaimTarget, seat: object): boolean {
     return holds(claim, want, seat) && this.stands(claim) && this.competes(claim.line, from, want, seat);
   }
 
   /** Whether a run of `later` would take something that the older one needs. */
-  private competes(older: Line, later: Line, want: Want, seat: object): boolean {
+  private competes(older: Line, later: Line, want: ClaimTarget, seat: object): boolean {
     if (want !== "node") return !this.has(older, want, 1);
     const node = seat as NodeRow;
     return this.reserved.shortage(node, older.needs, later.needs) > this.reserved.shortage(node, older.needs);
   }
 
   /** Moves the claim on to the next resource that it lacks (C3). `wanted` is what another run is about to take. */
-  private advance(claim: RunClaim, wanted: Want): void {
+  private advance(claim: RunClaim, wanted: ClaimTarget): void {
     const { line, awaited } = claim;
     if (awaited !== undefined && !this.canTake(claim, awaited)) this.waitOn(claim, awaited);
     else {
@@ -164,7 +164,7 @@ export class Claims {
     if (claim.held.has("node")) this.holdNode(claim);
   }
 
-  private waitOn(claim: RunClaim, awaited: Want): void {
+  private waitOn(claim: RunClaim, awaited: ClaimTarget): void {
     const { line, node, held } = claim;
     const shortage = awaited === "node" && node !== undefined ? this.reserved.shortage(node, line.needs) : claim.shortage;
     if (shortage < claim.shortage) claim.awaitedAtMs = this.nowMs;
@@ -194,24 +194,24 @@ export class Claims {
   }
 
   /** Registers the claim on a resource. If the claim is active elsewhere, the resource must be unclaimed. */
-  private seat(claim: RunClaim, want: Want, seat: object | undefined): void {
+  private seat(claim: RunClaim, want: ClaimTarget, seat: object | undefined): void {
     if (seat === undefined) return;
     const beforeMs = isElsewhere(claim, want, seat) ? Number.POSITIVE_INFINITY : claim.sinceMs + 1;
     if (!this.isTaken(seat, want, beforeMs, claim)) this.seats.set(seat, claim);
   }
 
   /** Whether the resource is claimed by another run that started waiting before `beforeMs`. */
-  private isTaken(seat: object, want: Want, beforeMs: number, asker: RunClaim): boolean {
+  private isTaken(seat: object, want: ClaimTarget, beforeMs: number, claimant: RunClaim): boolean {
     const other = this.seats.get(seat);
-    return other !== undefined && other !== asker && other.sinceMs < beforeMs && !isElsewhere(other, want, seat) && this.stands(other);
+    return other !== undefined && other !== claimant && other.sinceMs < beforeMs && !isElsewhere(other, want, seat) && this.stands(other);
   }
 }
 
-function holds({ held, node }: RunClaim, want: Want, seat: object): boolean {
+function holds({ held, node }: RunClaim, want: ClaimTarget, seat: object): boolean {
   return held.has(want) && (want !== "node" || node === seat);
 }
 
-function isElsewhere(claim: RunClaim, want: Want, seat: object): boolean {
+function isElsewhere(claim: RunClaim, want: ClaimTarget, seat: object): boolean {
   return claim.isActive && !holds(claim, want, seat);
 }
 

@@ -2,7 +2,7 @@
 
 import type { JobRef } from "../jobs/command.ts";
 import { specOf } from "../jobs/definition.ts";
-import { copyProblem, lacksCopy, refOfJob, selects, type CopiesOrder, type MissedRuns } from "../jobs/everynode.ts";
+import { copyProblem, lacksCopy, refOfJob, selectsNode, type CopiesOrder, type MissedRuns } from "../jobs/everynode.ts";
 import { awaitsRefresh } from "../jobs/refresh.ts";
 import type { Reply } from "../jobs/reply.ts";
 import type { State } from "../jobs/state.ts";
@@ -25,12 +25,12 @@ export function planCopies(state: State, book: ScheduleBook, nowMs: number, isGo
     if (sinceMs !== 0) {
       const ref = refOfJob(state, job);
       dated.push({ ...ref, sinceMs, dueMs: dueAfter(state, ref, specOf(definitionOf(state, job)), sinceMs) });
-    } else if (node === undefined || (node.session === 0 && isGone(node)) || !selects(state.classOf(parent).spec, node)) {
+    } else if (node === undefined || (node.session === 0 && isGone(node)) || !selectsNode(state.classOf(parent).spec, node)) {
       if (isForPlanner(state, job, nowMs)) continue;
       dropped.push({ ...refOfJob(state, job), session: node?.session ?? 0, missed: missedBy(state, book, job, nowMs) });
     }
   }
-  const { added, waiting, ended } = lacking(state, isGone, limits.copiesPerCommandMax - dated.length - dropped.length);
+  const { added, waiting, ended } = findMissing(state, isGone, limits.copiesPerCommandMax - dated.length - dropped.length);
   if (state.version > 3 && waiting.length + ended.length > 0) return { dated, dropped, added, waiting, ended };
   return dated.length + dropped.length + added.length === 0 ? undefined : { dated, dropped, added };
 }
@@ -51,16 +51,16 @@ function missedBy({ jobs, skips }: State, book: ScheduleBook, job: number, nowMs
   return { fromMs, toMs: lastMs, count, nextMs: book.next(job, lastMs) };
 }
 
-type Lacking = Required<Pick<CopiesOrder, "added" | "waiting" | "ended">>;
+type MissingCopies = Required<Pick<CopiesOrder, "added" | "waiting" | "ended">>;
 
 /**
  * Finds nodes without a copy: those whose copy didn't fit, and members that are down. The state machine can't tell whether such members are
  * still in the cluster, so only the leader can add their copies or decide that a parent is finished.
  */
-function lacking(state: State, isGone: (node: NodeRow) => boolean, most: number): Lacking {
+function findMissing(state: State, isGone: (node: NodeRow) => boolean, max: number): MissingCopies {
   const nodes = state.nodes.rows.filter((node) => node.session !== 0 || (node.worker === undefined && !isGone(node)));
   const members = nodes.filter(({ worker }) => worker === undefined);
-  const found = { added: [] as Lacking["added"][number][], waiting: [] as Lacking["waiting"][number][], ended: [] as JobRef[] };
+  const found = { added: [] as MissingCopies["added"][number][], waiting: [] as MissingCopies["waiting"][number][], ended: [] as JobRef[] };
   for (const [parent, row] of state.everyNode.parents) {
     const ref = refOfJob(state, parent);
     const candidates = state.classOf(parent).spec.placement.tags.length === 0 ? members : nodes;
@@ -70,7 +70,7 @@ function lacking(state: State, isGone: (node: NodeRow) => boolean, most: number)
     const keepsTime = state.version > 3 && !state.jobs.has(parent, jobFlags.paused);
     let isFull = false;
     for (const { id: node } of without) {
-      if (found.added.length + found.waiting.length >= most) return found;
+      if (found.added.length + found.waiting.length >= max) return found;
       const problem: Reply | undefined = isFull ? undefined : copyProblem(state, parent, node);
       isFull ||= problem?.kind === "refused" && problem.code === "capacity";
       const isNoted = valueOn(row.waiting, node) !== undefined || (row.waiting?.length ?? 0) >= limits.copiesPerJobMax;

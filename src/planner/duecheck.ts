@@ -33,10 +33,10 @@ export class DueCheck {
     if (this.isDone || this.waits(monotonicMs)) return [];
     const { jobs } = this.state;
     const commands: Command[] = [];
-    const lot: JobRef[] = [];
+    const batch: JobRef[] = [];
     const from = this.job;
     let bytes = 0;
-    while (lot.length < limits.dueCheckLotMax && bytes < limits.entryChangesMinBytes && !isOver()) {
+    while (batch.length < limits.dueCheckLotMax && bytes < limits.entryChangesMinBytes && !isOver()) {
       this.job = jobs.pool.nextUsed(this.job);
       this.isDone = this.job === 0;
       if (this.isDone) break;
@@ -45,19 +45,19 @@ export class DueCheck {
       const command = redatedCommand(this.state, this.job, dueMs);
       bytes += command.specJson.length;
       commands.push(command);
-      lot.push(command.ref);
+      batch.push(command.ref);
     }
-    if (lot.length > 0) this.propose(lot, from, monotonicMs);
+    if (batch.length > 0) this.propose(batch, from, monotonicMs);
     return commands;
   }
 
-  private propose(lot: readonly JobRef[], from: number, monotonicMs: number): void {
-    this.lot = lot;
+  private propose(batch: readonly JobRef[], from: number, monotonicMs: number): void {
+    this.lot = batch;
     this.lotFrom = from;
     this.lotDueMs = monotonicMs + limits.proposalTimeoutMs;
     // The scan isn't done until the last batch is applied.
     this.isDone = false;
-    if (this.job === 0) this.job = (lot.at(-1) as JobRef).job;
+    if (this.job === 0) this.job = (batch.at(-1) as JobRef).job;
   }
 
   /** Whether the last batch is still in flight (E2). */

@@ -1,9 +1,9 @@
 // A binary heap whose items store their own index, so they can be updated or removed without a search.
 
 /** `at` is the item's index, or -1 if it isn't in a heap. An item can be in only one heap at a time. */
-type Placed = { at: number };
+type HeapItem = { at: number };
 
-export class Heap<Item extends Placed> {
+export class Heap<Item extends HeapItem> {
   private readonly items: Item[] = [];
   private readonly isBefore: (one: Item, other: Item) => boolean;
 
@@ -44,10 +44,10 @@ export class Heap<Item extends Placed> {
   private rise(item: Item): void {
     while (item.at > 0) {
       const { at } = item;
-      const above = this.items[(at - 1) >> 1] as Item;
-      if (!this.isBefore(item, above)) return;
-      this.put(item, above.at);
-      this.put(above, at);
+      const parent = this.items[(at - 1) >> 1] as Item;
+      if (!this.isBefore(item, parent)) return;
+      this.put(item, parent.at);
+      this.put(parent, at);
     }
   }
 

@@ -8,7 +8,7 @@ import type { NodeRow } from "../jobs/tables/nodes.ts";
 import { limits } from "../limits.ts";
 
 /** A linked list of timing wheel items. Its nodes are in waitplaces.ts. */
-export class Standing {
+export class WaitList {
   readonly id: number;
   first = 0;
   last = 0;
@@ -20,7 +20,7 @@ export class Standing {
 }
 
 /** Waiting runs that have the same policies. */
-export class Line extends Standing {
+export class Line extends WaitList {
   readonly shared: ShardClass;
   readonly needs: ClassSpec;
   readonly flow: Flow;
@@ -47,7 +47,7 @@ export class Line extends Standing {
 }
 
 /** The resources that runs compete for: capacity in a concurrency key, in a queue, or on a node. */
-export type Want = "key" | "queue" | "node";
+export type ClaimTarget = "key" | "queue" | "node";
 
 /** A reservation by a line's first run after a long wait. */
 export class RunClaim {
@@ -60,9 +60,9 @@ export class RunClaim {
   seatedAtMs = 0;
   /** An active claim blocks later runs from the resources in `held`. */
   isActive = false;
-  held = new Set<Want>();
+  held = new Set<ClaimTarget>();
   /** The resource still missing, the time of the last progress, and how long to hold the others without progress. */
-  awaited: Want | undefined;
+  awaited: ClaimTarget | undefined;
   awaitedAtMs = 0;
   patienceMs: number = limits.claimAfterMs;
   /** The reserved node, its shortfall at the last check, and the nodes tried so far. */

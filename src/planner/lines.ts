@@ -12,7 +12,7 @@ import type { ConcurrencyKey } from "../jobs/tables/groups.ts";
 import type { ClassSpec, ResourcesSpec } from "../definition/spec.ts";
 import type { State } from "../jobs/state.ts";
 import { limits } from "../limits.ts";
-import { Line, Standing } from "./line.ts";
+import { Line, WaitList } from "./line.ts";
 import { Places } from "./waitplaces.ts";
 import { Shares } from "./shares.ts";
 
@@ -20,14 +20,14 @@ export class Lines {
   readonly shares: Shares;
   private readonly state: State;
   private readonly places: Places;
-  private readonly lines: Standing[];
+  private readonly lines: WaitList[];
   private readonly freeIds: number[] = [];
   /** Two lines per class: one for due jobs, and one for ready executions. */
   private readonly byClass: Line[] = [];
   /** Lines for executions whose resources differ from their class's (L4), keyed by class and resources. */
   private readonly pinned = new Map<string, Line>();
   /** Due runs and queued executions whose job is at its concurrency limit. */
-  private readonly full = new Standing(1);
+  private readonly full = new WaitList(1);
   private readonly keyed = new Map<ConcurrencyKey, Line[]>();
 
   private readonly isDue: (item: number) => boolean;
@@ -50,14 +50,14 @@ export class Lines {
   }
 
   /** All wait lists, for statistics. The one that isn't a Line holds the runs whose job is at its limit. */
-  get all(): readonly Standing[] {
+  get all(): readonly WaitList[] {
     return this.lines;
   }
 
   /** Yields a line's first items, skipping those that are no longer due, since their jobs may be gone. */
-  *firstOf(line: Standing, most: number): Generator<number> {
+  *firstOf(line: WaitList, max: number): Generator<number> {
     const { item, after } = this.places;
-    for (let place = line.first, left = most; place !== 0 && left > 0; left--) {
+    for (let place = line.first, left = max; place !== 0 && left > 0; left--) {
       if (this.isDue(item[place] as number)) yield item[place] as number;
       place = after[place] as number;
     }
@@ -95,20 +95,20 @@ export class Lines {
     const shared = state.classOf(job);
     const isPinned = slot !== 0 && state.live.version[slot] !== state.jobs.revision[job];
     const { resources } = isPinned ? state.classOfLive(slot) : shared.spec;
-    if (!isSame(resources, shared.spec.resources)) return this.pinnedLine(state.jobs.class[job] as number, shared, resources);
+    if (!sameResources(resources, shared.spec.resources)) return this.pinnedLine(state.jobs.class[job] as number, shared, resources);
     const place = 2 * (state.jobs.class[job] as number) + (slot === 0 ? 0 : 1);
     const known = this.byClass[place];
     if (known !== undefined && known.shared === shared) return known;
     if (known !== undefined) this.end(known);
-    const made = this.make(shared, shared.spec, slot !== 0);
-    this.byClass[place] = made;
-    return made;
+    const created = this.make(shared, shared.spec, slot !== 0);
+    this.byClass[place] = created;
+    return created;
   }
 
   private make(shared: ShardClass, needs: ClassSpec, isReady: boolean): Line {
-    const made = new Line(this.freeIds.pop() ?? this.lines.length, shared, needs, this.shares.flow(shared, needs, isReady));
-    this.lines[made.id] = made;
-    return made;
+    const created = new Line(this.freeIds.pop() ?? this.lines.length, shared, needs, this.shares.flow(shared, needs, isReady));
+    this.lines[created.id] = created;
+    return created;
   }
 
   /** Pinned lines (L4) are rare, so each is freed as soon as it is empty. */
@@ -116,11 +116,11 @@ export class Lines {
     const name = `${of} ${resources?.cpuMilli} ${resources?.memoryMib}`;
     const known = this.pinned.get(name);
     if (known !== undefined && known.shared === shared) return known;
-    const made = this.make(shared, { ...shared.spec, resources }, true);
-    made.isOver = true;
-    made.pinnedAs = name;
-    this.pinned.set(name, made);
-    return made;
+    const created = this.make(shared, { ...shared.spec, resources }, true);
+    created.isOver = true;
+    created.pinnedAs = name;
+    this.pinned.set(name, created);
+    return created;
   }
 
   /** Retires a line whose class was deleted. Another class may have reused its reference. */
@@ -129,7 +129,7 @@ export class Lines {
     if (line.count === 0) this.freeIds.push(line.id);
   }
 
-  private append(line: Standing, place: number): void {
+  private append(line: WaitList, place: number): void {
     const { after, before } = this.places;
     before[place] = line.last;
     after[place] = 0;
@@ -140,7 +140,7 @@ export class Lines {
     line.count++;
   }
 
-  private prepend(line: Standing, place: number): void {
+  private prepend(line: WaitList, place: number): void {
     const { after, before } = this.places;
     after[place] = line.first;
     before[place] = 0;
@@ -157,7 +157,7 @@ export class Lines {
 
   private leaveFrom(place: number): void {
     const { after, before } = this.places;
-    const line = this.lines[this.places.line[place] as number] as Standing;
+    const line = this.lines[this.places.line[place] as number] as WaitList;
     const next = after[place] as number;
     const last = before[place] as number;
     if (last === 0) line.first = next;
@@ -238,6 +238,6 @@ export class Lines {
   }
 }
 
-function isSame(one: ResourcesSpec | undefined, other: ResourcesSpec | undefined): boolean {
+function sameResources(one: ResourcesSpec | undefined, other: ResourcesSpec | undefined): boolean {
   return one === other || (one?.cpuMilli === other?.cpuMilli && one?.memoryMib === other?.memoryMib);
 }

@@ -7,10 +7,14 @@ import type { State } from "../jobs/state.ts";
 import { findSet } from "../jobs/tables/managedrows.ts";
 import type { Change, StepChange } from "../jobs/views.ts";
 
-export type Managing = Extract<Change, { kind: "manage_begin" | "manage_step" }>;
-type Planning = { readonly settle: Uint8Array | undefined; readonly command: Command };
+export type ManageChange = Extract<Change, { kind: "manage_begin" | "manage_step" }>;
+type PlannedStep = { readonly settle: Uint8Array | undefined; readonly command: Command };
 
-export function planManaging(change: Managing, key: KeyUse | undefined, plan: (inner: Change & StepChange) => Planning): Planning {
+export function planManaging(
+  change: ManageChange,
+  key: KeyUse | undefined,
+  plan: (inner: Change & StepChange) => PlannedStep,
+): PlannedStep {
   if (change.kind === "manage_begin") {
     return { settle: undefined, command: { kind: "manageBegin", key, text: JSON.stringify(change.begin) } };
   }
@@ -19,7 +23,7 @@ export function planManaging(change: Managing, key: KeyUse | undefined, plan: (i
   return inner === undefined ? { settle: undefined, command } : { settle: inner.settle, command: { ...command, command: inner.command } };
 }
 
-type Judging = {
+type AccessChecks = {
   /** Throws a "forbidden" error if the caller lacks the permission. */
   readonly need: (permission: Permission, namespace: string) => void;
   readonly of: (inner: StepChange) => AuditTold;
@@ -28,7 +32,7 @@ type Judging = {
 const permissions = { job: "jobs:write", queue: "settings:write", calendar: "settings:write", namespace: "access:admin" } as const;
 
 /** Using a set requires write access to all of its jobs. Otherwise anyone could interrupt its applies or add to it. */
-export function judgeManaging(state: State, change: Managing, rights: Rights, { need, of }: Judging): AuditTold {
+export function authorizeManage(state: State, change: ManageChange, rights: Rights, { need, of }: AccessChecks): AuditTold {
   const { set } = change.kind === "manage_begin" ? change.begin : change.step;
   const held = (findSet(state, set)?.counts ?? []).map(([namespace]) => namespace);
   const spaces = held.filter((namespace) => namespace !== EVERYWHERE);

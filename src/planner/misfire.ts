@@ -46,8 +46,8 @@ export function misfireItems(
   const generation = jobs.generation[job] as number;
   const revision = jobs.revision[job] as number;
   const { policy, max, withinMs } = spec.misfire;
-  const isOfAll = state.version > 1 && policy !== "skip";
-  const missed = book.missed(job, dueMs, isOfAll ? judgedAtMs : judgedAtMs - withinMs - 1);
+  const coversAll = state.version > 1 && policy !== "skip";
+  const missed = book.missed(job, dueMs, coversAll ? judgedAtMs : judgedAtMs - withinMs - 1);
   const fireAll = policy === "fire_all" && missed.count <= max && !missed.more;
   if (fireAll || (policy === "fire_once" && missed.count === 1)) {
     fire(dueMs, book.next(job, dueMs));
@@ -58,7 +58,7 @@ export function misfireItems(
     fire(missed.lastMs, book.next(job, missed.lastMs));
     return 2;
   }
-  const skipped = policy === "fire_all" && !missed.more ? firstOf(book, job, dueMs, missed.count - max) : missed;
+  const skipped = policy === "fire_all" && !missed.more ? firstDueTimes(book, job, dueMs, missed.count - max) : missed;
   writer.range(job, generation, revision, dueMs, skipped.lastMs, skipped.count, book.next(job, skipped.lastMs));
   return 1;
 }
@@ -86,7 +86,7 @@ export function staysDue(state: State, job: number): boolean {
   return awaitsRefresh(state, job, jobs.dueAtMs[job] as number) || (live.pool.count >= capacity.liveMax && jobs.has(job, jobFlags.follows));
 }
 
-function firstOf(book: ScheduleBook, job: number, dueMs: number, count: number): { count: number; lastMs: number } {
+function firstDueTimes(book: ScheduleBook, job: number, dueMs: number, count: number): { count: number; lastMs: number } {
   let lastMs = dueMs;
   for (let i = 1; i < count; i++) lastMs = book.next(job, lastMs);
   return { count, lastMs };

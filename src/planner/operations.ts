@@ -4,7 +4,7 @@ import { formatInstant } from "../base/time.ts";
 import { findJob } from "../jobs/apply/applychanges.ts";
 import type { Command, JobRef, KeyUse } from "../jobs/command.ts";
 import { specOf } from "../jobs/definition.ts";
-import { RunWriter, runsIn } from "../jobs/operationitems.ts";
+import { JobRangeWriter, decodeRanges } from "../jobs/operationitems.ts";
 import type { State } from "../jobs/state.ts";
 import { definitionOf } from "../jobs/tables/definitionrows.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";
@@ -13,9 +13,9 @@ import type { Change } from "../jobs/views.ts";
 import { WORDS_VERSION } from "../jobs/views/searchtext.ts";
 import { firstDue } from "./schedulebook.ts";
 
-type Asked = Extract<Change, { kind: "operate" | "backfill" | "end_operation" }>;
+type OperationChange = Extract<Change, { kind: "operate" | "backfill" | "end_operation" }>;
 
-export function operationCommand(state: State, change: Asked, key: KeyUse | undefined): Command {
+export function operationCommand(state: State, change: OperationChange, key: KeyUse | undefined): Command {
   if (change.kind === "end_operation") {
     return { kind: "finish", key, number: change.number, reason: `cancelled by ${change.by?.principal ?? "admin"}` };
   }
@@ -31,7 +31,7 @@ export function operationCommand(state: State, change: Asked, key: KeyUse | unde
 
 function backfillCommand(
   state: State,
-  change: Extract<Asked, { kind: "backfill" }>,
+  change: Extract<OperationChange, { kind: "backfill" }>,
   of: Pick<OperationFields, "by" | "end">,
   key: KeyUse | undefined,
 ): Command {
@@ -59,10 +59,10 @@ export function selectionText(select: Selection): string {
 }
 
 /** Recomputes due times in a resume step that have passed since the scan, because those still fall within the pause. */
-export function resumedAt(state: State, items: Uint8Array, nowMs: number): Uint8Array {
-  const runs = [...runsIn(items)];
+export function refreshResumeStep(state: State, items: Uint8Array, nowMs: number): Uint8Array {
+  const runs = [...decodeRanges(items)];
   if (!runs.some(({ value }) => value !== 0 && value <= nowMs)) return items;
-  const out = new RunWriter();
+  const out = new JobRangeWriter();
   const due = new ResumedDue(state, nowMs);
   for (const { first, count, generation, revision, value, isForbidden } of runs) {
     for (let job = first; job < first + count; job++) {

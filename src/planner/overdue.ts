@@ -19,7 +19,7 @@ const ROWS_PER_PART = 262_144;
 const JOBS_PER_PART = 32;
 
 /** An overdue run. `slot` is its live execution, or 0 if it has none yet. */
-type Late = { readonly job: number; readonly slot: number; readonly dueAtMs: number };
+type OverdueRun = { readonly job: number; readonly slot: number; readonly dueAtMs: number };
 
 /** Yields one notice per subscribed alert, covering the runs that became overdue up to `nowMs`. */
 export function* overdueNotices(state: State, nowMs: number): Generator<Command | undefined, void> {
@@ -27,14 +27,14 @@ export function* overdueNotices(state: State, nowMs: number): Generator<Command 
     const { on, overdueMs } = alert.spec;
     if (!on.includes("overdue") || overdueMs === undefined || nowMs <= alert.overdueSeenMs) continue;
     const [fromMs, untilMs] = [alert.overdueSeenMs, nowMs];
-    const late: Late[] = [];
+    const late: OverdueRun[] = [];
     yield* lateExecutions(state, fromMs - overdueMs, untilMs - overdueMs, late);
     yield* lateJobs(state, fromMs - overdueMs, untilMs - overdueMs, late);
     const events: StoredNewsEvent[] = [];
     let more = 0;
     for (let at = 0; at < late.length; at++) {
       if (at % JOBS_PER_PART === 0) yield;
-      const event = eventOf(state, late[at] as Late, alert, nowMs);
+      const event = eventOf(state, late[at] as OverdueRun, alert, nowMs);
       if (event !== undefined && events.push(event) > limits.alertEventsMax) more++;
     }
     yield { kind: "notice", alert: job, fromMs, untilMs, events: events.slice(0, limits.alertEventsMax), more };
@@ -42,7 +42,7 @@ export function* overdueNotices(state: State, nowMs: number): Generator<Command 
 }
 
 /** Collects the live executions that were due in (fromMs, toMs]. */
-function* lateExecutions({ live }: State, fromMs: number, toMs: number, late: Late[]): Generator<undefined, void> {
+function* lateExecutions({ live }: State, fromMs: number, toMs: number, late: OverdueRun[]): Generator<undefined, void> {
   for (let slot = 1; slot < live.rows.rowCount(); yield) {
     const end = Math.min(slot + ROWS_PER_PART, live.rows.rowCount());
     for (; slot < end; slot++) {
@@ -53,7 +53,7 @@ function* lateExecutions({ live }: State, fromMs: number, toMs: number, late: La
   }
 }
 
-function* lateJobs({ jobs }: State, fromMs: number, toMs: number, late: Late[]): Generator<undefined, void> {
+function* lateJobs({ jobs }: State, fromMs: number, toMs: number, late: OverdueRun[]): Generator<undefined, void> {
   for (let job = 1; job < jobs.rows.rowCount(); yield) {
     const end = Math.min(job + ROWS_PER_PART, jobs.rows.rowCount());
     for (; job < end; job++) {
@@ -64,10 +64,10 @@ function* lateJobs({ jobs }: State, fromMs: number, toMs: number, late: Late[]):
 }
 
 /** Undefined if the run has changed since the scan, or doesn't match the alert's filter. */
-function eventOf(state: State, { job, slot, dueAtMs }: Late, { spec }: AlertRow, nowMs: number): StoredNewsEvent | undefined {
+function eventOf(state: State, { job, slot, dueAtMs }: OverdueRun, { spec }: AlertRow, nowMs: number): StoredNewsEvent | undefined {
   const { jobs, live } = state;
-  const isThere = slot === 0 ? jobs.dueAtMs[job] === dueAtMs : live.job[slot] === job && live.scheduledAtMs[slot] === dueAtMs;
-  if (!isThere || !jobs.pool.has(job) || jobs.has(job, jobFlags.deleted) || state.alerts.rows.has(job)) return undefined;
+  const isUnchanged = slot === 0 ? jobs.dueAtMs[job] === dueAtMs : live.job[slot] === job && live.scheduledAtMs[slot] === dueAtMs;
+  if (!isUnchanged || !jobs.pool.has(job) || jobs.has(job, jobFlags.deleted) || state.alerts.rows.has(job)) return undefined;
   if (slot === 0 && state.skips.ofNext(job, dueAtMs) !== undefined) return undefined;
   const definition = definitionOf(state, job);
   const { jobId } = definition;

@@ -5,7 +5,7 @@
 // (O3) Each set of eligible sessions has its own round-robin cursor. With a shared one, a small set's first node would get most runs.
 // (O4) Workers that exit when idle only get overflow, fullest first, so that the rest can drain. They are sorted lazily, once per plan.
 
-import { mayRun, spares } from "../jobs/apply/admission.ts";
+import { mayRun, hasResources } from "../jobs/apply/admission.ts";
 import type { ClassSpec } from "../definition/spec.ts";
 import type { NodeOffer, NodeRow } from "../jobs/tables/nodes.ts";
 import type { Line } from "./line.ts";
@@ -15,7 +15,7 @@ import { isNodeTag, nodeInTag } from "../definition/copies.ts";
 type Pool = { readonly id: number; readonly first: NodeRow };
 
 /** The sessions that are eligible for a class. */
-type Fitting = {
+type Candidates = {
   readonly sessions: readonly NodeRow[];
   /** Indexes of the `sessions` that aren't full, in this plan's round-robin order. `next` is an index into this array. */
   open: number[];
@@ -43,8 +43,8 @@ export class Pools {
   private byName = new Map<string, NodeRow>();
   private pools: readonly Pool[] = [];
   private poolOf: readonly number[] = [];
-  private byNeeds = new WeakMap<ClassSpec, Fitting>();
-  private byPools = new Map<string, Fitting>();
+  private byNeeds = new WeakMap<ClassSpec, Candidates>();
+  private byPools = new Map<string, Candidates>();
   private suitedFor = new WeakMap<ClassSpec, readonly NodeRow[]>();
 
   constructor(reserved: Reserved) {
@@ -93,7 +93,7 @@ export class Pools {
     if (known !== undefined) return known;
     const { sessions, leaving, bySize } = this.fitting(needs);
     const size = `${needs.resources?.cpuMilli} ${needs.resources?.memoryMib}`;
-    const isLarge = ({ offer, slots }: NodeRow): boolean => slots > 0 && spares({ offer, cpuMilli: 0, memoryMib: 0 }, needs);
+    const isLarge = ({ offer, slots }: NodeRow): boolean => slots > 0 && hasResources({ offer, cpuMilli: 0, memoryMib: 0 }, needs);
     const suited = bySize.get(size) ?? [...sessions, ...leaving].filter(isLarge);
     bySize.set(size, suited);
     this.suitedFor.set(needs, suited);
@@ -123,7 +123,7 @@ export class Pools {
   }
 
   /** Falls back to the workers that exit when idle, fullest first (O4). */
-  private takeLast(fitting: Fitting, line: Line, isClaimed: (node: NodeRow) => boolean): number {
+  private takeLast(fitting: Candidates, line: Line, isClaimed: (node: NodeRow) => boolean): number {
     const { reserved } = this;
     if (fitting.lastPlan !== this.plan) {
       fitting.lastPlan = this.plan;
@@ -146,7 +146,7 @@ export class Pools {
     return session;
   }
 
-  private open(fitting: Fitting): void {
+  private open(fitting: Candidates): void {
     const { sessions, turn } = fitting;
     fitting.plan = this.plan;
     fitting.next = 0;
@@ -166,7 +166,7 @@ export class Pools {
     return (isCopy ? tags.flatMap((tag) => this.byName.get(nodeInTag(tag)) ?? []) : this.sessions).filter((node) => mayRun(node, needs));
   }
 
-  private fitting(needs: ClassSpec): Fitting {
+  private fitting(needs: ClassSpec): Candidates {
     const known = this.byNeeds.get(needs);
     if (known !== undefined) return known;
     const named = this.named(needs);

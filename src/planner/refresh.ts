@@ -10,7 +10,7 @@ import { limits } from "../limits.ts";
 import type { ScheduleBook } from "./schedulebook.ts";
 
 /** Jobs to scan between checks of the time budget. */
-const JOBS_PER_LOOK = 256;
+const JOBS_PER_SLICE = 256;
 
 export class CalendarRefresh {
   private readonly state: State;
@@ -39,7 +39,7 @@ export class CalendarRefresh {
     this.named ??= this.schedulesNaming(refresh.name);
     while (this.job !== 0 && this.rows.length < limits.redueRowsMax) {
       if (isOver()) return undefined;
-      for (let left = JOBS_PER_LOOK; left > 0 && this.job !== 0; left--) {
+      for (let left = JOBS_PER_SLICE; left > 0 && this.job !== 0; left--) {
         if (this.named[jobs.schedule[this.job] as number] === 1) this.add(this.job, refresh, nowMs);
         this.job = jobs.pool.nextUsed(this.job);
       }
@@ -68,9 +68,9 @@ export class CalendarRefresh {
     const { jobs } = this.state;
     const seenMs = jobs.dueAtMs[job] as number;
     if (!jobs.enabled(job) || (seenMs !== 0 && seenMs <= atMs)) return;
-    const rightMs = this.book.first(job, Math.max(atMs, jobs.lastAtMs[job] as number));
+    const correctMs = this.book.first(job, Math.max(atMs, jobs.lastAtMs[job] as number));
     // A job created after the change must not catch up on runs from before it existed.
-    const dueMs = rightMs !== seenMs && definitionOf(this.state, job).uid > index ? seenMs : rightMs;
+    const dueMs = correctMs !== seenMs && definitionOf(this.state, job).uid > index ? seenMs : correctMs;
     if (dueMs === seenMs && seenMs > nowMs + limits.refreshSoonMs) return;
     this.rows.push({ job, generation: jobs.generation[job] as number, revision: jobs.revision[job] as number, seenMs, dueMs });
   }

@@ -1,6 +1,6 @@
 // Tracks the node slots, resources, and queue and key capacity that proposed but unapplied entries take or free (planner.ts, P2).
 
-import { spares } from "../jobs/apply/admission.ts";
+import { hasResources } from "../jobs/apply/admission.ts";
 import type { ClassSpec } from "../definition/spec.ts";
 import type { ConcurrencyKey } from "../jobs/tables/groups.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
@@ -23,7 +23,7 @@ export class Reserved {
   spares({ session, offer, cpuMilli, memoryMib }: NodeRow, needs: ClassSpec): boolean {
     if (needs.resources === undefined) return true;
     const taken = { cpuMilli: this.cpuMilli.get(session) ?? 0, memoryMib: this.memoryMib.get(session) ?? 0 };
-    return spares({ offer, cpuMilli: cpuMilli + taken.cpuMilli, memoryMib: memoryMib + taken.memoryMib }, needs);
+    return hasResources({ offer, cpuMilli: cpuMilli + taken.cpuMilli, memoryMib: memoryMib + taken.memoryMib }, needs);
   }
 
   /** The sum of the fractions of a node's CPU, memory and slots that must free up to fit a run after `before`. 0 if it fits. */

@@ -31,12 +31,12 @@ export class Shares {
   flow({ queue, lane: priority }: ShardClass, needs: ClassSpec, isReady: boolean): Flow {
     const share = this.queues.get(queue) ?? new QueueShare(queue);
     this.queues.set(queue, share);
-    const name = `${priority} ${isReady} ${needsOf(needs)}`;
+    const name = `${priority} ${isReady} ${needsKey(needs)}`;
     const known = share.flows.get(name);
     if (known) return known;
-    const made = new Flow(share, priority, isReady);
-    share.flows.set(name, made);
-    return made;
+    const created = new Flow(share, priority, isReady);
+    share.flows.set(name, created);
+    return created;
   }
 
   /** Reopens the queues and flows that the previous plan closed. */
@@ -85,7 +85,7 @@ export class Shares {
 
   next(): Line | undefined {
     for (let share = this.busy.first; share !== undefined; share = this.busy.first) {
-      const flow = flowOf(share, this.dueOf);
+      const flow = nextFlow(share, this.dueOf);
       if (flow !== undefined) return flow.lines.first;
       this.close(share);
     }
@@ -127,7 +127,7 @@ export class Shares {
 }
 
 /** Picks the priority with the lowest pass, and then its flow with ready executions or the earliest due time. */
-function flowOf({ groups, passes }: QueueShare, dueOf: (place: number) => number): Flow | undefined {
+function nextFlow({ groups, passes }: QueueShare, dueOf: (place: number) => number): Flow | undefined {
   let best: Flow | undefined;
   for (const { ready, due, readySinceMs } of groups) {
     const line = readySinceMs === 0 ? undefined : due.first?.lines.first;
@@ -142,6 +142,6 @@ function strideOf(priority: number): number {
   return 1 / (PRIORITY_WEIGHTS[priority] as number);
 }
 
-function needsOf({ jobType, namespace, placement: { tags, mode }, resources }: ClassSpec): string {
+function needsKey({ jobType, namespace, placement: { tags, mode }, resources }: ClassSpec): string {
   return JSON.stringify([jobType, namespace, tags, mode, resources?.cpuMilli, resources?.memoryMib]);
 }

@@ -49,12 +49,12 @@ export class SkipAwareWriter extends PlanWriter {
    */
   skipWaiting(nowMs: number): void {
     const { state } = this;
-    const most = this.count + limits.skipsPerPlanMax;
+    const max = this.count + limits.skipsPerPlanMax;
     for (const job of state.skips.rows.keys()) {
       const dueMs = state.jobs.dueAtMs[job] as number;
       const isDue = dueMs !== 0 && dueMs <= nowMs && !awaitsRefresh(state, job, dueMs) && !isUnsure(state, job);
       if (isDue && this.isSkipped(job, dueMs)) this.skip(job, dueMs);
-      if (this.count >= most) return;
+      if (this.count >= max) return;
     }
   }
 

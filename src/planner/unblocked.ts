@@ -7,7 +7,7 @@ import type { State } from "../jobs/state.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";
 
 /** Wider fan-outs are notified gradually, so they aren't predicted. */
-const FEW = 16;
+const FOLLOWERS_MAX = 16;
 const FAILURE = countingEnds.indexOf("failure");
 
 /** The jobs that the cursor's current result is expected to release. */
@@ -17,8 +17,8 @@ export function releasedBy({ jobs, links, live }: State, { outcome, sequence, to
   const hasCompleted = outcome === resultOutcome.completed || outcome === resultOutcome.warned;
   if (job === 0 || !hasCompleted || !jobs.has(job, jobFlags.followed) || links.tellings.has(job)) return [];
   const followers = links.followersOf(job);
-  if (followers.length > FEW) return [];
-  return followers.first(FEW).filter((each) => {
+  if (followers.length > FOLLOWERS_MAX) return [];
+  return followers.first(FOLLOWERS_MAX).filter((each) => {
     const isIdle = jobs.enabled(each) && jobs.dueAtMs[each] === 0 && jobs.liveCount[each] === 0;
     return isIdle && links.edgesOf(each).every(({ upstream, on, ends }) => (upstream === job ? on !== FAILURE : ends.length > 0));
   });

@@ -43,7 +43,7 @@ class Upcoming {
   }
 
   isIn(window: SkipWindow, atMs: number, nowMs: number): boolean {
-    return holds(window, this.timeOf(atMs, nowMs));
+    return inWindow(window, this.timeOf(atMs, nowMs));
   }
 
   /** The first due time that isn't skipped. */
@@ -132,11 +132,11 @@ export function skipCommand(
   key: KeyUse | undefined,
   nowMs: number,
 ): Command {
-  const order = ref.job === 0 ? { refusal: "no such job" } : orderOf(state, ref.job, change, nowMs);
+  const order = ref.job === 0 ? { refusal: "no such job" } : resolveSkip(state, ref.job, change, nowMs);
   return { kind: "skip", key, ref, text: JSON.stringify(order) };
 }
 
-function orderOf(state: State, job: number, change: SkipChange & { readonly principal: string }, nowMs: number): SkipOrder {
+function resolveSkip(state: State, job: number, change: SkipChange & { readonly principal: string }, nowMs: number): SkipOrder {
   const { jobId, window, reason = "", principal: by } = change;
   const { schedule } = specOf(definitionOf(state, job));
   if (schedule.kind === "boot") return { refusal: `${jobId} runs at boot, so it has no upcoming run to skip; pause it instead` };
@@ -146,7 +146,7 @@ function orderOf(state: State, job: number, change: SkipChange & { readonly prin
   }
   const upcoming = upcomingOf(state, job, schedule);
   if (window !== undefined && window.toMs <= nowMs) return { field: "at", refusal: "that time has passed" };
-  if (change.isUndo === true) return undoing(upcoming, change, nowMs);
+  if (change.isUndo === true) return undoOrder(upcoming, change, nowMs);
   const hasNext = state.everyNode.isParent(job) ? state.everyNode.countOf(job) > 0 : !isUsedUp(state, job);
   if (window === undefined && upcoming.isAfterEnd && hasNext) return { add: NEXT_RUN, by, reason };
   const atMs = upcoming.first(window, nowMs);
@@ -160,14 +160,14 @@ function orderOf(state: State, job: number, change: SkipChange & { readonly prin
   return { field: "at", refusal: `${jobId} isn't due then${hint}` };
 }
 
-function undoing(upcoming: Upcoming, { jobId, window }: SkipChange, nowMs: number): SkipOrder {
+function undoOrder(upcoming: Upcoming, { jobId, window }: SkipChange, nowMs: number): SkipOrder {
   const ahead = upcoming.skips(nowMs).filter(({ atMs }) => atMs === NEXT_RUN || (upcoming.timeOf(atMs, nowMs) ?? 0) > nowMs);
   const skip = ahead.find(({ atMs }) => window === undefined || upcoming.isIn(window, atMs, nowMs));
   if (skip !== undefined) return { remove: skip.atMs };
   return { refusal: `${jobId} has no skip to undo${window === undefined ? "" : " at that time"}` };
 }
 
-function holds({ fromMs, toMs }: SkipWindow, atMs: number | undefined): boolean {
+function inWindow({ fromMs, toMs }: SkipWindow, atMs: number | undefined): boolean {
   return atMs !== undefined && atMs >= fromMs && atMs < toMs;
 }
 

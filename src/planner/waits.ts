@@ -1,7 +1,7 @@
 // Counts waiting runs by queue and reason, for display. It iterates over lines, not items, so a long backlog costs no more to count.
 
 import { needOf, type WorkerNeed } from "../jobs/views/demand.ts";
-import { obstacleReason, rightNodes } from "../jobs/views/waiting.ts";
+import { obstacleReason, eligibleNodes } from "../jobs/views/waiting.ts";
 import type { QueueRow, Space } from "../jobs/tables/groups.ts";
 import { runsMost, sharedObstacle } from "../jobs/apply/admission.ts";
 import type { ClassSpec } from "../definition/spec.ts";
@@ -9,13 +9,13 @@ import type { State } from "../jobs/state.ts";
 import { isSuspect } from "../jobs/suspects.ts";
 import type { QueueWaits, WaitReason, Waits } from "../jobs/views.ts";
 import { limits } from "../limits.ts";
-import { Line, type Flow, type Standing } from "./line.ts";
+import { Line, type Flow, type WaitList } from "./line.ts";
 import type { Lines } from "./lines.ts";
 import { readyNodeOf } from "../jobs/everynode.ts";
 
-type Counted = QueueWaits & { count: number; oldestDueAtMs: number; readonly reasons: Partial<Record<WaitReason, number>> };
+type QueueTally = QueueWaits & { count: number; oldestDueAtMs: number; readonly reasons: Partial<Record<WaitReason, number>> };
 type Waiting = { readonly count: number; readonly reason: WaitReason; readonly dueAtMs: number };
-type Queues = Map<QueueRow, Counted>;
+type Queues = Map<QueueRow, QueueTally>;
 type Sums = { readonly queues: Queues; readonly spaces: Map<Space, Queues> };
 
 export function waitsIn(state: State, lines: Lines, nowMs: number): Waits {
@@ -28,32 +28,32 @@ export function waitsIn(state: State, lines: Lines, nowMs: number): Waits {
     if (line.count === 0 || !(line instanceof Line)) continue;
     const { shared, flow } = line;
     const obstacle = sharedObstacle(state, shared, nowMs);
-    if (!hasNode.has(flow)) hasNode.set(flow, rightNodes(state, shared.spec).length > 0);
+    if (!hasNode.has(flow)) hasNode.set(flow, eligibleNodes(state, shared.spec).length > 0);
     const reason = obstacle === undefined ? (hasNode.get(flow) === true ? "slot" : "placement") : obstacleReason[obstacle];
     reasons[reason] += line.count;
-    if (reason === "slot" || reason === "placement") need(needs, shared.spec, line.count);
+    if (reason === "slot" || reason === "placement") addNeed(needs, shared.spec, line.count);
     const waiting = { count: line.count, reason, dueAtMs: line.headDueAtMs };
     count(sums.queues, shared.queue, waiting);
     if (state.tellsSpace(shared)) count(queuesOf(sums, shared.space), shared.queue, waiting);
-    else countEach(state, lines, line, reason, (space, queue, one) => count(queuesOf(sums, space), queue, one));
+    else countBySample(state, lines, line, reason, (space, queue, one) => count(queuesOf(sums, space), queue, one));
   }
   if (full !== undefined && full.count > 0) {
     reasons.self += full.count;
-    countEach(state, lines, full, "self", (space, queue, one) => {
+    countBySample(state, lines, full, "self", (space, queue, one) => {
       if (one.reason !== "self") Object.assign(reasons, { self: reasons.self - one.count, [one.reason]: reasons[one.reason] + one.count });
       for (const queues of [sums.queues, queuesOf(sums, space)]) count(queues, queue, one);
     });
   }
   const spaces = Object.fromEntries([...sums.spaces].map(([{ name }, queues]) => [name, byName(queues)]));
-  const most = [...needs.values()].sort((one, other) => other.count - one.count).slice(0, limits.needsToldMax);
-  return { queues: byName(sums.queues), reasons, spaces, needs: most };
+  const largest = [...needs.values()].sort((one, other) => other.count - one.count).slice(0, limits.needsToldMax);
+  return { queues: byName(sums.queues), reasons, spaces, needs: largest };
 }
 
-function need(needs: Map<string, WorkerNeed & { count: number }>, spec: ClassSpec, count: number): void {
-  const asked = needOf(spec);
-  const name = JSON.stringify(asked);
+function addNeed(needs: Map<string, WorkerNeed & { count: number }>, spec: ClassSpec, count: number): void {
+  const requirement = needOf(spec);
+  const name = JSON.stringify(requirement);
   const known = needs.get(name);
-  if (known === undefined) needs.set(name, { ...asked, count });
+  if (known === undefined) needs.set(name, { ...requirement, count });
   else known.count += count;
 }
 
@@ -64,7 +64,7 @@ function byName(queues: Queues): Record<string, QueueWaits> {
 type Add = (space: Space, queue: QueueRow, one: Waiting) => void;
 
 /** Extrapolates from the first items, for lines that don't determine a namespace: parked runs, and jobs from state version 1. */
-function countEach(state: State, lines: Lines, line: Standing, reason: WaitReason, add: Add): void {
+function countBySample(state: State, lines: Lines, line: WaitList, reason: WaitReason, add: Add): void {
   const times = Math.max(1, line.count / limits.parkedCountedMax);
   for (const item of lines.firstOf(line, limits.parkedCountedMax)) {
     const slot = state.liveOfItem(item);
@@ -78,7 +78,7 @@ function countEach(state: State, lines: Lines, line: Standing, reason: WaitReaso
 }
 
 function queuesOf({ spaces }: Sums, space: Space): Queues {
-  const known = spaces.get(space) ?? new Map<QueueRow, Counted>();
+  const known = spaces.get(space) ?? new Map<QueueRow, QueueTally>();
   spaces.set(space, known);
   return known;
 }

@@ -9,7 +9,7 @@ import type { RaftOptions } from "./types.ts";
 const CALM_BEATS = 10;
 const RESTING_BEATS = 20;
 
-type Rhythm = Pick<RaftOptions, "heartbeatMs" | "electionTimeoutMs" | "arePatient">;
+type Timing = Pick<RaftOptions, "heartbeatMs" | "electionTimeoutMs" | "arePatient">;
 
 export class Quiet {
   private lastIndex = 0;
@@ -22,12 +22,12 @@ export class Quiet {
   }
 
   /** The heartbeat interval. When idle, it is a fraction of the minimum election timeout. */
-  periodMs({ heartbeatMs, electionTimeoutMs, arePatient = () => true }: Rhythm): number {
+  periodMs({ heartbeatMs, electionTimeoutMs, arePatient = () => true }: Timing): number {
     if (this.beats > RESTING_BEATS && arePatient()) return electionTimeoutMs / 2;
     return this.beats > CALM_BEATS ? electionTimeoutMs / 4 : heartbeatMs;
   }
 
-  patienceMs({ electionTimeoutMs }: Rhythm): number {
+  patienceMs({ electionTimeoutMs }: Timing): number {
     return this.beats > CALM_BEATS ? electionTimeoutMs / 4 : 0;
   }
 }

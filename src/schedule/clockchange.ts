@@ -22,9 +22,9 @@ export function nextClockChange(spec: ScheduleSpec, schedule: DueTimes, afterMs:
   const nextMs = period.shiftAtEnd === 0 ? undefined : schedule.nextAfter(atMs - 1);
   if (nextMs === undefined) return undefined;
   const minutes = period.shiftAtEnd / 60;
-  const way = `${minutes > 0 ? "forward" : "back"} by ${Math.abs(minutes)} minutes`;
+  const direction = `${minutes > 0 ? "forward" : "back"} by ${Math.abs(minutes)} minutes`;
   const utc = new Date(nextMs).toISOString().slice(11, 16);
   const next = `${localText(nextMs, timezone)}, which is ${utc} UTC`;
-  const text = `clocks go ${way} to ${localText(atMs, timezone)}; first due from then on: ${next}`;
+  const text = `clocks go ${direction} to ${localText(atMs, timezone)}; first due from then on: ${next}`;
   return { atMs, minutes, nextMs, text };
 }

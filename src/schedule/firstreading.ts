@@ -32,8 +32,8 @@ export function firstReading(text: string): CronFields | undefined {
   if (raw.length === 5) raw.unshift("0");
   if (raw.length !== 6) return undefined;
   const [second, minute, hour, date, month, weekday] = raw as [string, string, string, string, string, string];
-  const months = once(valuesOf(numbered(month, MONTHS, 1), 4));
-  const [seconds, minutes, hours] = [second, minute, hour].map((field, index) => once(valuesOf(field, index)));
+  const months = ifUnique(valuesOf(replaceNames(month, MONTHS, 1), 4));
+  const [seconds, minutes, hours] = [second, minute, hour].map((field, index) => ifUnique(valuesOf(field, index)));
   const rules = months && rulesOf(date, weekday, months);
   if (!seconds || !minutes || !hours || !months || !rules) return undefined;
   return {
@@ -53,10 +53,10 @@ function rulesOf(date: string, weekday: string, months: readonly (number | strin
   const longest = months.length === 1 ? (LONGEST_MONTHS[Number(months[0]) - 1] as number) : 31;
   const dates = valuesOf(date, 3)?.filter((value, _, all) => fits(value, longest) || !all.some((each) => fits(each, longest)));
   const [named = "", nth, ...more] = weekday.split("#");
-  const weekdays = once(valuesOf(numbered(named, WEEKDAYS, 0), 5));
-  if (once(dates) === undefined || dates?.some((value) => typeof value === "string" && value !== "L")) return undefined;
+  const weekdays = ifUnique(valuesOf(replaceNames(named, WEEKDAYS, 0), 5));
+  if (ifUnique(dates) === undefined || dates?.some((value) => typeof value === "string" && value !== "L")) return undefined;
   if (weekdays === undefined || weekdays.some((value) => typeof value === "string" && !/^[0-7]L$/.test(value))) return undefined;
-  const within = nth === undefined ? everyDate : more.length === 0 && !/[,\-/L]/.test(weekday) ? partOf(Number(nth)) : 0;
+  const within = nth === undefined ? everyDate : more.length === 0 && !/[,\-/L]/.test(weekday) ? weekMask(Number(nth)) : 0;
   if (within === 0) return undefined;
   const [anyDate, anyWeekday] = [isAny(date), isAny(weekday)];
   const each = maskOf(
@@ -78,7 +78,7 @@ function rulesOf(date: string, weekday: string, months: readonly (number | strin
 }
 
 /** Returns 0 if `nth` isn't a valid week of the month. */
-function partOf(nth: number): number {
+function weekMask(nth: number): number {
   return nth >= 1 && nth <= 5 ? sevenDays(nth) : 0;
 }
 
@@ -91,7 +91,7 @@ function isAny(field: string): boolean {
 }
 
 /** Replaces three-letter names with numbers anywhere in the field, as version 1 did. */
-function numbered(field: string, names: readonly string[], lowest: number): string {
+function replaceNames(field: string, names: readonly string[], lowest: number): string {
   return field.replace(/[a-z]{3}/gi, (name) => {
     const at = names.indexOf(name.toLowerCase());
     return at < 0 ? name : String(at + lowest);
@@ -99,7 +99,7 @@ function numbered(field: string, names: readonly string[], lowest: number): stri
 }
 
 /** Returns undefined if there are duplicates. */
-function once(values: Values): Values {
+function ifUnique(values: Values): Values {
   return values === undefined || new Set(values).size < values.length ? undefined : values;
 }
 

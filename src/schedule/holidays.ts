@@ -61,7 +61,7 @@ export function aroundHolidays(schedule: DueTimes, timezone: string, days: Calen
   const localOf = (atMs: number): number => atMs + zone.periodAt(Math.floor(atMs / 1000)).offset * 1000;
   return {
     nextAfter: (afterMs) => due.nextAfter(afterMs),
-    daysOff: (afterMs, lastMs, most) => local.daysOff(localOf(afterMs), localOf(lastMs), most),
+    daysOff: (afterMs, lastMs, max) => local.daysOff(localOf(afterMs), localOf(lastMs), max),
   };
 }
 
@@ -95,14 +95,14 @@ export class WorkingDays implements DueTimes {
     return this.answerMs;
   }
 
-  /** Returns up to `most` days off that affect due times in (afterMs, lastMs], in order. */
-  daysOff(afterMs: number, lastMs: number, most: number): DayOff[] {
+  /** Returns up to `max` days off that affect due times in (afterMs, lastMs], in order. */
+  daysOff(afterMs: number, lastMs: number, max: number): DayOff[] {
     const working = this.workingDay(this.dayOf(afterMs), 1);
     const isMovedHere = this.onHoliday === "next" && working !== undefined && this.movedTo(working, afterMs) !== Number.POSITIVE_INFINITY;
     const found: DayOff[] = [];
     const lastDay = this.onHoliday === "previous" ? this.sourcesOf(this.dayOf(lastMs)).last : this.dayOf(lastMs);
     let dueMs = this.schedule.nextAfter(isMovedHere ? this.startOf(this.sourcesOf(working).first) - 1 : afterMs);
-    while (dueMs !== undefined && found.length < most) {
+    while (dueMs !== undefined && found.length < max) {
       const day = this.dayOf(dueMs);
       if (day > lastDay) break;
       const to = this.onHoliday === "skip" ? undefined : this.workingDay(day, this.onHoliday === "next" ? 1 : -1);

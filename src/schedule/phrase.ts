@@ -2,9 +2,9 @@
 
 import { formatDuration, formatInstant } from "../base/time.ts";
 import { limits } from "../limits.ts";
-import { statedIn, type Stated } from "./phrases/clauses.ts";
+import { parseClauses, type ParsedPhrase } from "./phrases/clauses.ts";
 import { instantOf, rulesOf, type PhraseRule } from "./phrases/rules.ts";
-import { unreadable } from "./phrases/vocabulary.ts";
+import { phraseError } from "./phrases/vocabulary.ts";
 import { instantOfLocal, localOf, localText, zoneNamed, zoneOf } from "./zone.ts";
 
 export type PhraseSchedule = PhraseRule & {
@@ -16,7 +16,7 @@ export type PhraseSchedule = PhraseRule & {
   readonly end_at?: string;
   readonly jitter?: string;
   readonly max_executions?: number;
-  readonly calendar?: NonNullable<Stated["calendar"]>;
+  readonly calendar?: NonNullable<ParsedPhrase["calendar"]>;
 };
 
 export type PhraseContext = {
@@ -35,20 +35,20 @@ const CRON = /^(@(?!reboot)\w+|(?:[\d*?][^ :]* ){2}(?:\S+ ){2,3}?[\w*?#,/-]+?)(?
 
 /** Throws PawlError "invalid", naming the words that it can't read. */
 export function readPhrase(phrase: string, context: PhraseContext = {}): PhraseSchedule {
-  if (phrase.length > limits.phraseMaxChars) throw unreadable(`it has ${phrase.length} characters; the limit is ${limits.phraseMaxChars}`);
+  if (phrase.length > limits.phraseMaxChars) throw phraseError(`it has ${phrase.length} characters; the limit is ${limits.phraseMaxChars}`);
   if (context.timezone !== undefined) zoneOf(context.timezone);
   const texts = phrase
     .split(";")
     .map((part) => part.trim().replace(/\s+/g, " "))
     .filter((part) => part !== "");
   // Check the count before parsing, because hundreds of parts would stall the node.
-  const most = limits.schedulesPerJobMax;
-  if (texts.length > most + BOUNDS.length) throw unreadable(`it has ${texts.length} parts, and a job can have up to ${most} schedules`);
+  const max = limits.schedulesPerJobMax;
+  if (texts.length > max + BOUNDS.length) throw phraseError(`it has ${texts.length} parts, and a job can have up to ${max} schedules`);
   const crons = texts.map((text) => CRON.exec(text));
-  const parts = texts.map((text, at): Stated => (crons[at] ? zoneIn(crons[at][2]) : statedIn(text)));
+  const parts = texts.map((text, at): ParsedPhrase => (crons[at] ? zoneIn(crons[at][2]) : parseClauses(text)));
   const named = [...new Set(parts.flatMap(({ zone }) => zone ?? []))];
   const other = named.find((zone) => zone.toLowerCase() !== (context.timezone ?? zone).toLowerCase());
-  if (other !== undefined) throw unreadable(`it names the time zone ${other}, but ${context.timezone} is given too. Leave one out`);
+  if (other !== undefined) throw phraseError(`it names the time zone ${other}, but ${context.timezone} is given too. Leave one out`);
   // A zone at the end of "Mondays at 9:00; Fridays at 17:00, Europe/Berlin" is meant for both.
   const isOneZone = named.length === 1 && parts.findLast(isRule)?.zone !== undefined && named[0] !== "UTC";
   const shared = context.timezone ?? (isOneZone ? named[0] : context.usualZone);
@@ -59,75 +59,75 @@ export function readPhrase(phrase: string, context: PhraseContext = {}): PhraseS
   const rules = parts.flatMap((stated, at): PhraseRule[] => {
     const isInterval = Object.keys(stated).join() === "everyMs";
     // The only zone in "daily at 9:00 until 2027-03-01 at 18:00 Europe/Berlin" is meant for both times.
-    const ofBound = (stated.times ?? stated.window) && (stated.end?.zone ?? stated.start?.zone);
-    const [cron, zone] = [crons[at]?.[1], stated.zone ?? (isInterval && isOneZone ? context.timezone : (shared ?? ofBound))];
+    const boundZone = (stated.times ?? stated.window) && (stated.end?.zone ?? stated.start?.zone);
+    const [cron, zone] = [crons[at]?.[1], stated.zone ?? (isInterval && isOneZone ? context.timezone : (shared ?? boundZone))];
     if (cron !== undefined) return [{ cron, ...(zone !== undefined && { timezone: zone }) }];
     return isRule(stated) ? rulesOf(stated, zone, parts.find(({ start }) => start)?.start) : [];
   });
   const [first] = rules;
-  if (first === undefined) throw unreadable('say when it runs, like "weekdays at 9:30", "every 15 minutes" or "in 2 hours"');
+  if (first === undefined) throw phraseError('say when it runs, like "weekdays at 9:30", "every 15 minutes" or "in 2 hours"');
   return { ...(rules.length === 1 ? first : { any_of: rules }), ...boundsOf(parts, named[0] ?? shared) };
 }
 
-function zoneIn(name: string | undefined): Stated {
+function zoneIn(name: string | undefined): ParsedPhrase {
   return name === undefined ? {} : { zone: zoneNamed(name) ?? name };
 }
 
-function ruleFields(stated: Stated): string[] {
+function ruleFields(stated: ParsedPhrase): string[] {
   return Object.keys(stated).filter((name) => !BOUNDS.some((bound) => bound === name));
 }
 
-function isRule(stated: Stated): boolean {
+function isRule(stated: ParsedPhrase): boolean {
   return ruleFields(stated).length > 0;
 }
 
 /** Handles the schedules that have no fixed times: "at boot" and "after each run ends". */
-function untimedOf(parts: readonly Stated[], hasCron: boolean): PhraseSchedule | undefined {
+function untimedOf(parts: readonly ParsedPhrase[], hasCron: boolean): PhraseSchedule | undefined {
   if (parts.some(({ atBoot }) => atBoot)) {
-    if (hasCron || parts.flatMap(Object.keys).length > 1) throw unreadable('"at boot" can\'t be combined with anything else');
+    if (hasCron || parts.flatMap(Object.keys).length > 1) throw phraseError('"at boot" can\'t be combined with anything else');
     return { at_boot: true };
   }
   const { afterEndMs } = parts.find((part) => part.afterEndMs !== undefined) ?? {};
   if (afterEndMs === undefined) return undefined;
-  if (hasCron || parts.flatMap(ruleFields).length > 1) throw unreadable('"after each run ends" can\'t be combined with days or times');
+  if (hasCron || parts.flatMap(ruleFields).length > 1) throw phraseError('"after each run ends" can\'t be combined with days or times');
   return { every: formatDuration(afterEndMs), after_end: true };
 }
 
-function onceMs(stated: Stated, parts: number, zone: string, nowMs: number | undefined): number {
+function onceMs(stated: ParsedPhrase, parts: number, zone: string, nowMs: number | undefined): number {
   const { day, delayMs, times = [], zone: _, isShownForm: __, once: ___, ...others } = stated;
   const isAlone = parts === 1 && Object.keys(others).length === 0 && (day === undefined || delayMs === undefined);
   if (!isAlone || times.length > Number(day !== undefined)) {
-    throw unreadable('a job that runs once takes one moment and nothing else. To repeat from a date on, write "starting 2027-01-05"');
+    throw phraseError('a job that runs once takes one moment and nothing else. To repeat from a date on, write "starting 2027-01-05"');
   }
-  if (day !== undefined && times.length === 0) throw unreadable('add the time of day, like "at 9:00"');
+  if (day !== undefined && times.length === 0) throw phraseError('add the time of day, like "at 9:00"');
   const sinceMidnightMs = (times[0] ?? 0) * 1000;
   if (typeof day === "number") return instantOfLocal(day + sinceMidnightMs, zone);
-  if (nowMs === undefined) throw unreadable("a relative time would mean something else each time the file is read. Give a date");
+  if (nowMs === undefined) throw phraseError("a relative time would mean something else each time the file is read. Give a date");
   if (delayMs !== undefined) {
-    if (delayMs > limits.everyMaxMs) throw unreadable("that is too far ahead. Give a date");
+    if (delayMs > limits.everyMaxMs) throw phraseError("that is too far ahead. Give a date");
     return nowMs + delayMs;
   }
   const todayMs = Math.floor(localOf(nowMs, zone) / DAY_MS) * DAY_MS;
   const atMs = instantOfLocal(todayMs + (day === "tomorrow" ? DAY_MS : 0) + sinceMidnightMs, zone);
-  if (atMs < nowMs) throw unreadable(`${localText(atMs, zone)} has already passed`);
+  if (atMs < nowMs) throw phraseError(`${localText(atMs, zone)} has already passed`);
   return atMs;
 }
 
-function boundsOf(parts: readonly Stated[], zone: string | undefined): PhraseSchedule {
+function boundsOf(parts: readonly ParsedPhrase[], zone: string | undefined): PhraseSchedule {
   if (BOUNDS.some((name) => parts.filter((part) => name in part).length > 1)) {
-    throw unreadable("a start, an end, a number of runs and a calendar apply to all schedules of a job, so give each only once");
+    throw phraseError("a start, an end, a number of runs and a calendar apply to all schedules of a job, so give each only once");
   }
-  const { start, end, jitterMs, runsMax, calendar, once } = Object.assign({}, ...parts) as Stated;
-  if (parts.some((part) => part.once && isRule(part))) throw unreadable('"once" needs a date, like "once, 2027-01-05 at 9:00"');
-  if (once && (runsMax ?? 1) !== 1) throw unreadable(`"once" conflicts with "${runsMax} times"`);
-  const most = once ? 1 : runsMax;
-  if (most !== undefined && (most < 1 || most > limits.runsMax)) throw unreadable(`a job can run from 1 to ${limits.runsMax} times`);
+  const { start, end, jitterMs, runsMax, calendar, once } = Object.assign({}, ...parts) as ParsedPhrase;
+  if (parts.some((part) => part.once && isRule(part))) throw phraseError('"once" needs a date, like "once, 2027-01-05 at 9:00"');
+  if (once && (runsMax ?? 1) !== 1) throw phraseError(`"once" conflicts with "${runsMax} times"`);
+  const max = once ? 1 : runsMax;
+  if (max !== undefined && (max < 1 || max > limits.runsMax)) throw phraseError(`a job can run from 1 to ${limits.runsMax} times`);
   return {
     ...(start !== undefined && { start_at: instantOf(start, zone) }),
     // "Until" a date includes that day.
     ...(end !== undefined && { end_at: instantOf(end.hasTime ? end : { ...end, localMs: end.localMs + DAY_MS - 1000 }, zone) }),
     ...(jitterMs !== undefined && { jitter: formatDuration(jitterMs) }),
-    ...(most !== undefined && { max_executions: most }),
+    ...(max !== undefined && { max_executions: max }),
     ...(calendar !== undefined && { calendar }),
   };
 }

@@ -10,9 +10,9 @@ export const EXAMPLE_ID = "example";
 export const exampleNote = `H depends on the job's ID; these times are for a job named "${EXAMPLE_ID}"; set job_id to see yours`;
 
 const DAY_MS = 86_400_000;
-const DAYS_TOLD = 5;
+const DAYS_SHOWN = 5;
 /** How far ahead to look for days off. */
-const LOOKED_MS = 366 * DAY_MS;
+const LOOKAHEAD_MS = 366 * DAY_MS;
 const DATE_CHARS = "Fri 2026-12-25".length;
 
 /** `lastMs` is the last due time in the preview, if any. Returns undefined if the calendar changes nothing up to then. */
@@ -25,17 +25,17 @@ export function daysOffNote(spec: ScheduleSpec, afterMs: number, lastMs: number 
   } = spec;
   if (days === undefined) return undefined;
   const fromMs = Math.max(afterMs, startMs - 1);
-  const untilMs = Math.min(lastMs ?? Number.POSITIVE_INFINITY, fromMs + LOOKED_MS);
+  const untilMs = Math.min(lastMs ?? Number.POSITIVE_INFINITY, fromMs + LOOKAHEAD_MS);
   const found = new Map<number, DayOff>();
   for (const rule of of) {
     const schedule = aroundHolidays(compileSchedule(rule), timezoneOf(rule), days, onHoliday);
-    for (const each of schedule.daysOff(fromMs, untilMs, DAYS_TOLD + 1)) found.set(each.day, each);
+    for (const each of schedule.daysOff(fromMs, untilMs, DAYS_SHOWN + 1)) found.set(each.day, each);
   }
   if (found.size === 0) return undefined;
   const sorted = [...found.values()].sort((a, b) => a.day - b.day);
-  const told = sorted.slice(0, DAYS_TOLD).map((each) => dayText(each, days));
-  const way = onHoliday === "skip" ? "skipped" : "moved";
-  return `${way} because of days off in ${name}: ${told.join(", ")}${sorted.length > DAYS_TOLD ? " and others" : ""}`;
+  const shown = sorted.slice(0, DAYS_SHOWN).map((each) => dayText(each, days));
+  const verb = onHoliday === "skip" ? "skipped" : "moved";
+  return `${verb} because of days off in ${name}: ${shown.join(", ")}${sorted.length > DAYS_SHOWN ? " and others" : ""}`;
 }
 
 /** For example, "Fri 2026-12-25 (Christmas) to Mon 2026-12-28". */

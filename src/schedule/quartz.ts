@@ -4,13 +4,13 @@
 import { weekdayNames } from "./holidays.ts";
 
 /** `start` and `end` are local times. `years` is the year field, if one start and one end can't express it. */
-export type Respelled = { readonly cron: string; readonly start?: string; readonly end?: string; readonly years?: string };
+export type ConvertedCron = { readonly cron: string; readonly start?: string; readonly end?: string; readonly years?: string };
 
 const [FIRST_YEAR, LAST_YEAR] = [1970, 2199];
 const RATE = /^rate\(\s*(\d+) (minute|hour|day)s?\s*\)$/i;
 
 /** The last two `fields` are the weekday and the year. The others are kept, except that "?" and a bare step get a star. */
-export function respelled(fields: readonly string[]): Respelled {
+export function convertQuartz(fields: readonly string[]): ConvertedCron {
   const [year = "*", weekday = "*"] = fields.toReversed();
   const others = fields.slice(0, -2).map((field) => field.replace(/^\?$/, "*").replace(/^\//, "*/"));
   return { cron: [...others, weekdaysByName(weekday)].join(" "), ...windowOf(year) };
@@ -41,7 +41,7 @@ export function cronFieldsIn(expression: string): string[] | undefined {
   return /^cron\((.*)\)$/i.exec(expression)?.[1]?.trim().split(/\s+/);
 }
 
-function windowOf(field: string): Omit<Respelled, "cron"> {
+function windowOf(field: string): Omit<ConvertedCron, "cron"> {
   const years = new Set<number>();
   for (const item of field.split(",")) {
     const [, first, last, step] = /^([*?]|\d{4})(?:-(\d{4}))?(?:\/([1-9]\d*))?$/.exec(item) ?? [];

@@ -6,7 +6,7 @@ import { mix32 } from "../base/checksum.ts";
 
 export { delayOf } from "../definition/jitter.ts";
 
-type Refused = (reason: string) => Error;
+type MakeError = (reason: string) => Error;
 type Range = { readonly name: string; readonly lowest: number; readonly highest: number };
 
 /** H picks a day of the month only up to 28, so that it exists in every month. */
@@ -21,7 +21,7 @@ const RANGES: readonly Range[] = [
 const ITEM = /^H(?:\((\d{1,2})-(\d{1,2})\))?(?:\/(\d{1,2}))?$/;
 const HAS_H = /(?:^|[\s,])H(?:$|[\s,(/])/;
 /** The golden ratio constant, which decorrelates the hashes of adjacent fields. */
-const NEXT = 0x9e3779b9;
+const GOLDEN_RATIO = 0x9e3779b9;
 
 /** Whether a cron expression contains an H, and so depends on the job's id. */
 export function hasHash(expression: string): boolean {
@@ -29,33 +29,33 @@ export function hasHash(expression: string): boolean {
 }
 
 /** Replaces each H in a normalized expression with its value. Everything else is left for expression.ts to validate. */
-export function filledIn(expression: string, idHash: number, refused: Refused): string {
+export function filledIn(expression: string, idHash: number, makeError: MakeError): string {
   const fields = expression.split(" ");
   const first = RANGES.length - fields.length;
   if (first < 0 || first > 1) return expression;
   return fields
     .map((field, at) => {
       const range = RANGES[first + at] as Range;
-      const hash = mix32(idHash + Math.imul(first + at + 1, NEXT));
+      const hash = mix32(idHash + Math.imul(first + at + 1, GOLDEN_RATIO));
       return field
         .split(",")
-        .map((item) => (item.startsWith("H") ? numberFor(item, range, hash, refused) : item))
+        .map((item) => (item.startsWith("H") ? numberFor(item, range, hash, makeError) : item))
         .join(",");
     })
     .join(" ");
 }
 
-function numberFor(item: string, { name, lowest, highest }: Range, hash: number, refused: Refused): string {
+function numberFor(item: string, { name, lowest, highest }: Range, hash: number, makeError: MakeError): string {
   const [whole, from = lowest, to = highest, stepText] = ITEM.exec(item) ?? [];
-  if (whole === undefined) throw refused(`the ${name} field has ${JSON.stringify(item)}; write H, H/15, H(1-5) or H(0-29)/10`);
+  if (whole === undefined) throw makeError(`the ${name} field has ${JSON.stringify(item)}; write H, H/15, H(1-5) or H(0-29)/10`);
   const [low, high] = [Number(from), Number(to)];
   const size = high - low + 1;
   if (low < lowest || high > highest || size < 1) {
-    throw refused(`the ${name} field has ${JSON.stringify(item)}; H's range must be within ${lowest} to ${highest}, lower number first`);
+    throw makeError(`the ${name} field has ${JSON.stringify(item)}; H's range must be within ${lowest} to ${highest}, lower number first`);
   }
   if (stepText === undefined) return String(low + (hash % size));
   const step = Number(stepText);
-  if (step < 1 || step > size) throw refused(`the ${name} field has ${JSON.stringify(item)}; the step must be between 1 and ${size}`);
+  if (step < 1 || step > size) throw makeError(`the ${name} field has ${JSON.stringify(item)}; the step must be between 1 and ${size}`);
   const first = low + (hash % step);
   return first + step > high ? String(first) : `${first}-${high}/${step}`;
 }

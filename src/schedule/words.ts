@@ -17,11 +17,11 @@ const UNITS = [
 ] as const;
 
 /** Caches descriptions, because many jobs share an expression and lists describe every job. */
-const told = new Kept<string, string>(limits.expressionsKeptMax);
+const cache = new Kept<string, string>(limits.expressionsKeptMax);
 
 export function scheduleInWords(spec: ScheduleSpec): string {
   if (spec.kind === "at") return `Once, ${localText(spec.atMs, "UTC")}`;
-  return spec.kind === "any" ? togetherInWords(spec) : ruleInWords(spec);
+  return spec.kind === "any" ? unionInWords(spec) : ruleInWords(spec);
 }
 
 const ON_HOLIDAY = {
@@ -31,7 +31,7 @@ const ON_HOLIDAY = {
 } as const;
 
 /** For example, "At 09:00, Monday, Europe/Berlin; at 12:00, Saturday, Europe/Berlin; 5 times". */
-function togetherInWords(spec: AnySpec): string {
+function unionInWords(spec: AnySpec): string {
   const { of, startMs, endMs, jitterMs, runsMax, calendar } = spec;
   const zone = timezoneOf(spec);
   const [first = "", ...others] = of.map(ruleInWords);
@@ -52,10 +52,10 @@ function ruleInWords(spec: RuleSpec): string {
   }
   if (spec.kind === "days") return daysInWords(spec);
   const key = `${spec.days ?? ""} ${spec.timezone} ${spec.expression}`;
-  const known = told.get(key);
-  if (known !== undefined) return known;
+  const cached = cache.get(key);
+  if (cached !== undefined) return cached;
   const text = `${cronInWords(fieldsOf(spec))}, ${zoneText(spec.timezone)}`;
-  told.add(key, text);
+  cache.add(key, text);
   return text;
 }
 

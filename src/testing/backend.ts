@@ -23,23 +23,23 @@ export type SimulatedBackendParts = {
   isOver(): boolean;
 };
 
-function missing(what: string): PawlError {
+function unsupported(what: string): PawlError {
   return new PawlError("unprocessable", `a simulated cluster doesn't support ${what}`);
 }
 
 export function simulatedBackend({ cluster, executors, vault, isOver }: SimulatedBackendParts): Backend {
   const leader = { now: async () => cluster.waits(), forTeams: async () => cluster.waits() };
   const refuse = async (): Promise<never> => {
-    throw missing("membership changes or backups");
+    throw unsupported("membership changes or backups");
   };
   return {
-    change: (change, origin) => changeIn(cluster, isOver(), change, origin),
+    change: (change, origin) => submitChange(cluster, isOver(), change, origin),
     bulk: async (batch, origin) => {
       const bulk = new Bulk(batch);
       const refused: RefusedJob[] = [];
       for (let at = 0; at < bulk.count; at++) {
         const change = { kind: "create", jobId: bulk.jobId(at), spec: bulk.spec(at) } as const;
-        await changeIn(cluster, isOver(), change, { ...origin, key: undefined }).catch((error: unknown) => {
+        await submitChange(cluster, isOver(), change, { ...origin, key: undefined }).catch((error: unknown) => {
           if (!(error instanceof PawlError)) throw error;
           refused.push({ at, code: error.code, message: error.message });
         });
@@ -47,7 +47,7 @@ export function simulatedBackend({ cluster, executors, vault, isOver }: Simulate
       return { index: cluster.state.appliedIndex, refused };
     },
     query: async (query: Query): Promise<Answered> => {
-      if (query.kind === "cluster") throw missing("cluster status");
+      if (query.kind === "cluster") throw unsupported("cluster status");
       const core = { queries: cluster.queries, replica: cluster, wheel: cluster.wheel };
       return { answer: await answerFor(query, core, leader, () => version), appliedIndex: cluster.state.appliedIndex, ageMs: 0 };
     },
@@ -78,7 +78,7 @@ export function simulatedBackend({ cluster, executors, vault, isOver }: Simulate
   };
 }
 
-async function changeIn(cluster: SimulatedCluster, isOver: boolean, change: Change, origin: ChangeOrigin): Promise<ChangeReply> {
+async function submitChange(cluster: SimulatedCluster, isOver: boolean, change: Change, origin: ChangeOrigin): Promise<ChangeReply> {
   if (isOver) throw new PawlError("conflict", "the simulation is over: it is now read-only");
   return cluster.change({ ...change, by: actorOf(origin, NAME) }, keyOf(origin));
 }

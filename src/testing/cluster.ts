@@ -44,7 +44,7 @@ const pace = {
 const DAY_MS = 86_400_000;
 
 /** A clock that is always trusted and never reports an outage (S1). */
-class AttendedClock extends TrustedClock {
+class GaplessClock extends TrustedClock {
   private readonly wallMs: () => number;
   private readonly sinceMs: number;
 
@@ -113,7 +113,7 @@ export class SimulatedCluster {
       members,
       options: { clock },
     } = this;
-    const each = (tell: (member: SimulatedMember) => void): void => members.forEach(tell);
+    const each = (notify: (member: SimulatedMember) => void): void => members.forEach(notify);
     state.watcher = {
       ...ignoring,
       started: (slot, session) => each((member) => member.session.started(slot, session)),
@@ -209,7 +209,7 @@ export class SimulatedCluster {
     const failed = (error: unknown): never => {
       throw error;
     };
-    return new Leadership(state, clock, new AttendedClock(clock), this.proposals, this.wheel, ++this.term, {
+    return new Leadership(state, clock, new GaplessClock(clock), this.proposals, this.wheel, ++this.term, {
       steward: { isLowering: false, tick: () => undefined },
       housekeeping: {
         self,
@@ -285,13 +285,13 @@ export class SimulatedCluster {
       return { index: this.state.appliedIndex + 1, term: this.term };
     };
     clock.hurry(leadership.pacedUntilMs);
-    let isTaken = leadership.propose(offer, wheel.hasDue);
-    if (!isTaken && wheel.hasDue) {
+    let isProposed = leadership.propose(offer, wheel.hasDue);
+    if (!isProposed && wheel.hasDue) {
       clock.hurry(clock.monotonicMs() + limits.rereadMs);
-      isTaken = leadership.propose(offer, true);
+      isProposed = leadership.propose(offer, true);
     }
-    if (isTaken) this.apply();
-    return isTaken;
+    if (isProposed) this.apply();
+    return isProposed;
   }
 
   private apply(): void {

@@ -14,7 +14,7 @@ import { realSystem } from "../system.ts";
 /** Cached, because compiling a validator takes longer than most simulations. */
 const validators = new WeakMap<TSchema, Validator>();
 
-function checked(schema: TSchema, value: unknown, make: () => Validator): unknown {
+function validate(schema: TSchema, value: unknown, make: () => Validator): unknown {
   const check = validators.get(schema) ?? make();
   validators.set(schema, check);
   const found = check(value);
@@ -22,7 +22,7 @@ function checked(schema: TSchema, value: unknown, make: () => Validator): unknow
   return found.value;
 }
 
-export function doorTo(routes: readonly Route[]): Transport {
+export function routeTransport(routes: readonly Route[]): Transport {
   const table = routes.map((row) => ({ row, pattern: patternOf(row.path) }));
   return {
     close: async () => undefined,
@@ -30,7 +30,8 @@ export function doorTo(routes: readonly Route[]): Transport {
       const [path = "", search] = request.path.split("?", 2);
       for (const { row, pattern } of table) {
         const params = row.method === request.method ? pattern.exec(path)?.groups : undefined;
-        if (params !== undefined || (row.method === request.method && row.path === path)) return pass(row, request, params ?? {}, search);
+        if (params !== undefined || (row.method === request.method && row.path === path))
+          return callRoute(row, request, params ?? {}, search);
       }
       throw new PawlError("unprocessable", `a simulated cluster doesn't support ${request.method} ${path}`);
     },
@@ -41,7 +42,7 @@ function patternOf(path: string): RegExp {
   return new RegExp(`^${path.replaceAll(/\{(\w+)\}/g, "(?<$1>[^/]+)")}$`);
 }
 
-async function pass(
+async function callRoute(
   row: Route,
   { path: url, headers, body }: TransportRequest,
   found: Readonly<Record<string, string>>,
@@ -49,14 +50,14 @@ async function pass(
 ): Promise<TransportResponse> {
   try {
     const params = Object.fromEntries(Object.entries(found).map(([name, value]) => [name, decodeURIComponent(value)]));
-    const query = checked(row.query, Object.fromEntries(new URLSearchParams(search)), () => validator(row.query, false));
+    const query = validate(row.query, Object.fromEntries(new URLSearchParams(search)), () => validator(row.query, false));
     const call = callOf(row, { params, headers, body: bodyOf(row, body), query, url, ip: "" }, admin);
-    const { status = 200, headers: told, body: answer } = await row.handle(call);
-    return answered(status, answer, told);
+    const { status = 200, headers: replyHeaders, body: result } = await row.handle(call);
+    return toResponse(status, result, replyHeaders);
   } catch (error) {
     if (!(error instanceof PawlError)) throw error;
     const { problem } = problemOf(error, row.change);
-    return answered(problem.status, problem);
+    return toResponse(problem.status, problem);
   }
 }
 
@@ -64,10 +65,10 @@ function bodyOf({ body: schema, revised, isList }: Route, text: string | Uint8Ar
   if (schema === undefined) return undefined;
   if (isList) return new BodyStream(Readable.from([Buffer.from(text ?? "")]), realSystem);
   const sent: unknown = text === undefined ? undefined : JSON.parse(String(text));
-  return checked(schema, sent, () => (revised === undefined ? validator(schema, true) : bodyValidator(schema, revised)));
+  return validate(schema, sent, () => (revised === undefined ? validator(schema, true) : bodyValidator(schema, revised)));
 }
 
-function answered(status: number, body: unknown, headers: Readonly<Record<string, string | string[]>> = {}): TransportResponse {
+function toResponse(status: number, body: unknown, headers: Readonly<Record<string, string | string[]>> = {}): TransportResponse {
   return { status, header: (name) => [headers[name]].flat()[0], body: bytesOf(body) };
 }
 

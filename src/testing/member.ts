@@ -24,8 +24,8 @@ export type MemberIo = {
   recordOf(ordinal: number): HistoryRow | undefined;
 };
 
-const nothing = (): void => undefined;
-const silent = { debug: nothing, info: nothing, warn: nothing, error: nothing };
+const noop = (): void => undefined;
+const silent = { debug: noop, info: noop, warn: noop, error: noop };
 
 export class SimulatedMember {
   readonly machine: SimulatedMachine;
@@ -47,7 +47,7 @@ export class SimulatedMember {
       outputs,
       vault,
       logger: silent,
-      saveCheckpoint: (...sent) => (this.isAlive ? saveCheckpoint(...sent) : new Promise(nothing)),
+      saveCheckpoint: (...sent) => (this.isAlive ? saveCheckpoint(...sent) : new Promise(noop)),
       report: (batch) => {
         if (this.isAlive) this.session.results(batch, this.system.monotonicMs());
       },

@@ -49,9 +49,9 @@ export class MemoryHistory implements HistorySink, HistoryReader {
   private readonly bySequence = new Map<number, HistoryRow>();
 
   append(row: HistoryRow): void {
-    const kept = { ...row };
-    this.rows.push(kept);
-    if (kept.sequence !== 0) this.bySequence.set(kept.sequence, kept);
+    const copy = { ...row };
+    this.rows.push(copy);
+    if (copy.sequence !== 0) this.bySequence.set(copy.sequence, copy);
   }
 
   dropBefore(): void {
@@ -67,14 +67,14 @@ export class MemoryHistory implements HistorySink, HistoryReader {
     return row && { row };
   }
 
-  scan(question: Parameters<HistoryReader["scan"]>[0]): { readonly rows: readonly HistoryRow[]; readonly next: number | undefined } {
-    const { endingMask = -1, jobType, job, fromMs = -Infinity, toMs = Infinity, limit } = question;
+  scan(query: Parameters<HistoryReader["scan"]>[0]): { readonly rows: readonly HistoryRow[]; readonly next: number | undefined } {
+    const { endingMask = -1, jobType, job, fromMs = -Infinity, toMs = Infinity, limit } = query;
     const rows: HistoryRow[] = [];
-    for (let ordinal = Math.min(question.beforeOrdinal ?? Infinity, this.rows.length + 1) - 1; ordinal > 0; ordinal--) {
+    for (let ordinal = Math.min(query.beforeOrdinal ?? Infinity, this.rows.length + 1) - 1; ordinal > 0; ordinal--) {
       const row = this.rows[ordinal - 1] as HistoryRow;
-      const isOfJob = (jobType ?? row.jobType) === row.jobType && (job ?? row.job) === row.job;
-      const isThen = row.scheduledAtMs < toMs && Math.max(row.scheduledAtMs, row.rangeToMs) >= fromMs;
-      if (isOfJob && isThen && ((1 << row.ending) & endingMask) !== 0) rows.push(row);
+      const matchesJob = (jobType ?? row.jobType) === row.jobType && (job ?? row.job) === row.job;
+      const isInRange = row.scheduledAtMs < toMs && Math.max(row.scheduledAtMs, row.rangeToMs) >= fromMs;
+      if (matchesJob && isInRange && ((1 << row.ending) & endingMask) !== 0) rows.push(row);
       if (rows.length === limit) return { rows, next: ordinal };
     }
     return { rows, next: undefined };

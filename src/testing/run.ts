@@ -12,7 +12,7 @@ export type MissedRun = Pick<Execution, "job_id" | "scheduled_at" | "status" | "
   readonly why: string;
 };
 
-type Gathered = {
+type RunResults = {
   readonly jobs: readonly string[];
   readonly ran: readonly Execution[];
   readonly missed: readonly MissedRun[];
@@ -32,7 +32,7 @@ export class SimulatedRun {
   private readonly missedRuns: readonly MissedRun[];
   private readonly idle: readonly string[];
 
-  constructor(seed: number, span: TimeSpan, client: Client, { jobs, ran, missed, idle }: Gathered) {
+  constructor(seed: number, span: TimeSpan, client: Client, { jobs, ran, missed, idle }: RunResults) {
     this.seed = seed;
     this.span = span;
     this.client = client;
@@ -44,12 +44,12 @@ export class SimulatedRun {
 
   /** The executions that started, ordered by due time. Pass `jobId` to get only one job's. */
   ran(jobId?: string): readonly Execution[] {
-    return of(this.executions, jobId);
+    return filterByJob(this.executions, jobId);
   }
 
   /** The runs that were due but didn't start, oldest first. Pass `jobId` to get only one job's. */
   missed(jobId?: string): readonly MissedRun[] {
-    return of(this.missedRuns, jobId);
+    return filterByJob(this.missedRuns, jobId);
   }
 
   /** Explains why a job did or didn't run at the given time. Without `at`, explains why it isn't running at the end. */
@@ -65,21 +65,21 @@ export class SimulatedRun {
     ];
     const sorted = lines.sort(([a], [b]) => compare(a, b));
     const { fromMs, toMs } = this.span;
-    const span = [fromMs, toMs].map((atMs) => short(formatInstant(atMs))).join(" to ");
-    return [`seed ${this.seed}, ${span}`, ...sorted.map(([at, text]) => `${short(at)} ${text}`), ...this.idle].join("\n");
+    const span = [fromMs, toMs].map((atMs) => shortInstant(formatInstant(atMs))).join(" to ");
+    return [`seed ${this.seed}, ${span}`, ...sorted.map(([at, text]) => `${shortInstant(at)} ${text}`), ...this.idle].join("\n");
   }
 }
 
-function of<Row extends { readonly job_id: string }>(rows: readonly Row[], jobId: string | undefined): readonly Row[] {
+function filterByJob<Row extends { readonly job_id: string }>(rows: readonly Row[], jobId: string | undefined): readonly Row[] {
   return jobId === undefined ? rows : rows.filter((row) => row.job_id === jobId);
 }
 
 function endText({ status, scheduled_at: due, end_time: end, attempt, error }: Execution): string {
-  const when = end === null || end === due ? "" : ` at ${short(end)}`;
+  const when = end === null || end === due ? "" : ` at ${shortInstant(end)}`;
   return `${status}${when}${attempt > 1 ? ` on attempt ${attempt}` : ""}${error === null ? "" : `: ${error}`}`;
 }
 
-function short(instant: string): string {
+function shortInstant(instant: string): string {
   return instant.replace(".000Z", "Z");
 }
 
@@ -88,16 +88,16 @@ function compare(a: string, b: string): number {
 }
 
 /** Sorts by due time, and then by id, which follows creation order. */
-function inOrder(a: Execution, b: Execution): number {
+function byDueTime(a: Execution, b: Execution): number {
   const [one, other] = [a.execution_id ?? "", b.execution_id ?? ""];
   return compare(a.scheduled_at, b.scheduled_at) || one.length - other.length || compare(one, other);
 }
 
-export async function gathered(client: Client, span: TimeSpan, seed: number): Promise<SimulatedRun> {
+export async function collectResults(client: Client, span: TimeSpan, seed: number): Promise<SimulatedRun> {
   const ran: Execution[] = [];
   const missed: MissedRun[] = [];
   for await (const each of client.executions.list({ limit: limits.pageMax })) {
-    if (each.start_time === null) missed.push(await explained(client, each));
+    if (each.start_time === null) missed.push(await explainMissed(client, each));
     else ran.push(each);
   }
   const jobs: string[] = [];
@@ -105,18 +105,21 @@ export async function gathered(client: Client, span: TimeSpan, seed: number): Pr
   for await (const { job_id, next_run: next, waiting_for: waits } of client.jobs.list({ limit: limits.pageMax })) {
     jobs.push(job_id);
     const isDue = next !== null && next < endsAt && waits !== undefined;
-    if (isDue) missed.push(await explained(client, { job_id, scheduled_at: next, status: "queued" }));
+    if (isDue) missed.push(await explainMissed(client, { job_id, scheduled_at: next, status: "queued" }));
   }
   missed.sort((a, b) => compare(a.scheduled_at, b.scheduled_at) || compare(a.job_id, b.job_id));
   const due = new Set([...ran, ...missed].map((each) => each.job_id));
   const idle: string[] = [];
   for (const jobId of jobs) if (!due.has(jobId)) idle.push(`${jobId} didn't run. ${(await client.jobs.why(jobId)).text}`);
-  return new SimulatedRun(seed, span, client, { jobs, ran: ran.sort(inOrder), missed, idle });
+  return new SimulatedRun(seed, span, client, { jobs, ran: ran.sort(byDueTime), missed, idle });
 }
 
 type Missed = Pick<Execution, "job_id" | "scheduled_at" | "status" | "range_to" | "range_count">;
 
-async function explained(client: Client, { job_id, scheduled_at, status, range_to: to, range_count: count }: Missed): Promise<MissedRun> {
+async function explainMissed(
+  client: Client,
+  { job_id, scheduled_at, status, range_to: to, range_count: count }: Missed,
+): Promise<MissedRun> {
   const { text: why, code } = await client.jobs.why(job_id, { at: scheduled_at });
   const range = to === undefined || count === undefined ? {} : { range_to: to, range_count: count };
   return { job_id, scheduled_at, status, ...range, code, why };

@@ -20,20 +20,20 @@ export type Failure =
   | { readonly nodes: "down"; readonly from: string; readonly for: string };
 
 export type TimeSpan = { readonly fromMs: number; readonly toMs: number };
-type OfJob = TimeSpan & { readonly jobId: string; left: number };
-type Failing = OfJob & { readonly error: string };
-type Dying = OfJob & { readonly afterMs: number };
+type JobFault = TimeSpan & { readonly jobId: string; left: number };
+type AttemptFault = JobFault & { readonly error: string };
+type NodeFault = JobFault & { readonly afterMs: number };
 
 const ERROR = "simulated failure";
 
 /** Takes `unknown`, because a test written in JavaScript can pass anything. */
-function lengthIn(value: unknown, field: string): number {
+function toDurationMs(value: unknown, field: string): number {
   return parseDuration(String(value), field);
 }
 
 export function spanOf(from: string, lasts: string, names: { readonly from: string; readonly for: string }): TimeSpan {
   const fromMs = parseInstant(String(from), names.from);
-  const forMs = lengthIn(lasts, names.for);
+  const forMs = toDurationMs(lasts, names.for);
   if (forMs === 0) throw new PawlError("invalid", `${names.for}: expected a duration greater than zero, like P3D`, { field: names.for });
   return { fromMs, toMs: fromMs + forMs };
 }
@@ -42,17 +42,17 @@ export class Script {
   readonly downs: readonly TimeSpan[];
   private readonly whole: TimeSpan;
   private readonly takes: ReadonlyMap<string, readonly [leastMs: number, mostMs: number]>;
-  private readonly failing: Failing[] = [];
-  private readonly dying: Dying[] = [];
+  private readonly failing: AttemptFault[] = [];
+  private readonly dying: NodeFault[] = [];
   private readonly random: () => number;
 
   constructor(whole: TimeSpan, takes: Readonly<Record<string, Lasting>>, failures: readonly Failure[], random: () => number) {
     this.whole = whole;
     this.random = random;
-    this.takes = new Map(Object.entries(takes).map(([jobId, lasting]) => [jobId, lastingOf(lasting, `takes.${jobId}`)]));
+    this.takes = new Map(Object.entries(takes).map(([jobId, lasting]) => [jobId, parseRange(lasting, `takes.${jobId}`)]));
     const downs: TimeSpan[] = [];
     for (const [i, failure] of failures.entries()) this.take(failure, `failures[${i}]`, downs);
-    this.downs = joined(downs);
+    this.downs = mergeSpans(downs);
   }
 
   private take(failure: Failure, at: string, downs: TimeSpan[]): void {
@@ -61,29 +61,29 @@ export class Script {
       return;
     }
     const { job: jobId, from, for: lasts, times } = failure;
-    if (typeof jobId !== "string") throw wrong(at, 'expected { job: "its id" } or { nodes: "down" }');
-    if (times !== undefined && !(Number.isSafeInteger(times) && times > 0)) throw wrong(`${at}.times`, "expected 1 or more");
+    if (typeof jobId !== "string") throw invalidOption(at, 'expected { job: "its id" } or { nodes: "down" }');
+    if (times !== undefined && !(Number.isSafeInteger(times) && times > 0)) throw invalidOption(`${at}.times`, "expected 1 or more");
     const fromMs = from === undefined ? this.whole.fromMs : parseInstant(String(from), `${at}.from`);
-    const toMs = lasts === undefined ? this.whole.toMs : fromMs + lengthIn(lasts, `${at}.for`);
+    const toMs = lasts === undefined ? this.whole.toMs : fromMs + toDurationMs(lasts, `${at}.for`);
     const of = { jobId, fromMs, toMs };
-    if ("node" in failure) this.dying.push({ ...of, left: times ?? 1, afterMs: lengthIn(failure.after, `${at}.after`) });
+    if ("node" in failure) this.dying.push({ ...of, left: times ?? 1, afterMs: toDurationMs(failure.after, `${at}.after`) });
     else this.failing.push({ ...of, left: times ?? Number.POSITIVE_INFINITY, error: failure.error ?? ERROR });
   }
 
   /** Picks the duration of a new attempt. */
   lastsMs(jobId: string): number {
-    const [leastMs, mostMs] = this.takes.get(jobId) ?? [0, 0];
-    return leastMs === mostMs ? leastMs : Math.round(leastMs + this.random() * (mostMs - leastMs));
+    const [minMs, maxMs] = this.takes.get(jobId) ?? [0, 0];
+    return minMs === maxMs ? minMs : Math.round(minMs + this.random() * (maxMs - minMs));
   }
 
   /** The scripted error for an attempt that starts now, if any. */
   errorOf(jobId: string, nowMs: number): string | undefined {
-    return next(this.failing, jobId, nowMs)?.error;
+    return consumeFault(this.failing, jobId, nowMs)?.error;
   }
 
   /** For an attempt that starts now, the scripted delay until its node dies, if any. */
   diesAfterMs(jobId: string, nowMs: number): number | undefined {
-    return next(this.dying, jobId, nowMs)?.afterMs;
+    return consumeFault(this.dying, jobId, nowMs)?.afterMs;
   }
 
   /** Throws if the scenario names a job that doesn't exist (P1). */
@@ -95,20 +95,20 @@ export class Script {
     for (const [field, jobId] of named) {
       if (isJob(jobId)) continue;
       const near = nearest(jobId, known);
-      const meant = near === undefined ? "" : `; did you mean ${near}?`;
-      throw new PawlError("not_found", `${field}: there is no job ${jobId}${meant}`, { field });
+      const hint = near === undefined ? "" : `; did you mean ${near}?`;
+      throw new PawlError("not_found", `${field}: there is no job ${jobId}${hint}`, { field });
     }
   }
 }
 
-function next<Row extends OfJob>(rows: readonly Row[], jobId: string, nowMs: number): Row | undefined {
+function consumeFault<Row extends JobFault>(rows: readonly Row[], jobId: string, nowMs: number): Row | undefined {
   const found = rows.find((row) => row.jobId === jobId && row.left > 0 && row.fromMs <= nowMs && nowMs < row.toMs);
   if (found !== undefined) found.left--;
   return found;
 }
 
 /** Merges overlapping spans. */
-function joined(spans: readonly TimeSpan[]): TimeSpan[] {
+function mergeSpans(spans: readonly TimeSpan[]): TimeSpan[] {
   const all: TimeSpan[] = [];
   for (const span of spans.toSorted((a, b) => a.fromMs - b.fromMs)) {
     const last = all.at(-1);
@@ -118,13 +118,13 @@ function joined(spans: readonly TimeSpan[]): TimeSpan[] {
   return all;
 }
 
-function lastingOf(lasting: Lasting, field: string): [number, number] {
-  const [least, most] = Array.isArray(lasting) ? (lasting as readonly string[]) : [lasting, lasting];
-  const [leastMs, mostMs] = [lengthIn(least, field), lengthIn(most, field)];
-  if (mostMs < leastMs) throw wrong(field, "expected the shorter duration first");
-  return [leastMs, mostMs];
+function parseRange(lasting: Lasting, field: string): [number, number] {
+  const [min, max] = Array.isArray(lasting) ? (lasting as readonly string[]) : [lasting, lasting];
+  const [minMs, maxMs] = [toDurationMs(min, field), toDurationMs(max, field)];
+  if (maxMs < minMs) throw invalidOption(field, "expected the shorter duration first");
+  return [minMs, maxMs];
 }
 
-export function wrong(field: string, expected: string): PawlError {
+export function invalidOption(field: string, expected: string): PawlError {
   return new PawlError("invalid", `${field}: ${expected}`, { field });
 }

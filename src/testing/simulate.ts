@@ -30,11 +30,11 @@ import { Vault } from "../worker/secrets/vault.ts";
 import { simulatedBackend } from "./backend.ts";
 import { SimulatedClock } from "./clock.ts";
 import { SimulatedCluster } from "./cluster.ts";
-import { doorTo } from "./door.ts";
+import { routeTransport } from "./door.ts";
 import { seeded } from "./eventqueue.ts";
 import type { SimulatedMachine } from "./member.ts";
-import { gathered, type SimulatedRun } from "./run.ts";
-import { Script, spanOf, wrong, type Failure, type Lasting, type TimeSpan } from "./script.ts";
+import { collectResults, type SimulatedRun } from "./run.ts";
+import { Script, spanOf, invalidOption, type Failure, type Lasting, type TimeSpan } from "./script.ts";
 import { standIns, type SimulatedHandler } from "./standins.ts";
 import { UserCodeRunner } from "./usercode.ts";
 
@@ -65,14 +65,14 @@ export type SimulateOptions = {
 const TOKEN = "simulation";
 /** Any key will do, because the ciphertext never leaves the simulation. */
 const CLUSTER_KEY = "simulation".padEnd(43, "k");
-const CLIENT_CHANCE = 0x5bd1e995;
+const CLIENT_SEED_SALT = 0x5bd1e995;
 const SLOTS = 100;
 const CRASH_MS = 60_000;
 
 /** Runs jobs on the real scheduler in simulated time. Rejects with a PawlError for anything a real cluster would refuse. */
 export async function simulate(options: SimulateOptions): Promise<SimulatedRun> {
   const { seed = 1 } = options;
-  if (!Number.isSafeInteger(seed)) throw wrong("seed", "expected a whole number");
+  if (!Number.isSafeInteger(seed)) throw invalidOption("seed", "expected a whole number");
   try {
     checkNames(options);
     return await new Simulation(options, seed).run();
@@ -90,9 +90,9 @@ const names: Readonly<Record<keyof SimulateOptions, true>> = {
 /** A misspelled option would be ignored, and the test could pass for the wrong reason. */
 function checkNames(options: SimulateOptions): void {
   const other = Object.keys(options).find((name) => !Object.hasOwn(names, name));
-  if (other !== undefined) throw wrong(other, `unknown option; the options are ${Object.keys(names).join(", ")}`);
+  if (other !== undefined) throw invalidOption(other, `unknown option; the options are ${Object.keys(names).join(", ")}`);
   if (!Array.isArray(options.jobs) && typeof options.jobs !== "function") {
-    throw wrong("jobs", "expected a list of definitions, or a function that submits them");
+    throw invalidOption("jobs", "expected a list of definitions, or a function that submits them");
   }
 }
 
@@ -114,7 +114,7 @@ class Simulation {
     this.options = options;
     this.seed = seed;
     this.span = spanOf(options.from, options.for, { from: "from", for: "for" });
-    if (this.span.toMs - this.span.fromMs > testingLimits.simulatedSpanMaxMs) throw wrong("for", "expected at most ten years");
+    if (this.span.toMs - this.span.fromMs > testingLimits.simulatedSpanMaxMs) throw invalidOption("for", "expected at most ten years");
     // Start 1 ms early, so that jobs exist before a run due at `from`. The user's clock never shows that millisecond.
     this.clock = new SimulatedClock(this.span.fromMs - 1, seed, (nowMs) => options.setTime?.(Math.max(nowMs, this.span.fromMs)));
     this.script = new Script(this.span, takes, failures, this.clock.random);
@@ -128,13 +128,13 @@ class Simulation {
     const jobsMax = Math.min(testingLimits.simulatedJobsMax, options.jobs.length + testingLimits.simulatedJobsMore);
     this.cluster = new SimulatedCluster({ clock: this.clock, machines, jobsMax, vault, types: [...executors.keys()], executorsOf });
     const backend = simulatedBackend({ cluster: this.cluster, executors, vault, isOver: () => this.isOver });
-    const reading = { ...this.clock.reading(), random: seeded(seed ^ CLIENT_CHANCE) };
-    const door = doorTo(routesOf(backend, reading));
+    const reading = { ...this.clock.reading(), random: seeded(seed ^ CLIENT_SEED_SALT) };
+    const direct = routeTransport(routesOf(backend, reading));
     const transport: Transport = {
-      ...door,
+      ...direct,
       send: async (request) => {
         this.userCode.noteRequest(request.method !== "GET");
-        return door.send(request);
+        return direct.send(request);
       },
     };
     const wallMs = (): number => Math.max(reading.wallMs(), this.span.fromMs);
@@ -153,7 +153,7 @@ class Simulation {
     }
     await this.pass();
     this.isOver = true;
-    const run = await gathered(client, span, this.seed);
+    const run = await collectResults(client, span, this.seed);
     script.check((jobId) => cluster.has(jobId), run.jobs);
     return run;
   }
@@ -165,7 +165,7 @@ class Simulation {
     } = this;
     if (typeof jobs === "function") return this.userCode.setUp(() => jobs(client));
     // Send definitions unchanged, so that one without a schedule is refused, as it would be in a job file.
-    for (const body of inOrder(jobs)) await client.request({ method: "POST", path: "/api/v1/jobs", body, change: true });
+    for (const body of inDependencyOrder(jobs)) await client.request({ method: "POST", path: "/api/v1/jobs", body, change: true });
   }
 
   /** Finishes all work at the current instant, then jumps to the next event, until the time is up. */
@@ -197,7 +197,7 @@ class Simulation {
 }
 
 /** Sorts jobs after their dependencies. Duplicate ids are kept, so that the cluster rejects them. */
-function inOrder(jobs: readonly NewJob[]): NewJob[] {
+function inDependencyOrder(jobs: readonly NewJob[]): NewJob[] {
   const seen = new Set<string | undefined>([undefined]);
   const named = jobs.map((job, i) => {
     const isFirst = !seen.has(job.job_id);
@@ -217,13 +217,13 @@ function upstreamsOf({ depends_on: upstreams = [] }: NewJob): readonly string[] 
 }
 
 function machinesOf(nodes: SimulateOptions["nodes"] = 3): SimulatedMachine[] {
-  const asked: readonly SimulatedNode[] = typeof nodes === "number" ? Array.from({ length: nodes }, () => ({})) : nodes;
-  if (asked.length < 1 || asked.length > testingLimits.simulatedNodesMax) {
-    throw wrong("nodes", `expected 1 to ${testingLimits.simulatedNodesMax}`);
+  const requested: readonly SimulatedNode[] = typeof nodes === "number" ? Array.from({ length: nodes }, () => ({})) : nodes;
+  if (requested.length < 1 || requested.length > testingLimits.simulatedNodesMax) {
+    throw invalidOption("nodes", `expected 1 to ${testingLimits.simulatedNodesMax}`);
   }
-  return asked.map(({ slots = SLOTS, tags = [] }, i) => {
+  return requested.map(({ slots = SLOTS, tags = [] }, i) => {
     const isCount = Number.isSafeInteger(slots) && slots > 0 && slots <= limits.slotsMax;
-    if (!isCount) throw wrong(`nodes[${i}].slots`, `expected 1 to ${limits.slotsMax}`);
+    if (!isCount) throw invalidOption(`nodes[${i}].slots`, `expected 1 to ${limits.slotsMax}`);
     return { id: `node-${i + 1}`, slots, tags };
   });
 }

@@ -11,7 +11,7 @@ import { noopExecutor } from "../worker/noop.ts";
 import { pluginExecutor, type HandlerContext } from "../worker/plugin.ts";
 import { parseRequest } from "../worker/request.ts";
 import { parseCommand, refusePlaces } from "../worker/shell/command.ts";
-import { wrong, type Script } from "./script.ts";
+import { invalidOption, type Script } from "./script.ts";
 import type { UserCodeRunner } from "./usercode.ts";
 
 /** The usual handler context, plus access to simulated time. */
@@ -51,9 +51,9 @@ export function standIns(parts: StandInParts): ReadonlyMap<string, Executor> {
       const [validate, work] = builtIn[type] ?? [() => undefined, done];
       const handler = parts.handlers[type];
       if (handler !== undefined && typeof handler !== "function") {
-        throw wrong(`handlers.${type}`, "expected a function");
+        throw invalidOption(`handlers.${type}`, "expected a function");
       }
-      const own = handler === undefined ? work : (context: RunContext) => called(parts, type, handler, context);
+      const own = handler === undefined ? work : (context: RunContext) => callHandler(parts, type, handler, context);
       return [type, { type, validate, run: (context) => attempt(parts, own, context) }];
     }),
   );
@@ -70,14 +70,19 @@ async function attempt({ system, script, begun }: StandInParts, work: Work, cont
   const untilMs = system.wallMs() + script.lastsMs(jobId);
   const error = script.errorOf(jobId, system.wallMs());
   const outcome = error === undefined ? await work(context) : failedWith(error);
-  await passing(system, untilMs - system.wallMs(), signal);
+  await delay(system, untilMs - system.wallMs(), signal);
   return signal.aborted ? failedWith(messageOf(signal.reason)) : outcome;
 }
 
-function called({ system, userCode }: StandInParts, type: string, handler: SimulatedHandler, context: RunContext): Promise<RunOutcome> {
+function callHandler(
+  { system, userCode }: StandInParts,
+  type: string,
+  handler: SimulatedHandler,
+  context: RunContext,
+): Promise<RunOutcome> {
   return userCode.run(`the handler of ${context.jobId}`, async (wait) => {
     const sleep = async (duration: string): Promise<void> => {
-      await wait(passing(system, parseDuration(duration, "sleep"), context.signal));
+      await wait(delay(system, parseDuration(duration, "sleep"), context.signal));
       context.signal.throwIfAborted();
     };
     return pluginExecutor({ type, run: (given) => handler({ ...given, sleep }) }).run(context);
@@ -85,7 +90,7 @@ function called({ system, userCode }: StandInParts, type: string, handler: Simul
 }
 
 /** Waits in simulated time, and resolves early if the attempt is aborted. */
-function passing(system: System, forMs: number, signal: AbortSignal): Promise<void> {
+function delay(system: System, forMs: number, signal: AbortSignal): Promise<void> {
   if (forMs <= 0 || signal.aborted) return Promise.resolve();
   return new Promise((resolve) => {
     const end = (): void => {

@@ -9,7 +9,7 @@ import { realSystem } from "../system.ts";
 const PROMISE_TURNS = 24;
 
 /** Lets pending promise callbacks run. */
-async function followers(): Promise<void> {
+async function flushPromises(): Promise<void> {
   for (let turns = 0; turns < PROMISE_TURNS; turns++) await Promise.resolve();
 }
 
@@ -62,10 +62,10 @@ export class UserCodeRunner {
 
   /** Waits until every call has returned or is sleeping. On a timeout, throws a PawlError that names the stuck call (U1). */
   async settle(): Promise<void> {
-    await followers();
+    await flushPromises();
     while (this.busy !== undefined) {
       await this.change();
-      await followers();
+      await flushPromises();
     }
   }
 

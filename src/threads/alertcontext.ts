@@ -6,13 +6,13 @@ import { PawlError } from "../base/errors.ts";
 import type { ExecutionView, JobView } from "../jobs/views.ts";
 import type { System } from "../system.ts";
 import { NOT_FETCHED, detailedEvents } from "../worker/alerts/context.ts";
-import type { FailedEvent, FailedRun, Findings, Investigate } from "../worker/alerts/context.ts";
+import type { FailedEvent, FailedRun, AlertFindings, Investigate } from "../worker/alerts/context.ts";
 import { tailOf } from "../worker/alerts/output-tail.ts";
 import { memberIds, type FoundOutput, type OutputSources } from "./outputsearch.ts";
 
-export type AlertSettings = Pick<Findings, "dashboardUrl" | "timeZone"> & { readonly includesOutput: boolean };
+export type AlertSettings = Pick<AlertFindings, "dashboardUrl" | "timeZone"> & { readonly includesOutput: boolean };
 
-const FOREIGN = "isn't included: the job and the alert are in different namespaces";
+const OTHER_NAMESPACE = "isn't included: the job and the alert are in different namespaces";
 
 export function investigator(sources: OutputSources, settings: AlertSettings, system: Pick<System, "after">): Investigate {
   const { includesOutput, dashboardUrl } = settings;
@@ -57,7 +57,7 @@ class Investigation {
     if (!this.includesOutput) return run;
     // A job created after the failure merely reuses the id, and may be in another namespace.
     if (namespace === undefined || job === undefined || job.createdAtMs > atMs) return { ...run, outputError: NOT_FETCHED };
-    if (job.spec.namespace !== namespace) return { ...run, outputError: FOREIGN };
+    if (job.spec.namespace !== namespace) return { ...run, outputError: OTHER_NAMESPACE };
     return { ...run, ...(await this.outputOf(executionId, attempts ?? execution?.attempt ?? 1, run.nodeId)) };
   }
 
@@ -68,9 +68,9 @@ class Investigation {
     const nodes = members.includes(nodeId) ? [nodeId] : members;
     const found = await Promise.all(nodes.map((node) => this.inTime(this.keptBy(node, executionId, attempt))));
     const parts = found.flatMap((each) => each?.parts ?? []).filter((part) => part.attempt === attempt);
-    const silent = nodes.filter((_, at) => found[at] === undefined || found[at].isAway === true);
-    if (parts.length > 0 || silent.length === 0) return { output: tailOf(parts) };
-    return { outputError: `${NOT_FETCHED}: no answer from ${silent.join(", ")}` };
+    const unreachable = nodes.filter((_, at) => found[at] === undefined || found[at].isAway === true);
+    if (parts.length > 0 || unreachable.length === 0) return { output: tailOf(parts) };
+    return { outputError: `${NOT_FETCHED}: no answer from ${unreachable.join(", ")}` };
   }
 
   private async keptBy(node: string, executionId: string, attempt: number): Promise<FoundOutput> {
@@ -79,18 +79,18 @@ class Investigation {
   }
 
   private async execution(executionId: string): Promise<ExecutionView | undefined> {
-    const answer = await this.inTime(this.sources.query({ kind: "execution", executionId }));
-    return answer?.kind === "execution" ? answer.execution : undefined;
+    const response = await this.inTime(this.sources.query({ kind: "execution", executionId }));
+    return response?.kind === "execution" ? response.execution : undefined;
   }
 
   private async job(jobId: string): Promise<JobView | undefined> {
-    const answer = await this.inTime(this.sources.query({ kind: "job", jobId }));
-    return answer?.kind === "job" ? answer.job : undefined;
+    const response = await this.inTime(this.sources.query({ kind: "job", jobId }));
+    return response?.kind === "job" ? response.job : undefined;
   }
 
   /** Resolves to undefined if the request is refused or misses the deadline. */
-  private inTime<T>(answer: Promise<T>): Promise<T | undefined> {
-    const unlessRefused = answer.catch((error: unknown) => {
+  private inTime<T>(response: Promise<T>): Promise<T | undefined> {
+    const unlessRefused = response.catch((error: unknown) => {
       if (error instanceof PawlError) return undefined;
       throw error;
     });

@@ -19,7 +19,7 @@ type Settings = {
   readonly node: { readonly id: string };
 };
 
-type Unfit = { readonly why: string; readonly sinceMs: number; isTold: boolean };
+type LoadProblem = { readonly why: string; readonly sinceMs: number; isTold: boolean };
 
 export class CertificateWatch {
   /** The warning about a newer certificate in the wrong place, while there is one. */
@@ -30,7 +30,7 @@ export class CertificateWatch {
   private readonly log: Log;
   private used: TlsMaterial | undefined;
   private term: CertificateTerm | undefined;
-  private unfit: Unfit | undefined;
+  private unfit: LoadProblem | undefined;
   private readonly timers = new Map<"day" | "look", Timer>();
 
   /** Throws PawlError("config") if the existing files are unusable. */

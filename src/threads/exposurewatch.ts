@@ -7,12 +7,12 @@ import type { System, Timer } from "../system.ts";
 export class ExposureWatch {
   private timer: Timer | undefined;
 
-  constructor(found: () => readonly Exposure[], system: System, log: { warn(message: string): void }) {
-    const tell = (): void => {
-      for (const { text } of found()) log.warn(text);
-      this.timer = system.after(limits.certificateCheckMs, tell);
+  constructor(findExposures: () => readonly Exposure[], system: System, log: { warn(message: string): void }) {
+    const report = (): void => {
+      for (const { text } of findExposures()) log.warn(text);
+      this.timer = system.after(limits.certificateCheckMs, report);
     };
-    tell();
+    report();
   }
 
   stop(): void {

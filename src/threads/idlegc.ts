@@ -39,14 +39,14 @@ export class RestingHeap {
   look(): void {
     const nowMs = this.system.monotonicMs();
     const restedMs = this.system.restedMs?.() ?? 0;
-    const isResting = restedMs - this.restedMs > limits.restingShare * (nowMs - this.lookedAtMs);
+    const isIdle = restedMs - this.restedMs > limits.restingShare * (nowMs - this.lookedAtMs);
     // The main thread can be nearly idle while thousands of jobs a second pass through it. A collection would make them late.
     const processBusyMs = this.heap.processBusyMs();
-    const isProcessCalm = processBusyMs - this.processBusyMs < limits.restingProcessBusyShare * (nowMs - this.lookedAtMs);
+    const isProcessIdle = processBusyMs - this.processBusyMs < limits.restingProcessBusyShare * (nowMs - this.lookedAtMs);
     this.processBusyMs = processBusyMs;
     this.lookedAtMs = nowMs;
     this.restedMs = restedMs;
-    if (!isResting || !isProcessCalm || this.heap.collect === undefined) return;
+    if (!isIdle || !isProcessIdle || this.heap.collect === undefined) return;
     this.collect(this.heap.collect);
     const beforeBytes = this.heap.processBytes();
     if (beforeBytes < this.processBytes + limits.restingProcessSpareBytes) return;
@@ -67,14 +67,14 @@ export class RestingHeap {
 }
 
 /** Only one thread trims memory for the whole process, and only while it is idle, because trimming can stall it. */
-export function ownHeap(givesBack: boolean, isOfNodeAlone: boolean): V8Heap {
+export function ownHeap(trimsMemory: boolean, isStandalone: boolean): V8Heap {
   return {
     size: () => {
       const { heapUsed, heapTotal, external } = process.memoryUsage();
       return { usedBytes: heapUsed, heldBytes: heapTotal + external };
     },
-    collect: isOfNodeAlone ? collectGarbage : undefined,
-    processBytes: () => (givesBack ? process.memoryUsage.rss() : 0),
+    collect: isStandalone ? collectGarbage : undefined,
+    processBytes: () => (trimsMemory ? process.memoryUsage.rss() : 0),
     giveBack: giveBackFreed,
     processBusyMs: () => {
       const { user, system } = process.cpuUsage();

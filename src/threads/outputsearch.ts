@@ -16,18 +16,22 @@ export type OutputSources = {
   ask(node: string, executionId: string, attempt?: number): Promise<FoundOutput>;
 };
 
-type Placed = Pick<AttemptView, "attempt" | "nodeId">;
+type PlacedAttempt = Pick<AttemptView, "attempt" | "nodeId">;
 
 /** Implements Backend.logs(). */
-export async function findOutput(sources: OutputSources, executionId: string, alsoOf?: string): Promise<readonly OutputPart[] | undefined> {
+export async function findOutput(
+  sources: OutputSources,
+  executionId: string,
+  extraNode?: string,
+): Promise<readonly OutputPart[] | undefined> {
   const { self } = sources;
-  const asked = sources.query({ kind: "execution", executionId, withAttempts: true });
+  const pending = sources.query({ kind: "execution", executionId, withAttempts: true });
   // Return local output even if the execution is no longer in the state.
-  const answered = asked.catch(() => undefined);
-  const answer = await ((await sources.own(executionId)) ? answered : asked);
-  const execution = answer?.kind === "execution" ? answer.execution : undefined;
+  const orUndefined = pending.catch(() => undefined);
+  const response = await ((await sources.own(executionId)) ? orUndefined : pending);
+  const execution = response?.kind === "execution" ? response.execution : undefined;
   const attempts = placedAttempts(execution);
-  const nodes = new Set([alsoOf, ...attempts.map(({ nodeId }) => nodeId), execution?.nodeId]);
+  const nodes = new Set([extraNode, ...attempts.map(({ nodeId }) => nodeId), execution?.nodeId]);
   const others = [...nodes].filter((node): node is string => node !== undefined && node !== self);
   const theirs = await Promise.all(others.map((node) => sources.ask(node, executionId)));
   const own = await sources.own(executionId);
@@ -37,9 +41,9 @@ export async function findOutput(sources: OutputSources, executionId: string, al
   const away = unreached.filter((node) => members.includes(node));
   const ranOnWorker = away.length < unreached.length;
   const rest = ranOnWorker || forgotten > 0 ? members.filter((node) => node !== self && !nodes.has(node)) : [];
-  const ofRest = await Promise.all(rest.map((node) => sources.ask(node, executionId)));
+  const fromRest = await Promise.all(rest.map((node) => sources.ask(node, executionId)));
   const keepers = [self, ...others, ...rest];
-  const parts = [{ parts: own }, ...theirs, ...ofRest].flatMap((found, at) =>
+  const parts = [{ parts: own }, ...theirs, ...fromRest].flatMap((found, at) =>
     (found.parts ?? []).map((part) => ({ ...part, keptBy: keepers[at] as string })),
   );
   if (parts.length === 0 && away.length === 0) return undefined;
@@ -47,17 +51,17 @@ export async function findOutput(sources: OutputSources, executionId: string, al
   const missing = attempts.flatMap(({ attempt, nodeId = "" }) => {
     return away.includes(nodeId) ? [warning(attempt, nodeId, `${nodeId}, which ran this attempt, is unreachable`)] : [];
   });
-  const silent = [...away, ...rest.filter((_, at) => ofRest[at]?.isAway === true)];
+  const silent = [...away, ...rest.filter((_, at) => fromRest[at]?.isAway === true)];
   return [...parts, ...missing, ...possiblyMissing(forgotten, parts, silent)].sort((a, b) => a.attempt - b.attempt);
 }
 
 export async function memberIds(sources: Pick<OutputSources, "query">): Promise<readonly string[]> {
-  const answer = await sources.query({ kind: "cluster" });
-  return answer.kind === "cluster" ? answer.cluster.members.map(({ id }) => id) : [];
+  const response = await sources.query({ kind: "cluster" });
+  return response.kind === "cluster" ? response.cluster.members.map(({ id }) => id) : [];
 }
 
 /** The attempts whose node is known, oldest first. */
-function placedAttempts(execution: ExecutionView | undefined): readonly Placed[] {
+function placedAttempts(execution: ExecutionView | undefined): readonly PlacedAttempt[] {
   const { attempts = [], attempt = 0, nodeId } = execution ?? {};
   return attempts.length === 0 && attempt > 0 && nodeId !== undefined ? [{ attempt, nodeId }] : attempts;
 }

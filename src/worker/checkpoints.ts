@@ -12,7 +12,7 @@ export type SendCheckpoint = (executionId: string, tokenCounter: number, progres
 
 /** Serializes a checkpoint as ASCII-only JSON, which is also safe in a header. */
 export function checkpointText(value: unknown): string {
-  const text = jsonOf(value)?.replaceAll(/[\u0080-\uffff]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);
+  const text = tryStringify(value)?.replaceAll(/[\u0080-\uffff]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);
   if (text === undefined) throw new PawlError("invalid", "checkpoint: expected a JSON-serializable value", { field: "checkpoint" });
   if (text.length <= limits.progressMaxBytes) return text;
   const instead = "save only where to resume, such as a row number or a file name, and store the rest elsewhere";
@@ -20,7 +20,7 @@ export function checkpointText(value: unknown): string {
   throw new PawlError("too_large", `${size}; ${instead}`, { field: "checkpoint" });
 }
 
-function jsonOf(value: unknown): string | undefined {
+function tryStringify(value: unknown): string | undefined {
   try {
     return JSON.stringify(value) as string | undefined;
   } catch {
@@ -29,7 +29,7 @@ function jsonOf(value: unknown): string | undefined {
 }
 
 /** Error codes that mean later checkpoints will be rejected too. */
-const final: ReadonlySet<string> = new Set(["stale_token", "conflict", "not_found", "upgrade_pending"]);
+const FATAL_CODES: ReadonlySet<string> = new Set(["stale_token", "conflict", "not_found", "upgrade_pending"]);
 
 export class Checkpoints {
   private readonly system: System;
@@ -96,7 +96,7 @@ export class Checkpoints {
   private refused(text: string, error: unknown): void {
     if (!this.hasWarned) this.warn(messageOf(error));
     this.hasWarned = true;
-    if (error instanceof PawlError && final.has(error.code)) this.end();
+    if (error instanceof PawlError && FATAL_CODES.has(error.code)) this.end();
     else this.newest ??= text;
   }
 }

@@ -11,10 +11,10 @@ import { StepError, pullReasonOf, step } from "./container/failures.ts";
 import { ContainerFiles, fileNamesFor } from "./container/files.ts";
 import { OutputDemuxer } from "./container/frames.ts";
 import { Meter } from "./container/usage.ts";
-import { checkOrder, openedMounts, parseOrder, type ContainerOrder } from "./container/payload.ts";
+import { checkOrder, resolveMounts, parseContainerSpec, type ContainerSpec } from "./container/payload.ts";
 import { labelsOf, randomId, removeContainer, removeIfOwn, type Owner } from "./container/owner.ts";
 import { pull } from "./container/pull.ts";
-import { Rounds } from "./container/poll-timer.ts";
+import { PollTimer } from "./container/poll-timer.ts";
 import { failedWith, type Executor, type Logger, type RunContext, type RunOutcome } from "./executor.ts";
 import { missingSecret } from "./secrets/references.ts";
 import { environmentOf } from "./shell/environment.ts";
@@ -44,7 +44,7 @@ export function containerExecutor(options: ContainerOptions): Executor {
   };
 }
 
-type Inspected = {
+type InspectResponse = {
   readonly State: { readonly ExitCode: number; readonly OOMKilled: boolean };
   readonly HostConfig: { readonly NetworkMode?: string };
 };
@@ -52,28 +52,28 @@ type Inspected = {
 class Containers {
   readonly usages = new Usages();
   private readonly options: ContainerOptions;
-  private readonly rounds: Rounds;
+  private readonly rounds: PollTimer;
   /** Names of the containers that the engine has confirmed it created for us. */
   private readonly running = new Set<string>();
 
   constructor(options: ContainerOptions) {
     this.options = options;
-    this.rounds = new Rounds(options.system);
+    this.rounds = new PollTimer(options.system);
   }
 
   async run(context: RunContext): Promise<RunOutcome> {
     const { signal } = context;
-    const asked = parseOrder(context.payload, context.secretOf ?? missingSecret);
+    const parsed = parseContainerSpec(context.payload, context.secretOf ?? missingSecret);
     // The job's resource settings win, because they may be newer than its payload.
-    const order = { ...asked, memoryMib: context.memoryMib ?? asked.memoryMib, cpu: context.cpu ?? asked.cpu };
-    const body = this.bodyOf(order, context);
+    const spec = { ...parsed, memoryMib: context.memoryMib ?? parsed.memoryMib, cpu: context.cpu ?? parsed.cpu };
+    const body = this.bodyOf(spec, context);
     let name: string | undefined;
     try {
-      name = await this.make(order, body, context);
+      name = await this.make(spec, body, context);
       signal.throwIfAborted();
       const files = new ContainerFiles(this.options.engine, name, context);
-      await step(`cannot start ${order.image}`, files.begin());
-      return await files.end(await this.followed(name, order, context, files));
+      await step(`cannot start ${spec.image}`, files.begin());
+      return await files.end(await this.followed(name, spec, context, files));
     } catch (error) {
       return failureOf(error, signal);
     } finally {
@@ -87,7 +87,7 @@ class Containers {
   }
 
   /** Builds the request that creates a locked-down container (D1). */
-  private bodyOf({ image, entrypoint, command, cwd, env, mounts, memoryMib, cpu }: ContainerOrder, context: RunContext): object {
+  private bodyOf({ image, entrypoint, command, cwd, env, mounts, memoryMib, cpu }: ContainerSpec, context: RunContext): object {
     const bytes = memoryMib === undefined ? undefined : memoryMib * 2 ** 20;
     return {
       Image: image,
@@ -101,7 +101,7 @@ class Containers {
         PidsLimit: limits.containerProcessesMax,
         NetworkMode: "default",
         LogConfig: { Type: "none" },
-        Mounts: openedMounts(mounts, this.options.folders).map(({ source, target, isReadOnly }) => {
+        Mounts: resolveMounts(mounts, this.options.folders).map(({ source, target, isReadOnly }) => {
           return { Type: source.startsWith("/") ? "bind" : "volume", Source: source, Target: target, ReadOnly: isReadOnly };
         }),
         // Setting both limits to the same value disables swap.
@@ -113,7 +113,7 @@ class Containers {
   }
 
   /** Creates the container, pulling its image if necessary, and returns its name. */
-  private async make({ image, login }: ContainerOrder, body: object, context: RunContext): Promise<string> {
+  private async make({ image, login }: ContainerSpec, body: object, context: RunContext): Promise<string> {
     const what = `cannot create a container from ${image}`;
     try {
       return await this.create(body, context);
@@ -140,48 +140,48 @@ class Containers {
   }
 
   /** Runs the container to its end, polling for checkpoints meanwhile. */
-  private async followed(name: string, order: ContainerOrder, context: RunContext, files: ContainerFiles): Promise<RunOutcome> {
-    const look = (): Promise<void> => files.look();
-    this.rounds.add(look);
+  private async followed(name: string, spec: ContainerSpec, context: RunContext, files: ContainerFiles): Promise<RunOutcome> {
+    const poll = (): Promise<void> => files.look();
+    this.rounds.add(poll);
     try {
-      return await this.outcomeOf(name, order, context);
+      return await this.outcomeOf(name, spec, context);
     } catch (error) {
       return failureOf(error, context.signal);
     } finally {
-      this.rounds.remove(look);
+      this.rounds.remove(poll);
     }
   }
 
-  private async outcomeOf(name: string, { image, memoryMib }: ContainerOrder, context: RunContext): Promise<RunOutcome> {
+  private async outcomeOf(name: string, { image, memoryMib }: ContainerSpec, context: RunContext): Promise<RunOutcome> {
     const { engine } = this.options;
-    const inspect = async (): Promise<Inspected> => (await engine.ask(`/containers/${name}/json`)) as Inspected;
+    const inspect = async (): Promise<InspectResponse> => (await engine.ask(`/containers/${name}/json`)) as InspectResponse;
     const network = (await step(`cannot start ${image}`, inspect())).HostConfig.NetworkMode;
     if (network === "host") return failedWith("containers default to the host network on this node: change that in Docker or Podman");
     const reading = new AbortController();
-    const written = await step(`cannot start ${image}`, this.read(name, context, reading.signal));
+    const attached = await step(`cannot start ${image}`, this.read(name, context, reading.signal));
     try {
       await step(`cannot start ${image}`, engine.ask(`/containers/${name}/start`, { method: "POST" }));
       await step("the container was lost", this.measured(name, context, this.untilEnded(name, context.signal)));
-      await this.within(limits.killGraceMs, written.end, reading);
+      await this.within(limits.killGraceMs, attached.end, reading);
     } finally {
       reading.abort();
     }
-    const { ExitCode: code, OOMKilled: wasShort } = (await step("the container was lost", inspect())).State;
+    const { ExitCode: code, OOMKilled: oomKilled } = (await step("the container was lost", inspect())).State;
     if (code === 0) return exitOutcome(code, context.codes, false);
     if (context.signal.aborted) return failedWith(messageOf(context.signal.reason));
-    if (memoryMib === undefined || (code !== KILLED && !wasShort)) return exitOutcome(code, context.codes, wasShort);
+    if (memoryMib === undefined || (code !== KILLED && !oomKilled)) return exitOutcome(code, context.codes, oomKilled);
     // Not every Podman version records why a container was killed.
     const why = `used more than ${memoryMib} MB`;
-    return failedWith(wasShort ? why : `exit code ${code}: it was killed, most likely because it ${why}`);
+    return failedWith(oomKilled ? why : `exit code ${code}: it was killed, most likely because it ${why}`);
   }
 
   /** Resolves once attached to the output. `end` resolves when the output closes (D3). */
   private async read(name: string, { output }: RunContext, signal: AbortSignal): Promise<{ readonly end: Promise<void> }> {
     const query = { stream: "true", stdout: "true", stderr: "true" };
-    const answer = await this.options.engine.stream(`/containers/${name}/attach`, { method: "POST", query, signal });
+    const response = await this.options.engine.stream(`/containers/${name}/attach`, { method: "POST", query, signal });
     const frames = new OutputDemuxer(output);
     // If the connection breaks, later output is lost, but the exit code still decides the outcome.
-    return { end: read(answer, (piece) => frames.write(piece)).catch(() => undefined) };
+    return { end: read(response, (chunk) => frames.write(chunk)).catch(() => undefined) };
   }
 
   /** Waits for `end` and records the container's resource usage. */

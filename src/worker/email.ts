@@ -15,7 +15,7 @@ import { limits } from "../limits.ts";
 import { realSystem } from "../system.ts";
 import { connector } from "./email/connection.ts";
 import { mailFailureText, quotedReply, type MailFailure } from "./email/failures.ts";
-import { messageOf, parseEmail, type EmailMessage } from "./email/message.ts";
+import { buildEmail, parseEmail, type EmailMessage } from "./email/message.ts";
 import { AccessTokens, TokenFailure } from "./email/oauth.ts";
 import { Recipients } from "./email/recipients.ts";
 import { greetingName, requiresTls } from "./email/session.ts";
@@ -45,38 +45,38 @@ const REFUSALS_NAMED = 2;
 type Outgoing = EmailMessage & { readonly envelopeTo: string[] };
 
 export function emailExecutor(options: EmailOptions): Executor {
-  const place = formatAddress(options.server);
+  const endpoint = formatAddress(options.server);
   const sender = new Sender(options);
   const login = options.server.oauth ? "oauth" : options.server.login && "password";
   return {
     type: "email",
     validate: (payload) => void parseEmail(payload),
     async run(context) {
-      const message = messageOf(context, options.from);
+      const message = buildEmail(context, options.from);
       const recipients = new Recipients(message.to, context);
       try {
         const info = await sender.send({ ...message, envelopeTo: recipients.pending }, context.signal);
         context.output.write("response", `${info.response}\n`);
         if (info.rejected.length === 0) return succeeded;
         recipients.noteDelivered(info.accepted);
-        return partialOutcome(noteRefusals(info, context), recipients, place, context);
+        return partialOutcome(logRejections(info, context), recipients, endpoint, context);
       } catch (error) {
         if (context.signal.aborted) return failedWith(reasonOf(context.signal.reason));
         if (error instanceof TokenFailure) return failedWith(error.message);
-        const refusals = noteRefusals(error, context);
+        const refusals = logRejections(error, context);
         const isPartial = recipients.deliveredCount > 0 && (error as MailFailure).command === "RCPT TO";
-        return isPartial ? partialOutcome(refusals, recipients, place, context) : failedWith(mailFailureText(error, place, login));
+        return isPartial ? partialOutcome(refusals, recipients, endpoint, context) : failedWith(mailFailureText(error, endpoint, login));
       }
     },
   };
 }
 
 /** The outcome when the server accepted some recipients and rejected the rest (L3, L4). */
-function partialOutcome(refusals: readonly MailFailure[], recipients: Recipients, place: string, context: RunContext): RunOutcome {
+function partialOutcome(refusals: readonly MailFailure[], recipients: Recipients, endpoint: string, context: RunContext): RunOutcome {
   const named = refusals.slice(0, REFUSALS_NAMED).map(({ recipient, response = "" }) => `${recipient} (${quotedReply(response)})`);
   const others = refusals.length > named.length ? ` and ${refusals.length - named.length} more` : "";
-  const taken = `the message was accepted for ${recipients.deliveredCount} of ${recipients.count} recipients`;
-  const text = `${place}: ${taken}; the server rejected ${named.join(", ")}${others}`;
+  const summary = `the message was accepted for ${recipients.deliveredCount} of ${recipients.count} recipients`;
+  const text = `${endpoint}: ${summary}; the server rejected ${named.join(", ")}${others}`;
   const { news, jobId, executionId, logger, output } = context;
   // A test alert should fail, since its purpose is to find wrong addresses.
   const isRealAlert = news?.events.some(({ event }) => event !== "test") === true;
@@ -88,7 +88,7 @@ function partialOutcome(refusals: readonly MailFailure[], recipients: Recipients
 }
 
 /** Writes each rejected recipient and the server's response to the output, and returns the rejections. */
-function noteRefusals(from: unknown, { output }: RunContext): readonly MailFailure[] {
+function logRejections(from: unknown, { output }: RunContext): readonly MailFailure[] {
   const { rejectedErrors = [] } = from as { readonly rejectedErrors?: readonly MailFailure[] };
   for (const { recipient = "", response = "" } of rejectedErrors) output.write("response", `${recipient}: ${response}\n`);
   return rejectedErrors;

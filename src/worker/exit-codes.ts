@@ -12,9 +12,9 @@ export function exitOutcome(code: number, exitCodes: string | undefined, wasStop
 }
 
 /** `remarks` explains a failure. `waitMs` is the delay requested with Retry-After. */
-export type AnswerFacts = { readonly status: number; readonly isExpected: boolean; readonly remarks: string; readonly waitMs: number };
+export type ResponseFacts = { readonly status: number; readonly isExpected: boolean; readonly remarks: string; readonly waitMs: number };
 
-export function statusOutcome({ status, isExpected, remarks, waitMs }: AnswerFacts, statusCodes: string): RunOutcome {
+export function statusOutcome({ status, isExpected, remarks, waitMs }: ResponseFacts, statusCodes: string): RunOutcome {
   const outcome = outcomeOf(meaningOf(parseCodes(statusCodes, statusCodeField), status, isExpected), `HTTP ${status}`, isExpected);
   if (outcome.ok) return outcome;
   const error = remarks === "" ? outcome.error : `${outcome.error}: ${remarks}`;

@@ -4,7 +4,7 @@ import { limits } from "../limits.ts";
 
 type Field = { readonly description: string } & Readonly<Record<string, unknown>>;
 
-export type PayloadForm = {
+export type PayloadSchema = {
   readonly type: "object";
   readonly description: string;
   readonly properties: Readonly<Record<string, Field>>;
@@ -20,7 +20,7 @@ const reference = {
   required: ["$secret"],
   additionalProperties: false,
 } as const;
-const texts = { type: "object", additionalProperties: { anyOf: [{ type: "string" }, reference] } } as const;
+const stringMap = { type: "object", additionalProperties: { anyOf: [{ type: "string" }, reference] } } as const;
 
 export const payloadForms = {
   http: {
@@ -29,7 +29,11 @@ export const payloadForms = {
     properties: {
       url: { type: "string", description: "Absolute http or https URL, without a user or password" },
       method: { type: "string", description: "Default: GET, or POST if there is a body. CONNECT and TRACE aren't allowed" },
-      headers: { ...texts, maxProperties: limits.httpHeadersMax, description: "Connection headers and Pawl's own headers can't be set" },
+      headers: {
+        ...stringMap,
+        maxProperties: limits.httpHeadersMax,
+        description: "Connection headers and Pawl's own headers can't be set",
+      },
       body: { description: "A string is sent as is, anything else as JSON" },
       expected_status: {
         anyOf: [status, { type: "array", items: status, minItems: 1, maxItems: 400 }],
@@ -49,7 +53,11 @@ export const payloadForms = {
     properties: {
       argv: { type: "array", items: { type: "string" }, minItems: 1, maxItems: limits.argvMax, description: "Runs without a shell" },
       command: { type: "string", description: "Runs as /bin/sh -c" },
-      env: { ...texts, maxProperties: limits.environmentMax, description: "Environment variables. Names starting with PAWL_ are reserved" },
+      env: {
+        ...stringMap,
+        maxProperties: limits.environmentMax,
+        description: "Environment variables. Names starting with PAWL_ are reserved",
+      },
       cwd: { type: "string", description: "Working directory, which can be ~ or start with ~/. Default: the temporary directory" },
       stdin: { type: "string", description: "Text to pass on standard input" },
     },
@@ -75,7 +83,11 @@ export const payloadForms = {
         description: "The command, or the arguments if the image has an entrypoint. Default: the image's command",
       },
       cwd: { type: "string", description: "Working directory, as an absolute path in the container. Default: the image's" },
-      env: { ...texts, maxProperties: limits.environmentMax, description: "Environment variables. Names starting with PAWL_ are reserved" },
+      env: {
+        ...stringMap,
+        maxProperties: limits.environmentMax,
+        description: "Environment variables. Names starting with PAWL_ are reserved",
+      },
       mounts: {
         type: "array",
         maxItems: limits.containerMountsMax,
@@ -127,4 +139,4 @@ export const payloadForms = {
     },
     additionalProperties: false,
   },
-} as const satisfies Readonly<Record<string, PayloadForm>>;
+} as const satisfies Readonly<Record<string, PayloadSchema>>;

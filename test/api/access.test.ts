@@ -6,7 +6,7 @@ import { test } from "node:test";
 import fc from "../support/fc.ts";
 import type { LightMyRequestResponse } from "fastify";
 import { BackOff } from "../../src/api/access/login-backoff.ts";
-import { newToken, tokenIdIn } from "../../src/api/access/credentials.ts";
+import { newToken, parseTokenId } from "../../src/api/access/credentials.ts";
 import { Logins } from "../../src/api/access/login-tokens.ts";
 import { Signers } from "../../src/api/access/signers.ts";
 import { PawlError } from "../../src/base/errors.ts";
@@ -19,7 +19,7 @@ import { NOW_MS, TOKEN, TestSystem, ask, face, type Face, type Method } from "./
 
 const PASSWORD = "correct horse battery";
 
-function by(api: Api, token: string, method: Method, url: string, body?: unknown, headers: Record<string, string> = {}) {
+function askAs(api: Api, token: string, method: Method, url: string, body?: unknown, headers: Record<string, string> = {}) {
   return ask(api, method, `/api/v1${url}`, body, { authorization: `Bearer ${token}`, ...headers });
 }
 
@@ -29,9 +29,9 @@ function login(api: Api, body: object, headers: Record<string, string> = {}, rem
 }
 
 async function tokenWith({ api }: Face, name: string, ...grants: string[]): Promise<string> {
-  const made = await ask(api, "POST", "/api/v1/tokens", { name, grants });
-  assert.equal(made.statusCode, 201, made.payload);
-  return made.json().token;
+  const created = await ask(api, "POST", "/api/v1/tokens", { name, grants });
+  assert.equal(created.statusCode, 201, created.payload);
+  return created.json().token;
 }
 
 /** Creates a user and returns a login for them, skipping the slow password hashing. */
@@ -43,9 +43,9 @@ async function userWith({ api, backend, system }: Face, name: string, ...grants:
 
 async function withPassword({ api }: Face, name: string): Promise<string> {
   const { code } = (await ask(api, "POST", `/api/v1/users/${name}/code`)).json();
-  const answer = await login(api, { code, password: PASSWORD });
-  assert.equal(answer.statusCode, 200, answer.payload);
-  return answer.json().token;
+  const response = await login(api, { code, password: PASSWORD });
+  assert.equal(response.statusCode, 200, response.payload);
+  return response.json().token;
 }
 
 const noop = { job_type: "noop", schedule: { every: "PT1H" } };
@@ -53,15 +53,15 @@ const noop = { job_type: "noop", schedule: { every: "PT1H" } };
 test("a token has a fixed format and a checksum, so an altered one is invalid", () => {
   const { id, token } = newToken();
   assert.match(token, /^pawl_t_[0-9A-Za-z]{12}_[0-9A-Za-z]{49}$/);
-  assert.equal(tokenIdIn(token), id);
+  assert.equal(parseTokenId(token), id);
   fc.assert(
     fc.property(fc.nat({ max: token.length - 1 }), fc.constantFrom(..."09AZaz_ .é\n"), (at, other) => {
       const changed = token.slice(0, at) + other + token.slice(at + 1);
-      assert.equal(tokenIdIn(changed), changed === token ? id : undefined);
+      assert.equal(parseTokenId(changed), changed === token ? id : undefined);
     }),
   );
-  fc.assert(fc.property(fc.nat({ max: token.length - 1 }), (length) => assert.equal(tokenIdIn(token.slice(0, length)), undefined)));
-  fc.assert(fc.property(fc.string(), (text) => assert.equal(tokenIdIn(`pawl_t_${text}`), undefined)));
+  fc.assert(fc.property(fc.nat({ max: token.length - 1 }), (length) => assert.equal(parseTokenId(token.slice(0, length)), undefined)));
+  fc.assert(fc.property(fc.string(), (text) => assert.equal(parseTokenId(`pawl_t_${text}`), undefined)));
 });
 
 test("a login is signed, and is invalid if altered or of the other kind", () => {
@@ -84,27 +84,27 @@ test("a token can do only what it was granted, and is shown once", async () => {
   const all = await face();
   const { api, backend } = all;
   const token = await tokenWith(all, "ci", "viewer@*");
-  const refused = await by(api, token, "POST", "/jobs", { job_type: "noop" });
+  const refused = await askAs(api, token, "POST", "/jobs", { job_type: "noop" });
   assert.deepEqual([refused.statusCode, refused.json().detail], [403, "ci lacks jobs:write"]);
-  assert.equal((await by(api, token, "GET", "/jobs")).statusCode, 200);
+  assert.equal((await askAs(api, token, "GET", "/jobs")).statusCode, 200);
   assert.equal(backend.queries.at(-1)?.query.reader, backend.principals[0]?.number);
-  assert.equal((await by(api, token, "GET", "/cluster/backup")).statusCode, 403);
+  assert.equal((await askAs(api, token, "GET", "/cluster/backup")).statusCode, 403);
   const everything = JSON.stringify([backend.principals, (await ask(api, "GET", "/api/v1/tokens")).json()]);
   assert.ok(!everything.includes(token) && !everything.includes(token.slice(20, 60)));
-  const me = (await by(api, token, "GET", "/auth/me")).json();
+  const me = (await askAs(api, token, "GET", "/auth/me")).json();
   assert.deepEqual([me.name, me.grants, me.via], ["ci", ["viewer@*"], "token ci"]);
 });
 
 test("changes record the caller, credential and address", async () => {
   const all = await face();
   const token = await tokenWith(all, "ci", "submitter@reports");
-  await by(all.api, token, "POST", "/jobs", { job_id: "a", ...noop });
+  await askAs(all.api, token, "POST", "/jobs", { job_id: "a", ...noop });
   const { change, origin } = all.backend.changes.at(-1) ?? assert.fail();
   assert.equal(change.kind === "create" && change.spec.namespace, "reports", "the only namespace in which it may write");
   assert.deepEqual([origin.principal, origin.via, origin.from], ["ci", "token ci", "127.0.0.1"]);
   const two = await tokenWith(all, "two", "submitter@b", "submitter@a");
-  const unsure = await by(all.api, two, "POST", "/jobs", noop);
-  assert.deepEqual([unsure.statusCode, unsure.json().detail], [422, "namespace: is required; choose one of a, b"]);
+  const ambiguous = await askAs(all.api, two, "POST", "/jobs", noop);
+  assert.deepEqual([ambiguous.statusCode, ambiguous.json().detail], [422, "namespace: is required; choose one of a, b"]);
 });
 
 test("a batch rejects only the forbidden lines", async () => {
@@ -113,13 +113,13 @@ test("a batch rejects only the forbidden lines", async () => {
   const shell = { ...noop, job_type: "shell", payload: { command: "true" } };
   const lines = [noop, shell, { ...noop, namespace: "b" }, noop];
   const headers = { "content-type": "application/x-ndjson" };
-  const answer = await by(all.api, token, "POST", "/jobs/batch", lines.map((line) => JSON.stringify(line)).join("\n"), headers);
-  const told = answer.payload
+  const response = await askAs(all.api, token, "POST", "/jobs/batch", lines.map((line) => JSON.stringify(line)).join("\n"), headers);
+  const results = response.payload
     .trim()
     .split("\n")
     .map((line) => JSON.parse(line));
   assert.deepEqual(
-    told.filter(({ line }) => line).map(({ status, error }) => status ?? error.message),
+    results.filter(({ line }) => line).map(({ status, error }) => status ?? error.message),
     ["submitted", "ci lacks shell:write in a", "ci lacks jobs:write in b", "submitted"],
   );
   assert.equal(all.backend.jobs.size, 2);
@@ -130,8 +130,8 @@ test("payloads are hidden from viewers", async () => {
   await ask(all.api, "POST", "/api/v1/jobs", { ...noop, job_id: "a", job_type: "http", payload: { url: "http://127.0.0.1/?key=1" } });
   const [viewer, submitter] = [await tokenWith(all, "v", "viewer@*"), await tokenWith(all, "s", "submitter@default")];
   for (const url of ["/jobs/a", "/jobs?payload=true"]) {
-    assert.ok(!(await by(all.api, viewer, "GET", url)).payload.includes("payload"), url);
-    assert.match((await by(all.api, submitter, "GET", url)).payload, /key=1/);
+    assert.ok(!(await askAs(all.api, viewer, "GET", url)).payload.includes("payload"), url);
+    assert.match((await askAs(all.api, submitter, "GET", url)).payload, /key=1/);
   }
 });
 
@@ -142,16 +142,16 @@ test("unknown, revoked and expired tokens get the same response", async () => {
   await ask(api, "DELETE", "/api/v1/tokens/a");
   system.advance(limits.tokenDefaultMs);
   const wrong = [revoked, expired, newToken().token, `${expired}x`, "x"];
-  const answers = await Promise.all(wrong.map((token) => by(api, token, "GET", "/jobs")));
-  assert.equal(new Set(answers.map(({ statusCode, payload }) => `${statusCode} ${payload}`)).size, 1);
-  assert.equal(answers[0]?.statusCode, 401);
+  const responses = await Promise.all(wrong.map((token) => askAs(api, token, "GET", "/jobs")));
+  assert.equal(new Set(responses.map(({ statusCode, payload }) => `${statusCode} ${payload}`)).size, 1);
+  assert.equal(responses[0]?.statusCode, 401);
   assert.match((await ask(api, "GET", "/metrics")).payload, /pawl_refused_credentials_total\{why="token"\} 5\n/);
   backend.tellPrincipals([]);
   backend.healthNow = { live: true, ready: false };
-  assert.equal((await by(api, expired, "GET", "/jobs")).statusCode, 503, "before the state is loaded nobody is known");
+  assert.equal((await askAs(api, expired, "GET", "/jobs")).statusCode, 503, "before the state is loaded nobody is known");
   assert.equal((await ask(api, "GET", "/api/v1/jobs")).statusCode, 200, "but for the admin");
   backend.healthNow = { live: true, ready: false, wasReady: true };
-  assert.equal((await by(api, expired, "GET", "/jobs")).statusCode, 401, "a node that was cut off since knows who was known");
+  assert.equal((await askAs(api, expired, "GET", "/jobs")).statusCode, 401, "a node that was cut off since knows who was known");
 });
 
 test("a one-time code sets a password, the password logs in, and changing it ends all logins", async () => {
@@ -172,11 +172,11 @@ test("a one-time code sets a password, the password logs in, and changing it end
   const me = await api.inject({ url: "/api/v1/auth/me", headers: { cookie } });
   assert.deepEqual([me.json().name, me.json().via], ["anna", "login"]);
   const { token } = first.json();
-  const changed = await by(api, token, "POST", "/auth/password", { password: PASSWORD, new_password: `${PASSWORD}!` });
+  const changed = await askAs(api, token, "POST", "/auth/password", { password: PASSWORD, new_password: `${PASSWORD}!` });
   assert.equal(changed.statusCode, 200);
-  assert.equal((await by(api, token, "GET", "/jobs")).statusCode, 401);
+  assert.equal((await askAs(api, token, "GET", "/jobs")).statusCode, 401);
   assert.equal((await api.inject({ url: "/api/v1/jobs", headers: { cookie } })).statusCode, 401);
-  assert.equal((await by(api, changed.json().token, "GET", "/jobs")).statusCode, 200);
+  assert.equal((await askAs(api, changed.json().token, "GET", "/jobs")).statusCode, 200);
 });
 
 test("a logout ends one login, everywhere", async () => {
@@ -192,11 +192,11 @@ test("a logout ends one login, everywhere", async () => {
     logger: false,
   });
   for (const api of [all.api, second]) {
-    assert.deepEqual([(await by(api, one, "GET", "/jobs")).statusCode, (await by(api, two, "GET", "/jobs")).statusCode], [401, 200]);
+    assert.deepEqual([(await askAs(api, one, "GET", "/jobs")).statusCode, (await askAs(api, two, "GET", "/jobs")).statusCode], [401, 200]);
   }
   // Log the user out of all devices, as after losing a laptop.
   assert.equal((await ask(all.api, "POST", "/api/v1/users/anna/logout")).statusCode, 200);
-  for (const api of [all.api, second]) assert.equal((await by(api, two, "GET", "/jobs")).statusCode, 401);
+  for (const api of [all.api, second]) assert.equal((await askAs(api, two, "GET", "/jobs")).statusCode, 401);
 });
 
 test("wrong names and passwords get the same response, and too many throttle only that address", async () => {
@@ -245,8 +245,8 @@ test("a cross-site request with a user's cookie is rejected", async () => {
   const { cookie } = new Sessions(signers, new Logins(signers, all.system), false, all.system).begin(row);
   assert.equal((await all.api.inject({ url: "/api/v1/jobs", headers: { cookie } })).statusCode, 200);
   for (const { path } of all.api.routes.filter(({ method, permission }) => method === "POST" && permission !== "public")) {
-    const answer = await all.api.inject({ method: "POST", url: path, headers: { cookie, "sec-fetch-site": "cross-site" } });
-    assert.equal(answer.statusCode, 403, path);
+    const response = await all.api.inject({ method: "POST", url: path, headers: { cookie, "sec-fetch-site": "cross-site" } });
+    assert.equal(response.statusCode, 403, path);
   }
 });
 
@@ -254,16 +254,16 @@ test("a personal token is limited to its user's current rights, and only a login
   const all = await face();
   const { api } = all;
   const anna = await userWith(all, "anna", "submitter@a");
-  const made = (await by(api, anna, "POST", "/tokens", { name: "laptop", own: true })).json();
-  assert.equal(made.name, "anna:laptop");
-  const me = (await by(api, made.token, "GET", "/auth/me")).json();
+  const created = (await askAs(api, anna, "POST", "/tokens", { name: "laptop", own: true })).json();
+  assert.equal(created.name, "anna:laptop");
+  const me = (await askAs(api, created.token, "GET", "/auth/me")).json();
   assert.deepEqual([me.name, me.grants, me.via], ["anna", ["submitter@a"], "token anna:laptop"]);
-  assert.equal((await by(api, made.token, "POST", "/tokens", { name: "more", own: true })).statusCode, 403);
-  assert.equal((await by(api, anna, "POST", "/tokens", { name: "ci", grants: ["viewer@a"] })).statusCode, 403);
+  assert.equal((await askAs(api, created.token, "POST", "/tokens", { name: "more", own: true })).statusCode, 403);
+  assert.equal((await askAs(api, anna, "POST", "/tokens", { name: "ci", grants: ["viewer@a"] })).statusCode, 403);
   await ask(api, "PUT", "/api/v1/users/anna", { grants: ["viewer@a"] });
-  assert.equal((await by(api, made.token, "POST", "/jobs", { job_type: "noop" })).statusCode, 403);
-  assert.equal((await by(api, anna, "DELETE", "/tokens/laptop")).statusCode, 200);
-  assert.equal((await by(api, made.token, "GET", "/jobs")).statusCode, 401);
+  assert.equal((await askAs(api, created.token, "POST", "/jobs", { job_type: "noop" })).statusCode, 403);
+  assert.equal((await askAs(api, anna, "DELETE", "/tokens/laptop")).statusCode, 200);
+  assert.equal((await askAs(api, created.token, "GET", "/jobs")).statusCode, 401);
 });
 
 test("a namespace admin sees and changes only that namespace's users", async () => {
@@ -271,7 +271,7 @@ test("a namespace admin sees and changes only that namespace's users", async () 
   const ben = await userWith(all, "ben", "admin@reports");
   await userWith(all, "carla", "viewer@reports", "viewer@billing");
   await userWith(all, "dora", "viewer@billing");
-  const seen = (await by(all.api, ben, "GET", "/users")).json();
+  const seen = (await askAs(all.api, ben, "GET", "/users")).json();
   assert.deepEqual(
     seen.map(({ name, grants }: { name: string; grants: string[] }) => [name, grants]),
     [
@@ -279,7 +279,7 @@ test("a namespace admin sees and changes only that namespace's users", async () 
       ["carla", ["viewer@reports"]],
     ],
   );
-  const put = (name: string) => by(all.api, ben, "PUT", `/users/${name}`, { grants: [] });
+  const put = (name: string) => askAs(all.api, ben, "PUT", `/users/${name}`, { grants: [] });
   assert.deepEqual([(await put("carla")).statusCode, (await put("dora")).json().detail], [403, "there is no user or token dora"]);
 });
 
@@ -288,9 +288,9 @@ test("a stream ends when its reader loses access", async () => {
   const token = await tokenWith(all, "ci", "viewer@*");
   const headers = { authorization: `Bearer ${token}` };
   const urls = ["/api/v1/events", "/api/v1/live"];
-  const answers = await Promise.all(urls.map((url) => all.api.inject({ url, headers, payloadAsStream: true })));
-  const ended = answers.map(async (answer) => {
-    const stream = answer
+  const responses = await Promise.all(urls.map((url) => all.api.inject({ url, headers, payloadAsStream: true })));
+  const ended = responses.map(async (response) => {
+    const stream = response
       .stream()
       .on("error", () => undefined)
       .resume();
@@ -306,10 +306,10 @@ test("a token's rate limit is enforced", async () => {
   const all = await face();
   const { token } = (await ask(all.api, "POST", "/api/v1/tokens", { name: "ci", grants: ["viewer@*"], rate: 5 })).json();
   const codes = [];
-  for (let sent = 0; sent < 12; sent++) codes.push((await by(all.api, token, "GET", "/jobs")).statusCode);
+  for (let sent = 0; sent < 12; sent++) codes.push((await askAs(all.api, token, "GET", "/jobs")).statusCode);
   assert.deepEqual(codes, [...Array(10).fill(200), 429, 429]);
   all.system.advance(1_000);
-  assert.equal((await by(all.api, token, "GET", "/jobs")).statusCode, 200);
+  assert.equal((await askAs(all.api, token, "GET", "/jobs")).statusCode, 200);
 });
 
 test("admin actions are audited before they run, and still work if an older member can't audit", async () => {
@@ -338,24 +338,24 @@ test("both admin tokens work during a rotation", async () => {
   const options = { backend: new FakeBackend(), listen: { host: "127.0.0.1", port: 0 }, system: new TestSystem(), logger: false } as const;
   const api = await createApi({ ...options, token: TOKEN, tokens: () => tokens });
   const next = "another-token-0123456789";
-  const answers = async () => [(await ask(api, "GET", "/api/v1/jobs")).statusCode, (await by(api, next, "GET", "/jobs")).statusCode];
-  assert.deepEqual(await answers(), [200, 401]);
+  const responses = async () => [(await ask(api, "GET", "/api/v1/jobs")).statusCode, (await askAs(api, next, "GET", "/jobs")).statusCode];
+  assert.deepEqual(await responses(), [200, 401]);
   const cookie = String((await login(api, { token: TOKEN })).headers["set-cookie"]).split(";", 1)[0] as string;
   tokens = [next, TOKEN];
-  assert.deepEqual(await answers(), [200, 200]);
+  assert.deepEqual(await responses(), [200, 200]);
   assert.equal((await api.inject({ url: "/api/v1/jobs", headers: { cookie } })).statusCode, 200);
   tokens = [next];
-  assert.deepEqual(await answers(), [401, 200]);
+  assert.deepEqual(await responses(), [401, 200]);
   assert.equal((await api.inject({ url: "/api/v1/jobs", headers: { cookie } })).statusCode, 401);
 });
 
 test("a personal token shares its user's rate limit", async () => {
   const all = await face();
   const anna = await userWith(all, "anna", "viewer@*");
-  const { token } = (await by(all.api, anna, "POST", "/tokens", { name: "fast", own: true, rate: 100 })).json();
+  const { token } = (await askAs(all.api, anna, "POST", "/tokens", { name: "fast", own: true, rate: 100 })).json();
   await ask(all.api, "PUT", "/api/v1/users/anna", { rate: 1 });
   const codes = [];
-  for (const each of [anna, token, token]) codes.push((await by(all.api, each, "GET", "/jobs")).statusCode);
+  for (const each of [anna, token, token]) codes.push((await askAs(all.api, each, "GET", "/jobs")).statusCode);
   assert.deepEqual(codes, [200, 200, 429]);
 });
 
@@ -364,7 +364,7 @@ test("an Idempotency-Key neither confirms the clock nor shows what exists to som
   const token = await tokenWith(all, "ci", "viewer@a");
   const before = all.backend.changes.length;
   for (const path of ["/cluster/clock/confirm", "/queues/none/resume", "/nodes/none/resume"]) {
-    assert.equal((await by(all.api, token, "POST", path, undefined, { "idempotency-key": "k" })).statusCode, 403, path);
+    assert.equal((await askAs(all.api, token, "POST", path, undefined, { "idempotency-key": "k" })).statusCode, 403, path);
   }
   assert.equal(all.backend.changes.length, before);
 });
@@ -374,31 +374,33 @@ test("a team's alert defaults to the team's namespace", async () => {
   const token = await tokenWith(all, "ci", "operator@a");
   const alert = { on: ["failed"] };
   const matchOf = async (id: string) => (await ask(all.api, "GET", `/api/v1/jobs/${id}`)).json().alert.match;
-  await by(all.api, token, "POST", "/jobs", { job_id: "own", job_type: "noop", alert });
-  await by(all.api, TOKEN, "POST", "/jobs", { job_id: "all", job_type: "noop", alert });
+  await askAs(all.api, token, "POST", "/jobs", { job_id: "own", job_type: "noop", alert });
+  await askAs(all.api, TOKEN, "POST", "/jobs", { job_id: "all", job_type: "noop", alert });
   assert.deepEqual([await matchOf("own"), await matchOf("all")], [{ namespace: "a" }, {}]);
-  await by(all.api, token, "PUT", "/jobs/own", { alert: { ...alert, match: { job_id: "etl-*" } } });
+  await askAs(all.api, token, "PUT", "/jobs/own", { alert: { ...alert, match: { job_id: "etl-*" } } });
   assert.match(JSON.stringify(all.backend.changes.at(-1)?.change), /"update".*"match":{[^}]*"namespace":"a"/);
 });
 
 test("a secret defaults to the only namespace where the caller may manage secrets", async () => {
   const own = await face();
   own.backend.vault.take(["k".repeat(43)]);
-  const placeOf = async (token: string, method: Method): Promise<string> => {
-    const answer = (await by(own.api, token, method, "/secrets/stripe", method === "PUT" ? { value: "sk_12345678" } : undefined)).json();
-    return answer.namespace ?? answer.detail;
+  const namespaceOf = async (token: string, method: Method): Promise<string> => {
+    const response = (
+      await askAs(own.api, token, method, "/secrets/stripe", method === "PUT" ? { value: "sk_12345678" } : undefined)
+    ).json();
+    return response.namespace ?? response.detail;
   };
   const one = await tokenWith(own, "one", "admin@reports", "submitter@default");
-  for (const method of ["PUT", "GET", "DELETE"] as const) assert.equal(await placeOf(one, method), "reports", method);
-  assert.equal(await placeOf(await tokenWith(own, "two", "admin@b", "admin@a"), "PUT"), "namespace: is required; choose one of a, b");
-  assert.equal(await placeOf(await tokenWith(own, "both", "admin@a", "admin@default"), "PUT"), "default");
+  for (const method of ["PUT", "GET", "DELETE"] as const) assert.equal(await namespaceOf(one, method), "reports", method);
+  assert.equal(await namespaceOf(await tokenWith(own, "two", "admin@b", "admin@a"), "PUT"), "namespace: is required; choose one of a, b");
+  assert.equal(await namespaceOf(await tokenWith(own, "both", "admin@a", "admin@default"), "PUT"), "default");
 });
 
 test("a caller sees which permissions are global, and an operation is counted in their namespaces", async () => {
   const own = await face();
   const token = await tokenWith(own, "team", "submitter@reports", "metrics:read@*");
-  assert.deepEqual((await by(own.api, token, "GET", "/auth/me")).json().may_everywhere, ["metrics:read"]);
-  assert.equal((await by(own.api, token, "POST", "/operations", { action: "pause", select: {}, all: true })).statusCode, 202);
+  assert.deepEqual((await askAs(own.api, token, "GET", "/auth/me")).json().may_everywhere, ["metrics:read"]);
+  assert.equal((await askAs(own.api, token, "POST", "/operations", { action: "pause", select: {}, all: true })).statusCode, 202);
   const { query } = own.backend.queries.at(-1) ?? assert.fail();
   assert.deepEqual(query.kind === "operations" && query.namespaces, ["reports"]);
 });

@@ -4,12 +4,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { decide, type ItemDecision } from "../../src/api/apply/decide.ts";
 import { fieldChanges } from "../../src/api/apply/field-diff.ts";
-import { jobFields, wantedOf, type WantedItem } from "../../src/api/apply/desired-state.ts";
+import { jobFields, parseItem, type WantedItem } from "../../src/api/apply/desired-state.ts";
 import type { Requester } from "../../src/api/access/authentication.ts";
 import { patched, type JobPatch, type JobSpec } from "../../src/definition/spec.ts";
 import { classText } from "../../src/definition/stored.ts";
 import { everything } from "../../src/jobs/access.ts";
-import type { JobStanding } from "../../src/jobs/managed.ts";
+import type { ManagedJobState } from "../../src/jobs/managed.ts";
 import { NOON } from "../jobs/machine.ts";
 
 const known = { jobTypes: () => ["noop", "other"], validatePayload: () => undefined };
@@ -18,10 +18,10 @@ const once = (time: string, more: object = {}): object => ({ schedule: undefined
 
 function wanted(fields: object): WantedItem {
   const definition: unknown = JSON.parse(JSON.stringify({ ...base, ...fields }));
-  return wantedOf({ kind: "job", name: "a", definition }, known, { rights: everything } as Requester);
+  return parseItem({ kind: "job", name: "a", definition }, known, { rights: everything } as Requester);
 }
 
-function decided(present: object, file: object, job: Partial<JobStanding> = {}, applied = present): ItemDecision | undefined {
+function decisionFor(present: object, file: object, job: Partial<ManagedJobState> = {}, applied = present): ItemDecision | undefined {
   const standing = {
     fingerprint: "1.1",
     text: wanted(present).text,
@@ -45,7 +45,7 @@ const samples: readonly object[] = [
 test("whatever changes in a file, one update leaves the job identical to a newly created one", () => {
   for (const [from, to] of [{}, ...samples].flatMap((one) => [{}, ...samples].map((other) => [one, other] as const))) {
     const what = JSON.stringify([from, to]);
-    const decision = decided(from, to);
+    const decision = decisionFor(from, to);
     assert.equal(decision?.plan.action, JSON.stringify(from) === JSON.stringify(to) ? undefined : "update", what);
     const [change] = decision?.changes ?? [];
     if (change?.kind !== "update") continue;
@@ -55,31 +55,31 @@ test("whatever changes in a file, one update leaves the job identical to a newly
 });
 
 test("only the fields that were set by hand are drift", () => {
-  const { plan } = decided({ timeout: "PT5M", owner: "ann" }, { owner: "bob" }, {}, { owner: "ann" }) ?? assert.fail();
+  const { plan } = decisionFor({ timeout: "PT5M", owner: "ann" }, { owner: "bob" }, {}, { owner: "ann" }) ?? assert.fail();
   assert.deepEqual(plan.changes, [
     { field: "timeout", from: "PT5M", to: "PT1H", drift: true },
     { field: "owner", from: "ann", to: "bob" },
   ]);
-  assert.equal(decided({ owner: "bob" }, { owner: "bob" }, {}, { owner: "ann" })?.plan.action, "record");
+  assert.equal(decisionFor({ owner: "bob" }, { owner: "bob" }, {}, { owner: "ann" })?.plan.action, "record");
 });
 
 test("the order of keys and upstream jobs is ignored", () => {
   const after = (...ids: string[]): object => ({ schedule: undefined, depends_on: ids.map((id) => ({ job_id: id })) });
-  assert.deepEqual(decided({ payload: { a: 1, b: 2 } }, { payload: { b: 2, a: 1 } })?.changes, []);
-  assert.deepEqual(decided(after("x", "y"), after("y", "x"))?.changes, []);
+  assert.deepEqual(decisionFor({ payload: { a: 1, b: 2 } }, { payload: { b: 2, a: 1 } })?.changes, []);
+  assert.deepEqual(decisionFor(after("x", "y"), after("y", "x"))?.changes, []);
   const replaced = [
     [after("x"), after("y")],
     [after("x"), {}],
     [{}, { namespace: "other" }],
   ] as const;
   assert.deepEqual(
-    replaced.map(([from, to]) => decided(from, to)?.plan.action),
+    replaced.map(([from, to]) => decisionFor(from, to)?.plan.action),
     ["replace", "replace", "replace"],
   );
 });
 
 test("a manual pause stays unless the file sets paused, and removing paused from the file resumes the job", () => {
-  const kinds = (...given: Parameters<typeof decided>): unknown => decided(...given)?.changes.map(({ kind }) => kind);
+  const kinds = (...given: Parameters<typeof decisionFor>): unknown => decisionFor(...given)?.changes.map(({ kind }) => kind);
   assert.equal(kinds({ paused: true }, {}, { isPaused: true }, {}), undefined);
   assert.deepEqual(kinds({ paused: true }, { paused: false }, { isPaused: true }, {}), ["resume"]);
   assert.deepEqual(kinds({ paused: true }, { owner: "ann" }, { isPaused: true }), ["update", "resume"]);
@@ -88,13 +88,13 @@ test("a manual pause stays unless the file sets paused, and removing paused from
 
 test("a job that has ended runs again only with a new time", () => {
   const [past, later, ended] = ["2026-01-01T00:00:00Z", "2030-01-01T00:00:00Z", { hasEnded: true }];
-  assert.equal(decided(once(past), once(past), ended), undefined);
-  assert.equal(decided(once(past), once(past, { owner: "ann" }), ended)?.plan.action, "none");
-  assert.equal(decided(once("2026-02-01T00:00:00Z"), once(past), ended, once(past)), undefined, "moved by hand, then run");
-  assert.equal(decided(once(past), once(later), ended)?.plan.action, "replace");
+  assert.equal(decisionFor(once(past), once(past), ended), undefined);
+  assert.equal(decisionFor(once(past), once(past, { owner: "ann" }), ended)?.plan.action, "none");
+  assert.equal(decisionFor(once("2026-02-01T00:00:00Z"), once(past), ended, once(past)), undefined, "moved by hand, then run");
+  assert.equal(decisionFor(once(past), once(later), ended)?.plan.action, "replace");
   const over = { schedule: { cron: "0 3 * * *", end_at: past } };
-  assert.equal(decided(over, over, ended), undefined);
-  assert.throws(() => decided({}, over), /no runs are left/);
+  assert.equal(decisionFor(over, over, ended), undefined);
+  assert.throws(() => decisionFor({}, over), /no runs are left/);
 });
 
 test("relative times are refused", () => {

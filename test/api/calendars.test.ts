@@ -11,7 +11,7 @@ test("a calendar is set whole, listed with its next holidays, and deleted", asyn
   const christmas = ["Christmas", "Closed"].map((name) => ({ date: "2026-12-25", name }));
   const dates = [{ date: "2027-01-01", name: "New Year" }, ...christmas];
   const set = await ask(api, "PUT", path, { dates, weekend: ["SUN", "SAT"] });
-  const whole = {
+  const expected = {
     name: "de-by",
     weekend: ["SUN", "SAT"],
     dates: [
@@ -21,8 +21,8 @@ test("a calendar is set whole, listed with its next holidays, and deleted", asyn
     updated_at: "1970-01-01T00:00:00.000Z",
     updated_by: "admin",
   };
-  assert.deepEqual([set.statusCode, set.json()], [200, whole]);
-  assert.deepEqual((await ask(api, "GET", path)).json(), whole);
+  assert.deepEqual([set.statusCode, set.json()], [200, expected]);
+  assert.deepEqual((await ask(api, "GET", path)).json(), expected);
   assert.equal((await ask(api, "GET", "/api/v1/calendars")).json()[0].days, 2);
   assert.deepEqual((await ask(api, "DELETE", path)).json(), { status: "deleted", calendar: "de-by" });
   assert.equal((await ask(api, "DELETE", path)).statusCode, 404);
@@ -46,9 +46,9 @@ test("an invalid calendar is rejected with the field and an example", async () =
     [{ dates: Array.from({ length: 4097 }, () => ({ date: "2026-12-25" })) }, /dates.*4,?096/],
   ];
   for (const [body, why] of refusals) {
-    const answer = await ask(api, "PUT", path, body);
-    assert.equal(answer.statusCode, 400, answer.body);
-    assert.match(answer.json().detail, why);
+    const response = await ask(api, "PUT", path, body);
+    assert.equal(response.statusCode, 400, response.body);
+    assert.match(response.json().detail, why);
   }
   assert.equal(backend.changes.length, 0);
   await ask(api, "PUT", path, { dates: [{ date: "2026-12-25" }] });

@@ -30,8 +30,8 @@ test("enum values ignore case, and optional fields accept null", async () => {
 test("unknown enum values and null required fields are rejected", async () => {
   const { api } = await face();
   const refused = async (body: object): Promise<unknown> => {
-    const answer = await ask(api, "POST", "/api/v1/jobs", { schedule_time: "2026-12-01T09:00Z", ...body });
-    return [answer.statusCode, answer.json().field];
+    const response = await ask(api, "POST", "/api/v1/jobs", { schedule_time: "2026-12-01T09:00Z", ...body });
+    return [response.statusCode, response.json().field];
   };
   assert.deepEqual(await refused({ job_type: "noop", priority: "HIGHEST" }), [400, "priority"]);
   assert.deepEqual(await refused({ job_type: null }), [400, "job_type"]);
@@ -39,12 +39,12 @@ test("unknown enum values and null required fields are rejected", async () => {
 
 test("a one-off time can be given in a time zone", async () => {
   const { api } = await face();
-  const made = async (schedule: object): Promise<unknown> => {
-    const answer = await ask(api, "POST", "/api/v1/jobs", { job_type: "noop", schedule });
-    return answer.headers["pawl-next-run"] ?? answer.json().field;
+  const create = async (schedule: object): Promise<unknown> => {
+    const response = await ask(api, "POST", "/api/v1/jobs", { job_type: "noop", schedule });
+    return response.headers["pawl-next-run"] ?? response.json().field;
   };
-  assert.equal(await made({ at: "2026-12-24 09:00", timezone: "Europe/Berlin" }), "2026-12-24T08:00:00.000Z");
-  assert.equal(await made({ at: "2026-12-24T09:00:00Z", timezone: "Europe/Berlin" }), "2026-12-24T09:00:00.000Z");
-  assert.equal(await made({ at: "2026-12-24 09:00" }), "schedule.at");
-  assert.equal(await made({ every: "PT1H", timezone: "Europe/Berlin" }), "schedule.timezone");
+  assert.equal(await create({ at: "2026-12-24 09:00", timezone: "Europe/Berlin" }), "2026-12-24T08:00:00.000Z");
+  assert.equal(await create({ at: "2026-12-24T09:00:00Z", timezone: "Europe/Berlin" }), "2026-12-24T09:00:00.000Z");
+  assert.equal(await create({ at: "2026-12-24 09:00" }), "schedule.at");
+  assert.equal(await create({ every: "PT1H", timezone: "Europe/Berlin" }), "schedule.timezone");
 });

@@ -39,11 +39,11 @@ class Server extends EventEmitter {
   }
 }
 
-const ended = (sockets: readonly FakeSocket[]): number => sockets.filter(({ destroyed }) => destroyed).length;
+const countClosed = (sockets: readonly FakeSocket[]): number => sockets.filter(({ destroyed }) => destroyed).length;
 
 test("at the connection limit, only the oldest unauthenticated connection is evicted", async () => {
   const server = new Server();
-  const spoke = Array.from({ length: limits.connectionsMax - 2 }, () => server.connect("10.0.0.1", true));
+  const authenticated = Array.from({ length: limits.connectionsMax - 2 }, () => server.connect("10.0.0.1", true));
   const silent = [server.connect("10.0.0.2", false), server.connect("10.0.0.3", false)];
   const next = [server.connect("10.0.0.4", true), server.connect("10.0.0.4", true), server.connect("10.0.0.4", true)];
   assert.deepEqual(
@@ -54,9 +54,9 @@ test("at the connection limit, only the oldest unauthenticated connection is evi
     next.map(({ destroyed }) => destroyed),
     [false, false, true],
   );
-  assert.equal(ended(spoke), 0);
+  assert.equal(countClosed(authenticated), 0);
   await undefined;
-  spoke[0]?.destroy();
+  authenticated[0]?.destroy();
   await undefined;
   assert.equal(server.connect("10.0.0.4", true).destroyed, false);
 });
@@ -64,18 +64,18 @@ test("at the connection limit, only the oldest unauthenticated connection is evi
 test("unauthenticated connections are limited per address", () => {
   const server = new Server();
   const crowd = Array.from({ length: 500 }, () => server.connect("10.0.0.1", false));
-  assert.equal(ended(crowd), 0, "a crowd that starts at once is no flood");
+  assert.equal(countClosed(crowd), 0, "a crowd that starts at once is no flood");
   server.system.advance(limits.silenceGraceMs);
   server.connect("10.0.0.2", false);
-  assert.equal(ended(crowd), 0);
+  assert.equal(countClosed(crowd), 0);
   server.connect("10.0.0.1", false);
-  assert.equal(ended(crowd), 500 - limits.silentPerAddressMax);
+  assert.equal(countClosed(crowd), 500 - limits.silentPerAddressMax);
   assert.equal(crowd.at(-1)?.destroyed, false, "the oldest went");
 });
 
 test("workers have their own connection limit and don't displace API callers", async () => {
   const server = new Server();
-  const room = server.maxConnections;
+  const capacity = server.maxConnections;
   const attached: FakeSocket[] = [];
   const attach = (): boolean => {
     const socket = server.connect("10.0.0.1", true);
@@ -83,10 +83,10 @@ test("workers have their own connection limit and don't displace API callers", a
     return server.bound.attached(socket);
   };
   for (let count = 0; count < limits.workerConnectionsMax; count++) assert.ok(attach());
-  assert.equal(server.maxConnections, room + limits.workerConnectionsMax, "Node closes none of the callers either");
+  assert.equal(server.maxConnections, capacity + limits.workerConnectionsMax, "Node closes none of the callers either");
   const callers = Array.from({ length: limits.connectionsMax - 1 }, () => server.connect("10.0.0.2", true));
   assert.equal(attach(), false);
-  assert.equal(ended([...callers, ...attached]), 0);
+  assert.equal(countClosed([...callers, ...attached]), 0);
   assert.equal(server.connect("10.0.0.2", true).destroyed, true, "the worker that was not taken up has a caller's place");
   attached[0]?.destroy();
   await undefined;
@@ -94,7 +94,7 @@ test("workers have their own connection limit and don't displace API callers", a
   assert.equal(server.connect("10.0.0.2", true).destroyed, false);
   for (const worker of attached) worker.destroy();
   await undefined;
-  assert.equal(server.maxConnections, room);
+  assert.equal(server.maxConnections, capacity);
 });
 
 test("shouldUpgradeCallback is installed even if Node didn't provide one", () => {
@@ -129,7 +129,7 @@ test("a thousand unauthenticated connections don't lock out authenticated caller
   }
   while (sockets.length < limits.connectionsMax) await once(await begin("\r\n"), "data");
   const request = `GET /api/v1/jobs HTTP/1.1\r\nHost: a\r\n${authorized}Connection: close\r\n\r\n`;
-  assert.match(await answerTo(`http://${hostname}:${port}`, request), /^HTTP\/1.1 200 /);
+  assert.match(await rawRequest(`http://${hostname}:${port}`, request), /^HTTP\/1.1 200 /);
   assert.equal(
     callers.some(({ readableEnded, destroyed }) => readableEnded || destroyed),
     false,
@@ -138,25 +138,25 @@ test("a thousand unauthenticated connections don't lock out authenticated caller
   for (const socket of sockets) socket.destroy();
 });
 
-async function answerTo(url: string, request: string): Promise<string> {
+async function rawRequest(url: string, request: string): Promise<string> {
   const { hostname, port } = new URL(url);
   const socket: Socket = connect(Number(port), hostname);
-  let heard = "";
-  socket.setEncoding("latin1").on("data", (text: string) => (heard += text));
+  let received = "";
+  socket.setEncoding("latin1").on("data", (text: string) => (received += text));
   socket.write(request);
   await once(socket, "close");
-  return heard;
+  return received;
 }
 
 test("oversized headers get a 431, and HEAD responds like GET without the body", async (t) => {
   const { api } = await face();
   t.after(() => api.close());
   const url = await api.listen();
-  const large = await answerTo(url, `GET /livez HTTP/1.1\r\nHost: a\r\nX: ${"x".repeat(limits.headersMaxBytes)}\r\n\r\n`);
+  const large = await rawRequest(url, `GET /livez HTTP/1.1\r\nHost: a\r\nX: ${"x".repeat(limits.headersMaxBytes)}\r\n\r\n`);
   assert.match(large, /^HTTP\/1.1 431 /);
   assert.match(large, /"detail":"the headers are larger than \d+ bytes"/);
   const ask = (path: string, more = ""): Promise<string> => {
-    return answerTo(url, `HEAD ${path} HTTP/1.1\r\nHost: a\r\nConnection: close\r\n${more}\r\n`);
+    return rawRequest(url, `HEAD ${path} HTTP/1.1\r\nHost: a\r\nConnection: close\r\n${more}\r\n`);
   };
   const live = await ask("/livez");
   assert.match(live, /^HTTP\/1.1 200 /);

@@ -14,8 +14,8 @@ test("a batch's creator is named only if nobody else can have created the job", 
   const add = (afterMs: number, principal: string, namespace: string | undefined, target = "5 jobs"): void =>
     audit.add("work", { atMs: NOON + afterMs, principal, action: "job.create", target, namespace });
   const creator = async (afterMs: number, namespace: string, limit = 100): Promise<string | undefined> => {
-    const asked = { kind: "audit", book: "work", minuteOfMs: NOON + afterMs, limit } as const;
-    return onlyCreator((await auditPage(coldOf(machine), (book) => audit.last(book), asked)).items, NOON + afterMs, namespace);
+    const query = { kind: "audit", book: "work", minuteOfMs: NOON + afterMs, limit } as const;
+    return onlyCreator((await auditPage(coldOf(machine), (book) => audit.last(book), query)).items, NOON + afterMs, namespace);
   };
   add(1, "anna", "a");
   add(1, "ben", "b");

@@ -20,9 +20,9 @@ test("every job is included, and comes after its dependencies", () => {
   });
   fc.assert(
     fc.property(graph, (items) => {
-      const places = new Map(ordered(items).map((id, at) => [id, at]));
-      assert.equal(places.size, items.length);
-      for (const { id, after } of items) for (const other of after) assert.ok((places.get(other) ?? 0) < (places.get(id) ?? 0));
+      const positions = new Map(ordered(items).map((id, at) => [id, at]));
+      assert.equal(positions.size, items.length);
+      for (const { id, after } of items) for (const other of after) assert.ok((positions.get(other) ?? 0) < (positions.get(id) ?? 0));
     }),
   );
 });

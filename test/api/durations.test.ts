@@ -2,16 +2,16 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { wantedOf } from "../../src/api/apply/desired-state.ts";
+import { parseItem } from "../../src/api/apply/desired-state.ts";
 import { parseDuration } from "../../src/base/time.ts";
-import { wholeJob } from "../../src/cli/import/compare.ts";
+import { normalizeJob } from "../../src/cli/import/compare.ts";
 import { everything } from "../../src/jobs/access.ts";
 
 const known = { jobTypes: () => ["noop"], validatePayload: () => undefined };
 const admin = { name: "admin", number: 0, rights: everything, scope: "", isBrowser: false };
 
 function stored(kind: "job" | "queue", definition: object): string {
-  return wantedOf({ kind, name: "a", definition }, known, admin).text;
+  return parseItem({ kind, name: "a", definition }, known, admin).text;
 }
 
 const jobs: readonly ((duration: string) => object)[] = [
@@ -28,7 +28,7 @@ test("a job is stored and shown the same way, however its durations are written"
     const job = (duration: string): object => ({ job_id: "a", job_type: "noop", ...fields(duration) });
     for (const typed of ["90m", "1h30m", "1.5h", "1 hour 30 minutes", "pt90m"]) {
       assert.equal(stored("job", job(typed)), stored("job", job("PT1H30M")), JSON.stringify(job(typed)));
-      assert.deepEqual(wholeJob(JSON.stringify(job(typed)), 0), wholeJob(JSON.stringify(job("PT1H30M")), 0));
+      assert.deepEqual(normalizeJob(JSON.stringify(job(typed)), 0), normalizeJob(JSON.stringify(job("PT1H30M")), 0));
     }
   }
   assert.equal(stored("queue", { rate_limit: { count: 1, per: "1s" } }), stored("queue", { rate_limit: { count: 1, per: "PT1S" } }));

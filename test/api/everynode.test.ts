@@ -15,32 +15,32 @@ const rotate: NewJob = {
 };
 
 /** Three nodes for two and a half hours. The work fails on node-2. */
-function play(jobs: SimulateOptions["jobs"], told: string[] = []): ReturnType<typeof simulate> {
+function play(jobs: SimulateOptions["jobs"], alerted: string[] = []): ReturnType<typeof simulate> {
   return simulate({
     from: "2026-03-02T00:10:00Z",
     for: "PT2H30M",
     jobs,
     handlers: {
       work: ({ jobId }) => assert.notEqual(jobId.split("@")[1], "node-2", "disk full"),
-      page: ({ news }) => void told.push(...(news?.events ?? []).map((event) => `${event.jobId}`)),
+      page: ({ news }) => void alerted.push(...(news?.events ?? []).map((event) => `${event.jobId}`)),
     },
   });
 }
 
-async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
+async function collect<T>(items: AsyncIterable<T>): Promise<T[]> {
   const found: T[] = [];
   for await (const item of items) found.push(item);
   return found;
 }
 
 test("get, ls and why summarize a parent's copies, and an alert on the parent covers them", async () => {
-  const told: string[] = [];
+  const alerted: string[] = [];
   const page: NewJob = { job_id: "page", job_type: "page", alert: { on: ["failed"], match: { job_id: "rotate" } } };
-  const { client } = await play([rotate, page], told);
+  const { client } = await play([rotate, page], alerted);
   const { copies, next_run: next } = await client.jobs.get("rotate");
   assert.deepEqual([copies?.text, copies?.completed, copies?.total, next], ["2 of 3, node-2 failed", 2, 3, "2026-03-02T03:00:00.000Z"]);
   assert.deepEqual(copies?.nodes?.[1], { node_id: "node-2", job_id: "rotate@node-2", status: "failed" });
-  const listed = await all(client.jobs.list({ prefix: "rotate" }));
+  const listed = await collect(client.jobs.list({ prefix: "rotate" }));
   assert.deepEqual(
     listed.map((job) => job.copies?.text ?? job.copy_of),
     [copies?.text, "rotate", "rotate", "rotate"],
@@ -49,8 +49,8 @@ test("get, ls and why summarize a parent's copies, and an alert on the parent co
   const then = await client.jobs.why("rotate", { at: "01:00" });
   assert.match(then.text, /^It completed on 2 of 3 nodes\. node-2: It ran.* failed: .*disk full/);
   assert.equal((await client.jobs.why("rotate", { at: "01:30" })).code, "not_due");
-  assert.deepEqual(told, ["rotate@node-2", "rotate@node-2"]);
-  const runs = await all(client.executions.list({ job_id: "rotate@node-3" }));
+  assert.deepEqual(alerted, ["rotate@node-2", "rotate@node-2"]);
+  const runs = await collect(client.executions.list({ job_id: "rotate@node-3" }));
   assert.deepEqual(
     runs.map(({ node_id: node }) => node),
     ["node-3", "node-3"],
@@ -63,7 +63,7 @@ test("an export contains only the parents, and recreates the same jobs", async (
     { ...rotate, job_id: long },
     { job_id: "warm", job_type: "work", schedule: { at_boot: true } },
   ]);
-  const exported = await all(first.client.jobs.export());
+  const exported = await collect(first.client.jobs.export());
   assert.deepEqual(
     exported.map((job) => [job.job_id, job.every_node]),
     [
@@ -72,12 +72,12 @@ test("an export contains only the parents, and recreates the same jobs", async (
     ],
   );
   const second = await play(exported);
-  assert.deepEqual(await all(second.client.jobs.export()), exported);
+  assert.deepEqual(await collect(second.client.jobs.export()), exported);
   assert.equal((await second.client.jobs.get(`${long}@node-1`)).copy_of, long);
   assert.match((await second.client.jobs.why("warm")).text, /next time its machine boots\. On its nodes: 3 nodes, no runs yet/);
 });
 
-async function refusals(client: Client): Promise<void> {
+async function checkRejections(client: Client): Promise<void> {
   const { jobs } = client;
   await jobs.submit(rotate);
   await jobs.submit({ job_id: "warm", job_type: "work", schedule: { at_boot: true } });
@@ -96,8 +96,8 @@ async function refusals(client: Client): Promise<void> {
 }
 
 test("options that conflict with every_node are rejected", async () => {
-  const { client } = await play(refusals);
-  assert.equal((await all(client.jobs.list())).length, 8);
+  const { client } = await play(checkRejections);
+  assert.equal((await collect(client.jobs.list())).length, 8);
 });
 
 test("an operation on many jobs reaches each copy once, through its parent", async () => {

@@ -23,13 +23,13 @@ test("successive polls return exactly what was written, except for dropped outpu
       const store = new OutputStore(1_000_000, keptBytes);
       const sink = store.open("c-1", 1);
       const all = Buffer.from(texts.join(""));
-      let [told, toldBytes, at] = ["", 0, 0];
-      const look = (isWhole: boolean): void => {
+      let [received, receivedBytes, at] = ["", 0, 0];
+      const poll = (isWhole: boolean): void => {
         const [part] = store.read("c-1");
         if (part === undefined) return;
-        const news = outputSince({ text: part.text, truncated: part.omittedBytes > 0 }, toldBytes, isWhole);
-        told += news.text;
-        toldBytes = news.writtenBytes;
+        const delta = outputSince({ text: part.text, truncated: part.omittedBytes > 0 }, receivedBytes, isWhole);
+        received += delta.text;
+        receivedBytes = delta.writtenBytes;
       };
       for (const text of texts) {
         // Split the write in two, possibly in the middle of a character.
@@ -37,16 +37,16 @@ test("successive polls return exactly what was written, except for dropped outpu
         for (const piece of [bytes.subarray(0, 31), bytes.subarray(31)]) {
           sink.write("stdout", piece);
           at += piece.length;
-          look(at === all.length);
+          poll(at === all.length);
         }
       }
-      let place = 0;
-      for (const [i, text] of told.split(/\n\[\.\.\. (\d+) bytes left out \.\.\.\]\n/).entries()) {
+      let offset = 0;
+      for (const [i, text] of received.split(/\n\[\.\.\. (\d+) bytes left out \.\.\.\]\n/).entries()) {
         const bytes = i % 2 === 0 ? Buffer.byteLength(text) : Number(text);
-        if (i % 2 === 0) assert.equal(text, all.subarray(place, place + bytes).toString());
-        place += bytes;
+        if (i % 2 === 0) assert.equal(text, all.subarray(offset, offset + bytes).toString());
+        offset += bytes;
       }
-      assert.equal(place, all.length);
+      assert.equal(offset, all.length);
     }),
     { seed: 20261220, numRuns: 300 },
   );
@@ -60,7 +60,7 @@ test("a gap between two polls is marked", () => {
   assert.deepEqual(outputSince({ text, truncated: false }, 4, false).text, text.slice(4), "a text that only looks so");
 });
 
-async function following({ api, system }: Face): Promise<{ next: () => Promise<string>; end: () => void }> {
+async function follow({ api, system }: Face): Promise<{ next: () => Promise<string>; end: () => void }> {
   const ended = new AbortController();
   const url = `${await api.listen()}/api/v1/executions/c-1/logs?follow=true`;
   const { body, headers } = await fetch(url, { headers: { authorization: `Bearer ${TOKEN}` }, signal: ended.signal });
@@ -70,12 +70,12 @@ async function following({ api, system }: Face): Promise<{ next: () => Promise<s
   const next = async (): Promise<string> => {
     const text = reader.next();
     // Keep advancing the clock, since each poll is scheduled only after the previous one finishes.
-    let isThere = false;
+    let isSettled = false;
     void text.then(
-      () => (isThere = true),
-      () => (isThere = true),
+      () => (isSettled = true),
+      () => (isSettled = true),
     );
-    while (!isThere) {
+    while (!isSettled) {
       await new Promise((resolve) => setImmediate(resolve));
       system.advance(limits.followStepMs);
     }
@@ -88,7 +88,7 @@ test("output comes as it is written, and the stream ends with the execution", as
   const on = await face();
   t.after(() => on.api.close());
   on.backend.executions.set("c-1", execution);
-  const { next } = await following(on);
+  const { next } = await follow(on);
   assert.equal(await next(), ": following\n\n");
   const part = { attempt: 1, stream: "stdout", text: "one\n", truncated: false } as const;
   on.backend.outputs.set("c-1", [part]);
@@ -105,21 +105,21 @@ test("a stream that a worker wrote to several members is followed on each", asyn
   t.after(() => on.api.close());
   const part = (keptBy: string, text: string) => ({ attempt: 1, stream: "log", text, truncated: false, keptBy }) as const;
   on.backend.executions.set("c-1", execution);
-  const { next } = await following(on);
+  const { next } = await follow(on);
   await next();
   on.backend.outputs.set("c-1", [part("n2", "one")]);
-  let told = await next();
+  let received = await next();
   on.backend.outputs.set("c-1", [part("n1", "two"), part("n2", "one"), part("n2", "six")]);
   on.backend.executions.set("c-1", { ...execution, status: "failed" });
-  while (!told.includes("event: end")) told += await next();
-  assert.deepEqual(told.match(/one|two|six/g), ["one", "two", "six"]);
+  while (!received.includes("event: end")) received += await next();
+  assert.deepEqual(received.match(/one|two|six/g), ["one", "two", "six"]);
 });
 
 test("polling stops when the reader disconnects, and never starts for a HEAD request", async (t) => {
   const on = await face();
   t.after(() => on.api.close());
   on.backend.executions.set("c-1", execution);
-  const { next, end } = await following(on);
+  const { next, end } = await follow(on);
   await next();
   const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
   while (on.system.timersLeft === 0) await turn();

@@ -22,7 +22,7 @@ test("the error gives the position and a fix", () => {
     ['{"a": [1', ": it ends early, with an unclosed bracket"],
     ["\n", ": it is empty"],
   ];
-  for (const [text, said] of cases) assert.equal(mistakeIn(text), said, text);
+  for (const [text, expected] of cases) assert.equal(mistakeIn(text), expected, text);
 });
 
 test("an error is reported if and only if JSON.parse rejects the text", () => {

@@ -7,10 +7,14 @@ import { test, type TestContext } from "node:test";
 import { limits } from "../../src/limits.ts";
 import { TOKEN, face, type TestSystem } from "./harness.ts";
 
-const PIECE = Buffer.alloc(2 ** 20, " ");
+const CHUNK = Buffer.alloc(2 ** 20, " ");
 
 /** Sends only the request headers, and waits for the error response. */
-async function refused(t: TestContext, headers: string, bytes: number): Promise<{ socket: Socket; answer: string; system: TestSystem }> {
+async function startRejected(
+  t: TestContext,
+  headers: string,
+  bytes: number,
+): Promise<{ socket: Socket; answer: string; system: TestSystem }> {
   const { api, system } = await face();
   const socket = connect({ port: Number(new URL(await api.listen()).port), host: "127.0.0.1", allowHalfOpen: true });
   t.after(() => {
@@ -23,9 +27,9 @@ async function refused(t: TestContext, headers: string, bytes: number): Promise<
 }
 
 /** Returns the number of bytes sent before the connection broke. */
-async function sent(socket: Socket, bytes: number): Promise<number> {
+async function sendBody(socket: Socket, bytes: number): Promise<number> {
   let count = 0;
-  while (count < bytes && !(await new Promise((resolve) => socket.write(PIECE, resolve)))) count += PIECE.length;
+  while (count < bytes && !(await new Promise((resolve) => socket.write(CHUNK, resolve)))) count += CHUNK.length;
   return count;
 }
 
@@ -36,13 +40,13 @@ for (const [status, headers] of [
 ] as const) {
   test(`after a ${status} (${headers.split(":", 1)[0]}) the body is dropped, up to a size and a time`, async (t) => {
     const { lingerMaxBytes: max } = limits;
-    const large = await refused(t, headers, max / 2);
+    const large = await startRejected(t, headers, max / 2);
     assert.ok(large.answer.startsWith(`HTTP/1.1 ${status} `), large.answer);
-    assert.equal(await sent(large.socket, max / 2), max / 2);
-    const endless = await refused(t, headers, 4 * max);
-    assert.ok((await sent(endless.socket, 4 * max)) < 2 * max);
-    const slow = await refused(t, headers, max / 2);
+    assert.equal(await sendBody(large.socket, max / 2), max / 2);
+    const endless = await startRejected(t, headers, 4 * max);
+    assert.ok((await sendBody(endless.socket, 4 * max)) < 2 * max);
+    const slow = await startRejected(t, headers, max / 2);
     slow.system.advance(limits.lingerMaxMs);
-    assert.ok((await sent(slow.socket, max / 2)) < max / 2);
+    assert.ok((await sendBody(slow.socket, max / 2)) < max / 2);
   });
 }

@@ -15,7 +15,7 @@ import { CLIENT_SECRET, TestProvider, Visitor, newKey } from "../support/provide
 import { FakeBackend } from "./fakebackend.ts";
 import { TOKEN, TestSystem, ask } from "./harness.ts";
 
-type Answer = {
+type ApiResult = {
   readonly status: number;
   readonly body: Record<string, string>;
   readonly cookies: readonly string[];
@@ -54,7 +54,7 @@ class Site {
     this.api = await createApi({ backend: this.backend, token: TOKEN, listen, system: this.system, logger, login });
   }
 
-  async ask(request: string, body?: object, headers: Headers = {}): Promise<Answer> {
+  async ask(request: string, body?: object, headers: Headers = {}): Promise<ApiResult> {
     const [method, path] = request.split(" ") as ["GET", string];
     const answer = await this.api.inject({ method, url: `/api/v1${path}`, headers, ...(body && { payload: body }) });
     const cookies = [answer.headers["set-cookie"] ?? []].flat();
@@ -62,7 +62,7 @@ class Site {
     return { status: answer.statusCode, body: answer.json(), cookies, cookie: cookies[0]?.split(";", 1)[0] ?? "" };
   }
 
-  begin(more: object = {}, headers: Headers = {}): Promise<Answer> {
+  begin(more: object = {}, headers: Headers = {}): Promise<ApiResult> {
     return this.ask("POST /auth/company/begin", { flow: "dashboard", ...more }, headers);
   }
 
@@ -72,15 +72,15 @@ class Site {
     return { answer: await new Visitor().authorize(body["url"] ?? ""), cookie };
   }
 
-  finish({ answer, cookie }: { readonly answer: string; readonly cookie: string }, headers: Headers = {}): Promise<Answer> {
+  finish({ answer, cookie }: { readonly answer: string; readonly cookie: string }, headers: Headers = {}): Promise<ApiResult> {
     return this.ask("POST /auth/company/finish", { answer }, { cookie, ...headers });
   }
 
-  async logIn(more: object = {}): Promise<Answer> {
+  async logIn(more: object = {}): Promise<ApiResult> {
     return this.finish(await this.visit(more));
   }
 
-  async grants({ cookie }: Answer): Promise<unknown> {
+  async grants({ cookie }: ApiResult): Promise<unknown> {
     const { status, body } = await this.ask("GET /auth/me", undefined, { cookie });
     return status === 200 ? body["grants"] : status;
   }
@@ -98,7 +98,7 @@ async function site(t: TestContext, tls?: { readonly key: string; readonly cert:
   return made;
 }
 
-function refused({ status, body, cookies }: Answer, wanted: number, detail: RegExp): void {
+function assertRejected({ status, body, cookies }: ApiResult, wanted: number, detail: RegExp): void {
   assert.match(body["detail"] ?? "no refusal", detail);
   assert.deepEqual([status, cookies], [wanted, []]);
 }
@@ -121,9 +121,13 @@ test("a login has its groups' grants, lasts session_max, and writes nothing the 
 test("an OIDC user gets nothing that outlives the account, and can be logged out", async (t) => {
   const at = await site(t);
   const login = await at.logIn();
-  refused(await at.ask("POST /tokens", { name: "laptop", own: true }, { cookie: login.cookie }), 403, /outlive your company account/);
-  refused(await at.ask("POST /users/anna/code", undefined, admin), 422, /can't have a password/);
-  refused(await at.ask("PUT /users/anna", { grants: ["admin@*"] }, admin), 422, /come from their groups/);
+  assertRejected(
+    await at.ask("POST /tokens", { name: "laptop", own: true }, { cookie: login.cookie }),
+    403,
+    /outlive your company account/,
+  );
+  assertRejected(await at.ask("POST /users/anna/code", undefined, admin), 422, /can't have a password/);
+  assertRejected(await at.ask("PUT /users/anna", { grants: ["admin@*"] }, admin), 422, /come from their groups/);
   assert.equal((await at.ask("POST /users/anna/logout", undefined, admin)).body["company"], true);
   assert.equal(await at.grants(login), 401);
   assert.deepEqual(await at.grants(await at.logIn()), ["operator@*"]);
@@ -134,42 +138,42 @@ test("a name never opens somebody else's account, and a renamed person keeps the
   const { provider } = at;
   await at.ask("POST /users", { name: "ben", grants: ["admin@*"] }, admin);
   await at.logIn();
-  const as = (subject: string, claims: object): Promise<Answer> => {
+  const as = (subject: string, claims: object): Promise<ApiResult> => {
     provider.accounts.set((provider.subject = subject), { groups: ["ops"], ...claims });
     return at.logIn();
   };
-  refused(await as("2", { preferred_username: "Ben" }), 403, /ben already belongs to a local user.*pawl user rm ben/);
-  refused(await as("2", { preferred_username: "anna" }), 403, /belongs to another company account/);
-  refused(await as("2", { preferred_username: "Admin" }), 403, /"admin" can't be a user's name/);
+  assertRejected(await as("2", { preferred_username: "Ben" }), 403, /ben already belongs to a local user.*pawl user rm ben/);
+  assertRejected(await as("2", { preferred_username: "anna" }), 403, /belongs to another company account/);
+  assertRejected(await as("2", { preferred_username: "Admin" }), 403, /"admin" can't be a user's name/);
   assert.equal((await as("1", { preferred_username: "ben" })).body["name"], "anna");
   assert.equal((await as("3", { email: "Zoë.O'Neil@example.com" })).body["name"], "zoe.o-neil@example.com");
   const unverified = { email: "boss@example.com", email_verified: false };
   assert.equal((await as("4", unverified)).body["name"], "4");
   await at.ask("PUT /groups/boss@example.com", { grants: ["admin@*"] }, admin);
   await at.open({ groupsClaim: "email" });
-  refused(await as("4", unverified), 403, /sent no "email" claim/);
+  assertRejected(await as("4", unverified), 403, /sent no "email" claim/);
 });
 
 test("groups: hundreds, in userinfo only, nested, unmapped, absent and lost", async (t) => {
   const at = await site(t);
   const many = Array.from({ length: 900 }, (_, i) => `CN=Team ${i},OU=Groups/Europe`);
-  const having = (claims: object): Promise<Answer> => {
+  const logInWith = (claims: object): Promise<ApiResult> => {
     at.provider.accounts.set("1", { preferred_username: "anna", ...claims });
     return at.logIn();
   };
-  refused(await having({ groups: many }), 403, /Your groups: "CN=Team 0,.* and 890 more.*pawl access map/);
-  refused(await having({}), 403, /sent no "groups" claim/);
+  assertRejected(await logInWith({ groups: many }), 403, /Your groups: "CN=Team 0,.* and 890 more.*pawl access map/);
+  assertRejected(await logInWith({}), 403, /sent no "groups" claim/);
   assert.equal(at.backend.principals.length, 1);
   await at.ask(`PUT /groups/${encodeURIComponent(many[899] ?? "")}`, { grants: ["admin@reports"] }, admin);
-  assert.deepEqual(await at.grants(await having({ groups: [...many, "ops"] })), ["admin@reports", "operator@*"]);
+  assert.deepEqual(await at.grants(await logInWith({ groups: [...many, "ops"] })), ["admin@reports", "operator@*"]);
   assert.equal(at.backend.principals.at(-1)?.company?.groups.length, 2);
   at.provider.restart({ conformIdTokenClaims: true });
-  assert.deepEqual(await at.grants(await having({ groups: "ops" })), ["operator@*"]);
+  assert.deepEqual(await at.grants(await logInWith({ groups: "ops" })), ["operator@*"]);
   await at.open({ groupsClaim: "realm.roles" });
-  const login = await having({ realm: { roles: [many[899]] } });
+  const login = await logInWith({ realm: { roles: [many[899]] } });
   assert.deepEqual(await at.grants(login), ["admin@reports"]);
-  assert.deepEqual(await at.grants(await having({ realm: { roles: { ops: false, [many[899] ?? ""]: {} } } })), ["admin@reports"]);
-  refused(await having({ realm: { roles: [] } }), 403, /Your groups: none/);
+  assert.deepEqual(await at.grants(await logInWith({ realm: { roles: { ops: false, [many[899] ?? ""]: {} } } })), ["admin@reports"]);
+  assertRejected(await logInWith({ realm: { roles: [] } }), 403, /Your groups: none/);
   assert.deepEqual(await at.grants(login), []);
 });
 
@@ -178,27 +182,28 @@ test("an admin of one namespace neither sees nor changes the groups of others", 
   const { token } = (await at.ask("POST /tokens", { name: "lead", grants: ["admin@reports"] }, admin)).body;
   const lead = { authorization: `Bearer ${token}` };
   assert.deepEqual((await at.ask("GET /groups", undefined, lead)).body, []);
-  refused(await at.ask("PUT /groups/ops", { grants: ["viewer@reports"] }, lead), 403, /has grants that lead can't give/);
-  refused(await at.ask("DELETE /groups/ops", undefined, lead), 404, /isn't mapped/);
-  refused(await at.ask("PUT /groups/data", { grants: ["boss"] }, lead), 422, /is not a valid grant/);
+  assertRejected(await at.ask("PUT /groups/ops", { grants: ["viewer@reports"] }, lead), 403, /has grants that lead can't give/);
+  assertRejected(await at.ask("DELETE /groups/ops", undefined, lead), 404, /isn't mapped/);
+  assertRejected(await at.ask("PUT /groups/data", { grants: ["boss"] }, lead), 422, /is not a valid grant/);
 });
 
 test("ID tokens: a rotated key works at once; a foreign key, a wrong claim and a skewed clock don't", async (t) => {
   const at = await site(t);
-  const forged = (how: TestProvider["forged"]): Promise<Answer> => {
+  const forged = (how: TestProvider["forged"]): Promise<ApiResult> => {
     at.provider.forged = how;
     return at.logIn();
   };
   const [now, key] = [Math.floor(Date.now() / 1_000), newKey()];
   assert.equal((await forged({ claims: { exp: now - 5, nbf: now + 30 } })).status, 200);
-  refused(await forged({ claims: { exp: now - 120 } }), 401, /check the clocks/);
-  refused(await forged({ claims: { nbf: now + 600 } }), 401, /check the clocks/);
-  for (const claim of ["aud", "iss", "nonce"]) refused(await forged({ claims: { [claim]: "other" } }), 401, new RegExp(`wrong ${claim}`));
-  refused(await forged({ key }), 401, /failed Pawl's checks/);
+  assertRejected(await forged({ claims: { exp: now - 120 } }), 401, /check the clocks/);
+  assertRejected(await forged({ claims: { nbf: now + 600 } }), 401, /check the clocks/);
+  for (const claim of ["aud", "iss", "nonce"])
+    assertRejected(await forged({ claims: { [claim]: "other" } }), 401, new RegExp(`wrong ${claim}`));
+  assertRejected(await forged({ key }), 401, /failed Pawl's checks/);
   at.provider.restart({}, key);
   assert.equal((await forged(undefined)).status, 200);
   await at.open({ clientSecret: "wrong" });
-  refused(await at.logIn(), 401, /invalid_client.*login.client_secret/);
+  assertRejected(await at.logIn(), 401, /invalid_client.*login.client_secret/);
 });
 
 test("a callback works once, in the browser that began the login, for ten minutes", async (t) => {
@@ -206,18 +211,18 @@ test("a callback works once, in the browser that began the login, for ten minute
   const [mine, theirs, late] = [await at.visit(), await at.visit(), await at.visit()];
   const [myName = "", myValue = ""] = mine.cookie.split("=");
   const theirName = theirs.cookie.split("=", 1).join();
-  refused(await at.finish({ answer: theirs.answer, cookie: mine.cookie }), 401, /wasn't started here/);
-  refused(await at.finish({ answer: theirs.answer, cookie: `${theirName}=${myValue}` }), 401, /failed Pawl's checks/);
-  refused(await at.finish({ ...mine, cookie: `${myName}=${myValue.slice(0, -4)}AAAA` }), 401, /wasn't started here/);
-  refused(await at.ask("POST /auth/company/finish", { answer: mine.answer, pending: myValue }), 401, /wasn't started here/);
-  refused(await at.finish(mine, { "sec-fetch-site": "cross-site" }), 403, /cross-site requests/);
-  refused(await at.begin({}, { "sec-fetch-site": "cross-site" }), 403, /cross-site requests/);
+  assertRejected(await at.finish({ answer: theirs.answer, cookie: mine.cookie }), 401, /wasn't started here/);
+  assertRejected(await at.finish({ answer: theirs.answer, cookie: `${theirName}=${myValue}` }), 401, /failed Pawl's checks/);
+  assertRejected(await at.finish({ ...mine, cookie: `${myName}=${myValue.slice(0, -4)}AAAA` }), 401, /wasn't started here/);
+  assertRejected(await at.ask("POST /auth/company/finish", { answer: mine.answer, pending: myValue }), 401, /wasn't started here/);
+  assertRejected(await at.finish(mine, { "sec-fetch-site": "cross-site" }), 403, /cross-site requests/);
+  assertRejected(await at.begin({}, { "sec-fetch-site": "cross-site" }), 403, /cross-site requests/);
   // A different member handles the callback.
   await at.open();
   assert.equal((await at.finish(mine)).status, 200);
-  refused(await at.finish(mine), 401, /invalid_grant/);
+  assertRejected(await at.finish(mine), 401, /invalid_grant/);
   at.system.advance(limits.companyPendingMs);
-  refused(await at.finish(late), 401, /more than 10 minutes/);
+  assertRejected(await at.finish(late), 401, /more than 10 minutes/);
 });
 
 test("the return URL stays on this site, and abandoned logins don't pile up", async (t) => {
@@ -230,37 +235,37 @@ test("the return URL stays on this site, and abandoned logins don't pile up", as
     (await at.begin({}, { cookie })).cookies.slice(1).map((each) => each.split("=", 1)[0]),
     ["__Host-pawl-login-0"],
   );
-  refused(await at.logIn({ silent: true }), 401, /login_required/);
+  assertRejected(await at.logIn({ silent: true }), 401, /login_required/);
 });
 
 test("while the provider is down or slow, only new OIDC logins fail", async (t) => {
   const at = await site(t);
   const [login, halfway] = [await at.logIn(), await at.visit()];
   at.provider.fault = "down";
-  refused(await at.begin(), 503, /can't use your company's provider: UND_ERR_SOCKET/);
+  assertRejected(await at.begin(), 503, /can't use your company's provider: UND_ERR_SOCKET/);
   at.provider.fault = "failing";
-  refused(await at.finish(halfway), 503, /status 502/);
+  assertRejected(await at.finish(halfway), 503, /status 502/);
   at.provider.fault = "busy";
-  refused(await at.begin(), 503, /status 429/);
+  assertRejected(await at.begin(), 503, /status 429/);
   at.provider.fault = "slow";
   const waiting = Array.from({ length: limits.companyStepsMax }, () => at.begin());
   await until("all are waiting", 5_000, () => at.provider.held === waiting.length);
-  refused(await at.begin(), 429, /too many company logins/);
+  assertRejected(await at.begin(), 429, /too many company logins/);
   assert.deepEqual(await at.grants(login), ["operator@*"]);
   assert.equal((await at.ask("POST /auth/login", { token: TOKEN })).status, 200);
   at.system.advance(limits.companyProviderMs);
-  for (const answer of await Promise.all(waiting)) refused(answer, 503, /no answer within 8 s/);
+  for (const answer of await Promise.all(waiting)) assertRejected(answer, 503, /no answer within 8 s/);
   at.provider.fault = "none";
   assert.equal((await at.finish(halfway)).status, 200);
   assert.equal(at.written.match(/"outcome":"provider_error"/g)?.length, 1);
   await at.open({ issuer: `${at.provider.issuer}/typo` });
-  refused(await at.begin(), 503, /check login.issuer/);
+  assertRejected(await at.begin(), 503, /check login.issuer/);
 });
 
 test("the CLI gets a token by device flow", async (t) => {
   const at = await site(t);
   const { url = "", user_code: code = "", pending } = (await at.begin({ flow: "device" })).body;
-  const poll = (): Promise<Answer> => at.ask("POST /auth/company/finish", { pending });
+  const poll = (): Promise<ApiResult> => at.ask("POST /auth/company/finish", { pending });
   assert.deepEqual((await poll()).body, { status: "pending" });
   at.provider.fault = "slow_down";
   assert.deepEqual((await poll()).body, { status: "slow_down" });
@@ -269,31 +274,31 @@ test("the CLI gets a token by device flow", async (t) => {
   const { body, cookies } = await poll();
   assert.deepEqual([Date.parse(body["expires_at"] ?? "") - at.system.wallMs(), cookies], [HOUR_MS, []]);
   assert.equal((await at.ask("GET /auth/me", undefined, { authorization: `Bearer ${body["token"]}` })).body["name"], "anna");
-  refused(await poll(), 401, /invalid_grant/);
+  assertRejected(await poll(), 401, /invalid_grant/);
 });
 
 test("the device flow can use its own client, and handles the quirks of Google and Auth0", async (t) => {
   const at = await site(t);
   const { provider } = at;
   provider.canned.set("/device/auth", [400, { error: "unauthorized_client" }]);
-  refused(await at.begin({ flow: "device" }), 401, /set login\.device_client_id/);
+  assertRejected(await at.begin({ flow: "device" }), 401, /set login\.device_client_id/);
   provider.canned.clear();
   await at.open({ deviceClient: { clientId: "typo", clientSecret: undefined } });
-  refused(await at.begin({ flow: "device" }), 401, /check login\.device_client_id and login\.device_client_secret$/);
+  assertRejected(await at.begin({ flow: "device" }), 401, /check login\.device_client_id and login\.device_client_secret$/);
   await at.open({ deviceClient: { clientId: "pawl-cli", clientSecret: undefined } });
   provider.edit = (body) => {
     if ("user_code" in body) Object.assign(body, { verification_url: body["verification_uri"], verification_uri: undefined });
   };
   const { url = "", user_code: code = "", pending } = (await at.begin({ flow: "device" })).body;
-  const poll = async (): Promise<Answer["body"]> => (await at.ask("POST /auth/company/finish", { pending })).body;
+  const poll = async (): Promise<ApiResult["body"]> => (await at.ask("POST /auth/company/finish", { pending })).body;
   const replies = [
     [429, "slow_down", "slow_down"],
     [403, "slow_down", "slow_down"],
     [428, "authorization_pending", "pending"],
   ] as const;
-  for (const [status, error, meant] of replies) {
+  for (const [status, error, expected] of replies) {
     provider.canned.set("/token", [status, { error }]);
-    assert.deepEqual(await poll(), { status: meant });
+    assert.deepEqual(await poll(), { status: expected });
   }
   provider.canned.clear();
   await new Visitor().enterCode(url, code);
@@ -306,18 +311,18 @@ test("a rejection names its cause, and the provider's message is logged without 
   const code = "a-code-that-the-provider-repeats";
   const description = `AADSTS7000222: The provided client secret keys are expired: ${CLIENT_SECRET}, ${code}`;
   provider.canned.set("/token", [401, { error: "invalid_client", error_description: description }]);
-  refused(await at.logIn(), 401, /\(invalid_client, AADSTS7000222\): the client secret has expired/);
+  assertRejected(await at.logIn(), 401, /\(invalid_client, AADSTS7000222\): the client secret has expired/);
   assert.match(at.written, /"providerSaid":"AADSTS7000222: The provided client secret keys are expired: \[secret client_secret\], \*\*\*"/);
   provider.canned.set("/token", [403, {}]);
-  refused(await at.logIn(), 401, /failed Pawl's checks \(\w+, status 403\)/);
+  assertRejected(await at.logIn(), 401, /failed Pawl's checks \(\w+, status 403\)/);
   provider.canned.clear();
-  const denied = async (why: string): Promise<Answer> => {
+  const denied = async (why: string): Promise<ApiResult> => {
     at.system.advance(60_000);
     const { answer, cookie } = await at.visit();
     return at.finish({ answer: `${answer}&error=access_denied&error_description=${why}`, cookie });
   };
-  refused(await denied("User+is+not+assigned+to+the+client+application"), 401, /: your account isn't assigned/);
-  refused(await denied("Call+0800-SCAM"), 401, /either you declined, or/);
+  assertRejected(await denied("User+is+not+assigned+to+the+client+application"), 401, /: your account isn't assigned/);
+  assertRejected(await denied("Call+0800-SCAM"), 401, /either you declined, or/);
   assert.doesNotMatch(at.written, /SCAM/);
 });
 
@@ -329,14 +334,14 @@ test("a misconfigured provider is distinguished from one that is down", async (t
       if ("issuer" in body) body["id_token_signing_alg_values_supported"] = algorithms;
       if ("id_token" in body) body["id_token"] = String(body["id_token"]).replace(/^[^.]+/, btoa('{"alg":"HS256"}'));
     };
-    refused(await at.logIn(), 401, /signs ID tokens with HS256: choose an RSA or EC signing key/);
+    assertRejected(await at.logIn(), 401, /signs ID tokens with HS256: choose an RSA or EC signing key/);
   }
   provider.edit = (body) => void (body["issuer"] = `${provider.issuer}/o/pawl/`);
-  refused(await at.begin(), 503, /calls itself "http:\/\/localhost:\d+\/o\/pawl\/"; login\.issuer must match/);
+  assertRejected(await at.begin(), 503, /calls itself "http:\/\/localhost:\d+\/o\/pawl\/"; login\.issuer must match/);
   provider.edit = () => undefined;
   provider.accounts.set("1", { preferred_username: "anna" });
   provider.canned.set("/me", [502, {}]);
-  refused(await at.logIn(), 503, /status 502 \(at http:\/\/localhost:\d+\/me\)$/);
+  assertRejected(await at.logIn(), 503, /status 502 \(at http:\/\/localhost:\d+\/me\)$/);
 });
 
 test("Google's missing groups and Entra's overage are recognized, and an overage costs no grants", async (t) => {
@@ -344,10 +349,10 @@ test("Google's missing groups and Entra's overage are recognized, and an overage
   const login = await at.logIn();
   at.provider.accounts.set("1", { preferred_username: "anna" });
   at.provider.forged = { claims: { _claim_names: { groups: "src1" } } };
-  refused(await at.logIn(), 403, /anna is in too many groups/);
+  assertRejected(await at.logIn(), 403, /anna is in too many groups/);
   assert.deepEqual(await at.grants(login), ["operator@*"]);
   at.provider.forged = { claims: { hd: "example.com" } };
-  refused(await at.logIn(), 403, /Google sends no groups.*"hd".*"email"/);
+  assertRejected(await at.logIn(), 403, /Google sends no groups.*"hd".*"email"/);
   await at.ask("PUT /groups/example.com", { grants: ["viewer@*"] }, admin);
   await at.open({ groupsClaim: "hd" });
   assert.deepEqual(await at.grants(await at.logIn()), ["viewer@*"]);
@@ -366,7 +371,7 @@ test("a public client, and one that must use HTTP Basic", async (t) => {
 test("one address can't flood the provider through Pawl", async (t) => {
   const at = await site(t);
   for (let i = 0; i < limits.companyStepsPerSecond * limits.rateBurstSeconds; i++) await at.finish({ answer: "", cookie: "" });
-  refused(await at.begin(), 429, /requests per second/);
+  assertRejected(await at.begin(), 429, /requests per second/);
   const other = { method: "POST", url: "/api/v1/auth/company/begin", payload: { flow: "device" }, remoteAddress: "127.0.0.2" } as const;
   assert.equal((await at.api.inject(other)).statusCode, 200);
   at.system.advance(1_000);
@@ -384,14 +389,14 @@ test("OIDC users leave room for tokens and mappings", async (t) => {
   await at.ask("PUT /groups/data", { grants: ["viewer@*"] }, admin);
   assert.equal((await at.logIn()).status, 200);
   at.provider.accounts.set((at.provider.subject = "2"), { preferred_username: "ben", groups: ["ops"] });
-  refused(await at.logIn(), 403, /already has 9000 company users.*pawl user rm/);
+  assertRejected(await at.logIn(), 403, /already has 9000 company users.*pawl user rm/);
 });
 
 test("a provider with a private CA is reached through a proxy", async (t) => {
   const extensions = [{ name: "subjectAltName" as const, altNames: [{ type: 7 as const, ip: "127.0.0.1" }] }];
   const { private: key, cert } = await generate([{ name: "commonName", value: "provider" }], { extensions });
   const at = await site(t, { key, cert });
-  refused(await at.begin(), 503, /set login.ca_file/);
+  assertRejected(await at.begin(), 503, /set login.ca_file/);
   const logins: unknown[] = [];
   const proxy = createServer().on("connect", (request, socket) => {
     logins.push(request.headers["proxy-authorization"]);

@@ -85,6 +85,6 @@ test("headers that callers need are documented", async () => {
     ["If-Match"],
   );
   assert.deepEqual(headers("/api/v1/events", "get"), ["Last-Event-ID"]);
-  const answered = paths["/api/v1/jobs"]?.["get"]?.responses["200"]?.headers ?? {};
-  assert.deepEqual(Object.keys(answered), ["Link", "Pawl-Staleness-Ms"]);
+  const responseHeaders = paths["/api/v1/jobs"]?.["get"]?.responses["200"]?.headers ?? {};
+  assert.deepEqual(Object.keys(responseHeaders), ["Link", "Pawl-Staleness-Ms"]);
 });

@@ -4,20 +4,20 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ask, face, type Face, type Method } from "./harness.ts";
 
-type Said = { readonly status: number; readonly body: Record<string, unknown> };
+type ApiResult = { readonly status: number; readonly body: Record<string, unknown> };
 
-async function asked({ api }: Face, method: Method, path: string, body?: unknown): Promise<Said> {
-  const answer = await ask(api, method, `/api/v1/operations${path}`, body);
-  return { status: answer.statusCode, body: answer.json() };
+async function call({ api }: Face, method: Method, path: string, body?: unknown): Promise<ApiResult> {
+  const response = await ask(api, method, `/api/v1/operations${path}`, body);
+  return { status: response.statusCode, body: response.json() };
 }
 
 test("an operation starts with its selector, reports its status, and can be cancelled", async () => {
   const own = await face();
   const select = { namespace: "prod", labels: { team: "a" }, status: "scheduled", job_type: "http" };
-  const begun = await asked(own, "POST", "", { action: "pause", select, rate: 1_000 });
-  const { operation_id: id, ...told } = begun.body;
+  const started = await call(own, "POST", "", { action: "pause", select, rate: 1_000 });
+  const { operation_id: id, ...told } = started.body;
   assert.deepEqual(
-    [begun.status, told],
+    [started.status, told],
     [
       202,
       {
@@ -44,9 +44,9 @@ test("an operation starts with its selector, reports its status, and can be canc
     status: "scheduled",
     jobType: "http",
   });
-  assert.deepEqual((await asked(own, "GET", "")).body, [begun.body]);
-  assert.deepEqual(await asked(own, "GET", `/${String(id)}`), { status: 200, body: begun.body });
-  const { body } = await asked(own, "POST", `/${String(id)}/cancel`);
+  assert.deepEqual((await call(own, "GET", "")).body, [started.body]);
+  assert.deepEqual(await call(own, "GET", `/${String(id)}`), { status: 200, body: started.body });
+  const { body } = await call(own, "POST", `/${String(id)}/cancel`);
   assert.deepEqual([body["status"], body["reason"]], ["cancelled", "cancelled by admin"]);
 });
 
@@ -65,10 +65,10 @@ test("invalid requests, and those that would hit all jobs by mistake, are reject
     [{ action: "pause", select: {}, all: true, running: "cancel" }, 422, "running"],
   ];
   for (const [body, status, field] of table) {
-    const said = await asked(own, "POST", "", body);
-    assert.deepEqual([said.status, said.body["field"]], [status, field], JSON.stringify(body));
+    const result = await call(own, "POST", "", body);
+    assert.deepEqual([result.status, result.body["field"]], [status, field], JSON.stringify(body));
   }
   assert.equal(own.backend.changes.length, 0);
-  assert.equal((await asked(own, "POST", "", { action: "pause", select: {}, all: true })).status, 202);
-  for (const id of ["99", "0", "x"]) assert.equal((await asked(own, "GET", `/${id}`)).status, 404);
+  assert.equal((await call(own, "POST", "", { action: "pause", select: {}, all: true })).status, 202);
+  for (const id of ["99", "0", "x"]) assert.equal((await call(own, "GET", `/${id}`)).status, 404);
 });

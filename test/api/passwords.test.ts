@@ -25,18 +25,18 @@ test("a lone password is hashed promptly, and concurrent ones at idle priority (
     },
   });
   t.after(() => passwords.close());
-  const kept = await passwords.keep("some words that fit", "anna", "password");
+  const hash = await passwords.keep("some words that fit", "anna", "password");
   const isLinux = process.platform === "linux";
-  assert.equal(await passwords.isRight("some words that fit", kept), true);
+  assert.equal(await passwords.isRight("some words that fit", hash), true);
   if (isLinux) assert.deepEqual(classes(), ["0"]);
-  const answers = ["some words that fit", "some words that fit", "other words"].map((each) => passwords.isRight(each, kept));
-  assert.deepEqual(await Promise.all([...answers, passwords.isRight("some words that fit", undefined)]), [true, true, false, false]);
+  const results = ["some words that fit", "some words that fit", "other words"].map((each) => passwords.isRight(each, hash));
+  assert.deepEqual(await Promise.all([...results, passwords.isRight("some words that fit", undefined)]), [true, true, false, false]);
   if (isLinux) assert.deepEqual(classes(), ["0", IDLE]);
   assert.equal(waits.size, 0);
-  const again = [1, 2, 3].map(() => passwords.isRight("some words that fit", kept));
+  const again = [1, 2, 3].map(() => passwords.isRight("some words that fit", hash));
   assert.equal(waits.size, 2, "of all but the first");
   // Fire the timeouts, as if there had been no idle CPU for seconds.
   for (const run of waits) run();
   assert.deepEqual(await Promise.all(again), [true, true, true]);
-  assert.equal(await passwords.isRight("other words", kept), false);
+  assert.equal(await passwords.isRight("other words", hash), false);
 });

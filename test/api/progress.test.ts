@@ -8,8 +8,8 @@ const path = "/api/v1/executions/c-1/checkpoint";
 
 test("a checkpoint is forwarded with its token's counter, once a second", async () => {
   const { api, backend } = await face();
-  const answer = await ask(api, "POST", path, { checkpoint: { row: 5 } }, { "pawl-fencing-token": "448" });
-  assert.deepEqual([answer.statusCode, answer.json()], [200, { status: "saved", execution_id: "c-1" }]);
+  const response = await ask(api, "POST", path, { checkpoint: { row: 5 } }, { "pawl-fencing-token": "448" });
+  assert.deepEqual([response.statusCode, response.json()], [200, { status: "saved", execution_id: "c-1" }]);
   assert.deepEqual(backend.changes[0]?.change, { kind: "save", executionId: "c-1", token: 7, text: '{"row":5}' });
   const again = await ask(api, "POST", path, { checkpoint: null, fencing_token: "448" });
   assert.deepEqual([again.statusCode, again.headers["retry-after"], again.json().code], [429, "1", "overloaded"]);

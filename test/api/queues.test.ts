@@ -10,11 +10,11 @@ const bare = {
   weight: 1, max_concurrent: null, rate_limit: null, paused: null, running: 0, waiting: null, waiting_by_reason: null, oldest_due_at: null,
 };
 
-type Said = { readonly status: number; readonly body: Record<string, unknown> };
+type ApiResult = { readonly status: number; readonly body: Record<string, unknown> };
 
-async function asked({ api }: Face, method: Method, path: string, body?: unknown): Promise<Said> {
-  const answer = await ask(api, method, `/api/v1${path}`, body);
-  return { status: answer.statusCode, body: answer.json() };
+async function call({ api }: Face, method: Method, path: string, body?: unknown): Promise<ApiResult> {
+  const response = await ask(api, method, `/api/v1${path}`, body);
+  return { status: response.statusCode, body: response.json() };
 }
 
 test("each queue setting persists until it is cleared", async () => {
@@ -32,27 +32,27 @@ test("each queue setting persists until it is cleared", async () => {
     ["GET", "/queues/etl", undefined, { max_concurrent: 50 }],
   ];
   for (const [method, path, body, expected] of table) {
-    assert.deepEqual(await asked(own, method, path, body), { status: 200, body: { name: "etl", ...bare, ...expected } });
+    assert.deepEqual(await call(own, method, path, body), { status: 200, body: { name: "etl", ...bare, ...expected } });
   }
-  assert.deepEqual(await asked(own, "DELETE", "/queues/etl"), { status: 200, body: { status: "deleted", queue: "etl" } });
-  assert.equal((await asked(own, "GET", "/queues/etl")).status, 404);
+  assert.deepEqual(await call(own, "DELETE", "/queues/etl"), { status: 200, body: { status: "deleted", queue: "etl" } });
+  assert.equal((await call(own, "GET", "/queues/etl")).status, 404);
 });
 
 test("concurrent updates to a queue all take effect", async () => {
   const own = await face();
   const changes = [{ weight: 3 }, { max_concurrent: 50 }, { rate_limit: { count: 100 } }];
-  const said = await Promise.all(changes.map((change) => asked(own, "PUT", "/queues/etl", change)));
+  const result = await Promise.all(changes.map((change) => call(own, "PUT", "/queues/etl", change)));
   assert.deepEqual(
-    said.map(({ status }) => status),
+    result.map(({ status }) => status),
     [200, 200, 200],
   );
-  const { body } = await asked(own, "GET", "/queues/etl");
+  const { body } = await call(own, "GET", "/queues/etl");
   assert.deepEqual([body["weight"], body["max_concurrent"], body["rate_limit"]], [3, 50, { count: 100, per: "PT1M", burst: 0 }]);
 });
 
 test("a pause records who, when and why, with or without a body, until it is resumed", async () => {
   const own = await face();
-  assert.deepEqual(await asked(own, "POST", "/queues/default/pause", { reason: "a migration" }), {
+  assert.deepEqual(await call(own, "POST", "/queues/default/pause", { reason: "a migration" }), {
     status: 200,
     body: { status: "paused", queue: "default" },
   });
@@ -62,13 +62,13 @@ test("a pause records who, when and why, with or without a body, until it is res
   };
   const paused = { by: "admin", at: AT, reason: "a migration" };
   const listed = { name: "default", ...bare, paused, waiting: 7, waiting_by_reason: { paused: 7 }, oldest_due_at: AT };
-  assert.deepEqual((await asked(own, "GET", "/queues")).body, [listed]);
-  await asked(own, "POST", "/queues/default/resume");
-  assert.equal((await asked(own, "GET", "/queues/default")).body["paused"], null);
-  assert.deepEqual((await asked(own, "POST", "/cluster/pause")).body, { status: "paused" });
-  assert.deepEqual((await asked(own, "GET", "/cluster")).body["paused"], { by: "admin", at: AT, reason: "" });
-  assert.deepEqual((await asked(own, "POST", "/cluster/resume")).body, { status: "resumed" });
-  assert.equal((await asked(own, "GET", "/cluster")).body["paused"], null);
+  assert.deepEqual((await call(own, "GET", "/queues")).body, [listed]);
+  await call(own, "POST", "/queues/default/resume");
+  assert.equal((await call(own, "GET", "/queues/default")).body["paused"], null);
+  assert.deepEqual((await call(own, "POST", "/cluster/pause")).body, { status: "paused" });
+  assert.deepEqual((await call(own, "GET", "/cluster")).body["paused"], { by: "admin", at: AT, reason: "" });
+  assert.deepEqual((await call(own, "POST", "/cluster/resume")).body, { status: "resumed" });
+  assert.equal((await call(own, "GET", "/cluster")).body["paused"], null);
 });
 
 test("a node shows as draining until it is resumed", async () => {
@@ -76,15 +76,15 @@ test("a node shows as draining until it is resumed", async () => {
   own.backend.nodes.push({ nodeId: "n1", state: "up", session: 1, slots: 4, running: 1, tags: [] });
   const draining = async (): Promise<unknown> => (await ask(own.api, "GET", "/api/v1/nodes")).json()[0].draining;
   assert.equal(await draining(), null);
-  assert.deepEqual((await asked(own, "POST", "/nodes/n1/drain", { reason: "disk" })).body, { status: "draining", node_id: "n1" });
+  assert.deepEqual((await call(own, "POST", "/nodes/n1/drain", { reason: "disk" })).body, { status: "draining", node_id: "n1" });
   assert.deepEqual(await draining(), { by: "admin", at: AT, reason: "disk" });
-  assert.deepEqual((await asked(own, "POST", "/nodes/n1/resume")).body, { status: "resumed", node_id: "n1" });
+  assert.deepEqual((await call(own, "POST", "/nodes/n1/resume")).body, { status: "resumed", node_id: "n1" });
   assert.equal(await draining(), null);
 });
 
 test("an invalid request gets the field and a hint, and changes nothing", async () => {
   const own = await face();
-  await asked(own, "PUT", "/queues/etl", { weight: 2 });
+  await call(own, "PUT", "/queues/etl", { weight: 2 });
   const before = own.backend.changes.length;
   const table: readonly (readonly [Method, string, unknown, number, string, RegExp])[] = [
     ["POST", "/queues/elt/pause", {}, 404, "queue", /did you mean etl/],
@@ -98,9 +98,9 @@ test("an invalid request gets the field and a hint, and changes nothing", async 
     ["POST", "/cluster/pause", { why: "x" }, 400, "why", /unknown field/],
   ];
   for (const [method, path, body, status, field, detail] of table) {
-    const said = await asked(own, method, path, body);
-    assert.deepEqual([said.status, said.body["field"]], [status, field], `${method} ${path} ${JSON.stringify(said.body)}`);
-    assert.match(String(said.body["detail"]), detail);
+    const result = await call(own, method, path, body);
+    assert.deepEqual([result.status, result.body["field"]], [status, field], `${method} ${path} ${JSON.stringify(result.body)}`);
+    assert.match(String(result.body["detail"]), detail);
   }
   assert.equal(own.backend.changes.length, before);
 });
@@ -108,9 +108,9 @@ test("an invalid request gets the field and a hint, and changes nothing", async 
 test("a namespace's job limit can be set and cleared", async () => {
   const own = await face();
   const limited = { status: 200, body: { name: "reports", jobs: 0, jobs_max: 10 } };
-  assert.deepEqual(await asked(own, "PUT", "/namespaces/reports", { jobs_max: 10 }), limited);
-  assert.deepEqual((await asked(own, "GET", "/namespaces")).body, [limited.body]);
-  assert.deepEqual((await asked(own, "PUT", "/namespaces/reports", { jobs_max: null })).body["jobs_max"], null);
-  assert.equal((await asked(own, "PUT", "/namespaces/reports", {})).status, 400);
-  assert.equal((await asked(own, "PUT", "/namespaces/No", { jobs_max: 1 })).status, 404);
+  assert.deepEqual(await call(own, "PUT", "/namespaces/reports", { jobs_max: 10 }), limited);
+  assert.deepEqual((await call(own, "GET", "/namespaces")).body, [limited.body]);
+  assert.deepEqual((await call(own, "PUT", "/namespaces/reports", { jobs_max: null })).body["jobs_max"], null);
+  assert.equal((await call(own, "PUT", "/namespaces/reports", {})).status, 400);
+  assert.equal((await call(own, "PUT", "/namespaces/No", { jobs_max: 1 })).status, 404);
 });

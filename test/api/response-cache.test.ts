@@ -26,19 +26,19 @@ test("only callers that send max-age get a cached response", async () => {
     backend.queries.pop();
     return age as string | undefined;
   };
-  const asked = async (...asks: readonly Promise<string | undefined>[]): Promise<[(string | undefined)[], number]> => {
+  const countQueries = async (...requests: readonly Promise<string | undefined>[]): Promise<[(string | undefined)[], number]> => {
     const before = backend.queries.length;
-    return [await Promise.all(asks), backend.queries.length - before];
+    return [await Promise.all(requests), backend.queries.length - before];
   };
   const before = backend.queries.length;
   assert.deepEqual(await Promise.all([ask("max-age=5"), ask("private, Max-Age=5")]), ["0", "0"]);
   assert.equal(backend.queries.length, before + 1, "both at once are one question");
   system.advance(4_000);
-  assert.deepEqual(await asked(ask("max-age=5")), [["4"], 0]);
-  assert.deepEqual(await asked(ask("max-age=3")), [["0"], 1], "it was too old for this one");
-  assert.deepEqual(await asked(ask("max-age=5", `${URL}?consistency=stale`)), [["0"], 1], "another question");
+  assert.deepEqual(await countQueries(ask("max-age=5")), [["4"], 0]);
+  assert.deepEqual(await countQueries(ask("max-age=3")), [["0"], 1], "it was too old for this one");
+  assert.deepEqual(await countQueries(ask("max-age=5", `${URL}?consistency=stale`)), [["0"], 1], "another question");
   for (const own of [undefined, "max-age=0", "no-cache, max-age=5", "max-age=x"]) {
-    assert.deepEqual(await asked(ask(own)), [[undefined], 1], `${own} allows none`);
+    assert.deepEqual(await countQueries(ask(own)), [[undefined], 1], `${own} allows none`);
   }
 });
 
@@ -58,7 +58,7 @@ test("an error is shared by concurrent callers but not cached, and the cache req
 });
 
 test("large responses are cached too, up to a total size", async () => {
-  const made: string[] = [];
+  const computed: string[] = [];
   const long = "x".repeat(limits.sharedAnswersMaxBytes / 8);
   const row = new SharedAnswers({ monotonicMs: () => 0 }).of(
     route({
@@ -71,7 +71,7 @@ test("large responses are cached too, up to a total size", async () => {
       summary: "",
       query: Type.Object({}),
       answers: {},
-      handle: ({ url }) => ({ body: `${made.push(url)}${long}` }),
+      handle: ({ url }) => ({ body: `${computed.push(url)}${long}` }),
     }),
   );
   const origin = { principal: "", route: "" };
@@ -79,8 +79,8 @@ test("large responses are cached too, up to a total size", async () => {
   const ask = async (url: string): Promise<unknown> => row.handle({ ...call, url });
   await ask("a");
   await ask("a");
-  assert.deepEqual(made, ["a"]);
+  assert.deepEqual(computed, ["a"]);
   for (const url of ["b", "c", "d", "e", "f", "g", "h"]) await ask(url);
   await ask("a");
-  assert.deepEqual(made, ["a", "b", "c", "d", "e", "f", "g", "h", "a"]);
+  assert.deepEqual(computed, ["a", "b", "c", "d", "e", "f", "g", "h", "a"]);
 });

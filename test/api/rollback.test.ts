@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { specBytes, specText } from "../../src/definition/stored.ts";
-import type { Past } from "../../src/jobs/past.ts";
+import type { ChangeHistory } from "../../src/jobs/past.ts";
 import { undoOf } from "../../src/jobs/undo.ts";
 import type { JobView } from "../../src/jobs/views.ts";
 import { ask, face, NOW_MS } from "./harness.ts";
@@ -13,7 +13,7 @@ test("a rollback is refused if the job has changed since, or if it would run a o
   await ask(api, "POST", "/api/v1/jobs", { job_id: "a", job_type: "noop", schedule_time: "2030-01-01T00:00:00Z" });
   const job = backend.jobs.get("a") as JobView;
   const undo = undoOf(specBytes({ ...job.spec, schedule: { kind: "at", atMs: NOW_MS - 1 } }), specBytes(job.spec));
-  const past: Past = { sinceMs: 0, turns: [{ atMs: NOW_MS, did: "reschedule", revision: 2, undo }], oldest: { revision: 1 } };
+  const past: ChangeHistory = { sinceMs: 0, turns: [{ atMs: NOW_MS, did: "reschedule", revision: 2, undo }], oldest: { revision: 1 } };
   backend.jobs.set("a", { ...job, revision: 2, past: JSON.stringify(past), storedSpec: specText(job.spec) });
   const back = (to: number, from: number) => ask(api, "POST", "/api/v1/jobs/a/rollback", { to }, { "if-match": `"${from}"` });
   assert.equal((await back(2, 1)).statusCode, 412);

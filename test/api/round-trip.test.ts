@@ -14,14 +14,14 @@ import { limits } from "../../src/limits.ts";
 import { good } from "./badjobs.ts";
 import { TOKEN, ask, face } from "./harness.ts";
 
-async function shown(api: Api, id = "a"): Promise<Record<string, unknown>> {
+async function getJob(api: Api, id = "a"): Promise<Record<string, unknown>> {
   return (await ask(api, "GET", `/api/v1/jobs/${id}`)).json();
 }
 
-async function submitted(api: Api, body: unknown): Promise<unknown> {
-  const answer = await ask(api, "POST", "/api/v1/jobs", body);
-  assert.equal(answer.statusCode, 201, answer.body);
-  return shown(api);
+async function submit(api: Api, body: unknown): Promise<unknown> {
+  const response = await ask(api, "POST", "/api/v1/jobs", body);
+  assert.equal(response.statusCode, 201, response.body);
+  return getJob(api);
 }
 
 test("resubmitting a GET response creates the same job, alone or in a batch", async () => {
@@ -29,12 +29,12 @@ test("resubmitting a GET response creates the same job, alone or in a batch", as
   await fc.assert(
     fc.asyncProperty(fc.oneof(newJobs, newFollowers), async (definition) => {
       backend.jobs.clear();
-      const answer = await submitted(api, { ...definition, job_id: "a" });
+      const response = await submit(api, { ...definition, job_id: "a" });
       backend.jobs.clear();
-      assert.deepEqual(await submitted(api, answer), answer);
+      assert.deepEqual(await submit(api, response), response);
       backend.jobs.clear();
-      const told = await ask(api, "POST", "/api/v1/jobs/batch", JSON.stringify(answer), { "content-type": "application/x-ndjson" });
-      assert.deepEqual(await shown(api), answer, told.body);
+      const results = await ask(api, "POST", "/api/v1/jobs/batch", JSON.stringify(response), { "content-type": "application/x-ndjson" });
+      assert.deepEqual(await getJob(api), response, results.body);
     }),
   );
 });
@@ -51,13 +51,13 @@ test("every response field is either definition or status", () => {
 
 test("status fields are accepted only in a full response, and not if the job would rerun", async () => {
   const { api, backend } = await face();
-  const answer = { ...((await submitted(api, good)) as object), job_id: "b" };
+  const response = { ...((await submit(api, good)) as object), job_id: "b" };
   const cases: readonly (readonly [object, number, string])[] = [
     [{ ...good, status: "scheduled" }, 400, "status"],
     [{ ...good, revision: 1 }, 400, "revision"],
-    [{ ...answer, prioritty: "low" }, 400, "prioritty"],
-    [{ ...answer, status: "completed" }, 422, "status"],
-    [{ ...answer, status: "running" }, 422, "status"],
+    [{ ...response, prioritty: "low" }, 400, "prioritty"],
+    [{ ...response, status: "completed" }, 422, "status"],
+    [{ ...response, status: "running" }, 422, "status"],
   ];
   for (const [body, status, field] of cases) {
     const refused = await ask(api, "POST", "/api/v1/jobs", body);
@@ -70,19 +70,19 @@ test("status fields are accepted only in a full response, and not if the job wou
 test("a batch dry run changes nothing, and reports what would be rejected", async () => {
   const { api, backend } = await face();
   const lines = [JSON.stringify(good), "{", JSON.stringify({ ...good, job_type: "cobol" })].join("\n");
-  const answer = await ask(api, "POST", "/api/v1/jobs/batch?dry_run=true", lines, { "content-type": "application/x-ndjson" });
-  const told = answer.body
+  const response = await ask(api, "POST", "/api/v1/jobs/batch?dry_run=true", lines, { "content-type": "application/x-ndjson" });
+  const results = response.body
     .trimEnd()
     .split("\n")
     .map((line) => JSON.parse(line));
   assert.deepEqual(
-    told.slice(0, 2).map(({ line, error }) => [line, error.code]),
+    results.slice(0, 2).map(({ line, error }) => [line, error.code]),
     [
       [2, "invalid"],
       [3, "unprocessable"],
     ],
   );
-  assert.deepEqual(told.at(-1), { done: true, cursor: "3", submitted: 0, refused: 2 });
+  assert.deepEqual(results.at(-1), { done: true, cursor: "3", submitted: 0, refused: 2 });
   assert.equal(backend.changes.length, 0);
 });
 

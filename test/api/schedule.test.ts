@@ -10,7 +10,7 @@ const berlin = { timezone: "Europe/Berlin", dst: { gap: "run_at_gap_end", overla
 const utc = { timezone: "UTC", dst: berlin.dst };
 
 /** Each schedule as submitted, as GET returns it, and in words. */
-const taken: readonly (readonly [sent: object, told: object, words: RegExp])[] = [
+const validSchedules: readonly (readonly [sent: object, told: object, words: RegExp])[] = [
   [
     { every: "P2W", anchor: "2026-01-05T09:00", timezone: "Europe/Berlin" },
     { every: "P2W", anchor: "2026-01-05T09:00", ...berlin },
@@ -42,16 +42,16 @@ const taken: readonly (readonly [sent: object, told: object, words: RegExp])[] =
 
 test("a schedule round-trips through GET and PUT", async () => {
   const { api } = await face();
-  for (const [at, [sent, told, words]] of taken.entries()) {
+  for (const [at, [sent, shown, words]] of validSchedules.entries()) {
     const path = `/api/v1/jobs/job-${at}`;
-    const made = await ask(api, "POST", "/api/v1/jobs", { job_id: `job-${at}`, job_type: "noop", schedule: sent });
-    assert.equal(made.statusCode, 201, made.body);
+    const created = await ask(api, "POST", "/api/v1/jobs", { job_id: `job-${at}`, job_type: "noop", schedule: sent });
+    assert.equal(created.statusCode, 201, created.body);
     const job = (await ask(api, "GET", path)).json();
-    assert.deepEqual(job.schedule, told);
+    assert.deepEqual(job.schedule, shown);
     assert.match(job.schedule_text, words);
     const again = await ask(api, "PUT", path, { schedule: job.schedule });
     assert.equal(again.statusCode, 200, again.body);
-    assert.deepEqual((await ask(api, "GET", path)).json().schedule, told);
+    assert.deepEqual((await ask(api, "GET", path)).json().schedule, shown);
   }
 });
 
@@ -59,32 +59,32 @@ test("changing the times or kind of a schedule keeps its window and jitter, and 
   const { api } = await face();
   const bounds = { start_at: "2027-01-01T00:00:00.000Z", jitter: "PT5M" };
   await ask(api, "POST", "/api/v1/jobs", { job_id: "a", job_type: "noop", schedule: { cron: "0 9 * * *", ...bounds } });
-  const changed = async (schedule: object): Promise<object> => {
-    const answer = await ask(api, "PUT", "/api/v1/jobs/a", { schedule });
-    assert.equal(answer.statusCode, 200, answer.body);
+  const update = async (schedule: object): Promise<object> => {
+    const response = await ask(api, "PUT", "/api/v1/jobs/a", { schedule });
+    assert.equal(response.statusCode, 200, response.body);
     return (await ask(api, "GET", "/api/v1/jobs/a")).json().schedule;
   };
   const every = { every: "PT1H", anchor: "1970-01-01T00:00:00.000Z" };
-  assert.deepEqual(await changed({ cron: "0 8 * * *", ...utc }), { cron: "0 8 * * *", ...utc, ...bounds });
-  assert.deepEqual(await changed({ every: "PT1H" }), { ...every, ...bounds });
-  assert.deepEqual(await changed({ start_at: null }), { ...every, jitter: "PT5M" });
-  assert.deepEqual(await changed({ jitter: null }), every);
+  assert.deepEqual(await update({ cron: "0 8 * * *", ...utc }), { cron: "0 8 * * *", ...utc, ...bounds });
+  assert.deepEqual(await update({ every: "PT1H" }), { ...every, ...bounds });
+  assert.deepEqual(await update({ start_at: null }), { ...every, jitter: "PT5M" });
+  assert.deepEqual(await update({ jitter: null }), every);
 });
 
 test("a job's id determines its H values and its jitter offset", async () => {
   const { api } = await face();
   const schedule = { cron: "H H(1-5) * * *", jitter: "PT1H" };
-  const made = await ask(api, "POST", "/api/v1/jobs", { job_id: "report", job_type: "noop", schedule });
+  const created = await ask(api, "POST", "/api/v1/jobs", { job_id: "report", job_type: "noop", schedule });
   const [, minute, hour] = /^(\d+) ([1-5]) \* \* \*$/.exec((await ask(api, "GET", "/api/v1/jobs/report")).json().schedule.cron) ?? [];
   const schedules = [{ ...schedule, job_id: "report", count: 1 }, schedule];
   const previewed = await ask(api, "POST", "/api/v1/schedules/preview", { schedules });
-  const [own, anybody] = previewed.json().results;
-  assert.deepEqual([own.next[0]], [made.headers["pawl-next-run"]]);
+  const [own, unnamed] = previewed.json().results;
+  assert.deepEqual([own.next[0]], [created.headers["pawl-next-run"]]);
   const dueAt = new Date(Date.parse(own.next[0]) - delayOf(hashText("report"), 3_600_000));
   assert.deepEqual([dueAt.getUTCMinutes(), dueAt.getUTCHours(), dueAt.getUTCSeconds()], [Number(minute), Number(hour), 0]);
   const example = await ask(api, "POST", "/api/v1/schedules/preview", { schedules: [{ ...schedule, job_id: "example" }] });
-  assert.deepEqual(anybody.next, example.json().results[0].next);
-  assert.match(anybody.notes[0], /the job's ID; these times are for a job named "example"; set job_id/);
+  assert.deepEqual(unnamed.next, example.json().results[0].next);
+  assert.match(unnamed.notes[0], /the job's ID; these times are for a job named "example"; set job_id/);
   assert.equal("notes" in own, false);
 });
 
@@ -118,10 +118,10 @@ describe("rejected immediately, with a hint", () => {
   for (const [schedule, field, detail] of rows) {
     test(JSON.stringify(schedule).slice(0, 90), async () => {
       const { api, backend } = await face();
-      const answer = await ask(api, "POST", "/api/v1/jobs", { job_type: "noop", schedule });
-      assert.ok([400, 422].includes(answer.statusCode), answer.body);
-      assert.equal(answer.json().field, `schedule.${field}`);
-      assert.match(answer.json().detail, detail);
+      const response = await ask(api, "POST", "/api/v1/jobs", { job_type: "noop", schedule });
+      assert.ok([400, 422].includes(response.statusCode), response.body);
+      assert.equal(response.json().field, `schedule.${field}`);
+      assert.match(response.json().detail, detail);
       assert.equal(backend.changes.length, 0);
     });
   }
@@ -129,8 +129,8 @@ describe("rejected immediately, with a hint", () => {
   test("a schedule field at the top level gets a hint about where it belongs", async () => {
     const { api } = await face();
     const body = { job_type: "noop", schedule: { cron: "0 9 * * *" }, start_at: "2027-01-01T00:00:00Z" };
-    const answer = await ask(api, "POST", "/api/v1/jobs", body);
-    assert.match(answer.json().detail, /start_at: unknown field; did you mean schedule\.start_at\?/);
+    const response = await ask(api, "POST", "/api/v1/jobs", body);
+    assert.match(response.json().detail, /start_at: unknown field; did you mean schedule\.start_at\?/);
   });
 });
 
@@ -169,12 +169,12 @@ test("a preview applies calendars, and reports skipped or moved runs", async () 
     { ...daily, calendar: { name: "de-bx" } },
   ];
   const { results } = (await ask(api, "POST", "/api/v1/schedules/preview", { schedules })).json();
-  const told = results.map(({ next, notes, error }: { next?: string[]; notes?: string[]; error?: { detail: string } }) => {
+  const shown = results.map(({ next, notes, error }: { next?: string[]; notes?: string[]; error?: { detail: string } }) => {
     return [next?.map((at) => at.slice(0, 10)), notes?.join() ?? error?.detail];
   });
   const saturdays = ["2026-12-26", "2027-01-02", "2027-01-09", "2027-01-16", "2027-01-23"].map((day) => `Sat ${day}`);
   const off = "because of days off in de-by:";
-  assert.deepEqual(told, [
+  assert.deepEqual(shown, [
     [["2026-12-24", "2026-12-28"], `skipped ${off} Fri 2026-12-25 (Christmas), Sat 2026-12-26, Sun 2026-12-27`],
     [["2026-12-24", "2027-01-25"], `moved ${off} Fri 2026-12-25 (Christmas) to Thu 2026-12-24`],
     [["2026-12-28"], `moved ${off} Fri 2026-12-25 (Christmas) to Mon 2026-12-28`],
@@ -188,9 +188,9 @@ test("a schedule in words is stored as an ordinary one, and a change in words ke
   const { api } = await face();
   const schedule = { when: "weekdays at 9:30", timezone: "Europe/Berlin", jitter: "PT5M" };
   await ask(api, "POST", "/api/v1/jobs", { job_id: "a", job_type: "noop", schedule });
-  const changed = async (when: string): Promise<object> => {
-    const answer = await ask(api, "PUT", "/api/v1/jobs/a", { schedule: { when } });
-    assert.equal(answer.statusCode, 200, answer.body);
+  const update = async (when: string): Promise<object> => {
+    const response = await ask(api, "PUT", "/api/v1/jobs/a", { schedule: { when } });
+    assert.equal(response.statusCode, 200, response.body);
     return (await ask(api, "GET", "/api/v1/jobs/a")).json().schedule;
   };
   const jitter = "PT5M";
@@ -199,15 +199,15 @@ test("a schedule in words is stored as an ordinary one, and a change in words ke
     { cron: "30 9 * * *", ...berlin },
     { cron: "0 17 * * *", ...berlin },
   ];
-  assert.deepEqual(await changed("daily at 9:30 and 5pm"), { any_of: twice, jitter });
+  assert.deepEqual(await update("daily at 9:30 and 5pm"), { any_of: twice, jitter });
   const days = { every: "P3D", anchor: "2027-01-04T09:00", ...berlin };
-  assert.deepEqual(await changed("every 3 days at 9:00, beginning with 2027-01-04"), { ...days, jitter });
-  assert.deepEqual(await changed("every 7 minutes"), { every: "PT7M", anchor: "1970-01-01T00:00:00.000Z", jitter });
-  assert.equal(await changed("in 2 hours"), null);
-  assert.deepEqual(await changed("5 minutes after each run ends"), { every: "PT5M", after_end: true });
-  assert.deepEqual(await changed("every 5 minutes"), { every: "PT5M", anchor: "1970-01-01T00:00:00.000Z" });
-  assert.deepEqual(await changed("at boot"), { at_boot: true });
-  assert.deepEqual(await changed("daily at 9:00"), { cron: "0 9 * * *", ...utc });
+  assert.deepEqual(await update("every 3 days at 9:00, beginning with 2027-01-04"), { ...days, jitter });
+  assert.deepEqual(await update("every 7 minutes"), { every: "PT7M", anchor: "1970-01-01T00:00:00.000Z", jitter });
+  assert.equal(await update("in 2 hours"), null);
+  assert.deepEqual(await update("5 minutes after each run ends"), { every: "PT5M", after_end: true });
+  assert.deepEqual(await update("every 5 minutes"), { every: "PT5M", anchor: "1970-01-01T00:00:00.000Z" });
+  assert.deepEqual(await update("at boot"), { at_boot: true });
+  assert.deepEqual(await update("daily at 9:00"), { cron: "0 9 * * *", ...utc });
   const both = await ask(api, "PUT", "/api/v1/jobs/a", { schedule: { when: "hourly", cron: "0 9 * * *" } });
   assert.deepEqual([both.statusCode, both.json().field], [400, "schedule.cron"]);
 });

@@ -15,7 +15,7 @@ const misspelt = {
   jobId: "a", job_typ: "noop", sceduletime: "2026-12-01T00:00:00Z", prioritty: "high", paylod: 1, descripton: "x", label: {}, retries: 3,
   timeuot: "PT1S", url: "http://127.0.0.1/", cron: "* * * * *", tz: "UTC", "over-lap": "skip", xyzzy: 1,
 };
-const said = [
+const expected = [
   "job_type: is required",
   "jobId: unknown field; did you mean job_id?",
   "job_typ: unknown field; did you mean job_type?",
@@ -38,13 +38,13 @@ test("every route lists all misspelt job fields, with suggestions", async () => 
   const posted = (await ask(api, "POST", "/api/v1/jobs", misspelt)).json();
   assert.deepEqual(
     posted.errors.map(({ detail }: { detail: string }) => detail),
-    said,
+    expected,
   );
-  assert.equal(posted.detail, said.join("; "));
+  assert.equal(posted.detail, expected.join("; "));
   const put = (await ask(api, "PUT", "/api/v1/jobs/a", misspelt)).json();
-  assert.equal(put.detail, said.slice(1).join("; "), "nothing is required of a change");
+  assert.equal(put.detail, expected.slice(1).join("; "), "nothing is required of a change");
   const line = await ask(api, "POST", "/api/v1/jobs/batch", `${JSON.stringify(misspelt)}\n`, { "content-type": "application/x-ndjson" });
-  assert.equal(JSON.parse(line.body.split("\n")[0] ?? "").error.message, said.join("; "));
+  assert.equal(JSON.parse(line.body.split("\n")[0] ?? "").error.message, expected.join("; "));
   assert.equal(backend.changes.length, 0);
 });
 
@@ -132,9 +132,9 @@ test("exactly the invalid values get a specific error", () => {
 
 test("suggests the nearest name", () => {
   const names = ["job_id", "job_type", "every", "at"];
-  const asked = ["JOBID", "jobtpye", "evry", "ta", "x", "evening", "y".repeat(5_000)];
+  const inputs = ["JOBID", "jobtpye", "evry", "ta", "x", "evening", "y".repeat(5_000)];
   assert.deepEqual(
-    asked.map((name) => nearest(name, names)),
+    inputs.map((name) => nearest(name, names)),
     ["job_id", "job_type", "every", undefined, undefined, undefined, undefined],
   );
 });

@@ -13,7 +13,7 @@ async function withKey(): Promise<Face> {
   return own;
 }
 
-async function said({ api }: Face, method: Method, url: string, body?: unknown, headers: Record<string, string> = {}) {
+async function call({ api }: Face, method: Method, url: string, body?: unknown, headers: Record<string, string> = {}) {
   const answer = await ask(api, method, url, body, headers);
   assert.ok(!answer.body.includes(VALUE.slice(0, 6)), answer.body);
   return { status: answer.statusCode, body: answer.json() };
@@ -21,21 +21,21 @@ async function said({ api }: Face, method: Method, url: string, body?: unknown, 
 
 test("a secret can be set, shown without its value, replaced and deleted, per namespace", async () => {
   const own = await withKey();
-  assert.deepEqual(await said(own, "PUT", `${path}/stripe`, { value: VALUE }), {
+  assert.deepEqual(await call(own, "PUT", `${path}/stripe`, { value: VALUE }), {
     status: 200,
     body: { name: "stripe", namespace: "default", revision: 1 },
   });
-  assert.equal((await said(own, "PUT", `${path}/stripe`, { value: VALUE })).body.revision, 2);
-  assert.equal((await said(own, "PUT", `${path}/stripe`, { value: VALUE, namespace: "reports" })).body.revision, 1);
+  assert.equal((await call(own, "PUT", `${path}/stripe`, { value: VALUE })).body.revision, 2);
+  assert.equal((await call(own, "PUT", `${path}/stripe`, { value: VALUE, namespace: "reports" })).body.revision, 1);
   const set = { updated_at: "1970-01-01T00:00:00.000Z", updated_by: "admin" };
   const shown = { name: "stripe", namespace: "default", revision: 2, readable: true, ...set };
-  assert.deepEqual((await said(own, "GET", `${path}/stripe`)).body, shown);
-  assert.deepEqual((await said(own, "GET", `${path}?namespace=default`)).body, [shown]);
+  assert.deepEqual((await call(own, "GET", `${path}/stripe`)).body, shown);
+  assert.deepEqual((await call(own, "GET", `${path}?namespace=default`)).body, [shown]);
   own.backend.vault.take(["other".padEnd(43, "k")]);
-  assert.equal((await said(own, "GET", `${path}/stripe`)).body.readable, false);
-  assert.equal((await said(own, "DELETE", `${path}/stripe`)).status, 200);
-  assert.deepEqual([(await said(own, "GET", `${path}/stripe`)).status, (await said(own, "DELETE", `${path}/stripe`)).status], [404, 404]);
-  assert.equal((await said(own, "GET", `${path}/stripe?namespace=reports`)).status, 200);
+  assert.equal((await call(own, "GET", `${path}/stripe`)).body.readable, false);
+  assert.equal((await call(own, "DELETE", `${path}/stripe`)).status, 200);
+  assert.deepEqual([(await call(own, "GET", `${path}/stripe`)).status, (await call(own, "DELETE", `${path}/stripe`)).status], [404, 404]);
+  assert.equal((await call(own, "GET", `${path}/stripe?namespace=reports`)).status, 200);
   assert.ok(!JSON.stringify(own.backend.changes).includes(VALUE), "what goes to the log is sealed");
 });
 
@@ -52,33 +52,33 @@ test("an error never echoes the request body", async () => {
     [undefined, 400],
   ];
   for (const [body, status] of bodies) {
-    assert.equal((await said(own, "PUT", `${path}/stripe`, body)).status, status, JSON.stringify(body)?.slice(0, 99));
+    assert.equal((await call(own, "PUT", `${path}/stripe`, body)).status, status, JSON.stringify(body)?.slice(0, 99));
   }
-  assert.equal((await said(own, "PUT", `${path}/a%20b`, { value: VALUE })).status, 404);
+  assert.equal((await call(own, "PUT", `${path}/a%20b`, { value: VALUE })).status, 404);
   assert.deepEqual(own.backend.secrets, []);
 });
 
 test("secrets are rejected until the members have the cluster key", async () => {
-  const { status, body } = await said(await face(), "PUT", `${path}/stripe`, { value: VALUE });
+  const { status, body } = await call(await face(), "PUT", `${path}/stripe`, { value: VALUE });
   assert.deepEqual([status, body.code, body.outcome], [409, "upgrade_pending", "rejected"]);
 });
 
 test("an Idempotency-Key compares values using a keyed hash", async () => {
   const own = await withKey();
   const headers = { "idempotency-key": "once" };
-  const answers = [VALUE, VALUE, `${VALUE}2`].map((value) => () => said(own, "PUT", `${path}/stripe`, { value }, headers));
+  const requests = [VALUE, VALUE, `${VALUE}2`].map((value) => () => call(own, "PUT", `${path}/stripe`, { value }, headers));
   const statuses: number[] = [];
-  for (const answer of answers) statuses.push((await answer()).status);
+  for (const answer of requests) statuses.push((await answer()).status);
   assert.deepEqual(statuses, [200, 200, 422]);
   const [keyed] = own.backend.changes;
   own.backend.vault.take(["other".padEnd(43, "k")]);
-  await said(own, "PUT", `${path}/stripe`, { value: VALUE }, { "idempotency-key": "again" });
+  await call(own, "PUT", `${path}/stripe`, { value: VALUE }, { "idempotency-key": "again" });
   assert.notEqual(own.backend.changes.at(-1)?.origin.bodyHash, keyed?.origin.bodyHash);
 });
 
 test("a job's secret must exist in its namespace, on create, in a batch and on update", async () => {
   const own = await withKey();
-  await said(own, "PUT", `${path}/stripe`, { value: VALUE, namespace: "reports" });
+  await call(own, "PUT", `${path}/stripe`, { value: VALUE, namespace: "reports" });
   const job = (name: string, namespace = "reports") => ({
     job_type: "http",
     schedule_time: "2040-01-01T00:00:00Z",
@@ -86,58 +86,58 @@ test("a job's secret must exist in its namespace, on create, in a batch and on u
     payload: { url: "http://127.0.0.1/", headers: { authorization: { $secret: name } } },
   });
   const jobs = "/api/v1/jobs";
-  assert.equal((await said(own, "POST", jobs, { ...job("stripe"), job_id: "a" })).status, 201);
-  const refused = await said(own, "POST", jobs, job("strip"));
+  assert.equal((await call(own, "POST", jobs, { ...job("stripe"), job_id: "a" })).status, 201);
+  const refused = await call(own, "POST", jobs, job("strip"));
   assert.deepEqual([refused.status, refused.body.field], [422, "payload"]);
   assert.match(refused.body.detail, /there is no secret strip in reports/);
-  assert.equal((await said(own, "POST", jobs, job("stripe", "default"))).status, 422);
+  assert.equal((await call(own, "POST", jobs, job("stripe", "default"))).status, 422);
   const lines = [job("stripe"), job("strip"), { ...job("stripe"), job_id: "c" }].map((line) => JSON.stringify(line)).join("\n");
   const { body: list } = await ask(own.api, "POST", `${jobs}/batch`, lines, { "content-type": "application/x-ndjson" });
   assert.match(list, /\{"line":2,"error":\{"code":"unprocessable","message":"payload: there is no secret strip in reports/);
   assert.match(list, /"submitted":2,"refused":1/);
-  assert.equal((await said(own, "PUT", `${jobs}/a`, { payload: job("strip").payload })).status, 422);
-  assert.equal((await said(own, "PUT", `${jobs}/a`, { payload: job("stripe").payload })).status, 200);
+  assert.equal((await call(own, "PUT", `${jobs}/a`, { payload: job("strip").payload })).status, 422);
+  assert.equal((await call(own, "PUT", `${jobs}/a`, { payload: job("stripe").payload })).status, 200);
 });
 
 test("a repeated request gets its first response, even if its secret is gone", async () => {
   const own = await withKey();
-  await said(own, "PUT", `${path}/stripe`, { value: VALUE });
+  await call(own, "PUT", `${path}/stripe`, { value: VALUE });
   const payload = { url: "http://127.0.0.1/", headers: { authorization: { $secret: "stripe" } } };
   const job = { job_id: "a", job_type: "http", schedule_time: "2040-01-01T00:00:00Z", payload };
-  const submit = () => said(own, "POST", "/api/v1/jobs", job, { "idempotency-key": "k" });
+  const submit = () => call(own, "POST", "/api/v1/jobs", job, { "idempotency-key": "k" });
   const first = await submit();
-  await said(own, "DELETE", `${path}/stripe`);
+  await call(own, "DELETE", `${path}/stripe`);
   assert.deepEqual(await submit(), first);
-  assert.equal((await said(own, "POST", "/api/v1/jobs", { ...job, job_id: "b" }, { "idempotency-key": "other" })).status, 422);
+  assert.equal((await call(own, "POST", "/api/v1/jobs", { ...job, job_id: "b" }, { "idempotency-key": "other" })).status, 422);
 });
 
 test("a new cluster key re-encrypts all secrets and keeps their revisions", async () => {
   const own = await withKey();
-  for (const name of ["a", "b"]) await said(own, "PUT", `${path}/${name}`, { value: VALUE });
+  for (const name of ["a", "b"]) await call(own, "PUT", `${path}/${name}`, { value: VALUE });
   const [lost] = own.backend.secrets;
   assert.ok(lost);
   own.backend.secrets.push({ ...lost, name: "lost" });
   const before = own.backend.secrets.map(({ sealed }) => sealed);
-  assert.deepEqual((await said(own, "POST", "/api/v1/cluster/key")).body, { status: "replaced", secrets: 2 });
+  assert.deepEqual((await call(own, "POST", "/api/v1/cluster/key")).body, { status: "replaced", secrets: 2 });
   assert.deepEqual(own.backend.renewals, ["replace", "drop_earlier"]);
-  const after = (await said(own, "GET", path)).body as { name: string; readable: boolean; revision: number }[];
-  const told = after.map(({ name, readable, revision }) => `${name} ${readable} ${revision}`).sort();
-  assert.deepEqual(told, ["a true 1", "b true 1", "lost false 1"]);
+  const after = (await call(own, "GET", path)).body as { name: string; readable: boolean; revision: number }[];
+  const summary = after.map(({ name, readable, revision }) => `${name} ${readable} ${revision}`).sort();
+  assert.deepEqual(summary, ["a true 1", "b true 1", "lost false 1"]);
   assert.equal(own.backend.secrets.filter(({ sealed }) => before.includes(sealed)).length, 1);
 });
 
 test("without write access, a caller can't probe a namespace's secrets", async () => {
   const own = await withKey();
-  await said(own, "PUT", `${path}/stripe`, { value: VALUE, namespace: "theirs" });
+  await call(own, "PUT", `${path}/stripe`, { value: VALUE, namespace: "theirs" });
   const { token } = (await ask(own.api, "POST", "/api/v1/tokens", { name: "ci", grants: ["submitter@own", "viewer@theirs"] })).json();
   const payload = (name: string) => ({ url: "http://127.0.0.1/", headers: { authorization: { $secret: name } } });
   const job = { job_type: "http", schedule_time: "2040-01-01T00:00:00Z", namespace: "theirs" };
-  await said(own, "POST", "/api/v1/jobs", { ...job, job_id: "x", payload: payload("stripe") });
+  await call(own, "POST", "/api/v1/jobs", { ...job, job_id: "x", payload: payload("stripe") });
   const headers = { authorization: `Bearer ${token}` };
   const tries = ["stripe", "absent"].map(async (name) => {
-    const made = await said(own, "POST", "/api/v1/jobs", { ...job, job_id: `of-${name}`, payload: payload(name) }, headers);
-    return [made.status, (await said(own, "PUT", "/api/v1/jobs/x", { payload: payload(name) }, headers)).status];
+    const made = await call(own, "POST", "/api/v1/jobs", { ...job, job_id: `of-${name}`, payload: payload(name) }, headers);
+    return [made.status, (await call(own, "PUT", "/api/v1/jobs/x", { payload: payload(name) }, headers)).status];
   });
-  const [there, absent] = await Promise.all(tries);
-  assert.deepEqual(there, absent);
+  const [present, absent] = await Promise.all(tries);
+  assert.deepEqual(present, absent);
 });

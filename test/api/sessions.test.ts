@@ -21,10 +21,10 @@ function post(api: Api, headers: Credential, path: string, payload = {}): Promis
   return api.inject({ method: "POST", url: `/api/v1${path}`, headers, payload });
 }
 
-async function sessionOf(api: Api, maker: Credential): Promise<Credential> {
-  const answer = await post(api, {}, "/auth/login", { code: (await post(api, maker, "/auth/codes")).json().code });
-  assert.equal(answer.statusCode, 200, answer.payload);
-  return { cookie: String(answer.headers["set-cookie"]).split(";", 1)[0] as string };
+async function sessionOf(api: Api, creator: Credential): Promise<Credential> {
+  const response = await post(api, {}, "/auth/login", { code: (await post(api, creator, "/auth/codes")).json().code });
+  assert.equal(response.statusCode, 200, response.payload);
+  return { cookie: String(response.headers["set-cookie"]).split(";", 1)[0] as string };
 }
 
 /** Returns the principal's name for each credential, or undefined if it is rejected. */

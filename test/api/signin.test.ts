@@ -19,8 +19,8 @@ function login(api: Api, payload: object, headers: Headers = {}): Promise<LightM
 }
 
 /** Returns the cookie as a browser would send it back. */
-function cookieOf(answer: LightMyRequestResponse): string {
-  return String(answer.headers["set-cookie"]).split(";", 1)[0] as string;
+function cookieOf(response: LightMyRequestResponse): string {
+  return String(response.headers["set-cookie"]).split(";", 1)[0] as string;
 }
 
 function get(api: Api, headers: Headers, url = "/api/v1/jobs"): Promise<LightMyRequestResponse> {
@@ -34,16 +34,16 @@ async function code(api: Api, body: object = {}): Promise<string> {
 test("a code signs in once, and the cookie is SameSite and HttpOnly", async () => {
   const { api } = await face();
   const good = await code(api);
-  const answer = await login(api, { code: good });
-  assert.equal(answer.statusCode, 200);
-  assert.match(String(answer.headers["set-cookie"]), /^pawl-[\w-]{12}=[\w.-]+; Max-Age=43200; Path=\/; HttpOnly; SameSite=Strict$/);
+  const response = await login(api, { code: good });
+  assert.equal(response.statusCode, 200);
+  assert.match(String(response.headers["set-cookie"]), /^pawl-[\w-]{12}=[\w.-]+; Max-Age=43200; Path=\/; HttpOnly; SameSite=Strict$/);
   const again = await login(api, { code: good });
   assert.equal(again.statusCode, 401);
   assert.match(again.json().detail, /this link was already used or has expired; run `pawl dashboard` for a new one/);
-  const cookie = cookieOf(answer);
+  const cookie = cookieOf(response);
   assert.equal((await get(api, { cookie: `other=1; ${cookie}` })).statusCode, 200);
   const me = (await get(api, { cookie }, "/api/v1/auth/me")).json();
-  assert.deepEqual([me.name, me.expires_at], ["admin", answer.json().expires_at]);
+  assert.deepEqual([me.name, me.expires_at], ["admin", response.json().expires_at]);
   const out = await api.inject({ method: "POST", url: "/api/v1/auth/logout", headers: { cookie } });
   assert.match(String(out.headers["set-cookie"]), /^pawl-[\w-]{12}=; Max-Age=0;/);
 });
@@ -104,17 +104,17 @@ test("with TLS the cookie is Secure", async () => {
   const options = { backend: new FakeBackend(), listen: { host: "127.0.0.1", port: 0 }, system: new TestSystem(), logger: false } as const;
   const tls = await (await import("../../src/net/certificates.ts")).makeCertificates("c", [{ id: "a", hosts: [] }], { days: 1, nowMs: 0 });
   const api = await createApi({ ...options, token: TOKEN, tls: tls.nodes["a"] });
-  const answer = await login(api, { token: TOKEN });
-  assert.match(String(answer.headers["set-cookie"]), /^__Host-pawl-.*; Secure$/);
+  const response = await login(api, { token: TOKEN });
+  assert.match(String(response.headers["set-cookie"]), /^__Host-pawl-.*; Secure$/);
 });
 
 test("the page is gzipped for clients that accept it, and may run only its own scripts", async () => {
   const options = { backend: new FakeBackend(), listen: { host: "127.0.0.1", port: 0 }, system: new TestSystem(), logger: false } as const;
   const api = await createApi({ ...options, token: TOKEN, dashboard: true });
   const plain = await get(api, {}, "/jobs");
-  const packed = await get(api, { "accept-encoding": "br, gzip" }, "/jobs");
-  assert.deepEqual([plain.headers["content-encoding"], packed.headers["content-encoding"]], [undefined, "gzip"]);
-  assert.equal(gunzipSync(packed.rawPayload).toString(), plain.payload);
+  const gzipped = await get(api, { "accept-encoding": "br, gzip" }, "/jobs");
+  assert.deepEqual([plain.headers["content-encoding"], gzipped.headers["content-encoding"]], [undefined, "gzip"]);
+  assert.equal(gunzipSync(gzipped.rawPayload).toString(), plain.payload);
   assert.equal((await get(api, { "accept-encoding": "gzip;q=0" }, "/jobs")).headers["content-encoding"], undefined);
-  assert.match(String(packed.headers["content-security-policy"]), /default-src 'none'; script-src 'self';.*trusted-types 'none'$/);
+  assert.match(String(gzipped.headers["content-security-policy"]), /default-src 'none'; script-src 'self';.*trusted-types 'none'$/);
 });

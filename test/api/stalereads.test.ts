@@ -24,8 +24,8 @@ async function withoutMajority(): Promise<Face & { readonly pathOf: (template: s
   backend.outputs.set("c-1", []);
   backend.graph = { nodes: [], edges: [], more: 0 };
   const query = backend.query.bind(backend);
-  backend.query = (asked, consistency) => {
-    return consistency === "stale" ? query(asked, consistency) : Promise.reject(new PawlError("no_quorum", "no majority"));
+  backend.query = (request, consistency) => {
+    return consistency === "stale" ? query(request, consistency) : Promise.reject(new PawlError("no_quorum", "no majority"));
   };
   const pathOf = (template: string): string => {
     return template
@@ -63,6 +63,6 @@ test("multi-read queries can be stale too", async () => {
 
 test("a change that has to read first doesn't suggest a stale read", async () => {
   const { api } = await withoutMajority();
-  const answer = await ask(api, "POST", "/api/v1/nodes/n1/drain", {});
-  assert.deepEqual([answer.statusCode, answer.json().detail], [503, "no majority"]);
+  const response = await ask(api, "POST", "/api/v1/nodes/n1/drain", {});
+  assert.deepEqual([response.statusCode, response.json().detail], [503, "no majority"]);
 });

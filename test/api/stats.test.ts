@@ -46,8 +46,8 @@ test("a spike in the forecast comes with a jitter suggestion", async () => {
   backend.forecast = { fromMs: NOW_MS, counts, isWhole: true, asOfMs: NOW_MS, slots: 8, busiest: [{ ...busy, jobs }] };
   const spreadOf = async (): Promise<unknown> => (await ask(api, "GET", "/api/v1/forecast?queue=etl")).json().busiest[0].spread;
   assert.deepEqual(await spreadOf(), { jitter: "PT2H", count: 13, commands: ["pawl job update report --jitter PT2H"] });
-  const asked = backend.queries.at(-1)?.query;
-  assert.equal(asked?.kind === "forecast" && asked.queue, "etl");
+  const queried = backend.queries.at(-1)?.query;
+  assert.equal(queried?.kind === "forecast" && queried.queue, "etl");
   // Hourly jobs get less jitter, so that their runs stay apart.
   const hourly = [{ jobId: "report", count: 390, gapMs: 3_600_000 }];
   backend.forecast = { ...backend.forecast, busiest: [{ ...busy, jobs: hourly }] };
@@ -65,9 +65,9 @@ test("a long forecast is returned in full, with or without the cache", async () 
   const expected = all.filter(({ count }) => count > 0);
   for (const age of [{}, { "cache-control": "max-age=5" }]) {
     const headers = { authorization: `Bearer ${TOKEN}`, ...age };
-    const answer = await api.inject({ method: "GET", url: "/api/v1/forecast?to=2026-11-28T09:00:00Z", headers });
-    assert.equal(answer.headers["content-type"], "application/json; charset=utf-8");
-    const { from, to, as_of, whole, slots, steps, busiest } = answer.json();
+    const response = await api.inject({ method: "GET", url: "/api/v1/forecast?to=2026-11-28T09:00:00Z", headers });
+    assert.equal(response.headers["content-type"], "application/json; charset=utf-8");
+    const { from, to, as_of, whole, slots, steps, busiest } = response.json();
     assert.deepEqual([from, to, as_of], ["2026-11-21T09:00:00.000Z", "2026-11-28T09:00:00.000Z", "2026-11-21T09:00:00.000Z"]);
     assert.deepEqual([whole, slots, steps, busiest], [true, 8, expected, []]);
   }
@@ -92,14 +92,14 @@ test("live statistics come once a second from one shared query, and stop when th
   assert.ok(members.healthy <= members.all);
   const second = await open();
   assert.equal((await second.next()).value, frame, "whoever comes in between need not wait");
-  const asked = backend.queries.length;
+  const queried = backend.queries.length;
   system.advance(limits.liveStepMs);
   const frames = await Promise.all([first.next(), second.next()]);
   assert.equal(frames[0].value, frames[1].value);
-  assert.equal(backend.queries.length, asked + 1);
+  assert.equal(backend.queries.length, queried + 1);
   ended.abort();
   while (system.timersLeft > 0) await new Promise((resolve) => setImmediate(resolve));
-  assert.equal(backend.queries.length, asked + 1);
+  assert.equal(backend.queries.length, queried + 1);
 });
 
 test("live statistics are scoped to the reader's namespaces, with one query per scope", async (t) => {
@@ -124,8 +124,8 @@ test("live statistics are scoped to the reader's namespaces, with one query per 
     streams.push(body?.getReader());
     await streams.at(-1)?.read();
   }
-  const asked = (): unknown[] => backend.queries.slice(before).map(({ query }) => ("namespaces" in query ? query.namespaces : "none"));
-  assert.deepEqual(asked(), [["reports", "sales"], ["sales"], undefined]);
+  const queried = (): unknown[] => backend.queries.slice(before).map(({ query }) => ("namespaces" in query ? query.namespaces : "none"));
+  assert.deepEqual(queried(), [["reports", "sales"], ["sales"], undefined]);
   ended.abort();
   while (system.timersLeft > 0) await new Promise((resolve) => setImmediate(resolve));
 });

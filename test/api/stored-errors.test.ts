@@ -42,6 +42,6 @@ test("the API uses the current wording", async (t) => {
   const { api, backend } = await face();
   t.after(() => api.close());
   backend.failure = new PawlError("unprocessable", "depends_on: there is no job a; make it first", { field: "depends_on" });
-  const answer = await ask(api, "POST", "/api/v1/jobs", { job_type: "noop", schedule: { every: "PT1M" } });
-  assert.equal(answer.json<{ detail: string }>().detail, "depends_on: there is no job a; create it first");
+  const response = await ask(api, "POST", "/api/v1/jobs", { job_type: "noop", schedule: { every: "PT1M" } });
+  assert.equal(response.json<{ detail: string }>().detail, "depends_on: there is no job a; create it first");
 });

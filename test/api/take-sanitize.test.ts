@@ -3,13 +3,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseBody } from "../../src/api/json.ts";
-import { mendCall } from "../../src/api/workers/sanitize.ts";
+import { sanitizeCall } from "../../src/api/workers/sanitize.ts";
 import type { TakeBody } from "../../src/api/workers/take-schemas.ts";
 import { callFrom } from "../../src/api/workers/take-wire.ts";
 
 function bodyWith(fields: string, instance = "12345678"): TakeBody {
   const text = `{"instance":"${instance}","types":["t"],"results":[{"token":"64",${fields}},{"token":"128","result":[1e300,7]}]}`;
-  return parseBody(Buffer.from(text), false, mendCall) as TakeBody;
+  return parseBody(Buffer.from(text), false, sanitizeCall) as TakeBody;
 }
 
 test("half a surrogate pair in a text is replaced, and a failure stays a failure", () => {

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { mergedChange } from "../../src/api/job-input/merge-patch.ts";
-import { isWhole } from "../../src/api/job-input/complete-patch.ts";
+import { isCompletePatch } from "../../src/api/job-input/complete-patch.ts";
 import { limits } from "../../src/limits.ts";
 import fc from "../support/fc.ts";
 import { ask, face, type Face } from "./harness.ts";
@@ -20,24 +20,24 @@ const job = {
   timeout: "PT1M", overlap: "allow", delivery: "at_most_once",
 };
 
-type Shown = Readonly<Record<string, unknown>>;
-type Made = Face & { change(body: object, headers?: Record<string, string>): Promise<Shown> };
+type JobJson = Readonly<Record<string, unknown>>;
+type Fixture = Face & { change(body: object, headers?: Record<string, string>): Promise<JobJson> };
 
-async function made(body: object = job, own?: Face): Promise<Made> {
-  if (own === undefined) return made(body, await face());
+async function setUp(body: object = job, own?: Face): Promise<Fixture> {
+  if (own === undefined) return setUp(body, await face());
   own.backend.jobs.clear();
   assert.equal((await ask(own.api, "POST", "/api/v1/jobs", body)).statusCode, 201);
   return {
     ...own,
     change: async (change, headers) => {
-      const answer = await ask(own.api, "PUT", URL, change, headers);
-      return answer.statusCode === 200 ? (await ask(own.api, "GET", URL)).json() : { status: answer.statusCode, ...answer.json() };
+      const response = await ask(own.api, "PUT", URL, change, headers);
+      return response.statusCode === 200 ? (await ask(own.api, "GET", URL)).json() : { status: response.statusCode, ...response.json() };
     },
   };
 }
 
 test("omitted fields are unchanged, and null restores the default", async () => {
-  const usualRetry = { max_attempts: 3, backoff: "exponential", initial_delay: "PT1S", max_delay: "PT5M", multiplier: 2, jitter: 0.1 };
+  const defaultRetry = { max_attempts: 3, backoff: "exponential", initial_delay: "PT1S", max_delay: "PT5M", multiplier: 2, jitter: 0.1 };
   const cases: readonly (readonly [change: object, expected: object])[] = [
     [{ schedule: { cron: "0 7 * * *" } }, { schedule: { ...berlin, cron: "0 7 * * *" } }],
     [{ schedule: { cron: "TZ=Asia/Tokyo 0 7 * * *" } }, { schedule: { ...berlin, cron: "0 7 * * *", timezone: "Asia/Tokyo" } }],
@@ -56,8 +56,8 @@ test("omitted fields are unchanged, and null restores the default", async () => 
     [{ retry: { max_attempts: 5 } }, { retry: { ...retry, max_attempts: 5 } }],
     [{ retry: { jitter: null, backoff: null } }, { retry: { ...retry, jitter: 0.1, backoff: "exponential" } }],
     [{ retry: { initial_delay: "PT1H" } }, { retry: { ...retry, initial_delay: "PT1H", max_delay: "PT1H" } }],
-    [{ retry: null }, { retry: usualRetry }],
-    [{ retry: usualRetry }, { retry: usualRetry }],
+    [{ retry: null }, { retry: defaultRetry }],
+    [{ retry: defaultRetry }, { retry: defaultRetry }],
     [{ misfire: { policy: "skip" } }, { misfire: { ...misfire, policy: "skip" } }],
     [{ placement: { tags: [] } }, { placement: { tags: [], mode: "any" } }],
     [
@@ -76,8 +76,14 @@ test("omitted fields are unchanged, and null restores the default", async () => 
   ];
   const own = await face();
   for (const [change, expected] of cases) {
-    const { api, change: changed } = await made(job, own);
-    const { schedule_time: _, next_run: __, revision: ___, schedule_text: ____, ...before } = (await ask(api, "GET", URL)).json() as Shown;
+    const { api, change: changed } = await setUp(job, own);
+    const {
+      schedule_time: _,
+      next_run: __,
+      revision: ___,
+      schedule_text: ____,
+      ...before
+    } = (await ask(api, "GET", URL)).json() as JobJson;
     const after = await changed(change);
     const due = { ...before, ...expected };
     for (const [name, value] of Object.entries(due)) assert.deepEqual(after[name], value, `${JSON.stringify(change)}: ${name}`);
@@ -96,10 +102,10 @@ test("an invalid update is rejected with the field", async () => {
     [{ labels: { team: null } }, 400, "labels.team"],
     [{ job_type: null }, 400, "job_type"],
   ];
-  const { backend, change: changed } = await made();
+  const { backend, change: changed } = await setUp();
   for (const [change, status, field] of cases) {
-    const answer = await changed(change);
-    assert.deepEqual([answer["status"], answer["field"], answer["outcome"]], [status, field, "rejected"], JSON.stringify(change));
+    const response = await changed(change);
+    assert.deepEqual([response["status"], response["field"], response["outcome"]], [status, field, "rejected"], JSON.stringify(change));
   }
   assert.equal(backend.changes.length, 1);
 });
@@ -129,13 +135,13 @@ test("a complete object replaces the job's current value (M1)", () => {
   });
   fc.assert(
     fc.property(whole, whole, (change, present) => {
-      assert.deepEqual([isWhole(change), mergedChange(change, present)], [true, structuredClone(change)]);
+      assert.deepEqual([isCompletePatch(change), mergedChange(change, present)], [true, structuredClone(change)]);
     }),
   );
 });
 
 test("a concurrent change is kept, because the update is merged again with the latest job (U1)", async () => {
-  const { api, backend, change } = await made();
+  const { api, backend, change } = await setUp();
   let left = 3;
   backend.before = () => {
     if (left-- === 0) backend.before = undefined;
@@ -150,20 +156,20 @@ test("a concurrent change is kept, because the update is merged again with the l
     const view = backend.jobs.get("a");
     if (view !== undefined) backend.jobs.set("a", { ...view, revision: view.revision + 1 });
   };
-  const restless = await ask(api, "PUT", URL, { retry: { max_attempts: 6 } });
-  assert.deepEqual([restless.statusCode, restless.json().code, restless.json().outcome], [409, "conflict", "rejected"]);
+  const contended = await ask(api, "PUT", URL, { retry: { max_attempts: 6 } });
+  assert.deepEqual([contended.statusCode, contended.json().code, contended.json().outcome], [409, "conflict", "rejected"]);
   assert.equal(backend.changes.length, 1 + 5 + limits.changeMergesMax);
 });
 
 test("a conditional update applies only if the job's revision still matches", async () => {
-  const { api, backend, change } = await made();
+  const { api, backend, change } = await setUp();
   const tag = async (): Promise<string> => String((await ask(api, "GET", URL)).headers.etag);
   const first = await tag();
   assert.equal((await change({ priority: "low" }, { "if-match": first }))["revision"], 2);
   for (const stale of [first, "1", '"1"', `W/${first}, "7"`]) {
-    const answer = await change({ priority: "high" }, { "if-match": stale });
-    assert.deepEqual([answer["status"], answer["code"], answer["outcome"]], [412, "conflict", "rejected"], stale);
-    assert.match(String(answer["detail"]), /^a is now at revision 2, not 1/);
+    const response = await change({ priority: "high" }, { "if-match": stale });
+    assert.deepEqual([response["status"], response["code"], response["outcome"]], [412, "conflict", "rejected"], stale);
+    assert.match(String(response["detail"]), /^a is now at revision 2, not 1/);
   }
   for (const [revision, current] of [
     [2, "2"],
@@ -186,19 +192,19 @@ test("a conditional update applies only if the job's revision still matches", as
 });
 
 test("an edited GET response works as an update, unless the job has changed since", async () => {
-  const { api, change } = await made();
-  const shown = (await ask(api, "GET", URL)).json() as Shown & typeof job;
+  const { api, change } = await setUp();
+  const shown = (await ask(api, "GET", URL)).json() as JobJson & typeof job;
   const edited = { ...shown, priority: "low", schedule: { ...shown.schedule, cron: "0 7 * * *" } };
   assert.deepEqual(await change(edited), { ...edited, revision: 2, schedule_text: "At 07:00, Europe/Berlin" });
   const late = await change({ ...shown, priority: "high" });
   assert.deepEqual([late["status"], late["code"]], [412, "conflict"]);
-  const { api: other, change: changeOnce } = await made({ job_id: "a", job_type: "noop", schedule_time: "2026-12-01T00:00:00Z" });
-  const once = (await ask(other, "GET", URL)).json() as Shown;
+  const { api: other, change: changeOnce } = await setUp({ job_id: "a", job_type: "noop", schedule_time: "2026-12-01T00:00:00Z" });
+  const once = (await ask(other, "GET", URL)).json() as JobJson;
   assert.equal((await changeOnce({ ...once, schedule_time: "2026-12-02T00:00:00Z" }))["next_run"], "2026-12-02T00:00:00.000Z");
 });
 
 test("a repeated request gets its first response, even if the job has changed (U2)", async () => {
-  const { api, backend } = await made();
+  const { api, backend } = await setUp();
   const { etag } = (await ask(api, "GET", URL)).headers;
   const zone = { schedule: { timezone: "Europe/Paris" } };
   const key = { "idempotency-key": "k", "if-match": String(etag) };
@@ -216,10 +222,10 @@ test("a repeated request gets its first response, even if the job has changed (U
 });
 
 test("the error for a finished job says when it ended and how to rerun it", async () => {
-  const { api, backend } = await made({ ...job, schedule: undefined, schedule_time: "2026-12-01T00:00:00Z" });
+  const { api, backend } = await setUp({ ...job, schedule: undefined, schedule_time: "2026-12-01T00:00:00Z" });
   const view = backend.jobs.get("a");
   assert.ok(view !== undefined);
-  const asked = [
+  const requests = [
     ["PUT", URL, { priority: "low" }],
     ["PUT", URL, { schedule: { timezone: "UTC" } }],
     ["POST", `${URL}/trigger`, undefined],
@@ -230,10 +236,10 @@ test("the error for a finished job says when it ended and how to rerun it", asyn
   ] as const;
   for (const [status, text] of ends) {
     backend.jobs.set("a", { ...view, status, endedAtMs: Date.UTC(2026, 11, 1, 0, 0, 1) });
-    for (const [method, url, body] of asked) {
-      const answer = await ask(api, method, url, body);
-      assert.deepEqual([answer.statusCode, answer.json().code], [404, "not_found"]);
-      assert.match(answer.json().detail, text);
+    for (const [method, url, body] of requests) {
+      const response = await ask(api, method, url, body);
+      assert.deepEqual([response.statusCode, response.json().code], [404, "not_found"]);
+      assert.match(response.json().detail, text);
     }
   }
   assert.match((await ask(api, "POST", "/api/v1/jobs/nobody/trigger")).json().detail, /^there is no job nobody/);

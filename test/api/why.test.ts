@@ -5,11 +5,11 @@ import { test } from "node:test";
 import { causeAt, causeNow } from "../../src/api/why/cause.ts";
 import { codes } from "../../src/api/why/codes.ts";
 import type { Cause, Facts } from "../../src/api/why/facts.ts";
-import { Clock, momentOf } from "../../src/api/why/moment.ts";
+import { TimeFormatter, parseMoment } from "../../src/api/why/moment.ts";
 import { parseCron } from "../../src/schedule/schedule.ts";
 import { jobSpecOf } from "../../src/api/parse.ts";
 import type { ExecutionView, JobView } from "../../src/jobs/views.ts";
-import type { Past, Turn } from "../../src/jobs/past.ts";
+import type { ChangeHistory, Turn } from "../../src/jobs/past.ts";
 import { FakeBackend } from "./fakebackend.ts";
 import { NOW_MS, ask, face } from "./harness.ts";
 
@@ -34,7 +34,7 @@ const run: ExecutionView = {
 const unrun: ExecutionView = { ...run, executionId: "", startAtMs: undefined, rangeToMs: run.scheduledAtMs, rangeCount: 1 };
 const range = { ...unrun, scheduledAtMs: at("06:00:00"), rangeToMs: at("08:00:00"), rangeCount: 3 };
 
-type Seen = {
+type JobHistory = {
   readonly turns?: readonly Turn[];
   readonly runs?: readonly ExecutionView[];
   readonly beside?: ExecutionView;
@@ -42,16 +42,16 @@ type Seen = {
   /** The job's change history isn't available. */
   readonly isUnknown?: boolean;
 };
-type Known = Partial<JobView> & Seen;
+type Scenario = Partial<JobView> & JobHistory;
 
-function factsOf({ turns = [], runs = [], beside, isCut, isUnknown, ...view }: Known, aboutMs: number): Facts {
-  const past: Past | undefined = isUnknown === true ? undefined : { sinceMs: job.createdAtMs, turns };
-  return { job: { ...job, ...view }, past, nowMs: NOW_MS, clock: new Clock("UTC", aboutMs), runs, beside, isCut };
+function factsOf({ turns = [], runs = [], beside, isCut, isUnknown, ...view }: Scenario, aboutMs: number): Facts {
+  const past: ChangeHistory | undefined = isUnknown === true ? undefined : { sinceMs: job.createdAtMs, turns };
+  return { job: { ...job, ...view }, past, nowMs: NOW_MS, clock: new TimeFormatter("UTC", aboutMs), runs, beside, isCut };
 }
 
-function why(text: string, known: Known = {}): Cause {
-  const moment = momentOf(text, "UTC", NOW_MS);
-  return causeAt(factsOf(known, moment.fromMs), moment);
+function why(text: string, scenario: Scenario = {}): Cause {
+  const moment = parseMoment(text, "UTC", NOW_MS);
+  return causeAt(factsOf(scenario, moment.fromMs), moment);
 }
 
 const fromNine = { kind: "any", of: [parseCron("0 * * * *", undefined, "skip", "first")], startMs: NOW_MS } as const;
@@ -77,7 +77,7 @@ const once = { kind: "at", atMs: run.scheduledAtMs } as const;
 const late = { ...unrun, status: "missed" } as const;
 
 // oxfmt-ignore
-const table: readonly (readonly [asked: string, known: Known, code: Cause["code"], text: RegExp, next: RegExp])[] = [
+const table: readonly (readonly [asked: string, known: Scenario, code: Cause["code"], text: RegExp, next: RegExp])[] = [
   ["08:00", { runs: [run] }, "ran", /^It ran: it started 12 ms after its scheduled time and completed after 4 s\.$/, /execution get c-1/],
   ["08:00", { runs: [{ ...run, status: "failed", error: "exit 1" }] }, "ran", /and failed: exit 1\.$/, /pawl execution logs c-1/],
   ["08:10", { runs: [{ ...run, kind: "trigger" }] }, "ran", /^It was triggered manually and completed/, /pawl execution get/],
@@ -172,15 +172,15 @@ const table: readonly (readonly [asked: string, known: Known, code: Cause["code"
 ];
 
 test("each code has an explanation and a suggested command", () => {
-  for (const [asked, known, code, text, next] of table) {
-    const cause = why(asked, known);
-    assert.equal(cause.code, code, `${asked}: ${cause.text}`);
+  for (const [inquiry, scenario, code, text, next] of table) {
+    const cause = why(inquiry, scenario);
+    assert.equal(cause.code, code, `${inquiry}: ${cause.text}`);
     assert.match(cause.text, text);
     assert.match(cause.next, next);
   }
-  const told = new Set<string>([...table.map(([, , code]) => code), "clock_change"]);
+  const covered = new Set<string>([...table.map(([, , code]) => code), "clock_change"]);
   assert.deepEqual(
-    codes.filter((code) => !told.has(code)),
+    codes.filter((code) => !covered.has(code)),
     [],
   );
 });
@@ -189,9 +189,9 @@ test("a time that DST skipped or repeated", () => {
   const zone = "Europe/Berlin";
   const about = (text: string, gap: "skip" | "run_at_gap_end", runs: readonly ExecutionView[] = []): Cause => {
     const schedule = parseCron("30 2 * * *", zone, gap, "first");
-    const moment = momentOf(text, zone, NOW_MS);
-    const known = factsOf({ spec: { ...spec, schedule }, createdAtMs: 0, runs }, moment.fromMs);
-    return causeAt({ ...known, past: { sinceMs: 0, turns: [] }, clock: new Clock(zone, moment.fromMs) }, moment);
+    const moment = parseMoment(text, zone, NOW_MS);
+    const scenario = factsOf({ spec: { ...spec, schedule }, createdAtMs: 0, runs }, moment.fromMs);
+    return causeAt({ ...scenario, past: { sinceMs: 0, turns: [] }, clock: new TimeFormatter(zone, moment.fromMs) }, moment);
   };
   const skipped = about("2026-03-29T02:30", "skip");
   assert.equal(skipped.code, "clock_change");
@@ -204,8 +204,8 @@ test("a time that DST skipped or repeated", () => {
 });
 
 test("why a job isn't running", () => {
-  const now = (known: Known): string[] => {
-    const { code, text } = causeNow(factsOf(known, NOW_MS));
+  const now = (scenario: Scenario): string[] => {
+    const { code, text } = causeNow(factsOf(scenario, NOW_MS));
     return [code, text];
   };
   assert.deepEqual(now({}), ["not_due", "It isn't due now. Its next run is at 10:00."]);
@@ -226,11 +226,11 @@ test("why a job isn't running", () => {
 
 test("a sentence about the present includes the date unless the time is today", () => {
   const yesterday = Date.parse("2026-11-20T23:57:39Z");
-  const known = { createdAtMs: 0, status: "paused", turns: [{ ...paused, atMs: yesterday }] } as const;
+  const scenario = { createdAtMs: 0, status: "paused", turns: [{ ...paused, atMs: yesterday }] } as const;
   const text = "It has been paused by alice since 2026-11-20 23:57:39.";
-  assert.equal(why("2026-11-20T23:59", known).text, text);
-  assert.equal(why("08:00", known).text, text);
-  assert.equal(causeNow(factsOf(known, NOW_MS)).text, text);
+  assert.equal(why("2026-11-20T23:59", scenario).text, text);
+  assert.equal(why("08:00", scenario).text, text);
+  assert.equal(causeNow(factsOf(scenario, NOW_MS)).text, text);
   const live = { ...run, status: "running", scheduledAtMs: yesterday, startAtMs: yesterday, endAtMs: undefined } as const;
   assert.equal(why("2026-11-20T23:57", { createdAtMs: 0, runs: [live] }).text, "It has been running on node-a since 2026-11-20 23:57:39.");
 });
@@ -239,29 +239,29 @@ test("the route accepts informal times, and rejects invalid ones with an example
   const { api, backend } = await face();
   await ask(api, "POST", "/api/v1/jobs", { job_id: "a", job_type: "noop", schedule: { cron: "0 9 * * *", timezone: "Europe/Berlin" } });
   const view = backend.jobs.get("a") as JobView;
-  const past = JSON.stringify({ sinceMs: 0, turns: [{ ...paused, atMs: at("00:00:00") }] } satisfies Past);
+  const past = JSON.stringify({ sinceMs: 0, turns: [{ ...paused, atMs: at("00:00:00") }] } satisfies ChangeHistory);
   backend.jobs.set("a", { ...view, createdAtMs: 0, past, status: "paused" });
-  const asked = async (query: string): Promise<Record<string, unknown>> => (await ask(api, "GET", `/api/v1/jobs/a/why${query}`)).json();
-  const { at: instant, timezone, code, text, due_at, execution } = await asked("?at=9:00");
+  const inquiry = async (query: string): Promise<Record<string, unknown>> => (await ask(api, "GET", `/api/v1/jobs/a/why${query}`)).json();
+  const { at: instant, timezone, code, text, due_at, execution } = await inquiry("?at=9:00");
   assert.deepEqual([instant, timezone, code], ["2026-11-21T08:00:00.000Z", "Europe/Berlin", "paused"]);
   assert.deepEqual([text, due_at, execution], ["It has been paused by alice since 01:00.", instant, null]);
-  assert.equal((await asked("?at=08:00&timezone=UTC"))["at"], instant);
+  assert.equal((await inquiry("?at=08:00&timezone=UTC"))["at"], instant);
   // The job's earlier schedule refers to a calendar, so the route must look up its days off.
   await ask(api, "PUT", "/api/v1/calendars/de-by", { dates: [{ date: "2026-11-21", name: "Party" }], weekend: [] });
   const workdays = { kind: "any", of: [view.spec.schedule], calendar: { name: "de-by", onHoliday: "skip" } };
   const moved = { atMs: at("08:30:00"), did: "reschedule", schedule: workdays };
   backend.jobs.set("a", { ...view, createdAtMs: 0, past: JSON.stringify({ sinceMs: 0, turns: [moved] }) });
-  assert.match(String((await asked("?at=09:00"))["text"]), /^That is a day off in the calendar de-by \(Party\), and/);
+  assert.match(String((await inquiry("?at=09:00"))["text"]), /^That is a day off in the calendar de-by \(Party\), and/);
   const byMany = [
     { ...paused, withOthers: true },
     { atMs: at("08:30:00"), did: "resume", by: "alice", withOthers: true },
   ] as const;
   backend.jobs.set("a", { ...view, createdAtMs: 0, revision: 1, byMany });
-  assert.equal((await asked("?at=09:00"))["text"], "It was paused by alice from 08:10 until 09:30, along with other jobs.");
-  assert.equal((await asked("?at=2026-11-21T09:00:00+01:00"))["at"], instant);
-  assert.match(String((await asked("?at=25:00"))["detail"]), /^at: expected a time today like 09:00, .*"25:00"/);
-  assert.match(String((await asked("?at=soon"))["detail"]), /^at: expected a time today like 09:00/);
-  assert.match(String((await asked("?at=09:00&timezone=Berlin"))["detail"]), /^timezone: .*Europe\/Berlin/);
+  assert.equal((await inquiry("?at=09:00"))["text"], "It was paused by alice from 08:10 until 09:30, along with other jobs.");
+  assert.equal((await inquiry("?at=2026-11-21T09:00:00+01:00"))["at"], instant);
+  assert.match(String((await inquiry("?at=25:00"))["detail"]), /^at: expected a time today like 09:00, .*"25:00"/);
+  assert.match(String((await inquiry("?at=soon"))["detail"]), /^at: expected a time today like 09:00/);
+  assert.match(String((await inquiry("?at=09:00&timezone=Berlin"))["detail"]), /^timezone: .*Europe\/Berlin/);
   assert.equal((await ask(api, "GET", "/api/v1/jobs/b/why")).statusCode, 404);
 });
 

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { causeAt, causeNow } from "../../src/api/why/cause.ts";
 import type { Facts } from "../../src/api/why/facts.ts";
-import { Clock } from "../../src/api/why/moment.ts";
+import { TimeFormatter } from "../../src/api/why/moment.ts";
 import { notStartedError, wasNeverStarted } from "../../src/base/notstarted.ts";
 import type { WorkerOffer } from "../../src/jobs/attach.ts";
 import type { ClassSpec } from "../../src/definition/spec.ts";
@@ -41,7 +41,7 @@ class Cluster extends Machine {
   async why(jobId: string, atMs?: number): Promise<[text: string, next: string]> {
     const answer = await queriesOf(this).answer({ kind: "job", jobId });
     assert.ok(answer.kind === "job" && answer.job !== undefined);
-    const facts: Facts = { job: answer.job, past: undefined, nowMs: this.clockMs, clock: new Clock("UTC", NOON), runs: [] };
+    const facts: Facts = { job: answer.job, past: undefined, nowMs: this.clockMs, clock: new TimeFormatter("UTC", NOON), runs: [] };
     const { text, next } = atMs === undefined ? causeNow(facts) : causeAt(facts, { fromMs: atMs, toMs: atMs + 1 });
     return [text, next];
   }

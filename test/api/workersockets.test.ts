@@ -12,7 +12,7 @@ import { Vault } from "../../src/worker/secrets/vault.ts";
 
 test("a worker gets upgrade_pending until the cluster has a key", () => {
   const vault = new Vault();
-  const door: WorkerDoor = {
+  const workerBackend: WorkerDoor = {
     needReady: () => void vault.needKey(),
     tell: () => undefined,
     listen: () => undefined,
@@ -23,13 +23,13 @@ test("a worker gets upgrade_pending until the cluster has a key", () => {
   };
   const access = { ofHeaders: () => admin, holdOpen: () => undefined };
   const backend = { query: () => Promise.reject(new Error("nothing is asked")) };
-  const sockets = new WorkerSockets(backend, door, realSystem, access, { attached: () => true });
+  const sockets = new WorkerSockets(backend, workerBackend, realSystem, access, { attached: () => true });
   let upgrade: (request: IncomingMessage, socket: Duplex, head: Buffer) => void = () => undefined;
   sockets.serve({ on: (_, listener) => void (upgrade = listener) });
   const socket = new PassThrough();
   upgrade({ url: WORKERS_PATH, headers: {}, socket: {} } as IncomingMessage, socket, Buffer.alloc(0));
-  const answer = String(socket.read());
-  assert.match(answer, /^HTTP\/1\.1 409 /);
-  assert.match(answer, /"upgrade_pending"/);
-  assert.match(answer, /run the same newer version of Pawl/);
+  const response = String(socket.read());
+  assert.match(response, /^HTTP\/1\.1 409 /);
+  assert.match(response, /"upgrade_pending"/);
+  assert.match(response, /run the same newer version of Pawl/);
 });

@@ -54,9 +54,9 @@ test("the clock includes machine sleep, never goes back, and ignores rounding er
 });
 
 test("sleep is detected on the first read after waking, so an old lease expires immediately (A3)", () => {
-  let [ranMs, sleptMs, steppedMs, looks] = [5_000, 0, 0, 0];
+  let [ranMs, sleptMs, steppedMs, reads] = [5_000, 0, 0, 0];
   const passesMs = (): number => {
-    looks++;
+    reads++;
     return ranMs + sleptMs;
   };
   const clock = withSleep(
@@ -67,7 +67,7 @@ test("sleep is detected on the first read after waking, so an old lease expires 
   const before = clock();
   ranMs += 1;
   clock();
-  assert.equal(looks, 1, "it is not looked for each time");
+  assert.equal(reads, 1, "it is not looked for each time");
   sleptMs = 60_000;
   ranMs += 1;
   assert.equal(clock() - before, 60_002);
@@ -76,5 +76,5 @@ test("sleep is detected on the first read after waking, so an old lease expires 
   assert.equal(clock() - before, 60_003, "a wall clock that is set says nothing of sleep");
   ranMs += 1;
   clock();
-  assert.equal(looks, 3);
+  assert.equal(reads, 3);
 });

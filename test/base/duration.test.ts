@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseDuration } from "../../src/base/time.ts";
 import { typedDuration } from "../../src/cli/durations.ts";
-import { isoOf } from "../../src/dashboard/editor/draft.ts";
+import { toIsoDuration } from "../../src/dashboard/editor/draft.ts";
 import { isoMs } from "../../src/dashboard/format/humanize.ts";
 
 const spellings = [
@@ -20,7 +20,7 @@ const spellings = [
 test("every spelling of a duration has the same length everywhere", () => {
   for (const [ms, texts] of spellings) {
     for (const text of texts) {
-      const sent = isoOf(text) ?? "";
+      const sent = toIsoDuration(text) ?? "";
       const lengths = [parseDuration(text, "timeout"), typedDuration(text, "--in"), parseDuration(sent, "timeout"), isoMs(sent)];
       assert.deepEqual(lengths, [ms, ms, ms, ms], text);
     }
@@ -30,6 +30,6 @@ test("every spelling of a duration has the same length everywhere", () => {
 test("an ambiguous or malformed duration is refused everywhere", () => {
   for (const text of ["6M", "6 M", "6M 2d", "1mo", "1y", "", " ", "30", "1h30", "-5m", "1,5h", "1hs", "in 1h"]) {
     assert.throws(() => parseDuration(text, "timeout"), { code: "invalid" }, text);
-    assert.equal(isoOf(text), undefined, text);
+    assert.equal(toIsoDuration(text), undefined, text);
   }
 });

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { FairQueue } from "../../src/base/fairqueue.ts";
 
 /** A queue with a budget of 4 ms per turn, and a manually driven event loop. */
-function made(): { queue: FairQueue; turn: () => boolean; takes: (ms: number) => void } {
+function setUp(): { queue: FairQueue; turn: () => boolean; takes: (ms: number) => void } {
   let nowMs = 0;
   const turns: (() => void)[] = [];
   const queue = new FairQueue(
@@ -23,7 +23,7 @@ function made(): { queue: FairQueue; turn: () => boolean; takes: (ms: number) =>
 }
 
 test("tasks over the budget spill into later turns, in order", () => {
-  const { queue, turn, takes } = made();
+  const { queue, turn, takes } = setUp();
   const ran: number[] = [];
   const work = [1, 1, 1, 3, 9, 1];
   work.forEach((ms, at) =>
@@ -42,7 +42,7 @@ test("tasks over the budget spill into later turns, in order", () => {
 });
 
 test("a task added during a turn waits for the next, even if there is time", () => {
-  const { queue, turn } = made();
+  const { queue, turn } = setUp();
   const ran: string[] = [];
   queue.add(() => {
     ran.push("first");
@@ -57,7 +57,7 @@ test("a task added during a turn waits for the next, even if there is time", () 
 });
 
 test("a task that throws doesn't stop the others", () => {
-  const { queue, turn } = made();
+  const { queue, turn } = setUp();
   const ran: string[] = [];
   queue.add(() => {
     throw new Error("broken");

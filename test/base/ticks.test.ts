@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { untilMoment } from "../../src/base/ticks.ts";
 
 test("timers align to the same ticks whenever they start, even if they fire late or early", () => {
-  const atOf = (startMs: number, wantedMs: number): number[] => {
+  const tickTimes = (startMs: number, wantedMs: number): number[] => {
     const at: number[] = [];
     for (let [nowMs, late] = [startMs, 0]; at.length < 4; late = (late + 7) % 11) {
       nowMs = Math.round(nowMs + untilMoment(nowMs, wantedMs));
@@ -14,10 +14,10 @@ test("timers align to the same ticks whenever they start, even if they fire late
     }
     return at;
   };
-  assert.deepEqual(atOf(10_003, 1_000), [11_000, 12_000, 13_000, 14_000]);
-  assert.deepEqual(atOf(10_240, 1_000), [11_000, 12_000, 13_000, 14_000]);
-  assert.deepEqual(atOf(11_003, 2_000), [14_000, 16_000, 18_000, 20_000], "among those of what is wanted more often");
-  assert.deepEqual(atOf(10_260, 500), [11_000, 11_500, 12_000, 12_500]);
-  assert.deepEqual(atOf(10_003, 1_667), [12_000, 13_500, 15_000, 16_500]);
-  assert.deepEqual(atOf(10_003, 10), [10_500, 11_000, 11_500, 12_000], "never less than one moment apart");
+  assert.deepEqual(tickTimes(10_003, 1_000), [11_000, 12_000, 13_000, 14_000]);
+  assert.deepEqual(tickTimes(10_240, 1_000), [11_000, 12_000, 13_000, 14_000]);
+  assert.deepEqual(tickTimes(11_003, 2_000), [14_000, 16_000, 18_000, 20_000], "among those of what is wanted more often");
+  assert.deepEqual(tickTimes(10_260, 500), [11_000, 11_500, 12_000, 12_500]);
+  assert.deepEqual(tickTimes(10_003, 1_667), [12_000, 13_500, 15_000, 16_500]);
+  assert.deepEqual(tickTimes(10_003, 10), [10_500, 11_000, 11_500, 12_000], "never less than one moment apart");
 });

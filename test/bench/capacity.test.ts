@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { needsOf } from "../../bench/capacity.ts";
+import { estimateNeeds } from "../../bench/capacity.ts";
 import { nameOf } from "../../bench/figure.ts";
 import { readRecord, type BenchRecord } from "../../bench/record.ts";
 
@@ -10,7 +10,7 @@ const idle = { jobs: 1, runsPerDay: 0, oneShotsPerDay: 0, peak: 0, payloadBytes:
 
 test("at a size that was measured, the estimate is the measurement", () => {
   const measured = readRecord("scale-1")?.figures.find((each) => nameOf(each) === "while firing: own memory of a node");
-  assert.equal(Math.round(needsOf({ ...idle, jobs: 10_000_000 }).memoryMib), measured?.value);
+  assert.equal(Math.round(estimateNeeds({ ...idle, jobs: 10_000_000 }).memoryMib), measured?.value);
 });
 
 test("a peak is based on the burst benchmark", () => {
@@ -20,16 +20,16 @@ test("a peak is based on the burst benchmark", () => {
       const record = readRecord(bench);
       return record && { ...record, figures: record.figures.map((each) => (each.figure === "drained" ? { ...each, value } : each)) };
     };
-  const seconds = [20_000, 60_000].map((rate) => needsOf({ ...idle, jobs: 600_000, peak: 600_000 }, draining(rate)).peakSeconds);
+  const seconds = [20_000, 60_000].map((rate) => estimateNeeds({ ...idle, jobs: 600_000, peak: 600_000 }, draining(rate)).peakSeconds);
   assert.deepEqual(seconds, [30, 10]);
 });
 
 test("a load too large for one cluster is split over several", () => {
-  const large = needsOf({ ...idle, jobs: 150_000_000 });
-  assert.deepEqual(large, { ...needsOf({ ...idle, jobs: 75_000_000 }), clusters: 2 });
-  assert.equal(needsOf({ ...idle, runsPerDay: 250_000 * 86_400 }).clusters, 3);
+  const large = estimateNeeds({ ...idle, jobs: 150_000_000 });
+  assert.deepEqual(large, { ...estimateNeeds({ ...idle, jobs: 75_000_000 }), clusters: 2 });
+  assert.equal(estimateNeeds({ ...idle, runsPerDay: 250_000 * 86_400 }).clusters, 3);
 });
 
 test("a missing benchmark result is named", () => {
-  assert.throws(() => needsOf(idle, () => undefined), /docs\/benchmarks\/burst\.json has no figure "drained"/);
+  assert.throws(() => estimateNeeds(idle, () => undefined), /docs\/benchmarks\/burst\.json has no figure "drained"/);
 });

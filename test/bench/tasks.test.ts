@@ -19,12 +19,12 @@ const cases: readonly (readonly [string, readonly string[], RegExp])[] = [
   ["chaos", ["nonsense"], /^no fault has "nonsense" in its name; there are kill-leader, .*\n$/],
 ];
 
-for (const [task, args, answer] of cases) {
+for (const [task, args, expected] of cases) {
   test(`${task} ${args.join(" ")}`, async () => {
     const child = spawn(process.execPath, [run, task, ...args], { stdio: ["ignore", "pipe", "pipe"] });
     const code = new Promise((resolve) => child.once("exit", resolve));
-    const [out, complaint] = await Promise.all([text(child.stdout), text(child.stderr)]);
+    const [out, stderr] = await Promise.all([text(child.stdout), text(child.stderr)]);
     assert.deepEqual([await code, out], [2, ""]);
-    assert.match(complaint, answer);
+    assert.match(stderr, expected);
   });
 }

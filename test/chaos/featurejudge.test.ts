@@ -10,7 +10,7 @@ import type { Message, Visit } from "./targets.ts";
 type Status = Execution["status"];
 
 /** Builds a history of executions in creation order, each with one request to the mock. */
-class Play {
+class Scenario {
   readonly executions: Execution[] = [];
   readonly visits: Visit[] = [];
   readonly messages: Message[] = [];
@@ -58,153 +58,153 @@ class Play {
   }
 }
 
-function afterOneNight(): Play {
-  const play = new Play();
-  play.report(...play.night());
-  return play;
+function afterOneNight(): Scenario {
+  const scenario = new Scenario();
+  scenario.report(...scenario.night());
+  return scenario;
 }
 
 test("a join may skip a run that a branch failed or that a newer one overtook, but not the newest that both completed", () => {
-  const play = afterOneNight();
-  play.night("failed");
-  assert.deepEqual(play.kinds(judgeChain), []);
-  play.night();
-  const newest = play.night();
-  play.night("failed");
-  assert.deepEqual(play.kinds(judgeChain), ["lost"]);
-  play.report(...newest);
-  assert.deepEqual(play.kinds(judgeChain), []);
+  const scenario = afterOneNight();
+  scenario.night("failed");
+  assert.deepEqual(scenario.kinds(judgeChain), []);
+  scenario.night();
+  const newest = scenario.night();
+  scenario.night("failed");
+  assert.deepEqual(scenario.kinds(judgeChain), ["lost"]);
+  scenario.report(...newest);
+  assert.deepEqual(scenario.kinds(judgeChain), []);
 });
 
 test("a join never mixes two runs, and never names a branch that failed", () => {
   for (const mixes of [true, false]) {
-    const play = afterOneNight();
-    const [run, failed, right] = play.night("failed");
-    const [next, left, nextRight] = play.night();
-    play.report(run, mixes ? left : failed, right);
-    play.report(next, left, nextRight);
-    assert.deepEqual(play.kinds(judgeChain), ["wrong"]);
+    const scenario = afterOneNight();
+    const [run, failed, right] = scenario.night("failed");
+    const [next, left, nextRight] = scenario.night();
+    scenario.report(run, mixes ? left : failed, right);
+    scenario.report(next, left, nextRight);
+    assert.deepEqual(scenario.kinds(judgeChain), ["wrong"]);
   }
 });
 
 test("a join never runs twice for one run, or goes back", () => {
-  const play = new Play();
-  const [older, newer] = [play.night(), play.night()];
-  play.report(...newer);
-  play.report(...newer);
-  assert.deepEqual(play.kinds(judgeChain), ["doubled"]);
-  play.report(...older);
-  assert.deepEqual(play.kinds(judgeChain), ["doubled", "doubled", "lost"]);
+  const scenario = new Scenario();
+  const [older, newer] = [scenario.night(), scenario.night()];
+  scenario.report(...newer);
+  scenario.report(...newer);
+  assert.deepEqual(scenario.kinds(judgeChain), ["doubled"]);
+  scenario.report(...older);
+  assert.deepEqual(scenario.kinds(judgeChain), ["doubled", "doubled", "lost"]);
 });
 
 test("a branch that catches up counts for each run that it skipped, and may be named twice", () => {
-  const play = afterOneNight();
-  const [one, two] = [play.add("extract"), play.add("extract")];
-  const [early, left] = [play.branch("right", one), play.branch("left", two)];
-  play.report(one, left, early);
-  play.report(two, left, play.branch("right", two));
-  assert.deepEqual(play.kinds(judgeChain), []);
+  const scenario = afterOneNight();
+  const [one, two] = [scenario.add("extract"), scenario.add("extract")];
+  const [early, left] = [scenario.branch("right", one), scenario.branch("left", two)];
+  scenario.report(one, left, early);
+  scenario.report(two, left, scenario.branch("right", two));
+  assert.deepEqual(scenario.kinds(judgeChain), []);
 });
 
 test("only a branch that is 8 runs ahead counts for a run that it failed", () => {
   for (const ahead of [7, 8]) {
-    const play = afterOneNight();
-    const [run, , right] = play.night("failed");
-    const runs = Array.from({ length: ahead }, () => play.add("extract"));
-    const lefts = runs.map((each) => play.branch("left", each));
+    const scenario = afterOneNight();
+    const [run, , right] = scenario.night("failed");
+    const runs = Array.from({ length: ahead }, () => scenario.add("extract"));
+    const lefts = runs.map((each) => scenario.branch("left", each));
     const last = runs.at(-1) as string;
-    play.report(run, lefts[0] as string, right);
-    play.report(last, lefts.at(-1) as string, play.branch("right", last));
-    assert.deepEqual(play.kinds(judgeChain), ahead === 8 ? [] : ["wrong"]);
+    scenario.report(run, lefts[0] as string, right);
+    scenario.report(last, lefts.at(-1) as string, scenario.branch("right", last));
+    assert.deepEqual(scenario.kinds(judgeChain), ahead === 8 ? [] : ["wrong"]);
   }
 });
 
 test("each branch follows the newest run of the first job, once", () => {
-  const play = afterOneNight();
-  const run = play.add("extract");
-  play.branch("left", run, "failed");
-  assert.deepEqual(play.kinds(judgeChain), ["lost"]);
-  play.branch("right", run);
-  play.branch("right", run);
-  assert.deepEqual(play.kinds(judgeChain), ["doubled"]);
+  const scenario = afterOneNight();
+  const run = scenario.add("extract");
+  scenario.branch("left", run, "failed");
+  assert.deepEqual(scenario.kinds(judgeChain), ["lost"]);
+  scenario.branch("right", run);
+  scenario.branch("right", run);
+  assert.deepEqual(scenario.kinds(judgeChain), ["doubled"]);
 });
 
 test("the header may omit an id, but never has a wrong one", () => {
-  const play = new Play();
-  const night = play.night();
-  play.report(...night);
-  play.saw({ upstream: [night[2]] });
-  assert.deepEqual(play.kinds(judgeChain), []);
-  play.saw({ upstream: [night[0], night[2]] });
-  assert.deepEqual(play.kinds(judgeChain), ["wrong"]);
-  play.visits.pop();
-  assert.deepEqual(play.kinds(judgeChain), ["lost"]);
+  const scenario = new Scenario();
+  const night = scenario.night();
+  scenario.report(...night);
+  scenario.saw({ upstream: [night[2]] });
+  assert.deepEqual(scenario.kinds(judgeChain), []);
+  scenario.saw({ upstream: [night[0], night[2]] });
+  assert.deepEqual(scenario.kinds(judgeChain), ["wrong"]);
+  scenario.visits.pop();
+  assert.deepEqual(scenario.kinds(judgeChain), ["lost"]);
 });
 
 test("before an upgrade a join may mix runs and lack for_run, and the run that straddles it may go unreported", () => {
-  const play = new Play();
-  play.isNumbered = false;
-  const [, , right] = play.night("failed");
-  const [run, left] = play.night();
-  play.report(run, left, right);
-  assert.deepEqual(play.kinds(judgeChain), ["wrong", "wrong", "wrong"]);
-  play.isUpgrade = true;
-  const straddling = play.add("extract");
-  play.branch("left", straddling);
-  play.isNumbered = true;
-  play.branch("right", straddling);
-  assert.deepEqual(play.kinds(judgeChain), []);
-  const night = play.night();
-  assert.deepEqual(play.kinds(judgeChain), ["lost"]);
-  play.report(...night);
-  play.isNumbered = false;
-  play.branch("left", play.add("extract", "failed"));
-  assert.deepEqual(play.kinds(judgeChain), ["wrong", "wrong"]);
+  const scenario = new Scenario();
+  scenario.isNumbered = false;
+  const [, , right] = scenario.night("failed");
+  const [run, left] = scenario.night();
+  scenario.report(run, left, right);
+  assert.deepEqual(scenario.kinds(judgeChain), ["wrong", "wrong", "wrong"]);
+  scenario.isUpgrade = true;
+  const straddling = scenario.add("extract");
+  scenario.branch("left", straddling);
+  scenario.isNumbered = true;
+  scenario.branch("right", straddling);
+  assert.deepEqual(scenario.kinds(judgeChain), []);
+  const night = scenario.night();
+  assert.deepEqual(scenario.kinds(judgeChain), ["lost"]);
+  scenario.report(...night);
+  scenario.isNumbered = false;
+  scenario.branch("left", scenario.add("extract", "failed"));
+  assert.deepEqual(scenario.kinds(judgeChain), ["wrong", "wrong"]);
 });
 
-function afterEachRan(): Play {
-  const play = new Play();
-  for (const id of Object.keys(keyLimits)) play.add(id);
-  return play;
+function afterEachRan(): Scenario {
+  const scenario = new Scenario();
+  for (const id of Object.keys(keyLimits)) scenario.add(id);
+  return scenario;
 }
 
 const HELD = { answered: 1_000 };
 
 test("a job starts only while fewer than its own limit hold the key, and each job runs", () => {
-  const play = afterEachRan();
+  const scenario = afterEachRan();
   for (const id of ["alone", "pair", "wide-0"]) {
-    play.add(id);
-    play.saw(HELD);
+    scenario.add(id);
+    scenario.saw(HELD);
   }
-  assert.deepEqual(play.kinds(judgeKey), []);
-  play.add("wide-1");
-  assert.deepEqual(play.kinds(judgeKey), ["wrong"]);
-  const starved = new Play();
+  assert.deepEqual(scenario.kinds(judgeKey), []);
+  scenario.add("wide-1");
+  assert.deepEqual(scenario.kinds(judgeKey), ["wrong"]);
+  const starved = new Scenario();
   for (const id of Object.keys(keyLimits)) starved.add(id, id === "alone" ? "cancelled" : "completed");
   assert.deepEqual(starved.kinds(judgeKey), ["lost"]);
 });
 
 test("neither an abandoned attempt nor one that overtook another in transit breaks a limit", () => {
-  const play = afterEachRan();
-  play.add("wide-0", "completed", { fencing_token: "999" });
-  play.saw(HELD);
-  play.add("alone");
-  play.saw({ arrived: 900, ...HELD });
-  play.add("wide-1");
-  play.saw(HELD);
-  assert.deepEqual(play.kinds(judgeKey), []);
+  const scenario = afterEachRan();
+  scenario.add("wide-0", "completed", { fencing_token: "999" });
+  scenario.saw(HELD);
+  scenario.add("alone");
+  scenario.saw({ arrived: 900, ...HELD });
+  scenario.add("wide-1");
+  scenario.saw(HELD);
+  assert.deepEqual(scenario.kinds(judgeKey), []);
 });
 
 test("each failure is named or counted in an accepted message, and a message that came twice counts once", () => {
-  const play = new Play();
-  const [failed, unknown, fine] = [play.add("a", "failed"), play.add("b", "unknown"), play.add("c")];
-  play.add(ALERT, "failed");
-  play.add("d", "failed");
+  const scenario = new Scenario();
+  const [failed, unknown, fine] = [scenario.add("a", "failed"), scenario.add("b", "unknown"), scenario.add("c")];
+  scenario.add(ALERT, "failed");
+  scenario.add("d", "failed");
   const message = { id: "first", named: [failed], more: 1 };
-  play.messages.push(message, message);
-  assert.deepEqual(play.kinds(judgeAlert), ["lost"]);
-  play.messages.push({ id: "second", named: [failed, unknown], more: 0 });
-  assert.deepEqual(play.kinds(judgeAlert), []);
-  play.messages.push({ id: "third", named: [fine], more: 0 });
-  assert.deepEqual(play.kinds(judgeAlert), ["wrong"]);
+  scenario.messages.push(message, message);
+  assert.deepEqual(scenario.kinds(judgeAlert), ["lost"]);
+  scenario.messages.push({ id: "second", named: [failed, unknown], more: 0 });
+  assert.deepEqual(scenario.kinds(judgeAlert), []);
+  scenario.messages.push({ id: "third", named: [fine], more: 0 });
+  assert.deepEqual(scenario.kinds(judgeAlert), ["wrong"]);
 });

@@ -54,7 +54,7 @@ function numberOf(id: string | undefined): number {
   return id === undefined ? 0 : Number.parseInt(id.slice(id.indexOf("-") + 1), 36);
 }
 
-function found(kind: Finding["kind"], { scheduled_at: at, job_id: jobId, execution_id: id }: Execution, what: string): Finding {
+function finding(kind: Finding["kind"], { scheduled_at: at, job_id: jobId, execution_id: id }: Execution, what: string): Finding {
   return { kind, atMs: Date.parse(at), text: `${jobId} (${id}) ${what}` };
 }
 
@@ -95,29 +95,34 @@ export function judgeChain({ executions, visits, isUpgrade }: FeatureEvidence): 
 function judgeBranch(jobId: string, runs: readonly Run[], firsts: readonly Run[]): Finding[] {
   const completed = new Set(firsts.map(({ id }) => id));
   const findings = runs.flatMap(({ execution, named: [followed = ""], isNumbered, after, to }): Finding[] => {
-    if (!completed.has(followed)) return [found("wrong", execution, `followed "${followed}", which is no completed run of the first job`)];
-    if (isNumbered && execution.for_run !== followed) return [found("wrong", execution, `followed ${followed}, not ${execution.for_run}`)];
-    return to > after ? [] : [found(to === after ? "doubled" : "wrong", execution, `ran for ${followed}, which is not its next run`)];
+    if (!completed.has(followed))
+      return [finding("wrong", execution, `followed "${followed}", which is no completed run of the first job`)];
+    if (isNumbered && execution.for_run !== followed)
+      return [finding("wrong", execution, `followed ${followed}, not ${execution.for_run}`)];
+    return to > after ? [] : [finding(to === after ? "doubled" : "wrong", execution, `ran for ${followed}, which is not its next run`)];
   });
   const newest = firsts.at(-1);
   const isBehind = newest !== undefined && (runs.at(-1)?.to ?? 0) < newest.number;
-  return isBehind ? [...findings, found("lost", newest.execution, `completed, but ${jobId} never followed it`)] : findings;
+  return isBehind ? [...findings, finding("lost", newest.execution, `completed, but ${jobId} never followed it`)] : findings;
 }
 
 function judgeJoin(join: Run, before: Run | undefined, branches: readonly (readonly Run[])[]): Finding[] {
   const { execution, named, isNumbered, to } = join;
   const ends = branches.flatMap((runs, at) => runs.find((run) => run.id === named[at] && isCompleted(run)) ?? []);
-  if (ends.length < branches.length) return [found("wrong", execution, `names ${named.join(", ")}, not a completed run of each branch`)];
+  if (ends.length < branches.length) return [finding("wrong", execution, `names ${named.join(", ")}, not a completed run of each branch`)];
   if (!isNumbered) {
     // Without `for_run`, each branch run can satisfy only one join run.
     const isReused = ends.some((end, at) => end.number <= numberOf(before?.named[at]));
-    return isReused ? [found("doubled", execution, `names ${named.join(", ")} after ${before?.id} named ${before?.named.join(", ")}`)] : [];
+    return isReused
+      ? [finding("doubled", execution, `names ${named.join(", ")} after ${before?.id} named ${before?.named.join(", ")}`)]
+      : [];
   }
-  if (to <= join.after) return [found("doubled", execution, `is for ${execution.for_run}, but ${before?.id} was for that or a newer run`)];
+  if (to <= join.after)
+    return [finding("doubled", execution, `is for ${execution.for_run}, but ${before?.id} was for that or a newer run`)];
   const isInStep = to === Math.min(...ends.map((end) => end.to)) && ends.every((end, at) => countsFor(end, join, branches[at] ?? []));
   if (isInStep) return [];
   const followed = ends.map((end) => end.named[0]).join(", ");
-  return [found("wrong", execution, `is for ${execution.for_run}, but its branches followed ${followed}`)];
+  return [finding("wrong", execution, `is for ${execution.for_run}, but its branches followed ${followed}`)];
 }
 
 /** If a branch is far ahead, its oldest run that the join still remembers also covers earlier ones (docs/chains.md). */
@@ -143,20 +148,20 @@ function judgeLastJoin(joins: readonly Run[], branches: readonly (readonly Run[]
   const last = joins.at(-1);
   if (newest === undefined || (last !== undefined && last.to >= newest.to && isCompleted(last))) return [];
   const what = last === undefined ? "never ran" : `last ran for ${last.execution.for_run} (${last.execution.status})`;
-  return [found("lost", newest.execution, `and the other branch completed ${newest.named[0]}, but the join ${what}`)];
+  return [finding("lost", newest.execution, `and the other branch completed ${newest.named[0]}, but the join ${what}`)];
 }
 
 /** Only runs from before an upgrade lack `for_run`. */
 function judgeNumbering(runs: readonly Run[], isUpgrade: boolean): Finding[] {
   const odd = runs.find(({ isNumbered }, at) => !isNumbered && (!isUpgrade || runs[at - 1]?.isNumbered === true));
-  return odd === undefined ? [] : [found("wrong", odd.execution, "has no for_run")];
+  return odd === undefined ? [] : [finding("wrong", odd.execution, "has no for_run")];
 }
 
 /** A node whose history lags may omit an id from the header, but never sends a wrong one. */
 function judgeVisits(run: Run, visits: readonly Visit[]): Finding[] {
-  if (isCompleted(run) && visits.length === 0) return [found("lost", run.execution, "is completed, but its target saw nothing")];
+  if (isCompleted(run) && visits.length === 0) return [finding("lost", run.execution, "is completed, but its target saw nothing")];
   const odd = visits.find(({ upstream }) => upstream.join() !== run.named.filter((id) => upstream.includes(id)).join());
-  return odd === undefined ? [] : [found("wrong", run.execution, `sent ${odd.upstream.join(", ")}, but names ${run.named.join(", ")}`)];
+  return odd === undefined ? [] : [finding("wrong", run.execution, `sent ${odd.upstream.join(", ")}, but names ${run.named.join(", ")}`)];
 }
 
 /**
@@ -169,11 +174,11 @@ export function judgeKey({ executions, visits }: FeatureEvidence): Finding[] {
   const keyed = visits.filter(({ jobId }) => Object.hasOwn(keyLimits, jobId));
   const holders = keyed.filter(({ token }) => tokens.has(token));
   const crowded = keyed.flatMap(({ jobId, executionId, token, arrived, atMs }): Finding[] => {
-    const beside = holders.filter((other) => other.answered > arrived && BigInt(other.token) < BigInt(token));
-    const ids = beside.map((other) => other.executionId).join(", ");
+    const concurrent = holders.filter((other) => other.answered > arrived && BigInt(other.token) < BigInt(token));
+    const ids = concurrent.map((other) => other.executionId).join(", ");
     const limit = keyLimits[jobId] as number;
     const text = `${jobId} (${executionId}) has a limit of ${limit}, but started beside ${ids}`;
-    return beside.length < limit ? [] : [{ kind: "wrong", atMs, text }];
+    return concurrent.length < limit ? [] : [{ kind: "wrong", atMs, text }];
   });
   const starved = Object.keys(keyLimits).filter((id) => !holders.some(({ jobId }) => jobId === id));
   return [...crowded, ...starved.map((id): Finding => ({ kind: "lost", atMs: 0, text: `${id} never ran` }))];
@@ -201,5 +206,5 @@ export function judgeAlert({ executions, messages }: FeatureEvidence): Finding[]
   const counted = countedIn(messages);
   if (unnamed.length <= counted) return findings;
   const text = `is one of ${unnamed.length} failures that no message named, and the messages counted only ${counted} more`;
-  return [...findings, found("lost", unnamed[0] as Execution, text)];
+  return [...findings, finding("lost", unnamed[0] as Execution, text)];
 }

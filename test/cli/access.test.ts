@@ -5,7 +5,7 @@ import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { AuditRecord } from "../../src/client/index.ts";
-import { verified } from "../../src/cli/commands/audit.ts";
+import { verifyChain } from "../../src/cli/commands/audit.ts";
 import { findConnection } from "../../src/cli/connection.ts";
 import { Audit } from "../../src/jobs/tables/audit.ts";
 import { fakeServer, folder, ranWith } from "./helpers.ts";
@@ -43,8 +43,12 @@ test("a new user's code is printed with instructions; a token is alone on stdout
     "POST /api/v1/tokens": { status: 201, body: { id: "i", name: "ci", expires_at: UNTIL, token: "pawl_t_1" } },
     "POST /api/v1/users/ben/logout": { body: { name: "ben" } },
   });
-  const made = await ranWith(["user", "add", "ben", "--grant", "admin@reports", "--grant", "viewer@*"], { env: server.env });
-  assert.deepEqual(made.stdout.split("\n").slice(1), [`  pawl login --server ${server.url} --code c0de`, `  ${server.url}/login#c0de`, ""]);
+  const created = await ranWith(["user", "add", "ben", "--grant", "admin@reports", "--grant", "viewer@*"], { env: server.env });
+  assert.deepEqual(created.stdout.split("\n").slice(1), [
+    `  pawl login --server ${server.url} --code c0de`,
+    `  ${server.url}/login#c0de`,
+    "",
+  ]);
   assert.deepEqual(server.asked[0]?.body, { name: "ben", grants: ["admin@reports", "viewer@*"] });
   const token = await ranWith(["token", "add", "ci", "--grant", "submitter@reports", "--expires", "90d"], { env: server.env });
   assert.deepEqual([token.stdout, token.code], ["pawl_t_1\n", 0]);
@@ -62,7 +66,7 @@ test("--out always leaves an owner-only file, and creates no token if it can't w
   assert.match((await add("--out", folder(t))).stderr, /is not a regular file/);
   assert.equal(server.asked.length, 0);
   for (const format of [[], ["--json"]]) {
-    for (const there of [file, `${file}.part`]) writeFileSync(there, "old", { mode: 0o644 });
+    for (const existing of [file, `${file}.part`]) writeFileSync(existing, "old", { mode: 0o644 });
     const { code, stdout, stderr } = await add("--out", file, ...format);
     assert.deepEqual([code, readFileSync(file, "utf8"), statSync(file).mode & 0o777], [0, "pawl_t_1\n", 0o600]);
     assert.ok(stdout.includes(file) && !(stdout + stderr).includes("pawl_t_1"));
@@ -70,9 +74,12 @@ test("--out always leaves an owner-only file, and creates no token if it can't w
 });
 
 test("a token whose response was lost is revoked and created again", async (t) => {
-  let made = 0;
+  let created = 0;
   const server = await fakeServer(t, {
-    "POST /api/v1/tokens": () => ({ status: 201, body: { id: "i", name: "ci", expires_at: UNTIL, token: made++ === 0 ? null : "second" } }),
+    "POST /api/v1/tokens": () => ({
+      status: 201,
+      body: { id: "i", name: "ci", expires_at: UNTIL, token: created++ === 0 ? null : "second" },
+    }),
     "DELETE /api/v1/tokens/ci": { body: { status: "deleted", name: "ci" } },
   });
   const token = await ranWith(["token", "add", "ci", "--grant", "viewer@*"], { env: server.env });
@@ -93,27 +100,27 @@ function records(count: number): AuditRecord[] {
 }
 
 test("a record that is missing, or was changed, is named", async (t) => {
-  const whole = records(5);
-  const head = `5:${whole[0]?.hash}`;
+  const intact = records(5);
+  const head = `5:${intact[0]?.hash}`;
   const text = `records 1 to 5 are intact, head ${head}`;
-  assert.deepEqual(await verified(whole, undefined), { whole: true, text, book: "access", head });
+  assert.deepEqual(await verifyChain(intact, undefined), { whole: true, text, book: "access", head });
   assert.equal(
     (
-      await verified(
-        whole.filter(({ number }) => number !== 3),
+      await verifyChain(
+        intact.filter(({ number }) => number !== 3),
         undefined,
       )
     ).text,
     "record 3 is missing",
   );
-  const forged = whole.map((each) => (each.number === 2 ? { ...each, principal: "carla" } : each));
-  assert.equal((await verified(forged, undefined)).text, "record 2 was changed");
-  const anew = records(6).slice(1);
-  assert.equal((await verified(anew, { number: 5, hash: "0".repeat(64) })).text, "record 5 doesn't match --head");
+  const forged = intact.map((each) => (each.number === 2 ? { ...each, principal: "carla" } : each));
+  assert.equal((await verifyChain(forged, undefined)).text, "record 2 was changed");
+  const rebuilt = records(6).slice(1);
+  assert.equal((await verifyChain(rebuilt, { number: 5, hash: "0".repeat(64) })).text, "record 5 doesn't match --head");
   const file = join(folder(t), "audit.json");
-  writeFileSync(file, JSON.stringify(whole.slice(0, 3), undefined, 2));
-  const told = await ranWith(["audit", "verify", file, "--head", head]);
-  assert.deepEqual([told.code, told.stdout], [0, `access: records 3 to 5 are intact, head ${head}\n`]);
+  writeFileSync(file, JSON.stringify(intact.slice(0, 3), undefined, 2));
+  const result = await ranWith(["audit", "verify", file, "--head", head]);
+  assert.deepEqual([result.code, result.stdout], [0, `access: records 3 to 5 are intact, head ${head}\n`]);
   writeFileSync(file, JSON.stringify(forged));
   assert.equal((await ranWith(["audit", "verify", file])).code, 1);
 });

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { commitOf, orderOf, type RunGit } from "../../src/cli/apply/git-commit.ts";
+import { headCommit, compareCommits, type RunGit } from "../../src/cli/apply/git-commit.ts";
 
 const commit = (id: string, second: number) => ({ id, committed_at: `2026-11-21T09:30:0${second}.000Z` });
 const knowsNothing: RunGit = () => undefined;
@@ -10,11 +10,11 @@ const aBeforeB: RunGit = (...words) => (words.slice(-2).join() === "a,b" ? "" : 
 
 test("ancestry wins over commit timestamps", () => {
   const [a, b] = [commit("a", 2), commit("b", 1)];
-  assert.deepEqual([orderOf(a, b, aBeforeB), orderOf(b, a, aBeforeB)], ["older", "newer"]);
+  assert.deepEqual([compareCommits(a, b, aBeforeB), compareCommits(b, a, aBeforeB)], ["older", "newer"]);
 });
 
 test("in a clone that lacks the other commit, the times decide", () => {
-  const orders = [1, 2, 3].map((second) => orderOf(commit("a", second), commit("b", 2), knowsNothing));
+  const orders = [1, 2, 3].map((second) => compareCommits(commit("a", second), commit("b", 2), knowsNothing));
   assert.deepEqual(orders, ["older", "unknown", "newer"]);
-  assert.deepEqual([commitOf(knowsNothing), orderOf(undefined, commit("b", 2), knowsNothing)], [undefined, "unknown"]);
+  assert.deepEqual([headCommit(knowsNothing), compareCommits(undefined, commit("b", 2), knowsNothing)], [undefined, "unknown"]);
 });

@@ -12,32 +12,32 @@ function file(...events: readonly (readonly string[])[]): string {
   return `\uFEFF${["BEGIN:VCALENDAR", "VERSION:2.0", ...lines, "END:VCALENDAR", ""].join("\r\n")}`;
 }
 
-function found(...events: readonly (readonly string[])[]): string[] {
+function holidays(...events: readonly (readonly string[])[]): string[] {
   return daysOffIn(file(...events), NOW).dates.map(({ date, name = "" }) => `${date} ${name}`.trim());
 }
 
 test("every day of an all-day event is a holiday", () => {
   const christmas = ["DTSTART;VALUE=DATE:20261224", "DTEND;VALUE=DATE:20261227", "SUMMARY:Christmas\\, the", "  whole of it"];
   assert.deepEqual(
-    found(christmas),
+    holidays(christmas),
     ["24", "25", "26"].map((day) => `2026-12-${day} Christmas, the whole of it`),
   );
-  assert.deepEqual(found(["DTSTART;VALUE=DATE:20261231", "DURATION:P2D"]), ["2026-12-31", "2027-01-01"]);
-  assert.deepEqual(found(['DTSTART;TZID="Europe: Berlin":20261231T000000', "DTEND:20270101T000000"]), ["2026-12-31"]);
-  assert.deepEqual(found(["DTSTART;VALUE=DATE:20261231", "STATUS:CANCELLED"]), []);
-  assert.deepEqual(found(["DTSTART;VALUE=DATE:20241231"]), [], "what has passed long ago is left out");
+  assert.deepEqual(holidays(["DTSTART;VALUE=DATE:20261231", "DURATION:P2D"]), ["2026-12-31", "2027-01-01"]);
+  assert.deepEqual(holidays(['DTSTART;TZID="Europe: Berlin":20261231T000000', "DTEND:20270101T000000"]), ["2026-12-31"]);
+  assert.deepEqual(holidays(["DTSTART;VALUE=DATE:20261231", "STATUS:CANCELLED"]), []);
+  assert.deepEqual(holidays(["DTSTART;VALUE=DATE:20241231"]), [], "what has passed long ago is left out");
   assert.equal(daysOffIn(file(["DTSTART:20261201T090000Z"]), NOW).timed.length, 1);
 });
 
 test("an event with times is a day off only if it lasts from midnight to midnight", () => {
-  const from = (...lines: string[]): string[] => found(["DTSTART:20261224T000000", ...lines]);
+  const from = (...lines: string[]): string[] => holidays(["DTSTART:20261224T000000", ...lines]);
   for (const end of ["DTEND:20261224T020000", "DURATION:PT2H", "DTEND:20261225T120000", "SUMMARY:A reminder"]) {
     assert.deepEqual(from(end), [], end);
   }
   for (const end of ["DTEND:20261225T000000", "DTEND:20261224T235900", "DTEND:20261224T235959", "DURATION:PT24H"]) {
     assert.deepEqual(from(end), ["2026-12-24"], end);
   }
-  assert.deepEqual(found(["DTSTART:20261224T000000Z", "DTEND:20261226T000000Z"]), ["2026-12-24", "2026-12-25"]);
+  assert.deepEqual(holidays(["DTSTART:20261224T000000Z", "DTEND:20261226T000000Z"]), ["2026-12-24", "2026-12-25"]);
 });
 
 test("all-day events written in UTC use the calendar's time zone", () => {
@@ -50,7 +50,7 @@ test("all-day events written in UTC use the calendar's time zone", () => {
   const yearly = [...christmas, "RRULE:FREQ=YEARLY;UNTIL=20281224T230000Z", "EXDATE:20271224T230000Z"];
   assert.deepEqual(inZone("Europe/Berlin", ...yearly), ["2026-12-25", "2028-12-25"]);
   const local = ["DTSTART;TZID=Europe/Berlin:20261225T000000", "DURATION:P1D", "RRULE:FREQ=DAILY;UNTIL=20261225T230000Z"];
-  assert.deepEqual(found(local), ["2026-12-25", "2026-12-26"]);
+  assert.deepEqual(holidays(local), ["2026-12-25", "2026-12-26"]);
   for (const zone of ["X-WR-TIMEZONE:Europe/Berlin", "BEGIN:VTIMEZONE\r\nTZID:Europe/Berlin\r\nEND:VTIMEZONE"]) {
     assert.deepEqual(daysOffIn(file(christmas).replace("VERSION:2.0", zone), NOW).dates, [{ date: "2026-12-25" }]);
   }
@@ -73,15 +73,15 @@ test("a line may be folded inside a character, and --tz names the time zone", as
 });
 
 test("yearly rules are expanded", () => {
-  const rule = (text: string, ...more: string[]): string[] => found(["DTSTART;VALUE=DATE:20201126", `RRULE:${text}`, ...more]);
+  const rule = (text: string, ...more: string[]): string[] => holidays(["DTSTART;VALUE=DATE:20201126", `RRULE:${text}`, ...more]);
   assert.deepEqual(rule("FREQ=YEARLY;UNTIL=20271231"), ["2025-11-26", "2026-11-26", "2027-11-26"]);
   assert.deepEqual(rule("FREQ=YEARLY;COUNT=8;BYMONTH=11;BYDAY=4TH"), ["2025-11-27", "2026-11-26", "2027-11-25"]);
   assert.deepEqual(rule("FREQ=YEARLY;INTERVAL=3;UNTIL=20271231"), ["2026-11-26"]);
   assert.deepEqual(rule("FREQ=YEARLY;BYMONTH=5;BYDAY=-1MO;UNTIL=20261231", "EXDATE;VALUE=DATE:20260525"), ["2025-05-26"]);
   assert.deepEqual(rule("FREQ=YEARLY;BYMONTH=2,12;BYMONTHDAY=-1;UNTIL=20261231").slice(2), ["2026-02-28", "2026-12-31"]);
-  const leap = found(["DTSTART;VALUE=DATE:20240229", "RRULE:FREQ=YEARLY"]);
+  const leap = holidays(["DTSTART;VALUE=DATE:20240229", "RRULE:FREQ=YEARLY"]);
   assert.deepEqual(leap, ["2028-02-29", "2032-02-29", "2036-02-29"]);
-  const moved = found(
+  const moved = holidays(
     ["UID:a", "DTSTART;VALUE=DATE:20250601", "RRULE:FREQ=YEARLY;COUNT=2"],
     ["UID:a", "RECURRENCE-ID;VALUE=DATE:20260601", "DTSTART;VALUE=DATE:20260602"],
   );

@@ -11,7 +11,7 @@ const patient: System = { ...realSystem, after: (delayMs, run) => realSystem.aft
 
 test("completions for a partial command line", async (t) => {
   const server = await fakeServer(t, { "GET /api/v1/jobs": { body: [{ job_id: "report" }, { job_id: "a:b" }] } });
-  const told = async (...words: readonly string[]): Promise<string[]> =>
+  const complete = async (...words: readonly string[]): Promise<string[]> =>
     (await ranWith(["_complete", "--", ...words], { env: server.env, system: patient })).stdout.trimEnd().split("\n");
   const cases: readonly (readonly [string[], string[]])[] = [
     [["jo"], ["job"]],
@@ -48,7 +48,7 @@ test("completions for a partial command line", async (t) => {
     [["job", "add", "--file", ""], [":files"]],
     [["job", "add", "--", "ls", ""], [":files"]],
   ];
-  for (const [words, expected] of cases) assert.deepEqual(await told(...words), expected, words.join(" "));
+  for (const [words, expected] of cases) assert.deepEqual(await complete(...words), expected, words.join(" "));
   assert.equal(server.asked[0]?.url, "/api/v1/jobs?consistency=stale&limit=1000&prefix=re");
   const down = await ranWith(["_complete", "--", "job", "get", ""], { env: { PAWL_SERVER: "127.0.0.1:1", PAWL_TOKEN: "x" } });
   assert.deepEqual(down, { code: 0, stdout: "", stderr: "" }, "without a server there is nothing to choose, and no complaint");

@@ -96,14 +96,17 @@ test("a large graph shows the nearest jobs, failed ones first, and counts the re
 });
 
 // oxfmt-ignore
-const letter = {
+const deadLetter = {
   job_id: "load", execution_id: "x-7", job_type: "http", namespace: "default", status: "failed", error: "no such host", attempts: 3,
   scheduled_at: AT, ended_at: AT, failures: 4, failing_since: "2026-11-20T09:00:00.000Z",
 } as const;
 
 test("dead letters are listed, and counted by error", async (t) => {
   const errors = { count: 9, errors: [{ error: "no such host", count: 9, newest_at: AT, jobs: ["a", "b", "c", "d"] }] };
-  const fake = await fakeServer(t, { "GET /api/v1/dead-letters": { body: [letter] }, "GET /api/v1/dead-letters/errors": { body: errors } });
+  const fake = await fakeServer(t, {
+    "GET /api/v1/dead-letters": { body: [deadLetter] },
+    "GET /api/v1/dead-letters/errors": { body: errors },
+  });
   const listed = await ranWith(["dead-letter", "ls", "--error", "host", "--namespace", "prod"], { env: fake.env });
   assert.deepEqual(rowsOf(listed), [["load", "2026-11-21 09:00:00Z", "4", "3", "no such host"]]);
   assert.match(fake.asked[0]?.url ?? "", /error=host&namespace=prod/);
@@ -114,7 +117,7 @@ test("dead letters are listed, and counted by error", async (t) => {
 test("a dead letter is shown with the details for triage", async (t) => {
   const attempt = { attempt: 3, fencing_token: "1", node_id: "n", start_time: AT, end_time: AT, status: "failed", error: "no such host" };
   const fake = await fakeServer(t, {
-    "GET /api/v1/dead-letters": { body: [letter] },
+    "GET /api/v1/dead-letters": { body: [deadLetter] },
     "GET /api/v1/jobs/load": { body: { job_id: "load", payload: { url: "http://x/" } } },
     "GET /api/v1/jobs/loa": { body: { job_id: "loa" } },
     "GET /api/v1/executions": { body: [{ execution_id: "x-2", scheduled_at: "2026-11-19T09:00:00.000Z" }] },
@@ -136,11 +139,11 @@ test("a dead letter is shown with the details for triage", async (t) => {
 });
 
 test("--all redrives every match by execution id, page by page, and reports rejections", async (t) => {
-  const second = [{ ...letter, job_id: "z", execution_id: null }];
+  const second = [{ ...deadLetter, job_id: "z", execution_id: null }];
   const next = { link: '</api/v1/dead-letters?cursor=load>; rel="next"' };
   const refused = [{ job_id: "z", code: "conflict", message: "somebody has decided about it already" }];
   const fake = await fakeServer(t, {
-    "GET /api/v1/dead-letters": (url): Canned => (url.includes("cursor=load") ? { body: second } : { body: [letter], headers: next }),
+    "GET /api/v1/dead-letters": (url): Canned => (url.includes("cursor=load") ? { body: second } : { body: [deadLetter], headers: next }),
     "POST /api/v1/dead-letters/redrive": { body: { redriven: 1, refused } },
     "POST /api/v1/dead-letters/load/redrive": { body: { status: "redriven", job_id: "load", execution_id: "x-8" } },
   });
@@ -196,11 +199,11 @@ test("an alert is built from its receiver, events and filter, and named after it
   await add("own", "--in", "prod", "--email", "ops@example.com");
   const inProd = { namespace: "prod", alert: { on: ["failed"], match: { namespace: "prod" } } };
   assert.deepEqual(fake.asked.at(-1)?.body, { job_id: "own", ...email, ...inProd });
-  const asked = fake.asked.length;
+  const requestCount = fake.asked.length;
   const twoScopes = ["--email", "a", "--in", "a", "--namespace", "b"];
   for (const wrong of [[], ["--email", "a", "--slack", "b"], ["--slack", "no-url"], twoScopes]) assert.equal((await add(...wrong)).code, 2);
   assert.match((await add("--email", "a", "--in", "*")).stderr, /^pawl: --in: expected [^;]*$/);
-  assert.equal(fake.asked.length, asked);
+  assert.equal(fake.asked.length, requestCount);
 });
 
 test("alert test waits for the outcome, and explains a failed delivery", async (t) => {
@@ -213,19 +216,19 @@ test("alert test waits for the outcome, and explains a failed delivery", async (
       return { body: run };
     },
   });
-  const tried = (...states: object[]): Promise<Ran> => {
+  const testAlert = (...states: object[]): Promise<Ran> => {
     runs = states;
     return ranWith(["alert", "test", "a", "--wait", "2s"], { env: fake.env });
   };
   const retrying = { status: "queued", detail: "retrying", attempt: 1, error: "refused" };
-  const good = await tried({ status: "queued" }, retrying, { status: "running", attempt: 2 }, { status: "completed" });
+  const good = await testAlert({ status: "queued" }, retrying, { status: "running", attempt: 2 }, { status: "completed" });
   assert.deepEqual([good.code, good.stdout], [0, "a works: the message was delivered\n"]);
   assert.equal(good.stderr, "attempt 1 failed: refused; retrying\n");
-  const accepted = await tried({ status: "completed", job_type: "http" });
+  const accepted = await testAlert({ status: "completed", job_type: "http" });
   assert.deepEqual([accepted.code, accepted.stdout], [0, "a works: the receiver accepted the message; check that it shows up there\n"]);
-  const bad = await tried(retrying, { status: "failed", error: "HTTP 403" });
+  const bad = await testAlert(retrying, { status: "failed", error: "HTTP 403" });
   assert.deepEqual([bad.code, bad.stdout], [1, "a doesn't work: HTTP 403\n"]);
-  const late = await tried(retrying);
+  const late = await testAlert(retrying);
   assert.deepEqual([late.code, late.stdout], [3, "not delivered after 2s: refused; check on it with `pawl execution get x-1`\n"]);
 });
 

@@ -5,7 +5,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join, relative } from "node:path";
 import { test, type TestContext } from "node:test";
-import { devBehind } from "../../src/cli/dev/attached.ts";
+import { connectedDev } from "../../src/cli/dev/attached.ts";
 import { invocationOf } from "../../src/cli/dev/invocation.ts";
 import { devSettings, planDev } from "../../src/cli/dev/plan.ts";
 import { choosePorts } from "../../src/cli/dev/ports.ts";
@@ -96,13 +96,13 @@ test("mail goes to the inbox unless a mail server was named", async (t) => {
 test("a connection is to `pawl dev` only with its servers and its token (B1)", (t) => {
   const [own, other] = ["http://127.0.0.1:1", "http://127.0.0.1:2"];
   const env = withDev(t, [own]);
-  assert.deepEqual(devBehind({ servers: [own], token: TOKEN }, env), { pid: process.pid, folder: env.HOME });
-  assert.equal(devBehind({ servers: [own], token: "that-of-a-cluster-on-the-same-port" }, env), undefined);
-  assert.equal(devBehind({ servers: [own, other], token: TOKEN }, env), undefined);
+  assert.deepEqual(connectedDev({ servers: [own], token: TOKEN }, env), { pid: process.pid, folder: env.HOME });
+  assert.equal(connectedDev({ servers: [own], token: "that-of-a-cluster-on-the-same-port" }, env), undefined);
+  assert.equal(connectedDev({ servers: [own, other], token: TOKEN }, env), undefined);
   writeDevNote(env, { pid: process.ppid, servers: [other], tokenFile: join(env.HOME, "admin.token") });
-  const pids = [own, other].map((server) => devBehind({ servers: [server], token: TOKEN }, env)?.pid);
+  const pids = [own, other].map((server) => connectedDev({ servers: [server], token: TOKEN }, env)?.pid);
   assert.deepEqual(pids, [process.pid, process.ppid], "with two running, each is recognized");
-  assert.equal(devBehind({ servers: [own], token: TOKEN }, { HOME: folder(t) }), undefined);
+  assert.equal(connectedDev({ servers: [own], token: TOKEN }, { HOME: folder(t) }), undefined);
 });
 
 test("a command with a relative path runs in this folder on `pawl dev`, and warns elsewhere", async (t) => {
@@ -120,12 +120,12 @@ test("a command with a relative path runs in this folder on `pawl dev`, and warn
 });
 
 test("without `pawl` on the PATH, it says what to type meanwhile and how to install it", (t) => {
-  const [bin, ofNpm] = [folder(t), join(folder(t), "node_modules", ".bin")];
-  mkdirSync(ofNpm, { recursive: true });
-  for (const dir of [bin, ofNpm]) writeFileSync(join(dir, "pawl"), "", { mode: 0o755 });
+  const [bin, npmBin] = [folder(t), join(folder(t), "node_modules", ".bin")];
+  mkdirSync(npmBin, { recursive: true });
+  for (const dir of [bin, npmBin]) writeFileSync(join(dir, "pawl"), "", { mode: 0o755 });
   const clone = { kind: "clone", program: "/my code/pawl/bin/pawl" } as const;
   assert.deepEqual(invocationOf(clone, `/nowhere:${bin}`, "/"), { command: "pawl", install: undefined });
-  assert.deepEqual(invocationOf(clone, ofNpm, "/my code/pawl"), { command: "bin/pawl", install: "npm install -g '/my code/pawl'" });
+  assert.deepEqual(invocationOf(clone, npmBin, "/my code/pawl"), { command: "bin/pawl", install: "npm install -g '/my code/pawl'" });
   assert.equal(invocationOf(clone, undefined, "/tmp").command, "'/my code/pawl/bin/pawl'");
   assert.deepEqual(invocationOf({ kind: "executable", program: "/a/pawl" }, "", "/a"), {
     command: "./pawl",

@@ -8,7 +8,7 @@ import { Machine } from "../../src/cli/install/machine.ts";
 import { output } from "../../src/cli/output.ts";
 import { folder, stillSystem } from "./helpers.ts";
 
-export class Played extends Machine {
+export class FakeMachine extends Machine {
   readonly ran: string[] = [];
   private readonly folder: string;
 
@@ -47,14 +47,14 @@ export class Played extends Machine {
 
   /** Runs the install and returns its output. `typed` simulates terminal input. */
   async install(options: InstallOptions, typed?: string): Promise<string> {
-    let said = "";
-    const sink = { write: (text: string | Uint8Array) => (said += String(text)) };
+    let printed = "";
+    const sink = { write: (text: string | Uint8Array) => (printed += String(text)) };
     const keys = async function* (): AsyncGenerator<Uint8Array> {
       yield Buffer.from(`${typed}\r`);
     };
     const terminal = typed === undefined ? keys() : Object.assign(keys(), { isTTY: true, setRawMode: () => undefined });
     const io = { stdout: sink, stderr: sink, env: {}, system: stillSystem, input: () => terminal };
     await install(options, { io, out: output(io) }, this);
-    return said;
+    return printed;
   }
 }

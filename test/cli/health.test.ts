@@ -9,22 +9,22 @@ test("health asks each server, without a token, and names the one that is not re
   const good = await fakeServer(t, { "GET /readyz": { body: { status: "ok" } }, "GET /livez": { body: { status: "ok" } } });
   const refusal = { status: 503, body: { code: "unavailable", detail: "no majority is heard" } };
   const alone = await fakeServer(t, { "GET /readyz": refusal, "GET /livez": { body: { status: "ok" } } });
-  const asked = (...argv: string[]): ReturnType<typeof ranWith> => ranWith(["health", "--server", `${good.url},${alone.url}`, ...argv]);
-  assert.deepEqual(await asked(), { code: 5, stdout: "", stderr: `pawl: ${alone.url}: no majority is heard\n` });
-  assert.deepEqual(await asked("--live"), { code: 0, stdout: `${good.url} is alive\n${alone.url} is alive\n`, stderr: "" });
+  const health = (...argv: string[]): ReturnType<typeof ranWith> => ranWith(["health", "--server", `${good.url},${alone.url}`, ...argv]);
+  assert.deepEqual(await health(), { code: 5, stdout: "", stderr: `pawl: ${alone.url}: no majority is heard\n` });
+  assert.deepEqual(await health("--live"), { code: 0, stdout: `${good.url} is alive\n${alone.url} is alive\n`, stderr: "" });
   assert.deepEqual(
     [...good.asked, ...alone.asked].map(({ token }) => token),
     ["", "", "", ""],
   );
-  const [nobody] = await freePorts(1);
-  const away = await ranWith(["health", "--server", `http://127.0.0.1:${nobody}`]);
-  assert.deepEqual([away.code, away.stdout], [5, ""]);
+  const [unusedPort] = await freePorts(1);
+  const unreachable = await ranWith(["health", "--server", `http://127.0.0.1:${unusedPort}`]);
+  assert.deepEqual([unreachable.code, unreachable.stdout], [5, ""]);
 });
 
 test("health waits until a server is ready, up to the timeout", async (t) => {
-  let asks = 0;
-  const slow = await fakeServer(t, { "GET /readyz": () => ({ status: ++asks < 4 ? 503 : 200, body: { status: "ok" } }) });
+  let requests = 0;
+  const slow = await fakeServer(t, { "GET /readyz": () => ({ status: ++requests < 4 ? 503 : 200, body: { status: "ok" } }) });
   assert.equal((await ranWith(["health", "--server", slow.url, "--wait", "1s"])).code, 5);
-  assert.equal(asks, 3);
+  assert.equal(requests, 3);
   assert.equal((await ranWith(["health", "--server", slow.url, "--wait", "1s"])).code, 0);
 });

@@ -20,10 +20,10 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { findConnection } from "../../src/cli/connection.ts";
 import { planCertificates, planFrom, readFolder, type FolderPlan } from "../../src/cli/install/from-folder.ts";
-import { removalOf } from "../../src/cli/install/uninstall.ts";
+import { planUninstall } from "../../src/cli/install/uninstall.ts";
 import type { Config } from "../../src/config/config.ts";
 import { NOW_MS, folder, ranWith, stillSystem, type Ran } from "./helpers.ts";
-import { Played } from "./fake-machine.ts";
+import { FakeMachine } from "./fake-machine.ts";
 
 const THREE = ["web1=10.0.0.1", "web2=10.0.0.2", "web3=10.0.0.3"];
 const MAIL = ["--email-url", "smtp://pawl:it's$ecret@mail.example.com", "--email-from", "Pawl <pawl@example.com>"];
@@ -41,11 +41,11 @@ async function adminOf(t: TestContext, ...first: string[]): Promise<Admin> {
   return { home, out, init, read: (path) => readFileSync(join(out, path), "utf8") };
 }
 
-function machineOf(t: TestContext): Played {
-  return new Played(t, { argv: ["/usr/bin/node", "/usr/lib/pawl"], isPacked: false });
+function machineOf(t: TestContext): FakeMachine {
+  return new FakeMachine(t, { argv: ["/usr/bin/node", "/usr/lib/pawl"], isPacked: false });
 }
 
-async function installed(machine: Played, from: string): Promise<FolderPlan> {
+async function installFrom(machine: FakeMachine, from: string): Promise<FolderPlan> {
   const plan = await planFrom("systemd", readFolder(from, LATER_MS), machine);
   for (const step of plan.steps) step.run();
   plan.finish();
@@ -123,32 +123,32 @@ test("wrong arguments are refused, and nothing is written", async (t) => {
 test("a renewal needs no restart, keeps edits, and is not undone by an old folder", async (t) => {
   const admin = await adminOf(t, ...THREE, ...MAIL);
   const [machine, web1, old] = [machineOf(t), join(admin.out, "web1"), join(admin.home, "old")];
-  assert.equal((await installed(machine, web1)).start, "start");
+  assert.equal((await installFrom(machine, web1)).start, "start");
   const secret = ["/etc/pawl/environment", "/etc/pawl/admin.token", "/var/lib/pawl/tls/node-key.pem"];
   assert.deepEqual(
     secret.map((path) => statSync(machine.path(path)).mode & 0o777),
     [0o600, 0o600, 0o600],
   );
-  assert.deepEqual((await installed(machine, web1)).steps, []);
+  assert.deepEqual((await installFrom(machine, web1)).steps, []);
   cpSync(web1, old, { recursive: true });
   appendFileSync(machine.path("/etc/pawl/pawl.toml"), "# mine\n");
   assert.equal((await admin.init("--renew")).code, 0);
-  const { start, hasNewCertificates, left } = await installed(machine, web1);
+  const { start, hasNewCertificates, left } = await installFrom(machine, web1);
   assert.deepEqual([start, hasNewCertificates, left], [undefined, true, ["Kept your changes to /etc/pawl/pawl.toml."]]);
-  assert.deepEqual((await installed(machine, old)).steps, []);
+  assert.deepEqual((await installFrom(machine, old)).steps, []);
   assert.equal(machine.read("/var/lib/pawl/tls/node.pem"), admin.read("web1/node.pem"));
 });
 
 test("changed settings restart the service, and never overwrite an edit (R2)", async (t) => {
   const admin = await adminOf(t, ...THREE);
   const [machine, web1] = [machineOf(t), join(admin.out, "web1")];
-  await installed(machine, web1);
+  await installFrom(machine, web1);
   assert.match((await admin.init("--shell")).stdout, /^Changed the settings/);
-  assert.equal((await installed(machine, web1)).start, "restart");
+  assert.equal((await installFrom(machine, web1)).start, "restart");
   assert.match(machine.read("/etc/systemd/system/pawl.service") ?? "", /^AmbientCapabilities=/m);
   appendFileSync(machine.path("/etc/pawl/pawl.toml"), "# mine\n");
   await admin.init(...MAIL);
-  await assert.rejects(installed(machine, web1), /pawl\.toml has changes that installing would overwrite/);
+  await assert.rejects(installFrom(machine, web1), /pawl\.toml has changes that installing would overwrite/);
   appendFileSync(join(admin.out, "web3", "pawl.toml"), "# mine\n");
   assert.match((await admin.init("--no-shell")).stderr, /web3\/pawl\.toml has been edited/);
   assert.match(admin.read("web1/pawl.toml"), /\[shell\]/);
@@ -160,32 +160,32 @@ test("an install whose service didn't start is completed by the next one, with o
   for (const step of (await planFrom("systemd", readFolder(web1, LATER_MS), machine)).steps) step.run();
   assert.equal((await planFrom("systemd", readFolder(web1, LATER_MS), machine)).start, "restart");
   await admin.init("--shell");
-  assert.equal((await installed(machine, web1)).isFirst, true);
+  assert.equal((await installFrom(machine, web1)).isFirst, true);
   assert.equal(machine.read("/etc/pawl/pawl.toml"), admin.read("web1/pawl.toml"));
 });
 
 test("a folder of another machine or cluster is refused before anything is changed (R1)", async (t) => {
   const [{ out }, other] = [await adminOf(t, ...THREE), await adminOf(t, ...THREE)];
   const machine = machineOf(t);
-  await assert.rejects(installed(machine, join(out, "web2")), /is for web2 at 10\.0\.0\.2, but this machine is web1/);
-  await assert.rejects(installed(machine, out), /the whole cluster's folder/);
+  await assert.rejects(installFrom(machine, join(out, "web2")), /is for web2 at 10\.0\.0\.2, but this machine is web1/);
+  await assert.rejects(installFrom(machine, out), /the whole cluster's folder/);
   assert.deepEqual([readdirSync(machine.path("/")), machine.ran], [["run"], []]);
-  await installed(machine, join(out, "web1"));
-  await assert.rejects(installed(machine, join(other.out, "web1")), /belongs to a different cluster/);
+  await installFrom(machine, join(out, "web1"));
+  await assert.rejects(installFrom(machine, join(other.out, "web1")), /belongs to a different cluster/);
   const single = machineOf(t);
   single.put("/var/lib/pawl/identity.json", '{"cluster":"pawl","node":"web1","incarnation":1}');
-  await assert.rejects(installed(single, join(out, "web1")), /belongs to a different cluster/);
+  await assert.rejects(installFrom(single, join(out, "web1")), /belongs to a different cluster/);
 });
 
 test("uninstall keeps the data unless asked to purge it", async (t) => {
   const machine = machineOf(t);
-  await installed(machine, join((await adminOf(t, ...THREE)).out, "web1"));
+  await installFrom(machine, join((await adminOf(t, ...THREE)).out, "web1"));
   const paths = ["/etc/systemd/system/pawl.service", "/etc/pawl", "/var/lib/pawl"];
   for (const [purge, expected] of [
     [false, [false, true, true]],
     [true, [false, false, false]],
   ] as const) {
-    for (const step of removalOf(machine, purge).steps) step.run();
+    for (const step of planUninstall(machine, purge).steps) step.run();
     assert.deepEqual(
       paths.map((path) => existsSync(machine.path(path))),
       expected,
@@ -199,7 +199,7 @@ test("a purge reports symlinked data, and leaves it in place", (t) => {
   machine.put("/mnt/disk/identity.json", "");
   machine.put("/var/lib/other", "");
   symlinkSync(machine.path("/mnt/disk"), machine.path("/var/lib/pawl"));
-  const { steps, kept } = removalOf(machine, true);
+  const { steps, kept } = planUninstall(machine, true);
   for (const step of steps) step.run();
   const left = ["/var/lib/pawl", "/mnt/disk/identity.json"].map((path) => machine.has(path));
   assert.deepEqual([kept, left], [[realpathSync(machine.path("/mnt/disk"))], [false, true]]);
@@ -209,11 +209,11 @@ test("the installed program belongs to whoever installs it, and only certificate
   const source = join(folder(t), "pawl");
   writeFileSync(source, "program");
   if (process.getuid?.() === 0) chownSync(source, 1234, 1234);
-  const machine = new Played(t, { argv: [source] });
+  const machine = new FakeMachine(t, { argv: [source] });
   const from = join((await adminOf(t, ...THREE)).out, "web1");
   const ca = readFileSync(join(from, "ca.pem"), "utf8");
   machine.put("/var/lib/pawl/tls/ca.pem", `${ca}root:secret\n`);
-  await installed(machine, from);
+  await installFrom(machine, from);
   assert.deepEqual([statSync(machine.path("/usr/local/bin/pawl")).uid, machine.read("/etc/pawl/ca.pem")], [process.getuid?.(), ca]);
 });
 
@@ -221,7 +221,7 @@ test("job permissions are kept when init runs again", async (t) => {
   const admin = await adminOf(t, ...THREE, "--shell-user", "anna", "--http-allow-addresses", "127.0.0.1/32");
   assert.equal((await admin.init("--renew")).code, 0);
   assert.match(admin.read("web1/pawl.toml"), /allow_addresses = \["127.0.0.1\/32"\].*enabled = true\nuser = "anna"/s);
-  await assert.rejects(installed(machineOf(t), join(admin.out, "web1")), /no user anna/);
+  await assert.rejects(installFrom(machineOf(t), join(admin.out, "web1")), /no user anna/);
   assert.equal((await admin.init("--shell-user", 'a"b')).code, 2);
 });
 
@@ -334,7 +334,7 @@ test("--certificates leaves everything else for a later install", async (t) => {
   const [machine, web1] = [machineOf(t), join(admin.out, "web1")];
   const planned = (): Promise<FolderPlan> => planCertificates("systemd", readFolder(web1, LATER_MS), machine);
   await assert.rejects(planned(), /no node is installed/);
-  await installed(machine, web1);
+  await installFrom(machine, web1);
   assert.doesNotMatch((await admin.init("--shell", "--renew")).stdout, /--certificates/);
   assert.match((await admin.init("--renew")).stdout, /install --from web1 --certificates/);
   const plan = await planned();
@@ -342,5 +342,5 @@ test("--certificates leaves everything else for a later install", async (t) => {
   plan.finish();
   assert.deepEqual([plan.start, machine.read("/var/lib/pawl/tls/node.pem")], [undefined, admin.read("web1/node.pem")]);
   assert.doesNotMatch(machine.read("/etc/pawl/pawl.toml") ?? "", /shell/);
-  assert.equal((await installed(machine, web1)).start, "restart");
+  assert.equal((await installFrom(machine, web1)).start, "restart");
 });

@@ -5,44 +5,44 @@ import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { variablesIn } from "../../src/cli/install/service.ts";
+import { parseEnvFile } from "../../src/cli/install/service.ts";
 import { loadConfig } from "../../src/config/config.ts";
 import { folder, ranWith } from "./helpers.ts";
-import { Played } from "./fake-machine.ts";
+import { FakeMachine } from "./fake-machine.ts";
 
 const UNIT = "/etc/systemd/system/pawl.service";
 
 test("install creates a complete service with a valid config, and a second run changes nothing", async (t) => {
-  const machine = new Played(t, { has: ["/run/systemd/system", "/usr/sbin/useradd"] });
-  const said = await machine.install({ yes: true });
-  assert.match(said, /systemctl daemon-reload && systemctl enable --now pawl\n.*\n.*pawl cluster status\n/);
+  const machine = new FakeMachine(t, { has: ["/run/systemd/system", "/usr/sbin/useradd"] });
+  const stdout = await machine.install({ yes: true });
+  assert.match(stdout, /systemctl daemon-reload && systemctl enable --now pawl\n.*\n.*pawl cluster status\n/);
   assert.deepEqual(machine.ran, ["useradd --system --user-group --home-dir /var/lib/pawl --shell /usr/sbin/nologin pawl"]);
   const made = ["/etc/pawl", "/etc/pawl/pawl.toml", "/etc/pawl/admin.token", UNIT];
   const modes = made.map((path) => statSync(machine.path(path)).mode & 0o777);
   assert.deepEqual(modes, [0o755, 0o644, 0o600, 0o644]);
   const flags = { "data-dir": machine.path("/data"), "auth-admin-token-file": machine.path("/etc/pawl/admin.token") };
   assert.equal(loadConfig({ file: machine.path("/etc/pawl/pawl.toml"), flags, env: {} }).cluster.name, "pawl");
-  assert.ok(said.includes(readFileSync(machine.path(UNIT), "utf8").split("\n")[3] as string), "it shows what it writes");
+  assert.ok(stdout.includes(readFileSync(machine.path(UNIT), "utf8").split("\n")[3] as string), "it shows what it writes");
   const again = await machine.install({});
   assert.deepEqual([/Already installed\. Next:/.test(again), again.includes("was kept")], [true, false]);
   assert.equal(machine.ran.length, 1);
 });
 
 test("an edited file is kept, and reported with a command to see the difference", async (t) => {
-  const machine = new Played(t);
+  const machine = new FakeMachine(t);
   const own = { "/etc/pawl/pawl.toml": "# mine", "/etc/pawl/admin.token": "mine", [UNIT]: "[Service]\n" };
   for (const [path, text] of Object.entries(own)) machine.put(path, text);
-  const said = await machine.install({ yes: true });
+  const stdout = await machine.install({ yes: true });
   const difference = `pawl install --for systemd --print | diff ${UNIT} -`;
-  assert.ok(said.includes(`${UNIT} was kept, but differs from the text above. To compare: ${difference}`));
+  assert.ok(stdout.includes(`${UNIT} was kept, but differs from the text above. To compare: ${difference}`));
   for (const [path, text] of Object.entries(own)) assert.equal(readFileSync(machine.path(path), "utf8"), text);
 });
 
 test("nothing is changed without a yes, nor without root (S1)", async (t) => {
-  const machine = new Played(t);
+  const machine = new FakeMachine(t);
   await assert.rejects(machine.install({}), /run it again with --yes/);
   await assert.rejects(machine.install({}, "n"), /nothing was changed/);
-  const other = new Played(t, { isRoot: false });
+  const other = new FakeMachine(t, { isRoot: false });
   await assert.rejects(other.install({ yes: true }), /needs root; run it again with sudo/);
   for (const each of [machine, other]) assert.deepEqual([readdirSync(each.path("/")), each.ran], [["run"], []]);
   await machine.install({}, "y");
@@ -52,7 +52,7 @@ test("nothing is changed without a yes, nor without root (S1)", async (t) => {
 test("the unit starts a program that its user can reach", async (t) => {
   const source = join(folder(t), "pawl");
   writeFileSync(source, "the program");
-  const copied = new Played(t, { argv: [source], has: ["/sbin/openrc-run", "/usr/local/bin"] });
+  const copied = new FakeMachine(t, { argv: [source], has: ["/sbin/openrc-run", "/usr/local/bin"] });
   await copied.install({ yes: true });
   assert.equal(readFileSync(copied.path("/usr/local/bin/pawl"), "utf8"), "the program");
   assert.equal(statSync(copied.path("/usr/local/bin/pawl")).mode & 0o777, 0o755);
@@ -61,14 +61,14 @@ test("the unit starts a program that its user can reach", async (t) => {
     copied.ran.map((line) => line.split(" ")[0]),
     ["addgroup", "adduser"],
   );
-  const packages = new Played(t, { argv: ["/usr/bin/node", "/usr/lib/node_modules/pawl/bin/pawl"], isPacked: false });
+  const packages = new FakeMachine(t, { argv: ["/usr/bin/node", "/usr/lib/node_modules/pawl/bin/pawl"], isPacked: false });
   await packages.install({ yes: true });
   const unit = readFileSync(packages.path(UNIT), "utf8");
   assert.match(unit, /^ExecStart=\/usr\/bin\/node \/usr\/lib\/node_modules\/pawl\/bin\/pawl start /m);
   assert.doesNotMatch(unit, /MALLOC_ARENA_MAX/, "bin/pawl takes it for a sign that all else is set too");
-  const lost = new Played(t, { argv: ["/home/anna/.nvm/node", "/home/anna/pawl/bin/pawl"], isPacked: false });
+  const lost = new FakeMachine(t, { argv: ["/home/anna/.nvm/node", "/home/anna/pawl/bin/pawl"], isPacked: false });
   await assert.rejects(lost.install({ yes: true }), /a service can't use \/home\/anna\/\.nvm\/node; install Pawl for all users/);
-  await assert.rejects(new Played(t, { has: [] }).install({}), /this machine runs neither systemd nor OpenRC; choose one of --for/);
+  await assert.rejects(new FakeMachine(t, { has: [] }).install({}), /this machine runs neither systemd nor OpenRC; choose one of --for/);
 });
 
 test("--print only prints the file, and an unknown kind is refused", async () => {
@@ -87,5 +87,5 @@ test("the OpenRC script takes the environment file literally, as commands do", a
   const script = (await ranWith(["install", "--for", "openrc", "--print"])).stdout.replaceAll("/etc/pawl/environment", file);
   const printed = execFileSync("/bin/sh", ["-c", `${script}\nfor name in A B C D; do printenv $name; done`], { encoding: "utf8" });
   assert.equal(printed, `${Object.values(values).join("\n")}\n`);
-  assert.deepEqual(variablesIn(text), values);
+  assert.deepEqual(parseEnvFile(text), values);
 });

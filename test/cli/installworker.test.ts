@@ -10,17 +10,17 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { WebSocketServer } from "ws";
 import { installWorker } from "../../src/cli/commands/install-worker.ts";
-import { places, variablesIn } from "../../src/cli/install/service.ts";
+import { places, parseEnvFile } from "../../src/cli/install/service.ts";
 import { output } from "../../src/cli/output.ts";
 import type { WorkerOptions } from "../../src/workernode.ts";
 import { folder, stillSystem } from "./helpers.ts";
-import { Played } from "./fake-machine.ts";
+import { FakeMachine } from "./fake-machine.ts";
 import { requires, rootUser } from "../support/requires.ts";
 
 const GOOD = "a-good-token-0123456789";
 type Flags = Omit<WorkerOptions, "servers">;
 
-class WorkerMachine extends Played {
+class WorkerMachine extends FakeMachine {
   attaches = true;
 
   override hasUser(name = ""): boolean {
@@ -41,7 +41,7 @@ class WorkerMachine extends Played {
   }
 }
 
-async function setUp(t: TestContext, like: ConstructorParameters<typeof Played>[1] = {}) {
+async function setUp(t: TestContext, like: ConstructorParameters<typeof FakeMachine>[1] = {}) {
   const member = new WebSocketServer({
     host: "127.0.0.1",
     port: 0,
@@ -57,12 +57,12 @@ async function setUp(t: TestContext, like: ConstructorParameters<typeof Played>[
   const machine = new WorkerMachine(t, { argv: [source], ...like });
   const install = async (flags: Flags = {}, token = GOOD, given = {}): Promise<string> => {
     writeFileSync(tokenFile, token);
-    let said = "";
-    const sink = { write: (text: string | Uint8Array) => (said += String(text)) };
+    let stdout = "";
+    const sink = { write: (text: string | Uint8Array) => (stdout += String(text)) };
     const env = { PAWL_SERVICE_ROOT: machine.path("/") };
     const io = { stdout: sink, stderr: sink, env, system: stillSystem, input: () => assert.fail("it asks nothing") };
     await installWorker({ server, tokenFile, ...given }, flags, { io, out: output(io) }, machine);
-    return said;
+    return stdout;
   };
   return { machine, server, install, text: (path: string) => readFileSync(machine.path(path), "utf8") };
 }
@@ -71,7 +71,7 @@ test("a worker service is installed, is unchanged by a second run, and restarts 
   const { machine, server, install, text } = await setUp(t);
   const flags = { shell: true, tags: ["a", "b"], graceMs: 600_000 };
   assert.match(await install(flags), /^Installed and started the worker .*\nShell jobs run as the user pawl-jobs\.\n.* has joined/);
-  assert.deepEqual(variablesIn(text(places.workerOptions)), {
+  assert.deepEqual(parseEnvFile(text(places.workerOptions)), {
     PAWL_SERVER: server,
     PAWL_WORKER_NAME: machine.nodeId,
     PAWL_WORKER_TAGS: "a,b",

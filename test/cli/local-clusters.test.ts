@@ -7,18 +7,18 @@ import { test, type TestContext } from "node:test";
 import { withAdvice } from "../../src/cli/connect/tls-fallback.ts";
 import { findConnection, findPlace } from "../../src/cli/connection.ts";
 import { removeDevNote, writeClusterNote, writeDevNote, writeNodeNote } from "../../src/cli/devfile.ts";
-import { keepLogin } from "../../src/cli/auth/login-file.ts";
+import { saveLogin } from "../../src/cli/auth/login-file.ts";
 import { fakeServer, folder, ranWith } from "./helpers.ts";
-import { Played } from "./fake-machine.ts";
+import { FakeMachine } from "./fake-machine.ts";
 
 const urlOf = (port: number): string => `http://127.0.0.1:${port}`;
 
-class Here {
-  readonly machine: Played;
+class LocalMachine {
+  readonly machine: FakeMachine;
   readonly env: { readonly HOME: string; readonly PAWL_SERVICE_ROOT: string };
 
   constructor(t: TestContext) {
-    this.machine = new Played(t);
+    this.machine = new FakeMachine(t);
     this.env = { HOME: folder(t), PAWL_SERVICE_ROOT: this.machine.path("/") };
   }
 
@@ -34,7 +34,7 @@ class Here {
   }
 
   logIn(port: number): void {
-    keepLogin(this.env, { servers: [urlOf(port)], name: "anna", token: "of-anna", expiresAt: "" });
+    saveLogin(this.env, { servers: [urlOf(port)], name: "anna", token: "of-anna", expiresAt: "" });
   }
 
   found(server?: string): string {
@@ -44,84 +44,87 @@ class Here {
 }
 
 test("a running node is found, and its token goes nowhere else (N1)", (t) => {
-  const here = new Here(t);
-  const stop = here.startNode(1);
-  assert.equal(here.found(), `${urlOf(1)} 1`);
-  assert.throws(() => here.found("2"), /no token/);
+  const local = new LocalMachine(t);
+  const stop = local.startNode(1);
+  assert.equal(local.found(), `${urlOf(1)} 1`);
+  assert.throws(() => local.found("2"), /no token/);
   stop();
-  assert.throws(() => here.found(), /no server/);
+  assert.throws(() => local.found(), /no server/);
 });
 
 test("two clusters are named and none is used; nodes of one cluster count once", (t) => {
-  const here = new Here(t);
-  here.startNode(1, process.pid, [1, 2]);
-  const stop = here.startNode(2, process.ppid, [1, 2]);
-  assert.match(here.found(), /:(\d) \1$/);
+  const local = new LocalMachine(t);
+  local.startNode(1, process.pid, [1, 2]);
+  const stop = local.startNode(2, process.ppid, [1, 2]);
+  assert.match(local.found(), /:(\d) \1$/);
   stop();
-  here.startNode(3, process.ppid);
+  local.startNode(3, process.ppid);
   const choice = "--server http://127.0.0.1:[13] for the running node n[13]";
-  assert.throws(() => here.found(), { code: "config", message: new RegExp(`^found 2 clusters; choose one with ${choice}, or ${choice} `) });
-  assert.deepEqual([here.found("1"), here.found("3")], [`${urlOf(1)} 1`, `${urlOf(3)} 3`]);
+  assert.throws(() => local.found(), {
+    code: "config",
+    message: new RegExp(`^found 2 clusters; choose one with ${choice}, or ${choice} `),
+  });
+  assert.deepEqual([local.found("1"), local.found("3")], [`${urlOf(1)} 1`, `${urlOf(3)} 3`]);
 });
 
 test("pawl dev wins over a running node, and a note mentions the node", async (t) => {
-  const here = new Here(t);
+  const local = new LocalMachine(t);
   const { url } = await fakeServer(t, { "GET /api/v1/jobs": { body: [] } });
-  writeDevNote(here.env, { ...here.note(3), servers: [url] });
-  const listed = (...flags: string[]) => ranWith(["job", "ls", "--json", ...flags], { env: here.env });
+  writeDevNote(local.env, { ...local.note(3), servers: [url] });
+  const listed = (...flags: string[]) => ranWith(["job", "ls", "--json", ...flags], { env: local.env });
   assert.deepEqual(await listed(), { code: 0, stdout: "[]\n", stderr: "" });
-  here.startNode(1);
+  local.startNode(1);
   const note = `note: using the newest \`pawl dev\`, at ${url}; otherwise add --server ${urlOf(1)} for the running node n1\n`;
   assert.deepEqual(await listed(), { code: 0, stdout: "[]\n", stderr: note });
   assert.equal((await listed("--server", url)).stderr, "");
 });
 
 test("the newer of two pawl dev is used, then the remaining one", (t) => {
-  const here = new Here(t);
-  writeDevNote(here.env, here.note(1));
-  utimesSync(join(here.env.HOME, ".pawl", "dev.json"), 1, 1);
-  writeDevNote(here.env, here.note(2, process.ppid));
-  assert.equal(here.found(), `${urlOf(2)} 2`);
-  removeDevNote(here.env, process.ppid);
-  assert.equal(here.found(), `${urlOf(1)} 1`);
+  const local = new LocalMachine(t);
+  writeDevNote(local.env, local.note(1));
+  utimesSync(join(local.env.HOME, ".pawl", "dev.json"), 1, 1);
+  writeDevNote(local.env, local.note(2, process.ppid));
+  assert.equal(local.found(), `${urlOf(2)} 2`);
+  removeDevNote(local.env, process.ppid);
+  assert.equal(local.found(), `${urlOf(1)} 1`);
 });
 
 test("a login keeps its server, but isn't silently preferred to a cluster created here", (t) => {
-  const here = new Here(t);
-  here.logIn(9);
-  here.startNode(1);
-  assert.equal(here.found(), `${urlOf(9)} of-anna`);
-  writeClusterNote(here.env, { ...here.note(2), name: "shop", folder: "/shop" });
-  assert.throws(() => here.found(), /your login as anna, or .* the cluster shop/);
-  here.logIn(2);
-  assert.equal(here.found(), `${urlOf(2)} of-anna`);
+  const local = new LocalMachine(t);
+  local.logIn(9);
+  local.startNode(1);
+  assert.equal(local.found(), `${urlOf(9)} of-anna`);
+  writeClusterNote(local.env, { ...local.note(2), name: "shop", folder: "/shop" });
+  assert.throws(() => local.found(), /your login as anna, or .* the cluster shop/);
+  local.logIn(2);
+  assert.equal(local.found(), `${urlOf(2)} of-anna`);
 });
 
 test("a node's discovery file is ignored once its PID is reused, and never goes in a data directory", (t) => {
-  const here = new Here(t);
-  writeNodeNote(here.env, { ...here.note(1), id: "a", members: [] }, here.env.HOME);
-  assert.deepEqual(readdirSync(here.env.HOME), ["1.token"]);
-  here.startNode(1);
-  const file = join(here.env.HOME, ".pawl", `node-${process.pid}.json`);
+  const local = new LocalMachine(t);
+  writeNodeNote(local.env, { ...local.note(1), id: "a", members: [] }, local.env.HOME);
+  assert.deepEqual(readdirSync(local.env.HOME), ["1.token"]);
+  local.startNode(1);
+  const file = join(local.env.HOME, ".pawl", `node-${process.pid}.json`);
   writeFileSync(file, JSON.stringify({ ...(JSON.parse(readFileSync(file, "utf8")) as object), birth: "earlier" }));
-  assert.throws(() => here.found(), /no server/);
+  assert.throws(() => local.found(), /no server/);
 });
 
 test("the service is found by its settings; without its token one can still log in, or use pawl dev", async (t) => {
-  const here = new Here(t);
-  const { machine, env } = here;
+  const local = new LocalMachine(t);
+  const { machine, env } = local;
   await machine.install({ yes: true });
-  assert.throws(() => here.found(), /no server/, "while it is stopped, anybody may listen on its port");
+  assert.throws(() => local.found(), /no server/, "while it is stopped, anybody may listen on its port");
   machine.put("/run/systemd/units/invocation:pawl.service", "");
-  assert.equal(here.found(), `${urlOf(7500)} ${machine.read("/etc/pawl/admin.token")?.trim()}`);
+  assert.equal(local.found(), `${urlOf(7500)} ${machine.read("/etc/pawl/admin.token")?.trim()}`);
   machine.put("/etc/pawl/environment", "PAWL_API_LISTEN=0.0.0.0:8500\nPAWL_CLUSTER_MEMBERS=b=node.1:1/node.1:2\n");
   machine.put("/var/lib/pawl/tls/ca.pem", "pem");
   rmSync(machine.path("/etc/pawl/admin.token"));
-  assert.throws(() => here.found(), /run this with sudo, or log in: `pawl login`/);
+  assert.throws(() => local.found(), /run this with sudo, or log in: `pawl login`/);
   const { servers, ca } = findPlace({}, env);
   assert.deepEqual([servers, ca], [["https://127.0.0.1:8500"], "pem"]);
-  writeDevNote(env, here.note(1));
-  assert.equal(here.found(), `${urlOf(1)} 1`);
+  writeDevNote(env, local.note(1));
+  assert.equal(local.found(), `${urlOf(1)} 1`);
 });
 
 test("login warns when an environment variable wins over it", async (t) => {

@@ -13,34 +13,34 @@ import { startWorker } from "../../src/workernode.ts";
 import { layOut, TOKEN, until } from "../support/processes.ts";
 import { folder, ranWith, type Ran } from "./helpers.ts";
 
-type Place = { readonly client: Client; readonly api: string; pawl(line: string, ...more: readonly string[]): Promise<Ran> };
+type Fixture = { readonly client: Client; readonly api: string; pawl(line: string, ...more: readonly string[]): Promise<Ran> };
 
 const YEARLY = ["--cron", "0 3 1 1 *", "--tz", "Europe/Berlin"];
 const WAIT_MS = 20_000;
 
-async function ended({ client }: Place, { stdout }: Ran): Promise<Execution> {
+async function waitForEnd({ client }: Fixture, { stdout }: Ran): Promise<Execution> {
   const id = stdout.trim().split(" ").at(-1) ?? "";
   await until(`${id} ends`, WAIT_MS, async () => (await client.executions.get(id)).end_time !== null);
   return client.executions.get(id);
 }
 
-async function toCommand(t: TestContext, place: Place): Promise<void> {
-  const { pawl, client } = place;
+async function checkCommandInputs(t: TestContext, fixture: Fixture): Promise<void> {
+  const { pawl, client } = fixture;
   const file = join(folder(t), "seen");
   const script = 'printf "%s|%s|%s" "$month" "$region" "${go-unset}" > "$0"';
   await pawl("job add --id report --input month --input region=eu --input go", ...YEARLY, "--", "sh", "-c", script, file);
   const month = ' $(echo no); "11" {"$secret": "x"} ';
-  const run = await ended(place, await pawl("job trigger report --set go=on --set", `month=${month}`));
+  const run = await waitForEnd(fixture, await pawl("job trigger report --set go=on --set", `month=${month}`));
   assert.equal(readFileSync(file, "utf8"), `${month}|eu|on`);
   assert.deepEqual(run.inputs, { month, region: "eu", go: "on" });
   assert.match((await pawl(`execution get ${run.execution_id}`)).stdout, /^inputs +month=.*, region=eu, go=on$/m);
-  await ended(place, await pawl("job trigger report"));
+  await waitForEnd(fixture, await pawl("job trigger report"));
   assert.equal(readFileSync(file, "utf8"), "|eu|unset");
   await pawl("job update report --input day=1 --unset inputs.go");
   assert.deepEqual((await client.jobs.get("report")).inputs, { month: "", region: "eu", day: "1" });
 }
 
-async function toRequest(t: TestContext, place: Place): Promise<void> {
+async function checkRequestInputs(t: TestContext, fixture: Fixture): Promise<void> {
   let seen: IncomingHttpHeaders = {};
   const server = createServer((request, response) => {
     seen = request.headers;
@@ -51,15 +51,15 @@ async function toRequest(t: TestContext, place: Place): Promise<void> {
   const key = Buffer.alloc(32, 7);
   const secret = `whsec_${key.toString("base64")}`;
   await until("the cluster has its key", WAIT_MS, () =>
-    place.client.secrets.set("hook", secret).then(
+    fixture.client.secrets.set("hook", secret).then(
       () => true,
       () => false,
     ),
   );
   const payload = { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`, sign: { $secret: "hook" } };
   const add = "job add --id hook --type http --input authorization --input Start_day=1";
-  await place.pawl(add, ...YEARLY, "--payload", JSON.stringify(payload));
-  const run = await ended(place, await place.pawl("job trigger hook --set", "authorization= 5% für a:b"));
+  await fixture.pawl(add, ...YEARLY, "--payload", JSON.stringify(payload));
+  const run = await waitForEnd(fixture, await fixture.pawl("job trigger hook --set", "authorization= 5% für a:b"));
   const lines = ["pawl-input-authorization:%205%25 f%C3%BCr a:b", "pawl-input-start-day:1"];
   assert.deepEqual(
     Object.keys(seen)
@@ -71,28 +71,28 @@ async function toRequest(t: TestContext, place: Place): Promise<void> {
   assert.equal(seen["pawl-inputs-signature"], `v1,${createHmac("sha256", key).update(signed).digest("base64")}`);
 }
 
-async function toHandler(place: Place): Promise<void> {
+async function checkHandlerInputs(fixture: Fixture): Promise<void> {
   const seen: unknown[] = [];
   const sum = ({ payload }: { readonly payload: unknown }): void => {
     if (seen.push(payload) === 1) throw new Error("not yet");
   };
-  const worker = await startWorker({ servers: [place.api], token: TOKEN, name: "hands", handlers: { sum } });
+  const worker = await startWorker({ servers: [fixture.api], token: TOKEN, name: "hands", handlers: { sum } });
   try {
     const add = "job add --id sum --type sum --max-attempts 1 --input month --input year --payload";
-    await until("the type is known", WAIT_MS, async () => (await place.pawl(add, '{"month":1,"year":2026}', ...YEARLY)).code === 0);
-    assert.equal((await ended(place, await place.pawl("job trigger sum --set month=11"))).status, "failed");
-    assert.deepEqual((await ended(place, await place.pawl("job redrive sum"))).inputs, { month: "11" });
+    await until("the type is known", WAIT_MS, async () => (await fixture.pawl(add, '{"month":1,"year":2026}', ...YEARLY)).code === 0);
+    assert.equal((await waitForEnd(fixture, await fixture.pawl("job trigger sum --set month=11"))).status, "failed");
+    assert.deepEqual((await waitForEnd(fixture, await fixture.pawl("job redrive sum"))).inputs, { month: "11" });
     assert.deepEqual(seen, [
       { month: "11", year: 2026 },
       { month: "11", year: 2026 },
     ]);
-    assert.match((await place.pawl("job update sum --payload [1]")).stderr, /the payload must be an object/);
+    assert.match((await fixture.pawl("job update sum --payload [1]")).stderr, /the payload must be an object/);
   } finally {
     await worker.stop();
   }
 }
 
-async function refusals({ pawl }: Place): Promise<void> {
+async function checkRejections({ pawl }: Fixture): Promise<void> {
   const add = "job add --type noop";
   const table: readonly (readonly [string, RegExp])[] = [
     ...["PATH", "LD_PRELOAD", "BASH_ENV", "NODE_OPTIONS", "PAWL_JOB_ID", "pawl_x", "https_proxy", "PYTHONPATH"].map((name) => {
@@ -115,19 +115,19 @@ async function refusals({ pawl }: Place): Promise<void> {
     ["job skip report --undo", /report has no skip to undo/],
     ["job skip nobody", /there is no job nobody/],
   ];
-  for (const [line, told] of table) {
+  for (const [line, message] of table) {
     const { code, stderr } = await pawl(line);
     assert.notEqual(code, 0, line);
-    assert.match(stderr, told, line);
+    assert.match(stderr, message, line);
   }
 }
 
-async function notText({ client }: Place): Promise<void> {
+async function checkNonString({ client }: Fixture): Promise<void> {
   const inputs = JSON.parse('{"month": {"$secret": "hook"}}') as Record<string, string>;
   await assert.rejects(client.jobs.trigger("report", { inputs }), { code: "invalid", field: "inputs.month" });
 }
 
-async function skipping(t: TestContext, { pawl, client }: Place): Promise<void> {
+async function checkSkips(t: TestContext, { pawl, client }: Fixture): Promise<void> {
   const [first, second] = (await client.jobs.occurrences("report", { limit: 2 })).map(({ at }) => at);
   const { stdout, stderr } = await pawl("job skip report --reason", "disk swap");
   assert.equal(stdout, "planned a skip for report\n");
@@ -154,7 +154,7 @@ async function skipping(t: TestContext, { pawl, client }: Place): Promise<void> 
   assert.equal((await client.jobs.get("report")).next_run, first);
 }
 
-async function afterEnd(t: TestContext, { pawl, client }: Place): Promise<void> {
+async function checkAfterEnd(t: TestContext, { pawl, client }: Fixture): Promise<void> {
   await pawl("job add --id poll --type noop --every 5m");
   assert.equal((await pawl("job update poll --after-end")).stderr, "");
   await pawl("job update poll --every 10m");
@@ -186,12 +186,12 @@ test("per-run overrides", async (t) => {
   await nodes[0]?.ready();
   const api = nodes[0]?.api ?? "";
   const options = { env: { PAWL_SERVER: api, PAWL_TOKEN: TOKEN }, system: realSystem };
-  const place: Place = { client, api, pawl: (line, ...more) => ranWith([...line.split(" "), ...more], options) };
-  await t.test("a command gets inputs as environment variables", (each) => toCommand(each, place));
-  await t.test("a request gets them as signed headers", (each) => toRequest(each, place));
-  await t.test("a handler on a worker gets them in its payload, and again in a redrive", () => toHandler(place));
-  await t.test("invalid requests are rejected in command-line terms", () => refusals(place));
-  await t.test("an input is a string, never a secret reference", () => notText(place));
-  await t.test("a skip shows wherever the job does", (each) => skipping(each, place));
-  await t.test("an interval can be switched to count from the end, and back", (each) => afterEnd(each, place));
+  const fixture: Fixture = { client, api, pawl: (line, ...more) => ranWith([...line.split(" "), ...more], options) };
+  await t.test("a command gets inputs as environment variables", (each) => checkCommandInputs(each, fixture));
+  await t.test("a request gets them as signed headers", (each) => checkRequestInputs(each, fixture));
+  await t.test("a handler on a worker gets them in its payload, and again in a redrive", () => checkHandlerInputs(fixture));
+  await t.test("invalid requests are rejected in command-line terms", () => checkRejections(fixture));
+  await t.test("an input is a string, never a secret reference", () => checkNonString(fixture));
+  await t.test("a skip shows wherever the job does", (each) => checkSkips(each, fixture));
+  await t.test("an interval can be switched to count from the end, and back", (each) => checkAfterEnd(each, fixture));
 });

@@ -37,10 +37,10 @@ test("giving neither or both of names and a filter is an error", async (t) => {
     ["job trigger x --rate 5", /either job names or --rate/],
     ["job pause --select team", /--select: expected name=value/],
   ];
-  for (const [line, told] of table) {
+  for (const [line, message] of table) {
     const { code, stderr } = await ranWith(line.split(" "), { env: fake.env });
     assert.equal(code, 2, line);
-    assert.match(stderr, told, line);
+    assert.match(stderr, message, line);
   }
   assert.equal(fake.asked.length, 0);
 });
@@ -85,10 +85,10 @@ test("a bulk backfill gives all unpaused recurring jobs the same start, and cont
 
 test("a bulk backfill waits while the cluster is at its limit of operations", async (t) => {
   // More 429 responses than the client would retry on its own.
-  const answers = Array.from({ length: 10 }, () => ({ status: 429, body: { code: "overloaded", detail: "no room" } }));
+  const responses = Array.from({ length: 10 }, () => ({ status: 429, body: { code: "overloaded", detail: "no room" } }));
   const fake = await fakeServer(t, {
     "GET /api/v1/jobs": { body: [{ job_id: "a", status: "scheduled", schedule: { cron: "* * * * *" } }] },
-    "POST /api/v1/jobs/a/backfill": () => answers.pop() ?? { body: { ...begun, status: "done", done: 2 } },
+    "POST /api/v1/jobs/a/backfill": () => responses.pop() ?? { body: { ...begun, status: "done", done: 2 } },
   });
   const { code, stdout, stderr } = await ranWith("job backfill --from 1h --all".split(" "), { env: fake.env });
   assert.deepEqual([code, stdout, stderr], [0, `a: 2\nchecked 1 job: added 2 runs\n${BACKFILL_RESULTS}\n`, "waiting: no room\n"]);

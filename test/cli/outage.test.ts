@@ -23,9 +23,9 @@ function cluster(members: readonly object[], more: object = {}): object {
 function survivor(t: TestContext, age = "12000"): Promise<FakeServer> {
   const headers = { "pawl-staleness-ms": age, "pawl-node": "a" };
   const stale =
-    (answer: Canned) =>
+    (response: Canned) =>
     (url: string): Canned =>
-      url.includes("consistency=stale") ? { ...answer, headers } : noQuorum;
+      url.includes("consistency=stale") ? { ...response, headers } : noQuorum;
   const members = [member("a", "no_leader"), member("b", "unreachable"), member("c", "unreachable")];
   return fakeServer(t, {
     "GET /api/v1/cluster": stale({ body: cluster(members, { leader_id: null }) }),
@@ -59,9 +59,9 @@ test("a read falls back to stale data in a terminal, but a script needs --stale"
     stderr: "pawl: the cluster has no majority; `pawl cluster status` shows the missing nodes, and --stale shows what one node knows\n",
   });
   assert.equal((await ranWith([...get, "--json"], { env, isTTY: true })).stdout, "");
-  const asked = await ranWith([...get, "--stale", "--json"], { env });
-  assert.deepEqual([asked.code, JSON.parse(asked.stdout)], [0, { name: "mail" }]);
-  assert.equal(asked.stderr, "warning: this may be out of date: it is what a knew 12 s ago\n");
+  const explicit = await ranWith([...get, "--stale", "--json"], { env });
+  assert.deepEqual([explicit.code, JSON.parse(explicit.stdout)], [0, { name: "mail" }]);
+  assert.equal(explicit.stderr, "warning: this may be out of date: it is what a knew 12 s ago\n");
   assert.equal((await ranWith(["job", "get", "gone"], { env, isTTY: true })).code, 5, "one node can't know that there is no such job");
   const gone = await ranWith(["job", "get", "gone", "--stale"], { env });
   assert.deepEqual([gone.code, gone.stderr], [4, "pawl: as far as one node knows, there is no job gone\n"]);

@@ -7,28 +7,28 @@ import { test } from "node:test";
 import { underShell } from "../../src/cli/daemon/pid-one.ts";
 import { requires } from "../support/requires.ts";
 
-const ENCLOSE = ["--user", "--map-root-user", "--pid", "--fork", "--mount-proc", "--kill-child"];
-const namespaces = { name: "Linux user namespaces", isMet: spawnSync("unshare", [...ENCLOSE, "true"]).status === 0 };
+const UNSHARE_FLAGS = ["--user", "--map-root-user", "--pid", "--fork", "--mount-proc", "--kill-child"];
+const namespaces = { name: "Linux user namespaces", isMet: spawnSync("unshare", [...UNSHARE_FLAGS, "true"]).status === 0 };
 
-function begun(script: string, isFirst = false) {
+function start(script: string, asPidOne = false) {
   const [shell = "", ...args] = underShell(["sh", "-c", script]);
-  const child = isFirst ? spawn("unshare", [...ENCLOSE, shell, ...args]) : spawn(shell, args);
+  const child = asPidOne ? spawn("unshare", [...UNSHARE_FLAGS, shell, ...args]) : spawn(shell, args);
   let text = "";
   child.stdout.setEncoding("utf8").on("data", (data: string) => (text += data));
   return { child, ended: once(child, "close").then(([code]) => ({ code, text })) };
 }
 
 test("input, output, exit code and signals pass through (I1)", async () => {
-  const read = begun("cat; exit 7");
+  const read = start("cat; exit 7");
   read.child.stdin.end("in");
   assert.deepEqual(await read.ended, { code: 7, text: "in" });
   for (const name of ["TERM", "HUP"]) {
-    const told = begun(`trap 'echo ${name}; exit 3' ${name}; echo ready; while :; do sleep 0.01; done`);
-    await once(told.child.stdout, "data");
-    told.child.kill(`SIG${name}` as NodeJS.Signals);
-    assert.deepEqual(await told.ended, { code: 3, text: `ready\n${name}\n` });
+    const signalled = start(`trap 'echo ${name}; exit 3' ${name}; echo ready; while :; do sleep 0.01; done`);
+    await once(signalled.child.stdout, "data");
+    signalled.child.kill(`SIG${name}` as NodeJS.Signals);
+    assert.deepEqual(await signalled.ended, { code: 3, text: `ready\n${name}\n` });
   }
-  assert.equal((await begun("kill -9 $$").ended).code, 128 + 9);
+  assert.equal((await start("kill -9 $$").ended).code, 128 + 9);
 });
 
 test("a signal isn't lost when the program is ready sooner than the shell that started it", async (t) => {
@@ -48,7 +48,7 @@ test("a signal isn't lost when the program is ready sooner than the shell that s
 
 test("orphaned processes don't linger as zombies", async (t) => {
   if (!requires(t, namespaces)) return;
-  const looks = 'while grep -qs ") Z 1 " /proc/[0-9]*/stat; do :; done; echo none';
-  const { code, text } = await begun(`(sleep 0 &); (true &); ${looks}`, true).ended;
+  const waitForReaping = 'while grep -qs ") Z 1 " /proc/[0-9]*/stat; do :; done; echo none';
+  const { code, text } = await start(`(sleep 0 &); (true &); ${waitForReaping}`, true).ended;
   assert.deepEqual([code, text], [0, "none\n"]);
 });

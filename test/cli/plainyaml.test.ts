@@ -12,8 +12,8 @@ import fc from "../support/fc.ts";
 function compare(text: string): boolean {
   const fast = plainEntries(text);
   if (fast === undefined) return false;
-  const asked = { serverZone: undefined, prefix: "", nowMs: 0 };
-  const { jobs, notes } = readDocuments(text, "file", asked);
+  const options = { serverZone: undefined, prefix: "", nowMs: 0 };
+  const { jobs, notes } = readDocuments(text, "file", options);
   const slow = { entries: jobs.map(({ line, job }) => ({ line, value: job })), notes };
   assert.equal(JSON.stringify(fast), JSON.stringify(slow), text);
   return true;
@@ -25,8 +25,8 @@ test("plain scalars mean the same to both readers", () => {
     "2027-12-24T09:00:00Z .inf .nan -0 0.10 12345678901234567890 << = PT5M a#b -a ?a 0O7 0X1F"
   ).split(" ");
   const fields = scalars.flatMap((each) => [`payload: ${each}`, `payload: {${each}: 1}`]);
-  const taken = fields.filter((field) => compare(`job_type: a\n${field}\n`));
-  assert.ok(taken.length > scalars.length, `only ${taken.length} were read`);
+  const accepted = fields.filter((field) => compare(`job_type: a\n${field}\n`));
+  assert.ok(accepted.length > scalars.length, `only ${accepted.length} were read`);
 });
 
 test("lists, documents and comments give the same entries on the same lines", () => {
@@ -48,6 +48,9 @@ test("aliases, tags, directives and mistakes are left to import's reader", () =>
 });
 
 test("a merge key with nothing to merge is refused by its line", () => {
-  const asked = { serverZone: undefined, prefix: "", nowMs: 0 };
-  assert.throws(() => readDocuments("job_type: a\npayload: {<<: 1}\n", "file", asked), { code: "config", message: /^file: line 1: Merge/ });
+  const options = { serverZone: undefined, prefix: "", nowMs: 0 };
+  assert.throws(() => readDocuments("job_type: a\npayload: {<<: 1}\n", "file", options), {
+    code: "config",
+    message: /^file: line 1: Merge/,
+  });
 });

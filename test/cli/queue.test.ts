@@ -30,18 +30,18 @@ test("flags are sent as API fields, and none clears a setting", async (t) => {
     assert.equal((await ranWith(["queue", "set", "etl", ...flags.split(" ")], { env: fake.env })).code, 0, flags);
     assert.deepEqual(fake.asked.at(-1)?.body, body, flags);
   }
-  const asked = fake.asked.length;
+  const requestCount = fake.asked.length;
   const wrong = [
     ["", /nothing to change/],
     ["--rate fast", /like 100\/1m/],
     ["--weight many", /--weight: expected a number/],
   ] as const;
-  for (const [flags, told] of wrong) {
+  for (const [flags, message] of wrong) {
     const { code, stderr } = await ranWith(["queue", "set", "etl", ...flags.split(" ").filter(Boolean)], { env: fake.env });
     assert.equal(code, 2);
-    assert.match(stderr, told);
+    assert.match(stderr, message);
   }
-  assert.equal(fake.asked.length, asked);
+  assert.equal(fake.asked.length, requestCount);
 });
 
 test("queue ls shows running and waiting counts, and who paused a queue", async (t) => {
@@ -60,11 +60,11 @@ test("queue ls shows running and waiting counts, and who paused a queue", async 
 });
 
 test("drain waits for the node to be idle, up to --wait, and reports how many runs remain", async (t) => {
-  let looks = 0;
+  let polls = 0;
   const node = (running: number): object => ({ node_id: "b", state: "up", session: 1, slots: 4, running, tags: [], draining: null });
   const nodes = {
     get body() {
-      return [node(Math.max(0, 2 - looks++))];
+      return [node(Math.max(0, 2 - polls++))];
     },
   };
   const drained = { body: { status: "draining", node_id: "b" } };
@@ -72,10 +72,10 @@ test("drain waits for the node to be idle, up to --wait, and reports how many ru
   const waited = await ranWith(["node", "drain", "b", "--wait", "10m", "--reason", "disk"], { env: fake.env });
   assert.deepEqual([waited.code, waited.stdout, waited.stderr], [0, "draining b\n", "no runs are in progress on this node\n"]);
   assert.deepEqual(fake.asked[0]?.body, { reason: "disk" });
-  looks = 0;
+  polls = 0;
   const quick = await ranWith(["node", "drain", "b"], { env: fake.env });
   assert.deepEqual([quick.code, quick.stderr], [0, "2 runs are still in progress\n"]);
-  looks = 0;
+  polls = 0;
   const late = await ranWith(["node", "drain", "b", "--wait", "500ms"], { env: fake.env });
   assert.equal(late.code, 3);
   assert.match(late.stderr, /b is draining, but 1 run is still in progress after 500ms/);

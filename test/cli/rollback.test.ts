@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { hazardsOf, type RestoredJob } from "../../src/cli/rollback/hazards.ts";
+import { findHazards, type RestoredJob } from "../../src/cli/rollback/hazards.ts";
 import { limits } from "../../src/limits.ts";
 import { fakeServer, folder, ranWith, type Canned, type FakeServer } from "./helpers.ts";
 
@@ -43,11 +43,11 @@ function restored(
   keys: string[] = [],
   later = (): readonly object[] => [],
 ): Promise<FakeServer> {
-  const noting =
-    (answer: Canned) =>
+  const recordKey =
+    (response: Canned) =>
     (_: string, key: string): Canned => {
       keys.push(key);
-      return answer;
+      return response;
     };
   const listed = (url: string): Canned => {
     const ids = new URL(url, "http://localhost").searchParams.get("job_ids")?.split(",");
@@ -61,10 +61,10 @@ function restored(
     "GET /api/v1/operations": { body: operations },
     "POST /api/v1/operations/3/cancel": { body: {} },
     "POST /api/v1/executions/x-1/cancel": { body: {} },
-    "POST /api/v1/dead-letters/late/redrive": noting({ body: {} }),
+    "POST /api/v1/dead-letters/late/redrive": recordKey({ body: {} }),
     "GET /api/v1/jobs/a": { body: jobs[0] },
     "GET /api/v1/jobs/a/why": { body: { at: at(30) } },
-    "POST /api/v1/jobs/a/backfill": noting(added),
+    "POST /api/v1/jobs/a/backfill": recordKey(added),
   });
 }
 
@@ -128,7 +128,7 @@ test("regular runs that a backfill displaced are added, unless the job can't cat
     start_time: at(start),
     end_time: end ? at(end) : null,
   });
-  const made = (minute: number, start: number, end?: number): object => ({ ...ran(minute, start, end), kind: "backfill" });
+  const backfilled = (minute: number, start: number, end?: number): object => ({ ...ran(minute, start, end), kind: "backfill" });
   const skip = (minute: number, more = {}): object => ({
     execution_id: null,
     status: "skipped",
@@ -136,29 +136,29 @@ test("regular runs that a backfill displaced are added, unless the job can't cat
     scheduled_at: at(minute),
     ...more,
   });
-  const slow = [made(10, 30, 33), skip(31, { range_to: at(31), range_count: 30 })];
+  const slow = [backfilled(10, 30, 33), skip(31, { range_to: at(31), range_count: 30 })];
   /** Columns: new history records after each backfill, minutes backfilled after the gap, expected stderr, job fields. */
   const table: readonly (readonly [readonly object[][], readonly number[], RegExp, object?])[] = [
     [
       [
-        [made(10, 30, 32), skip(31)],
-        [made(31, 32, 34), skip(33)],
-        [made(33, 34, 35), skip(36)],
+        [backfilled(10, 30, 32), skip(31)],
+        [backfilled(31, 32, 34), skip(33)],
+        [backfilled(33, 34, 35), skip(36)],
       ],
       [31, 33],
       /repeat the command\n$/,
     ],
-    [[[ran(29, 30, 32), skip(31)], [made(31, 32, 33)]], [31], /repeat the command\n$/],
+    [[[ran(29, 30, 32), skip(31)], [backfilled(31, 32, 33)]], [31], /repeat the command\n$/],
     [[slow], [], /a: its runs are too slow/],
-    [[slow, [made(31, 33, 34)]], [31], /repeat the command\n$/, { max_concurrent: 9, overlap: "queue" }],
+    [[slow, [backfilled(31, 33, 34)]], [31], /repeat the command\n$/, { max_concurrent: 9, overlap: "queue" }],
     [[[{ scheduled_at: at(2), status: "queued", attempt: 1 }]], [], /repeat the command\n$/],
     [[[{ scheduled_at: at(29), status: "queued", attempt: 0 }]], [], /a: it hasn't caught up/],
-    [[[made(10, 30), skip(31)]], [], /a: it hasn't caught up/],
+    [[[backfilled(10, 30), skip(31)]], [], /a: it hasn't caught up/],
   ];
-  for (const [rounds, minutes, said, fields] of table) {
+  for (const [rounds, minutes, expected, fields] of table) {
     const keys: string[] = [];
     const fake = await restored(t, [recurring("a", { overlap: "skip", ...fields })], [], keys, () => rounds.slice(0, keys.length).flat());
-    assert.match((await ranWith(["cluster", "resume", "--from", at(10)], { env: fake.env })).stderr, said);
+    assert.match((await ranWith(["cluster", "resume", "--from", at(10)], { env: fake.env })).stderr, expected);
     assert.deepEqual(
       changes(fake)
         .slice(3)
@@ -189,14 +189,14 @@ test("a chained job that skipped a run while its upstream job caught up is named
   const chained = (id: string, overlap: string): Job => recurring(id, { schedule: null, depends_on: [], next_run: null, overlap });
   const jobs = [recurring("a"), chained("skips", "skip"), chained("merges", "queue")];
   const file = fileOf(t, { cluster_id: "old", jobs: jobs.map(({ job_id }) => ({ job_id, next_run: null })), waiting: [] });
-  for (const [reason, code, said] of [
+  for (const [reason, code, expected] of [
     ["overlap", 1, /^skips: it was busy /],
     ["paused", 0, /^$/],
   ] as const) {
     const { env } = await restored(t, jobs, [], [], () => [{ execution_id: null, status: "skipped", reason, scheduled_at: at(31) }]);
     const done = await ranWith(["cluster", "resume", "--from", file], { env });
     assert.equal(done.code, code);
-    assert.match(done.stderr, said);
+    assert.match(done.stderr, expected);
     assert.doesNotMatch(done.stderr, /merges/);
   }
 });
@@ -213,7 +213,7 @@ test("with --from TIME too, a chained job is checked only after its upstream cat
 
 test("a limited or finished job gets no extra runs, and only the runs it missed are reported", async (t) => {
   const skipped = { execution_id: null, status: "skipped", reason: "overlap", scheduled_at: at(31) };
-  const made = (minute: number): object => ({
+  const backfilled = (minute: number): object => ({
     kind: "backfill",
     status: "completed",
     scheduled_at: at(minute),
@@ -225,9 +225,9 @@ test("a limited or finished job gets no extra runs, and only the runs it missed 
     [{ executions_made: 1 }, /^$/],
     [{ status: "completed", next_run: null }, /^a: it has finished .* from \S+:31:\S+ to [^\n]+\n$/],
   ];
-  for (const [fields, said] of table) {
-    const fake = await restored(t, [recurring("a", { overlap: "skip", ...fields })], [], [], () => [skipped, made(24)]);
-    assert.match((await ranWith(["cluster", "resume", "--from", file], { env: fake.env })).stderr, said);
+  for (const [fields, expected] of table) {
+    const fake = await restored(t, [recurring("a", { overlap: "skip", ...fields })], [], [], () => [skipped, backfilled(24)]);
+    assert.match((await ranWith(["cluster", "resume", "--from", file], { env: fake.env })).stderr, expected);
     assert.deepEqual(changes(fake).at(-1), ["cluster/resume"]);
   }
 });
@@ -275,11 +275,11 @@ test("jobs that would run wrongly after the restore are found", () => {
     [after("cut", "completion"), {}, /^true .*completion of cut/],
     [after("other", "success"), { met: "x" }, /^false .*were x at the pause, but are none/],
   ];
-  for (const [now, then, said] of table) {
+  for (const [now, then, expected] of table) {
     const jobs = [recurring("job", now), recurring("due", once(15))].map((job) => ({ ...job, met: "" }) as RestoredJob);
     const backlog = { cluster_id: "old", jobs: then ? [{ job_id: "job", next_run: null, ...then }] : [], waiting: [] };
-    const found = hazardsOf(backlog, { jobs, restoredAt: at(20), interrupted: new Set(["cut"]) });
-    assert.match(found.map(({ mustPause, text }) => `${mustPause} ${text}`).join(), said, JSON.stringify([now, then]));
+    const found = findHazards(backlog, { jobs, restoredAt: at(20), interrupted: new Set(["cut"]) });
+    assert.match(found.map(({ mustPause, text }) => `${mustPause} ${text}`).join(), expected, JSON.stringify([now, then]));
   }
 });
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { typedHidden } from "../../src/cli/auth/password-prompt.ts";
+import { promptHidden } from "../../src/cli/auth/password-prompt.ts";
 import { fakeServer, ranWith } from "./helpers.ts";
 
 const path = "/api/v1/secrets/stripe";
@@ -60,7 +60,7 @@ test("terminal input isn't echoed, and Ctrl-C changes nothing", async () => {
         for (const key of keys) yield Buffer.from(key);
       },
     };
-    return typedHidden({ input: () => terminal, stderr: { write: ask } }, "Value: ");
+    return promptHidden({ input: () => terminal, stderr: { write: ask } }, "Value: ");
   };
   assert.equal(await typing("se", "cx\u007f", "ret\r", "more"), "secret");
   await assert.rejects(typing("sec", "\u0003"), { code: "invalid" });

@@ -12,7 +12,7 @@ import { FakeSystem } from "../net/harness.ts";
 const MINUTE = 60_000;
 const DAY = 1_440 * MINUTE;
 
-class Watched {
+class Fixture {
   readonly system = new FakeSystem();
   readonly counts = new Float64Array(eventTypes.length);
   readonly groups = new Groups();
@@ -42,62 +42,62 @@ class Watched {
 }
 
 test("events count toward their minute, and longer steps sum them", () => {
-  const watched = new Watched();
-  watched.happens("execution.started", 2);
-  watched.system.advance(MINUTE);
-  watched.happens("execution.started", 3);
-  watched.happens("execution.failed", 1);
-  watched.system.advance(2 * MINUTE);
-  watched.happens("execution.started", 5);
-  assert.deepEqual(watched.started(0, 10 * MINUTE, MINUTE), [
+  const fixture = new Fixture();
+  fixture.happens("execution.started", 2);
+  fixture.system.advance(MINUTE);
+  fixture.happens("execution.started", 3);
+  fixture.happens("execution.failed", 1);
+  fixture.system.advance(2 * MINUTE);
+  fixture.happens("execution.started", 5);
+  assert.deepEqual(fixture.started(0, 10 * MINUTE, MINUTE), [
     [0, 2],
     [1, 3],
     [3, 5],
   ]);
-  assert.deepEqual(watched.started(0, 10 * MINUTE, 2 * MINUTE), [
+  assert.deepEqual(fixture.started(0, 10 * MINUTE, 2 * MINUTE), [
     [0, 5],
     [2, 5],
   ]);
-  assert.equal(watched.activity.between(100 * DAY, 101 * DAY, DAY).steps[0]?.failed, 1);
+  assert.equal(fixture.activity.between(100 * DAY, 101 * DAY, DAY).steps[0]?.failed, 1);
 });
 
 test("eight days are kept, and activity before startup is unknown", () => {
-  const watched = new Watched();
-  watched.happens("execution.started", 1);
-  watched.system.advance(limits.activityStepMs);
-  for (let day = 0; day < 9; day++) watched.system.advance(DAY);
-  watched.happens("execution.started", 7);
-  assert.deepEqual(watched.started(0, 10 * DAY, DAY), [[9 * 1_440, 7]]);
-  assert.equal(watched.activity.between(0, 1, MINUTE).sinceMs, (101 * 1_440 + 1) * MINUTE);
+  const fixture = new Fixture();
+  fixture.happens("execution.started", 1);
+  fixture.system.advance(limits.activityStepMs);
+  for (let day = 0; day < 9; day++) fixture.system.advance(DAY);
+  fixture.happens("execution.started", 7);
+  assert.deepEqual(fixture.started(0, 10 * DAY, DAY), [[9 * 1_440, 7]]);
+  assert.equal(fixture.activity.between(0, 1, MINUTE).sinceMs, (101 * 1_440 + 1) * MINUTE);
 });
 
 test("if the clock is set back, counting continues in the latest minute", () => {
-  const watched = new Watched();
-  watched.system.advance(5 * MINUTE);
-  watched.system.nowMs -= 3 * MINUTE;
-  watched.happens("execution.started", 4);
-  assert.deepEqual(watched.started(0, 10 * MINUTE, MINUTE), [[5, 4]]);
+  const fixture = new Fixture();
+  fixture.system.advance(5 * MINUTE);
+  fixture.system.nowMs -= 3 * MINUTE;
+  fixture.happens("execution.started", 4);
+  assert.deepEqual(fixture.started(0, 10 * MINUTE, MINUTE), [[5, 4]]);
 });
 
 test("activity is also tracked per namespace, dropping the oldest minutes if there are too many", () => {
-  const watched = new Watched();
-  watched.happens("execution.started", 2, "reports");
-  watched.happens("execution.started", 3, "sales");
-  watched.system.advance(2 * MINUTE);
-  watched.happens("execution.started", 5, "reports");
-  assert.deepEqual(watched.startedIn("reports"), [
+  const fixture = new Fixture();
+  fixture.happens("execution.started", 2, "reports");
+  fixture.happens("execution.started", 3, "sales");
+  fixture.system.advance(2 * MINUTE);
+  fixture.happens("execution.started", 5, "reports");
+  assert.deepEqual(fixture.startedIn("reports"), [
     [0, 2],
     [2, 5],
   ]);
-  assert.deepEqual(watched.startedIn("sales"), [[0, 3]]);
-  assert.deepEqual(watched.startedIn("reports", "sales", "none"), watched.started(0, DAY, MINUTE));
+  assert.deepEqual(fixture.startedIn("sales"), [[0, 3]]);
+  assert.deepEqual(fixture.startedIn("reports", "sales", "none"), fixture.started(0, DAY, MINUTE));
   const names = Array.from({ length: limits.spaceMinutesMax / 64 }, (_, i) => `team-${i}`);
   for (let minute = 3; minute < 70; minute++) {
-    watched.system.advance(MINUTE);
-    for (const name of names) watched.happens("execution.started", 1, name);
+    fixture.system.advance(MINUTE);
+    for (const name of names) fixture.happens("execution.started", 1, name);
   }
-  watched.system.advance(MINUTE);
-  const since = (watched.activity.look(0, 1, 1, ["team-7"]).view.sinceMs - 100 * DAY) / MINUTE;
-  assert.deepEqual([since, watched.startedIn("reports", "team-7").length], [6, 64]);
-  assert.equal(watched.started(0, DAY, MINUTE).length, 69);
+  fixture.system.advance(MINUTE);
+  const since = (fixture.activity.look(0, 1, 1, ["team-7"]).view.sinceMs - 100 * DAY) / MINUTE;
+  assert.deepEqual([since, fixture.startedIn("reports", "team-7").length], [6, 64]);
+  assert.equal(fixture.started(0, DAY, MINUTE).length, 69);
 });

@@ -8,13 +8,13 @@ import type { LinkIdentity } from "../../src/net/identity.ts";
 import { someone } from "../net/harness.ts";
 
 const at = (host: string, port = 7600): { host: string; port: number } => ({ host, port });
-const said = (host: string): LinkIdentity => ({ ...someone, place: { address: at(host), api: `${host}:7500` } });
+const advertising = (host: string): LinkIdentity => ({ ...someone, place: { address: at(host), api: `${host}:7500` } });
 
 test("a member's API address is trusted only if it was reached at its advertised address", () => {
   const peers = new Whereabouts({ id: "a", peer: "10.0.0.1:7600", api: "10.0.0.1:7500" });
   assert.equal(peers.placeOf("b", false), undefined);
-  peers.found("b", said("10.0.0.2"), at("10.0.0.2"));
-  peers.found("c", said("10.0.0.3"), at("c.example"));
+  peers.found("b", advertising("10.0.0.2"), at("10.0.0.2"));
+  peers.found("c", advertising("10.0.0.3"), at("c.example"));
   peers.found("d", someone, at("10.0.0.4"));
   assert.deepEqual(peers.placeOf("b", false), { peer: "10.0.0.2:7600", api: "10.0.0.2:7500" });
   assert.deepEqual(peers.placeOf("c", false), { peer: "c.example:7600", api: undefined });
@@ -38,7 +38,7 @@ test("a node is removed when a member says so, until one lets it in again", () =
   peers.refused("removed_node");
   peers.refused("unknown_node");
   assert.equal(peers.isRemoved, true);
-  peers.found("b", said("10.0.0.2"), at("10.0.0.2"));
+  peers.found("b", advertising("10.0.0.2"), at("10.0.0.2"));
   assert.equal(peers.isRemoved, false);
 });
 

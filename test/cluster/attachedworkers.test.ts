@@ -55,9 +55,9 @@ class Member {
 
   /** Applies the member's latest attach request, as the leader would. */
   attach(): void {
-    const asked = this.toLeader.findLast((message) => message.kind === "attach");
-    assert.ok(asked?.kind === "attach");
-    const { known: _, ...fields } = asked;
+    const request = this.toLeader.findLast((message) => message.kind === "attach");
+    assert.ok(request?.kind === "attach");
+    const { known: _, ...fields } = request;
     this.machine.entry([{ ...fields, replaces: this.session }]);
     this.settle();
   }
@@ -178,7 +178,7 @@ test("a worker's attempts from another cluster are ignored", () => {
   member.hello(1, { cluster: "there", newest: 500, held: [{ sequence: 1, token: 1 }] });
   member.hello(2, { cluster: "here", newest: 500 });
   assert.deepEqual(
-    member.toLeader.map((asked) => asked.kind === "attach" && [asked.newest, asked.held]),
+    member.toLeader.map((request) => request.kind === "attach" && [request.newest, request.held]),
     [
       [0, []],
       [500, []],

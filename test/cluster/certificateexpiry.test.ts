@@ -10,10 +10,10 @@ const second: CertificateEnd = { file: "ca.pem", expiresAtMs: 2_000 };
 
 test("a node sends its expiry on connect and on renewal, and a disconnected peer keeps the last one", () => {
   const nodes = new Map<string, CertificateTerms>();
-  const taken: string[] = [];
+  const delivered: string[] = [];
   const node = (id: string, own?: CertificateEnd): CertificateTerms => {
     const terms = new CertificateTerms(id, own, (to, message) => {
-      taken.push(`${id} to ${to}`);
+      delivered.push(`${id} to ${to}`);
       assert.equal(nodes.get(to)?.take(id, message), true);
     });
     nodes.set(id, terms);
@@ -22,14 +22,14 @@ test("a node sends its expiry on connect and on renewal, and a disconnected peer
   const [a, b] = [node("a", first), node("b")];
   a.up("b", 2);
   b.up("a", 2);
-  assert.deepEqual([a.of("a"), a.of("b"), b.of("a"), taken], [first, undefined, first, ["a to b"]], "b has no TLS");
+  assert.deepEqual([a.of("a"), a.of("b"), b.of("a"), delivered], [first, undefined, first, ["a to b"]], "b has no TLS");
   a.replaced(second);
   assert.deepEqual([a.of("a"), b.of("a")], [second, second]);
   a.down("b");
   a.replaced(first);
   assert.deepEqual(b.of("a"), second);
   a.up("b", 1);
-  assert.equal(taken.length, 2, "the first version would not understand it");
+  assert.equal(delivered.length, 2, "the first version would not understand it");
 });
 
 test("malformed messages are dropped, and other kinds are left unhandled", () => {

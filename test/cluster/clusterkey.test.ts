@@ -47,9 +47,9 @@ class Nodes {
         },
       }),
       send: (to, message) => {
-        const isThere = !this.away.has(to) && !this.away.has(id) && this.running.has(to);
-        if (isThere) this.system.soon(() => void this.running.get(to)?.take(id, message));
-        return isThere;
+        const isReachable = !this.away.has(to) && !this.away.has(id) && this.running.has(to);
+        if (isReachable) this.system.soon(() => void this.running.get(to)?.take(id, message));
+        return isReachable;
       },
       changed: (keys) => void this.told.set(id, keys),
     });
@@ -144,17 +144,17 @@ test("rotation waits until all members have the new key, and drop_earlier remove
   for (const id of ["a", "b", "c"]) nodes.start(id);
   nodes.pass();
   const old = nodes.common("a", "b", "c");
-  const ends: (string | undefined)[] = [];
-  const renew = (step: "replace" | "drop_earlier"): void => nodes.running.get("b")?.renew(step, (error) => ends.push(error?.message));
+  const outcomes: (string | undefined)[] = [];
+  const renew = (step: "replace" | "drop_earlier"): void => nodes.running.get("b")?.renew(step, (error) => outcomes.push(error?.message));
   nodes.away.add("c");
   renew("replace");
   nodes.pass(2 * (limits.proposalTimeoutMs / limits.clusterKeyLookMs));
-  assert.match(ends[0] ?? "", /the key is unchanged: .* c did not answer/);
+  assert.match(outcomes[0] ?? "", /the key is unchanged: .* c did not answer/);
   assert.equal(nodes.common("a", "b"), old);
   nodes.away.clear();
   renew("replace");
   nodes.pass();
-  assert.equal(ends[1], undefined);
+  assert.equal(outcomes[1], undefined);
   assert.notEqual(nodes.common("a", "b", "c"), old);
   for (const id of ["a", "b", "c"]) assert.ok(nodes.told.get(id)?.includes(old), id);
   nodes.start("d");
@@ -166,7 +166,7 @@ test("rotation waits until all members have the new key, and drop_earlier remove
   nodes.pass();
   const only = [nodes.common("a", "b", "c", "d")];
   for (const id of ["a", "b", "c", "d"]) assert.deepEqual([nodes.told.get(id), nodes.files.get(id)], [only, only]);
-  assert.equal(ends.length, 3);
+  assert.equal(outcomes.length, 3);
   const { drawn } = nodes;
   nodes.away.add("c");
   renew("replace");
@@ -176,5 +176,5 @@ test("rotation waits until all members have the new key, and drop_earlier remove
   assert.equal(nodes.drawn, drawn + 1, "the one that was offered is in force, and none had to take its place");
   const [newest, ...earlier] = nodes.told.get("b") ?? [];
   assert.equal(nodes.common("a", "b", "c", "d"), newest, "a key that is on its way is none of those to forget");
-  assert.deepEqual([earlier, ends.slice(3)], [only, [undefined]]);
+  assert.deepEqual([earlier, outcomes.slice(3)], [only, [undefined]]);
 });

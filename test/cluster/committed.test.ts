@@ -5,10 +5,10 @@ import { test } from "node:test";
 import { Committed } from "../../src/cluster/leading/committed.ts";
 import { limits } from "../../src/limits.ts";
 
-const made = (): Committed => new Committed({ entriesToApply: () => [] });
+const setUp = (): Committed => new Committed({ entriesToApply: () => [] });
 
 test("a turn applies at least one entry, and more while it has time", () => {
-  const committed = made();
+  const committed = setUp();
   assert.ok(committed.hasTime(1, 100));
   assert.ok(committed.hasTime(1, 100 + limits.applySliceMs - 1));
   assert.equal(committed.hasTime(1, 100 + limits.applySliceMs), false);
@@ -16,7 +16,7 @@ test("a turn applies at least one entry, and more while it has time", () => {
 });
 
 test("after a long turn, the next one only plans, and the one after that applies again (C3)", () => {
-  const committed = made();
+  const committed = setUp();
   assert.ok(committed.hasTime(1, 100));
   assert.equal(committed.leavesPlanning(1), false, "nothing was applied for long");
   assert.ok(committed.hasTime(2, 200));

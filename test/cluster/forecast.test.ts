@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ForecastMaker, type ComputedForecast } from "../../src/cluster/answers/forecast/forecast.ts";
+import { ForecastBuilder, type ComputedForecast } from "../../src/cluster/answers/forecast/forecast.ts";
 import type { ScheduleSpec } from "../../src/definition/spec.ts";
 import { compileSchedule } from "../../src/schedule/schedule.ts";
 import { at, daily, HOUR, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
@@ -12,7 +12,7 @@ const MINUTE = 60 * SECOND;
 const MINUTES = 600;
 
 function forecastOf({ state }: Machine): ComputedForecast {
-  const maker = new ForecastMaker(state, NOON, MINUTES);
+  const maker = new ForecastBuilder(state, NOON, MINUTES);
   while (!maker.step());
   return maker.result();
 }
@@ -64,7 +64,7 @@ test("a queue has a forecast of its own", () => {
   machine.create("etl-1", spec(at(NOON + MINUTE), { queue: "etl" }), NOON + MINUTE);
   machine.create("other", spec(at(NOON + MINUTE)), NOON + MINUTE);
   const dueIn = (queue?: string): number => {
-    const maker = new ForecastMaker(machine.state, NOON, MINUTES, undefined, queue);
+    const maker = new ForecastBuilder(machine.state, NOON, MINUTES, undefined, queue);
     while (!maker.step());
     return maker.result().perMinute[1] as number;
   };
@@ -87,7 +87,7 @@ test("schedules can be deleted mid-forecast", () => {
   machine.create("stays", spec(cron("0 * * * *")), NOON + HOUR);
   machine.create("every", spec({ kind: "every", everyMs: 90 * MINUTE, anchorMs: 0 }), NOON + HOUR);
   machine.create("cron", spec(cron("30 * * * *")), NOON + HOUR / 2);
-  const maker = new ForecastMaker(machine.state, NOON, MINUTES);
+  const maker = new ForecastBuilder(machine.state, NOON, MINUTES);
   assert.equal(maker.step(), false, "all rows are counted, and nothing else is done");
   for (const jobId of ["every", "cron"]) {
     machine.one({ kind: "cancel", key: undefined, ref: machine.ref(jobId), jobId, cancelRunning: false });

@@ -11,7 +11,7 @@ import { everySecond, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
 const STEPS = 4;
 
 /** Each clock read, and so each step, takes 1 ms. Otherwise time moves only when the test advances it. */
-class Looks {
+class Fixture {
   readonly machine = new Machine();
   nowMs = 0;
   tookMs = 0;
@@ -38,44 +38,44 @@ class Looks {
 }
 
 test("a single caller gets a new forecast once the cached one expires", async () => {
-  const looks = new Looks();
-  assert.equal(await looks.ageOf(), 0);
-  looks.nowMs += limits.forecastKeptMs / 2;
-  assert.equal(await looks.ageOf(), limits.forecastKeptMs / 2);
-  looks.nowMs += 10 * limits.forecastKeptMs;
-  assert.equal(await looks.ageOf(), 0);
+  const fixture = new Fixture();
+  assert.equal(await fixture.ageOf(), 0);
+  fixture.nowMs += limits.forecastKeptMs / 2;
+  assert.equal(await fixture.ageOf(), limits.forecastKeptMs / 2);
+  fixture.nowMs += 10 * limits.forecastKeptMs;
+  assert.equal(await fixture.ageOf(), 0);
 });
 
 test("the first caller gets the precomputed forecast (F3)", async () => {
-  const looks = new Looks();
-  looks.ahead();
-  assert.equal(await looks.ageOf(), 0);
-  const tookMs = looks.tookMs;
-  looks.nowMs += SECOND;
-  assert.equal(await looks.ageOf(), SECOND);
-  assert.ok(looks.tookMs - tookMs < STEPS, "nothing was worked out again");
+  const fixture = new Fixture();
+  fixture.ahead();
+  assert.equal(await fixture.ageOf(), 0);
+  const tookMs = fixture.tookMs;
+  fixture.nowMs += SECOND;
+  assert.equal(await fixture.ageOf(), SECOND);
+  assert.ok(fixture.tookMs - tookMs < STEPS, "nothing was worked out again");
 });
 
 test("all teams' forecasts share a single budget, and each team gets its turn", async () => {
-  const looks = new Looks();
+  const fixture = new Fixture();
   const teams = Array.from({ length: 10 }, (_, i) => `team-${i}`);
-  for (const team of teams) assert.equal(await looks.ageOf(team), 0, "the first one waits for nobody");
+  for (const team of teams) assert.equal(await fixture.ageOf(team), 0, "the first one waits for nobody");
   const restMs = limits.forecastRest * STEPS;
   const made = new Map(teams.map((team) => [team, new Set([0])]));
-  for (let look = 0; look < 3_600; look++) {
-    looks.nowMs += 1_000;
-    for (const team of teams) made.get(team)?.add(looks.nowMs - (await looks.ageOf(team)));
+  for (let poll = 0; poll < 3_600; poll++) {
+    fixture.nowMs += 1_000;
+    for (const team of teams) made.get(team)?.add(fixture.nowMs - (await fixture.ageOf(team)));
   }
   const counts = Array.from(made.values(), ({ size }) => size);
   const all = counts.reduce((sum, count) => sum + count, 0);
-  assert.ok(all * restMs <= looks.nowMs + looks.tookMs + teams.length * restMs, `${all} in an hour, with ${restMs} ms for each`);
+  assert.ok(all * restMs <= fixture.nowMs + fixture.tookMs + teams.length * restMs, `${all} in an hour, with ${restMs} ms for each`);
   assert.ok(Math.min(...counts) > 0 && Math.max(...counts) - Math.min(...counts) <= 1, counts.join(" "));
 });
 
 test("when the cache is full, another team is told when to retry", async () => {
-  const looks = new Looks();
-  for (let i = 0; i < limits.forecastsKeptMax; i++) await looks.ageOf(`team-${i}`);
-  await assert.rejects(looks.ageOf("one-more"), /busy with 256 other forecasts; retry in \d+ s, or try another node/);
-  looks.nowMs += 86_400_000;
-  assert.equal(await looks.ageOf("one-more"), 0);
+  const fixture = new Fixture();
+  for (let i = 0; i < limits.forecastsKeptMax; i++) await fixture.ageOf(`team-${i}`);
+  await assert.rejects(fixture.ageOf("one-more"), /busy with 256 other forecasts; retry in \d+ s, or try another node/);
+  fixture.nowMs += 86_400_000;
+  assert.equal(await fixture.ageOf("one-more"), 0);
 });

@@ -88,9 +88,9 @@ class Cluster {
   }
 
   call(fields: Partial<TakeCall> = {}, member: 0 | 1 = 0): CallVerdict {
-    const answer = this.open(fields, member);
-    for (let steps = 0; answer() === undefined && steps < 500; steps++) this.pass(STEP_MS);
-    return answer() ?? assert.fail("the call is never answered");
+    const response = this.open(fields, member);
+    for (let steps = 0; response() === undefined && steps < 500; steps++) this.pass(STEP_MS);
+    return response() ?? assert.fail("the call is never answered");
   }
 
   hangUp(): void {
@@ -145,14 +145,14 @@ test("a result is confirmed only once committed, and a duplicate changes nothing
   const cluster = attached();
   const token = cluster.assign("a");
   cluster.isLogMoving = false;
-  const answer = cluster.open({ newest: token, results: [{ token, outcome: "completed" }] }, 1);
+  const response = cluster.open({ newest: token, results: [{ token, outcome: "completed" }] }, 1);
   cluster.pass(3_000);
-  assert.equal(answer(), undefined);
+  assert.equal(response(), undefined);
   // Replace the leader while it still holds the uncommitted result.
   cluster.elect();
   cluster.isLogMoving = true;
   cluster.pass(3_000);
-  assert.deepEqual([codeOf(answer()), cluster.endings], ["taken", ["completed"]]);
+  assert.deepEqual([codeOf(response()), cluster.endings], ["taken", ["completed"]]);
   assert.equal(codeOf(cluster.call({ newest: token, results: [{ token, outcome: "failed" }] })), "taken");
   assert.deepEqual(cluster.endings, ["completed"]);
 });
@@ -220,11 +220,11 @@ test("a cancellation ends a waiting call at once, and its repetition doesn't", (
   const cluster = attached();
   const token = cluster.assign("a");
   const call = { newest: token, running: [token], waitMs: 30_000 };
-  const answer = cluster.open(call);
+  const response = cluster.open(call);
   cluster.pass(500);
   cluster.machine.state.live.state[cluster.machine.only("a")] = liveState.cancelling;
   cluster.pass(STEP_MS);
-  assert.partialDeepStrictEqual(answer(), { cancel: [token] });
+  assert.partialDeepStrictEqual(response(), { cancel: [token] });
   const again = cluster.open(call);
   cluster.pass(500);
   assert.equal(again(), undefined);
@@ -298,8 +298,8 @@ test("a token that the member hasn't applied gets no verdict, and a changed offe
 
 test("a worker's oldest call makes room when it has too many open", () => {
   const cluster = attached();
-  const answers = Array.from({ length: limits.takeCallsPerWorkerMax + 1 }, () => cluster.open({ waitMs: 30_000 }));
-  assert.deepEqual([codeOf(answers[0]?.()), cluster.members[0].openCalls], ["overloaded", limits.takeCallsPerWorkerMax]);
+  const responses = Array.from({ length: limits.takeCallsPerWorkerMax + 1 }, () => cluster.open({ waitMs: 30_000 }));
+  assert.deepEqual([codeOf(responses[0]?.()), cluster.members[0].openCalls], ["overloaded", limits.takeCallsPerWorkerMax]);
 });
 
 test("a member that is loading a snapshot doesn't treat a worker's tokens as unknown", () => {

@@ -28,7 +28,7 @@ for (const { name, rests, othersWork, usedMib, heldMib, collects } of rows) {
       giveBack: () => Promise.reject(new Error("there is nothing to give")),
     };
     const resting = new RestingHeap({ ...realSystem, monotonicMs: () => nowMs, restedMs: () => (rests ? nowMs : nowMs / 2) }, heap);
-    for (let look = 0; look < 3; look++) {
+    for (let check = 0; check < 3; check++) {
       nowMs += 10_000;
       resting.look();
     }
@@ -37,32 +37,32 @@ for (const { name, rests, othersWork, usedMib, heldMib, collects } of rows) {
 }
 
 test("the process releases freed memory once each time it has grown enough", async () => {
-  let [nowMs, processMib, given] = [0, 100, 0];
+  let [nowMs, processMib, releases] = [0, 100, 0];
   const heap = {
     size: () => ({ usedBytes: 0, heldBytes: 0 }),
     collect: () => undefined,
     processBytes: () => processMib * MIB,
     processBusyMs: () => 0,
     giveBack: async () => {
-      given++;
+      releases++;
       processMib -= 20;
     },
   };
   const resting = new RestingHeap({ ...realSystem, monotonicMs: () => nowMs, restedMs: () => nowMs }, heap);
-  const looks = async (): Promise<number> => {
-    for (let look = 0; look < 3; look++) {
+  const runChecks = async (): Promise<number> => {
+    for (let check = 0; check < 3; check++) {
       nowMs += 10_000;
       resting.look();
       await Promise.resolve();
       await Promise.resolve();
     }
-    return given;
+    return releases;
   };
-  assert.equal(await looks(), 1);
+  assert.equal(await runChecks(), 1);
   processMib += 20;
-  assert.equal(await looks(), 1, "that is little");
+  assert.equal(await runChecks(), 1, "that is little");
   processMib += 20;
-  assert.equal(await looks(), 2);
+  assert.equal(await runChecks(), 2);
 });
 
 test("after a large gain the process tries again, for memory freed in the meantime", async () => {
@@ -76,7 +76,7 @@ test("after a large gain the process tries again, for memory freed in the meanti
     giveBack: async () => void (processMib -= gainsMib.shift() ?? 0),
   };
   const resting = new RestingHeap({ ...realSystem, monotonicMs: () => nowMs, restedMs: () => nowMs }, heap);
-  for (let look = 0; look < 5; look++) {
+  for (let check = 0; check < 5; check++) {
     nowMs += limits.restingLookMs;
     resting.look();
     await new Promise(setImmediate);

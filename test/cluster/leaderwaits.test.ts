@@ -10,35 +10,35 @@ import { TestSystem } from "../api/harness.ts";
 const reasons = { slot: 3, self: 0, key: 0, queue: 0, rate: 0, paused: 0, placement: 0 };
 const known: Waits = { queues: { etl: { count: 3, oldestDueAtMs: 7 } }, reasons };
 
-type Sent = { readonly to: string; readonly message: readonly unknown[] };
+type SentMessage = { readonly to: string; readonly message: readonly unknown[] };
 
-function nodeOf(system: TestSystem, sent: Sent[], own?: Waits): LeaderWaits {
+function nodeOf(system: TestSystem, sent: SentMessage[], own?: Waits): LeaderWaits {
   return new LeaderWaits({ system, leader: () => "leader", own: () => own, send: (to, message) => sent.push({ to, message }) > 0 });
 }
 
 test("a follower asks the leader once for all concurrent callers", async () => {
   const system = new TestSystem();
-  const [asked, answered]: [Sent[], Sent[]] = [[], []];
-  const follower = nodeOf(system, asked);
-  const leader = nodeOf(system, answered, known);
-  const looks = [follower.now(), follower.now()];
-  assert.equal(asked.length, 1);
-  assert.equal(leader.take("follower", asked[0]?.message ?? []), true);
-  assert.equal(follower.take("leader", answered[0]?.message ?? []), true);
-  assert.deepEqual(await Promise.all([...looks, follower.now(), leader.now()]), [known, known, known, known]);
-  assert.deepEqual([asked.length, system.timersLeft], [1, 0]);
+  const [requests, responses]: [SentMessage[], SentMessage[]] = [[], []];
+  const follower = nodeOf(system, requests);
+  const leader = nodeOf(system, responses, known);
+  const reads = [follower.now(), follower.now()];
+  assert.equal(requests.length, 1);
+  assert.equal(leader.take("follower", requests[0]?.message ?? []), true);
+  assert.equal(follower.take("leader", responses[0]?.message ?? []), true);
+  assert.deepEqual(await Promise.all([...reads, follower.now(), leader.now()]), [known, known, known, known]);
+  assert.deepEqual([requests.length, system.timersLeft], [1, 0]);
   system.advance(limits.waitsAskMs);
   void follower.now();
-  assert.equal(asked.length, 2);
+  assert.equal(requests.length, 2);
 });
 
 test("a silent or deposed leader leaves the counts unknown, and unrelated messages are ignored", async () => {
   const system = new TestSystem();
-  const sent: Sent[] = [];
+  const sent: SentMessage[] = [];
   const follower = nodeOf(system, sent);
-  const look = follower.now();
+  const read = follower.now();
   system.advance(limits.waitsAskMs);
-  assert.equal(await look, undefined);
+  assert.equal(await read, undefined);
   const next = follower.now();
   follower.take("leader", ["waits!", 1, JSON.stringify(known)]);
   follower.take("leader", ["waits!", 2, "null"]);

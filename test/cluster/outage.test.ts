@@ -25,7 +25,7 @@ const up: Receiver = () => succeeded;
 const down: Receiver = () => failedWith("HTTP 503");
 
 /** A cluster with one alert, "page". Each shell job fails. */
-class Play {
+class Scenario {
   readonly clock = new SimulatedClock(NOON, 1);
   readonly cluster: SimulatedCluster;
   readonly attempts: Attempt[] = [];
@@ -45,12 +45,12 @@ class Play {
     this.understand(version);
   }
 
-  static async begun(version: number, fields: Partial<NewJobBody> = {}): Promise<Play> {
-    const play = new Play(version);
-    await play.cluster.open();
-    play.cluster.up();
-    await play.add({ job_id: "page", job_type: "http", payload: { url: "old" }, alert: { on: ["failed"] }, ...fields });
-    return play;
+  static async begun(version: number, fields: Partial<NewJobBody> = {}): Promise<Scenario> {
+    const scenario = new Scenario(version);
+    await scenario.cluster.open();
+    scenario.cluster.up();
+    await scenario.add({ job_id: "page", job_type: "http", payload: { url: "old" }, alert: { on: ["failed"] }, ...fields });
+    return scenario;
   }
 
   /** Sets the highest state version that all members understand. */
@@ -118,110 +118,113 @@ class Play {
 
 for (const version of [2, 3]) {
   test(`a message outlasts a receiver that is away for four seconds (state version ${version})`, async () => {
-    const play = await Play.begun(version);
-    await play.fail(5 * SECOND);
-    assert.deepEqual([play.attempts.length, play.alert.error, play.alert.undelivered?.count], [3, "HTTP 503", 1]);
-    play.receiver = up;
-    await play.pass(5 * SECOND);
-    play.assertAllArrived();
-    assert.equal(new Set(play.attempts.map(({ executionId }) => executionId)).size, 1);
-    assert.equal(play.alert.late?.error, version === 3 ? "HTTP 503" : undefined);
+    const scenario = await Scenario.begun(version);
+    await scenario.fail(5 * SECOND);
+    assert.deepEqual([scenario.attempts.length, scenario.alert.error, scenario.alert.undelivered?.count], [3, "HTTP 503", 1]);
+    scenario.receiver = up;
+    await scenario.pass(5 * SECOND);
+    scenario.assertAllArrived();
+    assert.equal(new Set(scenario.attempts.map(({ executionId }) => executionId)).size, 1);
+    assert.equal(scenario.alert.late?.error, version === 3 ? "HTTP 503" : undefined);
   });
 }
 
 test("every event arrives after more than a day of trouble, with new leaders and an upgrade meanwhile", async () => {
-  const play = await Play.begun(2);
+  const scenario = await Scenario.begun(2);
   for (let hour = 0; hour < 26; hour++) {
-    if (hour === 3 || hour === 15) play.killLeader();
-    if (hour === 8) play.understand(3);
-    await play.fail(HOUR);
-    const { error, undelivered } = play.alert;
-    assert.deepEqual([error, undelivered?.count, play.cluster.state.version], ["HTTP 503", hour + 1, hour < 8 ? 2 : 3]);
+    if (hour === 3 || hour === 15) scenario.killLeader();
+    if (hour === 8) scenario.understand(3);
+    await scenario.fail(HOUR);
+    const { error, undelivered } = scenario.alert;
+    assert.deepEqual([error, undelivered?.count, scenario.cluster.state.version], ["HTTP 503", hour + 1, hour < 8 ? 2 : 3]);
   }
-  const first = play.attempts.filter(({ executionId }) => executionId === play.attempts[0]?.executionId).map(({ atMs }) => atMs);
+  const first = scenario.attempts.filter(({ executionId }) => executionId === scenario.attempts[0]?.executionId).map(({ atMs }) => atMs);
   const [beforeLastMs, lastMs] = first.slice(-2) as [number, number];
   assert.ok(lastMs >= NOON + 24 * HOUR && lastMs < NOON + 24 * HOUR + 6 * MINUTE, "the first message is retried for a day");
-  assert.ok(lastMs - beforeLastMs > 4 * MINUTE && play.attempts.length < 400, "minutes apart");
-  await play.fail(SECOND);
-  play.receiver = up;
-  await play.pass(6 * MINUTE);
-  play.assertAllArrived();
-  assert.deepEqual([play.arrived[0]?.events[0]?.jobId, play.arrived[0]?.undelivered], ["job-0", { count: 1, error: "HTTP 503" }]);
-  assert.equal(Math.floor((play.alert.late?.waitedMs ?? 0) / HOUR), 26);
-  await play.pass(25 * HOUR);
-  await play.fail(MINUTE);
-  assert.equal(play.alert.late, undefined);
+  assert.ok(lastMs - beforeLastMs > 4 * MINUTE && scenario.attempts.length < 400, "minutes apart");
+  await scenario.fail(SECOND);
+  scenario.receiver = up;
+  await scenario.pass(6 * MINUTE);
+  scenario.assertAllArrived();
+  assert.deepEqual([scenario.arrived[0]?.events[0]?.jobId, scenario.arrived[0]?.undelivered], ["job-0", { count: 1, error: "HTTP 503" }]);
+  assert.equal(Math.floor((scenario.alert.late?.waitedMs ?? 0) / HOUR), 26);
+  await scenario.pass(25 * HOUR);
+  await scenario.fail(MINUTE);
+  assert.equal(scenario.alert.late, undefined);
 });
 
 test("a receiver that never answers holds a message up for a minute, not for an hour", async () => {
-  const play = await Play.begun(3);
-  play.receiver = ({ signal }) => new Promise((resolve) => signal.addEventListener("abort", () => resolve(failedWith("timeout"))));
-  await play.fail(10 * SECOND);
-  play.receiver = up;
-  await play.pass(MINUTE);
-  play.assertAllArrived();
+  const scenario = await Scenario.begun(3);
+  scenario.receiver = ({ signal }) => new Promise((resolve) => signal.addEventListener("abort", () => resolve(failedWith("timeout"))));
+  await scenario.fail(10 * SECOND);
+  scenario.receiver = up;
+  await scenario.pass(MINUTE);
+  scenario.assertAllArrived();
 });
 
 test("a message that is given back by the circuit breaker, or asked to wait, is visible and waits", async () => {
-  const play = await Play.begun(3);
-  play.receiver = () => ({ ok: false, error: "resting", waitMs: MINUTE, isGivenBack: true });
-  await play.fail(10 * MINUTE);
-  assert.equal(play.alert.error, "resting");
-  play.receiver = () => failedWith("HTTP 429", 20 * MINUTE);
-  await play.pass(2 * MINUTE);
-  play.receiver = up;
-  await play.pass(15 * MINUTE);
-  assert.equal(play.arrived.length, 0);
-  await play.pass(5 * MINUTE);
-  play.assertAllArrived();
+  const scenario = await Scenario.begun(3);
+  scenario.receiver = () => ({ ok: false, error: "resting", waitMs: MINUTE, isGivenBack: true });
+  await scenario.fail(10 * MINUTE);
+  assert.equal(scenario.alert.error, "resting");
+  scenario.receiver = () => failedWith("HTTP 429", 20 * MINUTE);
+  await scenario.pass(2 * MINUTE);
+  scenario.receiver = up;
+  await scenario.pass(15 * MINUTE);
+  assert.equal(scenario.arrived.length, 0);
+  await scenario.pass(5 * MINUTE);
+  scenario.assertAllArrived();
 });
 
 test("an alert's retry policy applies to each message, and so does at_most_every", async () => {
-  const play = await Play.begun(3, { retry: { max_attempts: 2 } });
-  await play.fail(4 * MINUTE);
-  assert.deepEqual([play.attempts.length, play.alert.pending, play.alert.error], [2, 1, "HTTP 503"]);
-  play.receiver = up;
-  await play.pass(2 * MINUTE);
-  play.assertAllArrived();
+  const scenario = await Scenario.begun(3, { retry: { max_attempts: 2 } });
+  await scenario.fail(4 * MINUTE);
+  assert.deepEqual([scenario.attempts.length, scenario.alert.pending, scenario.alert.error], [2, 1, "HTTP 503"]);
+  scenario.receiver = up;
+  await scenario.pass(2 * MINUTE);
+  scenario.assertAllArrived();
 });
 
 test("a test gives up after three attempts, and so does its redrive", async () => {
-  const play = await Play.begun(3);
+  const scenario = await Scenario.begun(3);
   for (const kind of ["trigger", "redrive"] as const) {
-    await play.change({ kind, jobId: "page" });
-    await play.pass(HOUR);
+    await scenario.change({ kind, jobId: "page" });
+    await scenario.pass(HOUR);
   }
-  assert.deepEqual([play.attempts.length, play.alert.pending, play.alert.undelivered, play.alert.error], [6, 0, undefined, "HTTP 503"]);
+  assert.deepEqual(
+    [scenario.attempts.length, scenario.alert.pending, scenario.alert.undelivered, scenario.alert.error],
+    [6, 0, undefined, "HTTP 503"],
+  );
 });
 
 test("fixing an alert's address sends its pending events immediately", async () => {
-  const play = await Play.begun(3);
-  play.receiver = (context) => (JSON.stringify(context.payload).includes("new") ? succeeded : failedWith("HTTP 404"));
-  await play.fail(HOUR);
-  await play.fail(HOUR);
-  await play.change({ kind: "update", jobId: "page", patch: { payload: { url: "new" } } });
-  await play.pass(3 * SECOND);
-  play.assertAllArrived();
+  const scenario = await Scenario.begun(3);
+  scenario.receiver = (context) => (JSON.stringify(context.payload).includes("new") ? succeeded : failedWith("HTTP 404"));
+  await scenario.fail(HOUR);
+  await scenario.fail(HOUR);
+  await scenario.change({ kind: "update", jobId: "page", patch: { payload: { url: "new" } } });
+  await scenario.pass(3 * SECOND);
+  scenario.assertAllArrived();
   assert.deepEqual(
-    play.arrived.map(({ undelivered }) => undelivered),
+    scenario.arrived.map(({ undelivered }) => undelivered),
     [{ count: 2, error: "HTTP 404" }],
   );
 });
 
 test("a redrive sends the events of a failed message now, and they aren't sent again", async () => {
-  const play = await Play.begun(3, { retry: { max_attempts: 1 } });
-  await play.fail(MINUTE);
-  play.receiver = up;
-  assert.equal(await play.change({ kind: "redrive", jobId: "page" }), "redriven");
-  await play.pass(SECOND);
-  play.assertAllArrived();
-  await play.pass(HOUR);
-  play.assertAllArrived();
+  const scenario = await Scenario.begun(3, { retry: { max_attempts: 1 } });
+  await scenario.fail(MINUTE);
+  scenario.receiver = up;
+  assert.equal(await scenario.change({ kind: "redrive", jobId: "page" }), "redriven");
+  await scenario.pass(SECOND);
+  scenario.assertAllArrived();
+  await scenario.pass(HOUR);
+  scenario.assertAllArrived();
 });
 
 test("an alert that no node can send says so", async () => {
-  const play = await Play.begun(3, { placement: { tags: ["mail"] } });
-  await play.fail(10 * SECOND);
-  assert.match(play.alert.error ?? "", /no available node/);
-  assert.equal(play.alert.undelivered?.count, 1);
+  const scenario = await Scenario.begun(3, { placement: { tags: ["mail"] } });
+  await scenario.fail(10 * SECOND);
+  assert.match(scenario.alert.error ?? "", /no available node/);
+  assert.equal(scenario.alert.undelivered?.count, 1);
 });

@@ -8,9 +8,9 @@ import { daily, HOUR, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
 import { queriesOf } from "./answering.ts";
 
 const MINUTE = 60 * SECOND;
-const still: System = { ...realSystem, wallMs: () => NOON, monotonicMs: () => 0, after: () => ({ cancel: () => undefined }) };
+const frozenSystem: System = { ...realSystem, wallMs: () => NOON, monotonicMs: () => 0, after: () => ({ cancel: () => undefined }) };
 
-function started(machine: Machine, system = still): Queries {
+function started(machine: Machine, system = frozenSystem): Queries {
   machine.state.events.counts.fill(0);
   for (const { counts } of machine.state.groups.spaces.values()) counts.fill(0);
   const queries = queriesOf(machine, system);
@@ -59,7 +59,7 @@ test("unread history is reported as not counted", async () => {
   const { machine, run } = twoTeams();
   for (let minute = 1; minute <= 2_000; minute++) run("reports", minute / 4, "completed");
   let nowMs = 0;
-  const queries = started(machine, { ...still, monotonicMs: () => (nowMs += 2) });
+  const queries = started(machine, { ...frozenSystem, monotonicMs: () => (nowMs += 2) });
   const { sinceMs, steps } = await activityOf(queries);
   queries.pastActivity.stop();
   assert.ok(sinceMs > NOON + MINUTE);

@@ -13,7 +13,7 @@ import { TestSystem } from "../worker/fixtures.ts";
 const offer = { cpuMilli: 8_000, memoryMib: 900 };
 
 /** A fake replica. Its changes reach the leader only while `isHeard` is set. */
-class Told {
+class FakeReplica {
   readonly machine = new Machine();
   readonly system = new TestSystem();
   readonly changes: Change[] = [];
@@ -31,30 +31,30 @@ class Told {
     keepOffer(this.system, { node: "n", offer } as CoreOptions, () => (this.isOpen ? { state: this.machine.state, submit } : "ended"));
   }
 
-  /** Advances by `looks` check intervals, and returns the number of changes submitted so far. */
-  after(looks: number): number {
-    this.system.advance(looks * limits.offerMs);
+  /** Advances by `intervals` check intervals, and returns the number of changes submitted so far. */
+  after(intervals: number): number {
+    this.system.advance(intervals * limits.offerMs);
     return this.changes.length;
   }
 }
 
 test("a node publishes its resources once all members support it, and retries only until that commits", () => {
-  const told = new Told();
-  const { machine } = told;
+  const replica = new FakeReplica();
+  const { machine } = replica;
   machine.up("n");
-  told.keep();
-  assert.equal(told.after(2), 0, "the cluster has not begun");
+  replica.keep();
+  assert.equal(replica.after(2), 0, "the cluster has not begun");
   machine.entry([{ kind: "bootstrap", clusterId: "c", idSpace: "s", shard: 0, ...machine.state.capacity }]);
-  assert.equal(told.after(2), 0, "there are older members");
+  assert.equal(replica.after(2), 0, "there are older members");
   machine.entry([{ kind: "raiseVersion", to: 2 }]);
-  told.isHeard = false;
-  assert.equal(told.after(2), 2);
-  told.isHeard = true;
-  assert.equal(told.after(5), 3);
+  replica.isHeard = false;
+  assert.equal(replica.after(2), 2);
+  replica.isHeard = true;
+  assert.equal(replica.after(5), 3);
   assert.deepEqual(machine.state.nodes.find("n")?.offer, offer);
   machine.one({ kind: "put", key: undefined, name: settingNames.offer("n"), text: '{"cpuMilli":1,"memoryMib":1}' });
-  assert.equal(told.after(limits.settledLookMs / limits.offerMs), 4, "an earlier process of this node had other settings");
-  told.isOpen = false;
-  told.after(limits.settledLookMs / limits.offerMs);
-  assert.equal(told.system.timersCount, 0);
+  assert.equal(replica.after(limits.settledLookMs / limits.offerMs), 4, "an earlier process of this node had other settings");
+  replica.isOpen = false;
+  replica.after(limits.settledLookMs / limits.offerMs);
+  assert.equal(replica.system.timersCount, 0);
 });

@@ -35,7 +35,7 @@ function queriesOf(machine: Machine, system: System = busySystem()): Queries {
   return new Queries(machine.state, history, { page: async () => [] }, system);
 }
 
-async function found(queries: Queries, filter: JobFilter, limit = 50): Promise<readonly JobView[]> {
+async function search(queries: Queries, filter: JobFilter, limit = 50): Promise<readonly JobView[]> {
   const jobs: JobView[] = [];
   let cursor: string | undefined;
   do {
@@ -108,10 +108,10 @@ test("a search matches a full scan, whatever changed since the last one", async 
       // Fetch only the first page, so that the cached result ends in the middle of a table part.
       await queries.answer({ kind: "jobs", filter: wanted, limit: 7, cursor: undefined });
       apply(machine, session, changed, at);
-      const all = await found(queriesOf(machine), {}, 1000);
+      const all = await search(queriesOf(machine), {}, 1000);
       for (const each of [...always, wanted]) {
         const fitting = all.filter((job) => fits(machine, job, each));
-        assert.deepEqual(idsOf(await found(queries, each)), idsOf(fitting), JSON.stringify(each));
+        assert.deepEqual(idsOf(await search(queries, each)), idsOf(fitting), JSON.stringify(each));
       }
     }
   });
@@ -130,7 +130,7 @@ test("a search doesn't reread a part's definitions until one of them is written"
   };
   const readsOf = async (wanted: JobFilter, jobs = 0): Promise<number> => {
     reads = 0;
-    assert.equal((await found(queries, wanted)).length, jobs);
+    assert.equal((await search(queries, wanted)).length, jobs);
     return reads;
   };
   assert.equal(await readsOf({ prefix: "nobody" }), JOBS);
@@ -158,7 +158,7 @@ test("a search by owner finds that owner's jobs, even after an earlier search ca
   };
   for (const [jobId, fields] of Object.entries(owned)) machine.create(jobId, spec(everySecond, once, fields), NOON + HOUR);
   const queries = queriesOf(machine);
-  const idsBy = async (filter: JobFilter): Promise<string> => (await found(queries, filter)).map(({ jobId }) => jobId).join();
+  const idsBy = async (filter: JobFilter): Promise<string> => (await search(queries, filter)).map(({ jobId }) => jobId).join();
   assert.equal(await idsBy({ prefix: "none" }), "");
   assert.deepEqual([await idsBy({ owner: "data" }), await idsBy({ owner: "web" }), await idsBy({ owner: "dat" })], ["a,b", "c", ""]);
   assert.equal(await idsBy({ owner: "data", label: { key: "team", value: undefined } }), "b");

@@ -21,12 +21,12 @@ const BOTH = 3;
 const NOBODY = 4;
 
 /** A clock frozen at noon, with no timers. */
-const still: System = { ...realSystem, wallMs: () => NOON, monotonicMs: () => 0, after: () => ({ cancel: () => undefined }) };
+const frozenSystem: System = { ...realSystem, wallMs: () => NOON, monotonicMs: () => 0, after: () => ({ cancel: () => undefined }) };
 
 /** "reports" has 3 jobs due now and 2 hourly jobs, and "sales" has 1 of each. The only node has 2 slots. */
 class Cluster {
   readonly leader = new Leader();
-  readonly queries = queriesOf(this.leader.machine, still);
+  readonly queries = queriesOf(this.leader.machine, frozenSystem);
 
   private get machine(): Machine {
     return this.leader.machine;
@@ -57,7 +57,7 @@ class Cluster {
   }
 
   readFirst(): void {
-    const reader = new FirstSpaceReader(this.machine.state, this.queries.slices, still, (error) => assert.ifError(error));
+    const reader = new FirstSpaceReader(this.machine.state, this.queries.slices, frozenSystem, (error) => assert.ifError(error));
     while (!reader.read());
   }
 
@@ -67,7 +67,7 @@ class Cluster {
 
   private readonly core = { replica: { state: this.leader.machine.state }, wheel: this.leader.machine.wheel, queries: this.queries };
   private readonly leads = new LeaderWaits({
-    system: still,
+    system: frozenSystem,
     leader: () => "a",
     own: () => this.leader.planner?.waits(this.machine.clockMs),
     send: () => false,
@@ -127,7 +127,7 @@ test("each team sees only its own activity and failures, even in totals", async 
   const cluster = new Cluster();
   cluster.end("failed");
   const letters = { kind: "dead_letters", filter: {}, limit: 10 } as const;
-  const told = async (reader?: number): Promise<unknown> => {
+  const summaryFor = async (reader?: number): Promise<unknown> => {
     const {
       activity: {
         steps: [step],
@@ -140,10 +140,10 @@ test("each team sees only its own activity and failures, even in totals", async 
     } = await cluster.ask({ kind: "failures", filter: {} }, reader);
     return [step?.started ?? 0, step?.failed ?? 0, page.items.map(({ jobId }) => jobId), count, failure?.count ?? 0, all];
   };
-  assert.deepEqual(await told(), [4, 2, ["reports-now-0", "sales-now-0"], 2, 2, 2]);
-  assert.deepEqual(await told(teams.reports), [3, 1, ["reports-now-0"], 1, 1, 1]);
-  assert.deepEqual(await told(teams.sales), [1, 1, ["sales-now-0"], 1, 1, 1]);
-  assert.deepEqual(await told(NOBODY), [0, 0, [], 0, 0, 0]);
+  assert.deepEqual(await summaryFor(), [4, 2, ["reports-now-0", "sales-now-0"], 2, 2, 2]);
+  assert.deepEqual(await summaryFor(teams.reports), [3, 1, ["reports-now-0"], 1, 1, 1]);
+  assert.deepEqual(await summaryFor(teams.sales), [1, 1, ["sales-now-0"], 1, 1, 1]);
+  assert.deepEqual(await summaryFor(NOBODY), [0, 0, [], 0, 0, 0]);
 });
 
 test("version 1 jobs belong to no team until their definitions have been read", async () => {

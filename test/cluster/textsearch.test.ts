@@ -58,9 +58,9 @@ const SELECTORS: readonly JobFilter[] = [
 ];
 
 type Last = "failed" | "completed";
-type Modelled = { readonly namespace: string; readonly dueMs: number; kind: number; isPaused: boolean; isEnded: boolean; last?: Last };
+type ModelJob = { readonly namespace: string; readonly dueMs: number; kind: number; isPaused: boolean; isEnded: boolean; last?: Last };
 
-function fitsSelectors({ kind, dueMs, isPaused, isEnded, last }: Modelled, filter: JobFilter): boolean {
+function fitsSelectors({ kind, dueMs, isPaused, isEnded, last }: ModelJob, filter: JobFilter): boolean {
   const { owner, lastStatus, startFromMs, startToMs = Number.POSITIVE_INFINITY } = filter;
   if (owner !== undefined && owner !== kinds[kind]?.[0].owner) return false;
   if (lastStatus !== undefined && (isEnded || lastStatus !== last)) return false;
@@ -69,7 +69,7 @@ function fitsSelectors({ kind, dueMs, isPaused, isEnded, last }: Modelled, filte
 
 class Jobs {
   readonly machine = new Machine({ jobsMax: 4 * JOBS, liveMax: 100 });
-  readonly model = new Map<string, Modelled>();
+  readonly model = new Map<string, ModelJob>();
   private nowMs = 0;
   /** The clock advances on every read, so that pages and steps end in the middle of a table part. */
   private readonly system = { ...realSystem, monotonicMs: () => (this.nowMs += 0.9) };
@@ -94,7 +94,7 @@ class Jobs {
     const { machine } = this;
     this.change({ kind: "trigger", jobId });
     endExecution(machine.state, machine.only(jobId), endings.indexOf(last), machine.clockMs, "");
-    (this.model.get(jobId) as Modelled).last = last;
+    (this.model.get(jobId) as ModelJob).last = last;
   }
 
   upgrade(): void {
@@ -174,9 +174,9 @@ const step = fc.record({
 });
 type Step = typeof step extends fc.Arbitrary<infer Made> ? Made : never;
 
-function take(jobs: Jobs, { what, which, kind, search, selector, reader }: Step, at: number): void {
+function applyStep(jobs: Jobs, { what, which, kind, search, selector, reader }: Step, at: number): void {
   const jobId = `job-${which}`;
-  const job = jobs.model.get(jobId) as Modelled;
+  const job = jobs.model.get(jobId) as ModelJob;
   if (what === "make") return void jobs.change({ kind: "create", jobId: `new-${at}`, spec: jobs.note(`new-${at}`, job.namespace, kind) });
   if (what === "pause" || what === "resume") {
     const filter = which % 2 === 0 && SELECTORS.includes(selector) ? selector : { search, ...selector };
@@ -185,7 +185,7 @@ function take(jobs: Jobs, { what, which, kind, search, selector, reader }: Step,
       [true, false].map((isDry) => jobs.operate(what, filter, reader, isDry).done),
       [expected.length, expected.length],
     );
-    for (const id of expected) (jobs.model.get(id) as Modelled).isPaused = what === "pause";
+    for (const id of expected) (jobs.model.get(id) as ModelJob).isPaused = what === "pause";
   } else if (job.isEnded) return;
   else if (what === "failed" || what === "completed") jobs.run(jobId, what);
   else if (what === "cancel") {
@@ -207,7 +207,7 @@ test("lists and operations find what a naive scan finds, whoever searched for wh
       if (at === gap % 4) jobs.upgrade();
       // Fetch only the first page, so that the cached result ends in the middle of a table part.
       await jobs.queries.answer({ kind: "jobs", filter: { search: search.slice(0, 2), prefix }, limit: 2, cursor: undefined, reader });
-      take(jobs, each, at);
+      applyStep(jobs, each, at);
       const selecting = SELECTORS.includes(selector) ? [selector, { search, ...selector }, { search: "rep", ...selector }] : [];
       for (const filter of [{ search, status, prefix }, ...selecting, { search, prefix }, { search: "rep" }, { search: "repo" }]) {
         assert.deepEqual(await jobs.listed(filter, reader), jobs.scanned(filter, reader), JSON.stringify({ filter, reader }));

@@ -14,14 +14,14 @@ test("a world-readable token or key gets a warning, as does a guessable token", 
   const [token, key] = [join(folder, "admin.token"), join(folder, "node-key.pem")];
   const tls = { ca: "", certificate: "", key };
   const settings = { auth: { adminTokenFile: token }, tls, shell: { enabled: false }, api: { host: "10.0.0.1", port: 1 } };
-  const told = (): string[] => exposures(settings).map(({ text }) => text);
-  assert.deepEqual(told(), [], "nothing is there yet");
+  const warnings = (): string[] => exposures(settings).map(({ text }) => text);
+  assert.deepEqual(warnings(), [], "nothing is there yet");
   makeAdminToken(token);
   writeFileSync(key, "", { mode: 0o640 });
   chmodSync(folder, 0o755);
-  assert.deepEqual(told(), []);
+  assert.deepEqual(warnings(), []);
   for (const file of [token, key]) chmodSync(file, 0o644);
-  assert.deepEqual(told(), [
+  assert.deepEqual(warnings(), [
     `${token} is readable by every user of this machine, which gives them admin access: chmod 600 it`,
     `${key} is readable by every user of this machine, which lets them join the cluster: chmod 600 it`,
   ]);
@@ -31,7 +31,7 @@ test("a world-readable token or key gets a warning, as does a guessable token", 
     ["shell_user", 0],
   ]);
   chmodSync(folder, 0o700);
-  assert.deepEqual(told(), [], "nobody else gets to them");
+  assert.deepEqual(warnings(), [], "nobody else gets to them");
   const shell = { enabled: true };
   const shellWarning = exposures({ ...settings, shell })
     .map(({ text }) => text)
@@ -39,5 +39,5 @@ test("a world-readable token or key gets a warning, as does a guessable token", 
   assert.match(shellWarning, /^shell jobs can read this node's token.*: set shell\.user to run them as another user$/);
   assert.deepEqual(exposures({ ...settings, shell, api: { host: "127.0.0.1", port: 1 } }), []);
   writeFileSync(token, "passwordpassword\n");
-  assert.deepEqual(told(), [`the token in ${token} is easy to guess: create a longer one with openssl rand -hex 32`]);
+  assert.deepEqual(warnings(), [`the token in ${token} is easy to guess: create a longer one with openssl rand -hex 32`]);
 });

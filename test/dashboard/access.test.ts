@@ -3,16 +3,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
-  mayWords,
+  explainGrants,
   secretName,
   tokenBody,
   tokenCommand,
-  tokenStanding,
+  tokenStatus,
   userBody,
   userCommand,
-  userStanding,
+  userStatus,
 } from "../../src/dashboard/access/grants.ts";
-import { auditCommand, auditQuery, fieldOf, wayWords, whatWords } from "../../src/dashboard/access/audit-records.ts";
+import { auditCommand, auditQuery, toDateTimeInput, describeOrigin, describeAction } from "../../src/dashboard/access/audit-records.ts";
 import type { AccessToken, AuditRecord, User } from "../../src/dashboard/app/types.ts";
 
 const nowMs = Date.parse("2026-02-12T10:00:00Z");
@@ -44,21 +44,21 @@ test("a secret has a name that jobs can refer to", () => {
 });
 
 test("grants and their errors are described as they are typed", () => {
-  assert.equal(mayWords("jobs:write@reports viewer@shop"), "May edit jobs in reports; may view jobs and their output in shop");
-  assert.equal(mayWords(" "), "May not do anything");
-  assert.match(mayWords("jobs:write"), /^jobs:write: add a namespace/);
+  assert.equal(explainGrants("jobs:write@reports viewer@shop"), "May edit jobs in reports; may view jobs and their output in shop");
+  assert.equal(explainGrants(" "), "May not do anything");
+  assert.match(explainGrants("jobs:write"), /^jobs:write: add a namespace/);
 });
 
 test("pending users and expiring tokens are marked", () => {
   const user: User = { name: "anna", grants: [], rate: null, made_at: "", made_by: "", has_password: false, code_expires_at: null };
   const token: AccessToken = { ...user, id: "", owner: null, expires_at: null };
   const rows = [
-    [userStanding({ ...user, has_password: true }, nowMs), "Ready"],
-    [userStanding({ ...user, code_expires_at: "2026-02-12T10:30:00Z" }, nowMs), "Has a code"],
-    [userStanding({ ...user, code_expires_at: "2026-02-12T09:30:00Z" }, nowMs), "Needs a new code"],
-    [tokenStanding(token, nowMs), "Ready"],
-    [tokenStanding({ ...token, expires_at: "2026-03-12T10:00:00Z" }, nowMs), "Expires soon"],
-    [tokenStanding({ ...token, expires_at: "2026-02-12T10:00:00Z" }, nowMs), "Expired"],
+    [userStatus({ ...user, has_password: true }, nowMs), "Ready"],
+    [userStatus({ ...user, code_expires_at: "2026-02-12T10:30:00Z" }, nowMs), "Has a code"],
+    [userStatus({ ...user, code_expires_at: "2026-02-12T09:30:00Z" }, nowMs), "Needs a new code"],
+    [tokenStatus(token, nowMs), "Ready"],
+    [tokenStatus({ ...token, expires_at: "2026-03-12T10:00:00Z" }, nowMs), "Expires soon"],
+    [tokenStatus({ ...token, expires_at: "2026-02-12T10:00:00Z" }, nowMs), "Expired"],
   ] as const;
   for (const [{ word }, wanted] of rows) assert.equal(word, wanted);
 });
@@ -83,15 +83,15 @@ test("an audit record is described in words", () => {
     ],
     [{ action: "new.thing", target: "<b>" }, "new.thing <b>"],
   ];
-  for (const [fields, wanted] of rows) assert.equal(whatWords({ ...record, ...fields }), wanted);
-  assert.equal(wayWords({ ...record, via: "login", from: "10.0.0.9", node: "node-b" }), "login from 10.0.0.9 on node-b");
-  assert.equal(wayWords(record), "admin token");
+  for (const [fields, wanted] of rows) assert.equal(describeAction({ ...record, ...fields }), wanted);
+  assert.equal(describeOrigin({ ...record, via: "login", from: "10.0.0.9", node: "node-b" }), "login from 10.0.0.9 on node-b");
+  assert.equal(describeOrigin(record), "admin token");
 });
 
 test("the page URL, API query and command select the same records", () => {
   const query = new URLSearchParams({ book: "work", who: "ben", from: "2026-02-12T10:00:00.000Z", other: "x" });
   assert.equal(auditQuery(query, "c").toString(), "limit=100&book=work&principal=ben&from=2026-02-12T10%3A00%3A00.000Z&cursor=c");
   assert.equal(auditCommand(query), "pawl audit ls --book work --by ben --from 2026-02-12T10:00:00.000Z");
-  assert.equal(fieldOf(query.get("from"), "Europe/Berlin"), "2026-02-12T11:00");
-  assert.deepEqual([fieldOf(null, "UTC"), fieldOf("never", "UTC")], ["", ""]);
+  assert.equal(toDateTimeInput(query.get("from"), "Europe/Berlin"), "2026-02-12T11:00");
+  assert.deepEqual([toDateTimeInput(null, "UTC"), toDateTimeInput("never", "UTC")], ["", ""]);
 });

@@ -2,26 +2,26 @@
 
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { Problem, ask, change } from "../../src/dashboard/app/api.ts";
+import { Problem, fetchApi, change } from "../../src/dashboard/app/api.ts";
 
-function answering(t: TestContext, response: () => Response): void {
+function mockFetch(t: TestContext, response: () => Response): void {
   t.mock.method(globalThis, "fetch", async () => response());
 }
 
 test("a truncated response is an error, whatever its status", async (t) => {
-  answering(t, () => new Response('[{"job_id": "a"', { status: 200 }));
-  await assert.rejects(ask("/jobs"));
+  mockFetch(t, () => new Response('[{"job_id": "a"', { status: 200 }));
+  await assert.rejects(fetchApi("/jobs"));
 });
 
 test("an error status counts even with a bad body", async (t) => {
-  answering(t, () => new Response("<html>", { status: 502 }));
-  await assert.rejects(ask("/jobs"), (error) => error instanceof Problem && error.status === 502);
+  mockFetch(t, () => new Response("<html>", { status: 502 }));
+  await assert.rejects(fetchApi("/jobs"), (error) => error instanceof Problem && error.status === 502);
 });
 
 /** Sends a change to a node that refuses it with `code` the first `refusals` times, while mocked time passes. */
 async function changeAgainst(t: TestContext, code: string, refusals: number): Promise<{ outcome: unknown; requests: number }> {
   let requests = 0;
-  answering(t, () => (++requests > refusals ? Response.json("done") : Response.json({ code, outcome: "rejected" }, { status: 503 })));
+  mockFetch(t, () => (++requests > refusals ? Response.json("done") : Response.json({ code, outcome: "rejected" }, { status: 503 })));
   t.mock.timers.enable({ apis: ["setTimeout", "Date"] });
   const outcomes: unknown[] = [];
   void change("Resuming a", "POST", "/nodes/a/resume")

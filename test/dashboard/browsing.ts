@@ -10,7 +10,7 @@ export const WITHIN_MS = 60_000;
 /** Selects the topmost layer: the open dialog, or else the page. */
 const FRONT = ":is(dialog[open], body:not(:has(dialog[open])))";
 
-const quoted = (words: string): string => words.replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
+const escapeRegExp = (words: string): string => words.replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
 
 export abstract class Page {
   abstract open(address: string): Promise<unknown>;
@@ -54,13 +54,13 @@ export class BrowserPage extends Page {
   async press(words: string): Promise<void> {
     const buttons = this.tab.locator(`${FRONT} :is(button, a, summary):not([aria-disabled="true"])`);
     await buttons
-      .filter({ hasText: new RegExp(`^\\s*${quoted(words)}`) })
+      .filter({ hasText: new RegExp(`^\\s*${escapeRegExp(words)}`) })
       .first()
       .click();
   }
 
   async write(label: string, text: string): Promise<void> {
-    const labels = this.tab.locator(`${FRONT} label`).filter({ hasText: new RegExp(`^\\s*${quoted(label)}`) });
+    const labels = this.tab.locator(`${FRONT} label`).filter({ hasText: new RegExp(`^\\s*${escapeRegExp(label)}`) });
     const field = labels.first().locator("input, select, textarea");
     if ((await field.evaluate((element) => element.tagName)) === "SELECT") await field.selectOption(text);
     else await field.fill(text);

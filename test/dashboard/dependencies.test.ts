@@ -2,12 +2,19 @@
 
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { kinds, type AlertKind } from "../../src/dashboard/alerts/channels.ts";
-import { standings, together } from "../../src/dashboard/graph/job-states.ts";
+import { alertChannels, type AlertKind } from "../../src/dashboard/alerts/channels.ts";
+import { graphStatuses, combineStatuses } from "../../src/dashboard/graph/job-states.ts";
 import { definitionCommand } from "../../src/dashboard/editor/cli-command.ts";
-import { partOf, redriveMany } from "../../src/dashboard/runs/dead-letters.ts";
+import { errorSearchText, redriveMany } from "../../src/dashboard/runs/dead-letters.ts";
 import { lastRun } from "../../src/dashboard/jobs/last-run.ts";
-import { FIRST, alertCommand, definitionOf, nameFor, standingOf, whom } from "../../src/dashboard/alerts/describe.ts";
+import {
+  DEFAULT_ALERT,
+  alertCommand,
+  alertDefinition,
+  defaultAlertName,
+  alertStatus,
+  describeRecipient,
+} from "../../src/dashboard/alerts/describe.ts";
 import type { Alert, Graph, RecentRun } from "../../src/dashboard/app/types.ts";
 
 type Node = Graph["nodes"][number];
@@ -27,7 +34,7 @@ test("every job blocked by a failure shows what it waits for, but an on-failure 
     ],
     more: 0,
   };
-  const words = [...standings(graph)].map(([id, { state, word }]) => `${id}: ${state}: ${word}`);
+  const words = [...graphStatuses(graph)].map(([id, { state, word }]) => `${id}: ${state}: ${word}`);
   assert.deepEqual(words, [
     "a: failed: Failed",
     "b: blocked: Waiting for a",
@@ -35,9 +42,9 @@ test("every job blocked by a failure shows what it waits for, but an on-failure 
     "page: completed: Completed",
     "d: running: Running",
   ]);
-  const all = [...standings(graph).values()];
-  assert.deepEqual(together(all), { state: "failed", word: "1 failed, 2 blocked" });
-  assert.deepEqual(together(all.slice(3, 4)), { state: "completed", word: "All completed" });
+  const all = [...graphStatuses(graph).values()];
+  assert.deepEqual(combineStatuses(all), { state: "failed", word: "1 failed, 2 blocked" });
+  assert.deepEqual(combineStatuses(all.slice(3, 4)), { state: "completed", word: "All completed" });
 });
 
 test("a job that is waiting normally for others shows its last run", () => {
@@ -56,7 +63,7 @@ test("errors that differ only in numbers are searched by their common part", () 
     ["", ""],
     ["order 4711 is not there", "is not there"],
   ] as const;
-  for (const [error, part] of rows) assert.equal(partOf(error), part);
+  for (const [error, part] of rows) assert.equal(errorSearchText(error), part);
 });
 
 test("each alert kind has a label, and creates the same job as the CLI", () => {
@@ -70,11 +77,11 @@ test("each alert kind has a label, and creates the same job as the CLI", () => {
     webhook: "https://a.example/hook",
     command: "bin/tell",
   };
-  const told = Object.entries(targets).map(([kind, target]) => {
-    const made = definitionOf({ ...FIRST, kind: kind as AlertKind, target }) as { job_type: string; payload: unknown };
-    return [kinds[kind as AlertKind].label, whom(made.job_type, made.payload)];
+  const reported = Object.entries(targets).map(([kind, target]) => {
+    const made = alertDefinition({ ...DEFAULT_ALERT, kind: kind as AlertKind, target }) as { job_type: string; payload: unknown };
+    return [alertChannels[kind as AlertKind].label, describeRecipient(made.job_type, made.payload)];
   });
-  assert.deepEqual(told, [
+  assert.deepEqual(reported, [
     ["Email", "ops@example.com"],
     ["Slack", "Slack"],
     ["Teams", "a.example"],
@@ -84,19 +91,19 @@ test("each alert kind has a label, and creates the same job as the CLI", () => {
     ["Webhook", "a.example"],
     ["Command", "bin/tell"],
   ]);
-  const late = { ...FIRST, target: "a@b.example", on: ["overdue"], after: "1h 30m", pattern: "etl-*", id: "late" };
-  assert.deepEqual(definitionOf(late), {
+  const late = { ...DEFAULT_ALERT, target: "a@b.example", on: ["overdue"], after: "1h 30m", pattern: "etl-*", id: "late" };
+  assert.deepEqual(alertDefinition(late), {
     job_id: "late",
     job_type: "email",
     payload: { to: "a@b.example" },
     alert: { on: ["overdue"], after: "PT1H30M", match: { job_id: "etl-*" } },
   });
   assert.deepEqual(
-    ["alert-email", "x"].map((taken) => nameFor("email", [taken])),
+    ["alert-email", "x"].map((taken) => defaultAlertName("email", [taken])),
     ["alert-email-2", "alert-email"],
   );
   assert.equal(alertCommand(late), "pawl alert add late --on overdue --after 1h30m --match 'etl-*' --email a@b.example");
-  for (const wrong of [{ target: "" }, { on: [] }, { after: "soon" }]) assert.throws(() => definitionOf({ ...late, ...wrong }));
+  for (const wrong of [{ target: "" }, { on: [] }, { after: "soon" }]) assert.throws(() => alertDefinition({ ...late, ...wrong }));
 });
 
 test("a delivery failure outranks an alert's other states", () => {
@@ -123,7 +130,7 @@ test("a delivery failure outranks an alert's other states", () => {
     [{}, "Nothing sent yet"],
     [{ told_at: "2026-02-12T10:42:18Z" }, "Ready"],
   ] as const;
-  for (const [more, word] of rows) assert.equal(standingOf({ ...alert, ...more }).word, word);
+  for (const [more, word] of rows) assert.equal(alertStatus({ ...alert, ...more }).word, word);
 });
 
 test("a job's dependencies are shown as flags", () => {
@@ -135,34 +142,34 @@ test("a job's dependencies are shown as flags", () => {
     ],
     keep_result: true,
   };
-  const told = "pawl job add --type noop --keep-result --after a --after b:completion";
-  assert.equal(definitionCommand(["pawl", "job", "add"], fields), told);
+  const reported = "pawl job add --type noop --keep-result --after a --after b:completion";
+  assert.equal(definitionCommand(["pawl", "job", "add"], fields), reported);
 });
 
 /** Mocks a bulk redrive that rejects one job. Returns the jobs that were requested. */
-function refusing(t: TestContext, refused: string): unknown[] {
-  const asked: unknown[] = [];
+function mockRedrive(t: TestContext, refused: string): unknown[] {
+  const requested: unknown[] = [];
   t.mock.method(globalThis, "fetch", async (_: string, { body }: { body: string }) => {
     const { jobs } = JSON.parse(body) as { jobs: { job_id: string }[] };
-    asked.push(...jobs);
-    const told = jobs.filter(({ job_id: id }) => id === refused);
+    requested.push(...jobs);
+    const reported = jobs.filter(({ job_id: id }) => id === refused);
     const why = { code: "conflict", message: "it runs already" };
-    return Response.json({ redriven: jobs.length - told.length, refused: told.map(({ job_id }) => ({ job_id, ...why })) });
+    return Response.json({ redriven: jobs.length - reported.length, refused: reported.map(({ job_id }) => ({ job_id, ...why })) });
   });
-  return asked;
+  return requested;
 }
 
 test("a bulk redrive lists the jobs that were rejected", async (t) => {
   const ids = Array.from({ length: 1_200 }, (_, i) => `j-${i}`);
-  const asked = refusing(t, "j-1100");
+  const requested = mockRedrive(t, "j-1100");
   const seen = new Map([
     ["j-0", { execution_id: "x-0", status: "unknown" }],
     ["j-1", { execution_id: "x-1", status: "failed" }],
   ] as const);
-  const told: number[] = [];
-  assert.deepEqual(await redriveMany(ids, seen, (done) => told.push(done)), ["j-1100: it runs already"]);
-  assert.deepEqual(told, [1_000, 1_200]);
-  assert.equal(asked.length, 1_200);
+  const reported: number[] = [];
+  assert.deepEqual(await redriveMany(ids, seen, (done) => reported.push(done)), ["j-1100: it runs already"]);
+  assert.deepEqual(reported, [1_000, 1_200]);
+  assert.equal(requested.length, 1_200);
   // An unknown outcome is redriven by execution id, since what the user checked doesn't apply to a later run.
-  assert.deepEqual(asked.slice(0, 2), [{ job_id: "j-0", execution_id: "x-0" }, { job_id: "j-1" }]);
+  assert.deepEqual(requested.slice(0, 2), [{ job_id: "j-0", execution_id: "x-0" }, { job_id: "j-1" }]);
 });

@@ -6,18 +6,18 @@ import { typeable } from "../../src/base/values.ts";
 import {
   changesOf,
   differences,
-  headersIn,
-  headersOf,
-  isoOf,
-  lineOf,
-  rebased,
-  variablesIn,
-  variablesOf,
+  formatHeaders,
+  parseHeaders,
+  toIsoDuration,
+  shellScriptOf,
+  rebaseDraft,
+  formatEnv,
+  parseEnv,
   withField,
-  withNeed,
-  wordsOf,
+  withResource,
+  shellSplit,
 } from "../../src/dashboard/editor/draft.ts";
-import { placeRefusals } from "../../src/dashboard/editor/field-errors.ts";
+import { assignErrors } from "../../src/dashboard/editor/field-errors.ts";
 
 test("an update has only changed fields, with null for removed ones", () => {
   const was = {
@@ -56,9 +56,9 @@ test("intervals accept informal spellings", () => {
     ["2 days", "P2D"],
     ["pt5s", "PT5S"],
   ] as const;
-  for (const [text, iso] of rows) assert.equal(isoOf(text), iso);
-  assert.deepEqual(["500 ms", "1.5 s", "1 h 30 min", "1s 1ms"].map(isoOf), ["PT0.5S", "PT1.5S", "PT1H30M", "PT1.001S"]);
-  for (const text of ["", "soon", "10", "6M", "1 month", "please"]) assert.equal(isoOf(text), undefined, text);
+  for (const [text, iso] of rows) assert.equal(toIsoDuration(text), iso);
+  assert.deepEqual(["500 ms", "1.5 s", "1 h 30 min", "1s 1ms"].map(toIsoDuration), ["PT0.5S", "PT1.5S", "PT1H30M", "PT1.001S"]);
+  for (const text of ["", "soon", "10", "6M", "1 month", "please"]) assert.equal(toIsoDuration(text), undefined, text);
 });
 
 test("my changes go on top of theirs value by value, but kinds of schedule and types of job don't mix", () => {
@@ -75,7 +75,8 @@ test("my changes go on top of theirs value by value, but kinds of schedule and t
     [{ payload: { url: "b" } }, shell, { payload: { url: "b" } }],
     [cron, shell, { ...cron, ...shell }],
   ] as const;
-  for (const [mine, theirs, both] of rows) assert.deepEqual(rebased(was, { ...was, ...mine }, { ...was, ...theirs }), { ...was, ...both });
+  for (const [mine, theirs, both] of rows)
+    assert.deepEqual(rebaseDraft(was, { ...was, ...mine }, { ...was, ...theirs }), { ...was, ...both });
 });
 
 test("an error appears at its field, using form labels", () => {
@@ -93,26 +94,26 @@ test("an error appears at its field, using form labels", () => {
     ["timeout", 'see payload.headers, not "payload.headers"', "timeout", 'See “Headers”, not "payload.headers"'],
   ] as const;
   for (const [field, why, at, text] of rows) {
-    assert.deepEqual(placeRefusals([{ field, detail: `${field}: ${why}` }], labels), { placed: new Map([[at, text]]), others: [] });
+    assert.deepEqual(assignErrors([{ field, detail: `${field}: ${why}` }], labels), { placed: new Map([[at, text]]), others: [] });
   }
-  assert.deepEqual(placeRefusals([{ field: "misfire", detail: "misfire: no" }], labels).others, ["misfire: no"]);
+  assert.deepEqual(assignErrors([{ field: "misfire", detail: "misfire: no" }], labels).others, ["misfire: no"]);
 });
 
 test("only sh -c is shown as a command line", () => {
-  assert.equal(lineOf({ argv: ["sh", "-c", "echo a"] }), "echo a");
-  assert.equal(lineOf({ argv: ["echo", "a"] }), undefined);
+  assert.equal(shellScriptOf({ argv: ["sh", "-c", "echo a"] }), "echo a");
+  assert.equal(shellScriptOf({ argv: ["echo", "a"] }), undefined);
   assert.deepEqual([withField({ url: "a", method: "GET" }, "url", ""), withField(null, "url", "b")], [{ method: "GET" }, { url: "b" }]);
 });
 
 test("secret references survive editing headers and variables", () => {
   const secret = { $secret: "stripe", prefix: "Bearer " };
   const headers = { authorization: secret, "x-team": "a: b" };
-  assert.equal(headersIn({ headers }), 'authorization: {"$secret":"stripe","prefix":"Bearer "}\nx-team: a: b');
-  assert.deepEqual(headersOf(headersIn({ headers })), headers);
+  assert.equal(formatHeaders({ headers }), 'authorization: {"$secret":"stripe","prefix":"Bearer "}\nx-team: a: b');
+  assert.deepEqual(parseHeaders(formatHeaders({ headers })), headers);
   const env = { TOKEN: secret, MODE: " fast=1", EMPTY: "", JSON: '{"a":1}' };
-  assert.deepEqual(variablesOf(variablesIn({ env }) ?? ""), env);
-  assert.equal(variablesIn({ env: { A: "b\nc" } }), undefined);
-  for (const text of ["MODE", "A-B=1", "=x"]) assert.equal(variablesOf(text), undefined, text);
+  assert.deepEqual(parseEnv(formatEnv({ env }) ?? ""), env);
+  assert.equal(formatEnv({ env: { A: "b\nc" } }), undefined);
+  for (const text of ["MODE", "A-B=1", "=x"]) assert.equal(parseEnv(text), undefined, text);
 });
 
 test("a container's command is split like a shell would, and joined again", () => {
@@ -124,14 +125,14 @@ test("a container's command is split like a shell would, and joined again", () =
     [`a'b c'"d \\"e\\" \\f" '' \\ g`, ['ab cd "e" \\f', "", " g"]],
   ] as const;
   for (const [text, words] of rows) {
-    assert.deepEqual(wordsOf(text), words, text);
-    assert.deepEqual(wordsOf(typeable(words)), words);
+    assert.deepEqual(shellSplit(text), words, text);
+    assert.deepEqual(shellSplit(typeable(words)), words);
   }
-  for (const text of ["it's", 'a "b', "a \\"]) assert.equal(wordsOf(text), undefined, text);
+  for (const text of ["it's", 'a "b', "a \\"]) assert.equal(shellSplit(text), undefined, text);
 });
 
 test("container resources are set in one place", () => {
   const fields = { payload: { image: "a", memory_mb: 64 }, resources: { memory_mb: 64, cpu: 1 } };
-  assert.deepEqual(withNeed(fields, "memory_mb", 128), { payload: { image: "a" }, resources: { cpu: 1, memory_mb: 128 } });
-  assert.deepEqual(withNeed({ payload: { image: "a", cpu: 2 } }, "cpu", undefined), { payload: { image: "a" }, resources: undefined });
+  assert.deepEqual(withResource(fields, "memory_mb", 128), { payload: { image: "a" }, resources: { cpu: 1, memory_mb: 128 } });
+  assert.deepEqual(withResource({ payload: { image: "a", cpu: 2 } }, "cpu", undefined), { payload: { image: "a" }, resources: undefined });
 });

@@ -2,12 +2,12 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pictureOf, type Picture } from "../../src/dashboard/graph/layout.ts";
+import { layOutGraph, type GraphLayout } from "../../src/dashboard/graph/layout.ts";
 import { rankAll } from "../../src/dashboard/graph/ranks.ts";
 import type { Graph } from "../../src/dashboard/app/types.ts";
 import fc from "../support/fc.ts";
 
-const DESK = 1_190;
+const DESKTOP = 1_190;
 const PHONE = 358;
 
 /** Each pair "a b" means that job b runs after job a. */
@@ -23,7 +23,7 @@ function graphOf(pairs: readonly string[], failed: readonly string[] = []): Grap
   return { nodes, edges, more: 0 };
 }
 
-function names({ boxes }: Picture): readonly string[] {
+function names({ boxes }: GraphLayout): readonly string[] {
   const inOrder = boxes.toSorted((a, b) => a.x - b.x || a.y - b.y);
   return inOrder.map(({ ids }) => (ids.length > 1 ? `${ids[0]}+${ids.length - 1}` : (ids[0] ?? "")));
 }
@@ -31,31 +31,37 @@ function names({ boxes }: Picture): readonly string[] {
 const many = (n: number, of: (i: number) => string): string[] => Array.from({ length: n }, (_, i) => of(i + 1));
 
 test("a job sits between its upstreams and downstreams", () => {
-  const picture = pictureOf(graphOf(["extract load", "clean load", "load report", "extract count"]), "load", DESK);
+  const picture = layOutGraph(graphOf(["extract load", "clean load", "load report", "extract count"]), "load", DESKTOP);
   assert.ok(xOf(picture, "extract") < xOf(picture, "load") && xOf(picture, "load") < xOf(picture, "report"));
   const ways = picture.ways.filter(({ isOnWay }) => isOnWay).map(({ key }) => key);
   assert.deepEqual(ways.sort(), ["clean load", "extract load", "load report"]);
 });
 
-function xOf({ boxes }: Picture, id: string): number {
+function xOf({ boxes }: GraphLayout, id: string): number {
   return boxes.find(({ ids }) => ids.includes(id))?.x ?? NaN;
 }
 
 test("a wide fan collapses into one box, except for failed jobs", () => {
   const pairs = [...many(300, (i) => `split b-${i}`), ...many(300, (i) => `b-${i} join`)];
-  assert.deepEqual(names(pictureOf(graphOf(pairs), "join", DESK)), ["split", "b-1+299", "join"]);
-  assert.deepEqual(names(pictureOf(graphOf(pairs, ["b-7", "b-12"]), "join", DESK)).toSorted(), ["b-1+297", "b-12", "b-7", "join", "split"]);
-  assert.deepEqual(names(pictureOf(graphOf(pairs), "b-9", DESK)).toSorted(), ["b-1+298", "b-9", "join", "split"]);
+  assert.deepEqual(names(layOutGraph(graphOf(pairs), "join", DESKTOP)), ["split", "b-1+299", "join"]);
+  assert.deepEqual(names(layOutGraph(graphOf(pairs, ["b-7", "b-12"]), "join", DESKTOP)).toSorted(), [
+    "b-1+297",
+    "b-12",
+    "b-7",
+    "join",
+    "split",
+  ]);
+  assert.deepEqual(names(layOutGraph(graphOf(pairs), "b-9", DESKTOP)).toSorted(), ["b-1+298", "b-9", "join", "split"]);
 });
 
 test("a long chain shows the nearest jobs, and collapses both ends", () => {
   const chain = graphOf(many(299, (i) => `c-${i} c-${i + 1}`));
-  assert.deepEqual(names(pictureOf(chain, "c-150", DESK)), ["c-1+147", "c-149", "c-150", "c-151", "c-152", "c-153+147"]);
-  assert.deepEqual(names(pictureOf(chain, "c-1", DESK)), ["c-1", "c-2", "c-3", "c-4", "c-5", "c-6+294"]);
+  assert.deepEqual(names(layOutGraph(chain, "c-150", DESKTOP)), ["c-1+147", "c-149", "c-150", "c-151", "c-152", "c-153+147"]);
+  assert.deepEqual(names(layOutGraph(chain, "c-1", DESKTOP)), ["c-1", "c-2", "c-3", "c-4", "c-5", "c-6+294"]);
 });
 
 test("in any graph, each job appears once in a layout that fits, and edges point forward", () => {
-  const widths = fc.constantFrom(DESK, 700, PHONE);
+  const widths = fc.constantFrom(DESKTOP, 700, PHONE);
   const edge = fc
     .tuple(fc.nat(39), fc.nat(39))
     .filter(([a, b]) => a < b)
@@ -66,7 +72,7 @@ test("in any graph, each job appears once in a layout that fits, and edges point
       const ranks = rankAll(graph);
       for (const { from, to } of graph.edges) assert.ok((ranks.get(from) ?? 0) < (ranks.get(to) ?? 0), `${from} before ${to}`);
       const self = graph.nodes[at % graph.nodes.length]?.job_id ?? "";
-      const picture = pictureOf(graph, self, wide);
+      const picture = layOutGraph(graph, self, wide);
       const shown = picture.boxes.flatMap(({ ids }) => ids);
       assert.deepEqual(shown.toSorted(), graph.nodes.map(({ job_id: id }) => id).sort());
       assert.deepEqual(picture.boxes.find(({ side }) => side === "self")?.ids, [self]);

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { hasRecovered, jobsWords, nightAt, recoveredWords, tallyOf } from "../../src/dashboard/overview/night-totals.ts";
+import { hasRecovered, describeTally, nightAt, describeRecovery, tallyOf } from "../../src/dashboard/overview/night-totals.ts";
 import { heldBack, isLate } from "../../src/dashboard/overview/health.ts";
 
 test("a night runs from 18:00 to 08:00 on the viewer's clock, even across a DST change", () => {
@@ -25,7 +25,7 @@ test("a run counts by when it ended, and a job counts once", () => {
   const runs = [run("after", 31, 32), run("twice", 20, 20), run("twice", 19, 19), run("long", 16, 18), run("before", 15, 17)];
   const tally = tallyOf(runs, { fromMs: Date.parse(at(18)), toMs: Date.parse(at(32)) }, false);
   assert.deepEqual(tally, { jobs: ["twice", "long"], dueFromMs: Date.parse(at(16)), isWhole: false });
-  assert.equal(jobsWords(tally), "at least 2 jobs");
+  assert.equal(describeTally(tally), "at least 2 jobs");
 });
 
 test("a job has recovered when its last result is a success", () => {
@@ -40,7 +40,7 @@ test("a job has recovered when its last result is a success", () => {
       [2, 2],
       [1, 99],
       [0, 99],
-    ].map(([recovered = 0, failed = 0]) => recoveredWords(recovered, failed, failed < 99)),
+    ].map(([recovered = 0, failed = 0]) => describeRecovery(recovered, failed, failed < 99)),
     [", 2 have recovered", " and hasn't recovered", ", all have recovered", ", at least 1 has recovered", ""],
   );
 });

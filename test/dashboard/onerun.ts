@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import type { Client } from "../../src/client/index.ts";
 import type { Page } from "./browsing.ts";
 
-export async function differ(page: Page, client: Client): Promise<void> {
+export async function checkRunOverrides(page: Page, client: Client): Promise<void> {
   await page.open("/new");
   await page.write("ID", "differs");
   await page.write("Type", "noop");

@@ -18,14 +18,14 @@ async function quietJob(client: Client, jobId: string): Promise<void> {
   await client.jobs.submit({ job_id: jobId, job_type: "noop", schedule: { cron: "0 0 1 1 *" } });
 }
 
-async function runsOf(client: Client, jobId: string): Promise<number> {
+async function countRuns(client: Client, jobId: string): Promise<number> {
   let count = 0;
   for await (const _ of client.executions.list({ job_id: jobId })) count++;
   return count;
 }
 
 /** The positions of headings and buttons, which an outage notice must not shift. */
-function places({ tab }: BrowserPage): Promise<unknown> {
+function positions({ tab }: BrowserPage): Promise<unknown> {
   const script = `JSON.stringify([...document.querySelectorAll("h1, h2, .head button")].map((each) => each.getBoundingClientRect().y))`;
   return tab.evaluate(script);
 }
@@ -42,9 +42,9 @@ export async function connection(t: TestContext, { page: { tab }, nodes, client 
   await until("it was asked again", WITHIN_MS, () => proxy.lost > 1);
   proxy.loses = undefined;
   await page.sees(/Started a run of once/);
-  assert.equal(await runsOf(client, "once"), 1);
+  assert.equal(await countRuns(client, "once"), 1);
   await page.tab.getByRole("button", { name: "Run now" }).dblclick();
-  await until("it runs once more", WITHIN_MS, async () => (await runsOf(client, "once")) === 2);
+  await until("it runs once more", WITHIN_MS, async () => (await countRuns(client, "once")) === 2);
 
   await page.open("/jobs/once/edit");
   await page.write("Description", "kept");
@@ -58,11 +58,11 @@ export async function connection(t: TestContext, { page: { tab }, nodes, client 
   // Runs and revisions arrive separately, and each makes the page longer.
   await page.sees(/Live.*started manually.*2 runs completed.*created it/);
   await page.sees(/changed it · revision 2/);
-  const before = await places(page);
+  const before = await positions(page);
   proxy.cut(true);
   await page.sees(/No connection since \d\d:\d\d:\d\d\. This page may be out of date\. Open it on node-b, node-c/);
   assert.equal(await page.tab.getByRole("button", { name: "Run now" }).getAttribute("title"), "There is no connection to the node");
-  assert.deepEqual(await places(page), before);
+  assert.deepEqual(await positions(page), before);
   await client.jobs.pause("once");
   proxy.cut(false);
   await page.sees(/^(?!.*No connection).*once .*It is paused/);
@@ -90,7 +90,7 @@ export async function killedLeader({ page, nodes, client }: Cluster): Promise<vo
   await page.press("Run now");
   await page.sees(/Started a run of while-none-leads/);
   assert.doesNotMatch(await page.text(), /no majority|No connection/i);
-  assert.equal(await runsOf(client, "while-none-leads"), 1);
+  assert.equal(await countRuns(client, "while-none-leads"), 1);
 }
 
 export async function noMajority({ page, nodes }: Cluster): Promise<void> {

@@ -13,17 +13,27 @@ import { findChromium, withChromium, launch } from "./chromium.ts";
 import { submitHostile } from "./hostile.ts";
 import { findingsBeforeMidnight, findingsOn } from "./visual-checks.ts";
 import { seeManager } from "./managed.ts";
-import { differ } from "./onerun.ts";
-import { admit } from "./people.ts";
-import { byLink } from "./signedin.ts";
+import { checkRunOverrides } from "./onerun.ts";
+import { onboardUser } from "./people.ts";
+import { signInByLink } from "./signedin.ts";
 import * as trouble from "./outages.ts";
-import { act, byKeyboard, decide, edit, many, pagesWith, share, signIn, tell } from "./user-flows.ts";
+import {
+  useJobActions,
+  byKeyboard,
+  triageFailures,
+  edit,
+  bulkActions,
+  pagesWith,
+  limitAndPause,
+  signIn,
+  manageAlert,
+} from "./user-flows.ts";
 
 /** The number of tabs that check pages in parallel. */
-const ABREAST = 3;
+const PARALLEL_TABS = 3;
 const SETTINGS = "[shell]\nenabled = true\n";
 
-async function staysText(page: Page, address: string): Promise<void> {
+async function assertEscaped(page: Page, address: string): Promise<void> {
   assert.equal(await page.count("#page img, #page script, #page pre pre"), 0, address);
 }
 
@@ -42,21 +52,21 @@ async function mainPaths(t: TestContext, chromium?: string): Promise<void> {
   const api = nodes[0]?.api ?? "";
   const page = await (chromium === undefined ? pageWithoutBrowser(t, api) : pageInBrowser(t, chromium, api));
   await signIn(page);
-  const hands = await startHands([api]);
+  const worker = await startIdleWorker([api]);
   for (const [address, wanted] of pagesWith(found)) {
     await page.open(address);
     await page.sees(wanted);
-    await staysText(page, address);
+    await assertEscaped(page, address);
     if (page instanceof BrowserPage && address === "/jobs") assert.deepEqual(await findingsOn(page), []);
   }
-  await hands.stop();
+  await worker.stop();
   await edit(page, client);
-  await act(page);
-  await decide(page, found.failed);
+  await useJobActions(page);
+  await triageFailures(page, found.failed);
   await awaitRun(page, client);
-  await tell(page);
+  await manageAlert(page);
   await readMail(page, client);
-  await differ(page, client);
+  await checkRunOverrides(page, client);
   await seeManager(page, client);
 }
 
@@ -67,27 +77,27 @@ async function readMail(page: Page, client: Client): Promise<void> {
   await page.press("Inbox");
   await page.press("A mail <img");
   await page.sees(/<script>its text<\/script>/);
-  await staysText(page, "/inbox");
+  await assertEscaped(page, "/inbox");
 }
 
 /** Starts a worker that takes none of the test's jobs. It attaches once the cluster accepts workers. */
-function startHands(servers: readonly string[]): ReturnType<typeof startWorker> {
+function startIdleWorker(servers: readonly string[]): ReturnType<typeof startWorker> {
   return startWorker({ servers, token: TOKEN, name: "hands", tags: ["gpu"], slots: 4, namespaces: ["none"] });
 }
 
 /** Collects page errors, dialogs and console warnings, except the browser's own reports of failed requests. */
-function complaintsOf({ tab }: BrowserPage): string[] {
-  const complaints: string[] = [];
-  tab.on("pageerror", (error) => complaints.push(error.message));
+function collectErrors({ tab }: BrowserPage): string[] {
+  const errors: string[] = [];
+  tab.on("pageerror", (error) => errors.push(error.message));
   tab.on("dialog", (dialog) => {
-    complaints.push(`a dialog: ${dialog.message()}`);
+    errors.push(`a dialog: ${dialog.message()}`);
     void dialog.dismiss();
   });
   tab.on("console", (message) => {
     const text = message.text();
-    if (["error", "warning"].includes(message.type()) && !text.startsWith("Failed to load resource: ")) complaints.push(text);
+    if (["error", "warning"].includes(message.type()) && !text.startsWith("Failed to load resource: ")) errors.push(text);
   });
-  return complaints;
+  return errors;
 }
 
 async function inBrowser(t: TestContext, chromium: string): Promise<void> {
@@ -99,11 +109,11 @@ async function inBrowser(t: TestContext, chromium: string): Promise<void> {
   const found = await submitHostile(client);
   const context = await browser.newContext({ viewport: { width: 1280, height: 900 } });
   const page = new BrowserPage(await context.newPage(), nodes[0]?.api ?? "");
-  const complaints = complaintsOf(page);
+  const errors = collectErrors(page);
 
   await t.test("signs in", () => signIn(page));
   await t.test("a link signs in on every node, but not for other sites", (own) => {
-    return byLink(own, browser, { nodes, client }, "hostile");
+    return signInByLink(own, browser, { nodes, client }, "hostile");
   });
   const cluster = { page, nodes, client };
   // This test mostly waits in its own tab, so the page checks run at the same time.
@@ -112,39 +122,39 @@ async function inBrowser(t: TestContext, chromium: string): Promise<void> {
   });
   await t.test("every page is accessible, and escapes user text", async () => {
     const findings: string[] = [];
-    const hands = await startHands(nodes.map(({ api }) => api));
+    const worker = await startIdleWorker(nodes.map(({ api }) => api));
     const left = [...pagesWith(found)];
-    const look = async (): Promise<void> => {
+    const checkPages = async (): Promise<void> => {
       const own = new BrowserPage(await context.newPage(), page.api);
-      const said = complaintsOf(own);
+      const tabErrors = collectErrors(own);
       for (let next = left.shift(); next !== undefined; next = left.shift()) {
         const [address, wanted] = next;
         await own.open(address);
         await own.sees(wanted);
-        await staysText(own, address);
+        await assertEscaped(own, address);
         findings.push(...(await findingsOn(own)).map((finding) => `${address}: ${finding}`));
       }
-      findings.push(...said);
+      findings.push(...tabErrors);
       await own.tab.close();
     };
-    await Promise.all(Array.from({ length: ABREAST }, look));
-    await hands.stop();
+    await Promise.all(Array.from({ length: PARALLEL_TABS }, checkPages));
+    await worker.stop();
     assert.deepEqual([...findings, ...(await findingsBeforeMidnight(page))], []);
   });
   await lost;
   await t.test("creates and edits a job", () => edit(page, client));
-  await t.test("job buttons work", () => act(page));
-  await t.test("acts on all jobs that match", () => many(page, client));
-  await t.test("handles dead letters, and creates a dependent job", () => decide(page, found.failed));
+  await t.test("job buttons work", () => useJobActions(page));
+  await t.test("acts on all jobs that match", () => bulkActions(page, client));
+  await t.test("handles dead letters, and creates a dependent job", () => triageFailures(page, found.failed));
   await t.test("shows which run a job awaits", () => awaitRun(page, client));
-  await t.test("adds an alert, and shows a failed delivery", () => tell(page));
+  await t.test("adds an alert, and shows a failed delivery", () => manageAlert(page));
   await t.test("works by keyboard alone", () => byKeyboard(page, client));
-  await t.test("limits and pauses, and shows why runs wait", () => share(page, client));
-  await t.test("adds a user, who can do only what was granted", (own) => admit(own, browser, page, client));
+  await t.test("limits and pauses, and shows why runs wait", () => limitAndPause(page, client));
+  await t.test("adds a user, who can do only what was granted", (own) => onboardUser(own, browser, page, client));
   await t.test("hides a leader failover, and completes actions started during it", () => trouble.killedLeader(cluster));
   await t.test("can be read without a majority, and changes nothing", () => trouble.noMajority(cluster));
   await t.test("keeps form input while its node restarts with another token", () => trouble.otherToken(cluster));
-  assert.deepEqual(complaints, []);
+  assert.deepEqual(errors, []);
 }
 
 // `npm test` needs nothing but Node.js, so without a browser it takes the main paths in a simulated DOM.

@@ -8,7 +8,7 @@ import { BrowserPage } from "./browsing.ts";
 
 const VALUE = "seven lamps beside the quay";
 
-async function toldOnce(page: BrowserPage): Promise<string> {
+async function readOneTimeValue(page: BrowserPage): Promise<string> {
   await page.sees(/won't be shown again/);
   const text = await page.tab.locator("dialog[open] code").first().innerText();
   await page.press("Done");
@@ -16,7 +16,7 @@ async function toldOnce(page: BrowserPage): Promise<string> {
 }
 
 /** Sets, replaces and deletes a secret, and checks that its value doesn't remain in the page. */
-async function keepSecret(page: BrowserPage): Promise<void> {
+async function manageSecret(page: BrowserPage): Promise<void> {
   await page.open("/secrets");
   await page.write("Name", "stripe");
   await page.write("Value", "short");
@@ -46,16 +46,16 @@ async function limitNamespace(page: BrowserPage): Promise<void> {
   await page.sees(/jobs? of 5,000.*can have up to 5,000 jobs/);
 }
 
-export async function admit(t: TestContext, browser: Browser, page: BrowserPage, client: Client): Promise<void> {
+export async function onboardUser(t: TestContext, browser: Browser, page: BrowserPage, client: Client): Promise<void> {
   await client.jobs.submit({ job_id: "ben-reports", job_type: "noop", namespace: "reports", schedule: { cron: "0 0 1 1 *" } });
   await page.open("/people");
   await page.write("Name", "ben");
   await page.write("Namespace", "reports");
   await page.press("Add the user");
-  const link = await toldOnce(page);
+  const link = await readOneTimeValue(page);
   await page.sees(/Has a code ben may edit and run jobs in reports/);
   await limitNamespace(page);
-  await keepSecret(page);
+  await manageSecret(page);
 
   const context = await browser.newContext();
   t.after(() => context.close());
@@ -84,7 +84,7 @@ export async function admit(t: TestContext, browser: Browser, page: BrowserPage,
   await own.open("/people");
   await own.write("Name", "laptop");
   await own.press("Add the token");
-  assert.match(await toldOnce(own), /^pawl_t_/);
+  assert.match(await readOneTimeValue(own), /^pawl_t_/);
   await own.press("Delete");
   await own.write("Type ben:laptop", "ben:laptop");
   await own.press("Delete");

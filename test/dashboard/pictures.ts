@@ -7,10 +7,10 @@ import type { Client } from "../../src/client/index.ts";
 import { TOKEN, layOut, root, until } from "../support/processes.ts";
 import { findChromium, launch } from "./chromium.ts";
 
-const WORKED_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 const RUNS = 24;
 /** Late-loading content to wait for on each page. */
-const WAITED: Readonly<Record<string, RegExp>> = {
+const READY_PATTERNS: Readonly<Record<string, RegExp>> = {
   overview: /Busy[^]*node-c/,
   job: /Why it failed[^]*Download[^]*Next runs[^]*in \d/,
   chain: /count-store-\d[^]*notify-suppliers/,
@@ -62,7 +62,7 @@ async function work(client: Client): Promise<{ readonly failed: string }> {
   for (const [job_id, job] of Object.entries(chain)) await client.jobs.submit({ job_id, ...job } as Job);
   for (const id of ["clean-prices", "clean-orders", "rebuild-search"]) await client.jobs.trigger(id);
   for (const id of ["nightly-backup", "send-invoices", "check-certificates"]) await client.jobs.trigger(id);
-  await until("all have run often enough", WORKED_MS, async () => {
+  await until("all have run often enough", TIMEOUT_MS, async () => {
     let runs = 0;
     for await (const _ of client.executions.list({ job_id: "sync-orders", status: "completed" })) runs++;
     return runs >= RUNS;
@@ -74,7 +74,7 @@ async function work(client: Client): Promise<{ readonly failed: string }> {
 }
 
 /** Creates queues that each have waiting runs. */
-async function share({ queues, jobs: { submit } }: Client): Promise<void> {
+async function fillQueues({ queues, jobs: { submit } }: Client): Promise<void> {
   await queues.set("emails", { rate_limit: { count: 2, per: "PT1M" } });
   await queues.set("etl", { weight: 3, max_concurrent: 1 });
   await queues.set("reports", { weight: 1 });
@@ -86,7 +86,7 @@ async function share({ queues, jobs: { submit } }: Client): Promise<void> {
 }
 
 /** Adds users and tokens for two teams. */
-async function letIn({ users, tokens }: Client): Promise<void> {
+async function addUsers({ users, tokens }: Client): Promise<void> {
   await users.add({ name: "anna", grants: ["admin@*"] });
   await users.add({ name: "ben", grants: ["admin@reports"] });
   await users.add({ name: "carla", grants: ["submitter@reports", "viewer@shop"] });
@@ -94,7 +94,7 @@ async function letIn({ users, tokens }: Client): Promise<void> {
   await tokens.add({ name: "prometheus", grants: ["metrics:read@*"], expires: "P20D" });
 }
 
-test("dashboard screenshots", { timeout: 10 * WORKED_MS }, async (t) => {
+test("dashboard screenshots", { timeout: 10 * TIMEOUT_MS }, async (t) => {
   const found = findChromium();
   if (found === undefined) throw new Error("the pictures need Chromium");
   const { nodes, client } = await layOut(t, ["node-a", "node-b", "node-c"], "[shell]\nenabled = true\n");
@@ -122,12 +122,12 @@ test("dashboard screenshots", { timeout: 10 * WORKED_MS }, async (t) => {
     people: "/people",
   };
   for (const [name, address] of Object.entries(pages)) {
-    if (name === "queues") await share(client);
-    if (name === "people") await letIn(client);
+    if (name === "queues") await fillQueues(client);
+    if (name === "people") await addUsers(client);
     await tab.goto(`${nodes[0]?.api}${address}`, { waitUntil: "load" });
-    await until(`${address} is there`, WORKED_MS, async () => {
+    await until(`${address} is there`, TIMEOUT_MS, async () => {
       const text = await tab.locator("main").innerText();
-      return !/Loading…|^$/.test(text) && (WAITED[name] ?? /./).test(text);
+      return !/Loading…|^$/.test(text) && (READY_PATTERNS[name] ?? /./).test(text);
     });
     await tab.screenshot({ path: join(folder, `${name}.png`) });
   }

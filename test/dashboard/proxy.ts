@@ -10,20 +10,23 @@ export class Proxy {
   lost = 0;
   private isCut = false;
   private readonly target: URL;
-  private readonly server = createServer((asked, answer) => {
-    const { method, url, headers } = asked;
-    const passed = request({ host: this.target.hostname, port: this.target.port, method, path: url, headers }, (given: IncomingMessage) => {
-      if (method === this.loses) {
-        this.lost++;
-        given.resume().once("end", () => answer.destroy());
-        return;
-      }
-      answer.writeHead(given.statusCode ?? 502, given.headers);
-      given.pipe(answer);
-    });
-    passed.once("error", () => answer.destroy());
-    answer.once("close", () => passed.destroy());
-    asked.pipe(passed);
+  private readonly server = createServer((incoming, response) => {
+    const { method, url, headers } = incoming;
+    const forwarded = request(
+      { host: this.target.hostname, port: this.target.port, method, path: url, headers },
+      (upstream: IncomingMessage) => {
+        if (method === this.loses) {
+          this.lost++;
+          upstream.resume().once("end", () => response.destroy());
+          return;
+        }
+        response.writeHead(upstream.statusCode ?? 502, upstream.headers);
+        upstream.pipe(response);
+      },
+    );
+    forwarded.once("error", () => response.destroy());
+    response.once("close", () => forwarded.destroy());
+    incoming.pipe(forwarded);
   });
 
   constructor(target: string) {

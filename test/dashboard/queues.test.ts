@@ -2,7 +2,15 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { queueChange, queueOptions, rateWords, reasonWords, reasonsIn, settingsOf, waitingIn } from "../../src/dashboard/cluster/queues.ts";
+import {
+  queueChange,
+  queueOptions,
+  describeRate,
+  describeReasons,
+  reasonsIn,
+  queueFormValues,
+  waitingIn,
+} from "../../src/dashboard/cluster/queues.ts";
 import type { Queue } from "../../src/dashboard/app/types.ts";
 
 // oxfmt-ignore
@@ -23,7 +31,7 @@ test("an update has only the edited fields, like the CLI command", () => {
     [limited, { rate: "5 / 10s" }, { rate_limit: { count: 5, per: "PT10S" } }, "--rate 5/10s"],
   ] as const;
   for (const [queue, typed, change, options] of rows) {
-    const all = { ...settingsOf(queue), ...typed };
+    const all = { ...queueFormValues(queue), ...typed };
     assert.deepEqual([queueChange(queue, all), queueOptions(queue, all).join(" ")], [change, options]);
   }
 });
@@ -35,7 +43,7 @@ test("an invalid number is reported with its field", () => {
     [{ rate: "often" }, /^Rate limit: /],
     [{ burst: "5" }, /set a rate limit/],
   ] as const;
-  for (const [typed, message] of rows) assert.throws(() => queueChange(bare, { ...settingsOf(bare), ...typed }), { message });
+  for (const [typed, message] of rows) assert.throws(() => queueChange(bare, { ...queueFormValues(bare), ...typed }), { message });
 });
 
 test("the most common wait reason comes first, and unknown isn't shown as zero", () => {
@@ -44,8 +52,8 @@ test("the most common wait reason comes first, and unknown isn't shown as zero",
     { ...bare, waiting: 4, waiting_by_reason: { slot: 4, paused: 0 } },
   ];
   assert.equal(waitingIn(queues), 7);
-  assert.equal(reasonWords(reasonsIn(queues)), "5 for a free slot, 2 for the queue's rate limit");
-  assert.equal(reasonWords(reasonsIn(queues.slice(1))), "for a free slot");
+  assert.equal(describeReasons(reasonsIn(queues)), "5 for a free slot, 2 for the queue's rate limit");
+  assert.equal(describeReasons(reasonsIn(queues.slice(1))), "for a free slot");
   assert.equal(waitingIn([...queues, { ...bare, waiting: null, waiting_by_reason: null }]), undefined);
-  assert.equal(rateWords(limited.rate_limit), "100 per 1 hour 30 minutes, burst 5");
+  assert.equal(describeRate(limited.rate_limit), "100 per 1 hour 30 minutes, burst 5");
 });

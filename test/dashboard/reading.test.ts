@@ -2,12 +2,12 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { labelsIn, labelsOf } from "../../src/dashboard/editor/draft.ts";
-import { troubleOf, whatHappened } from "../../src/dashboard/overview/failing-jobs.ts";
-import { instantIn } from "../../src/dashboard/format/timestamps.ts";
-import { badRow, lastRun } from "../../src/dashboard/jobs/last-run.ts";
-import { columnOf, ordered } from "../../src/dashboard/jobs/sort.ts";
-import { inLines, runSteps, scaleOf, spanFor, usual } from "../../src/dashboard/ui/time-scale.ts";
+import { formatLabels, parseLabels } from "../../src/dashboard/editor/draft.ts";
+import { failedRuns, failureSummary } from "../../src/dashboard/overview/failing-jobs.ts";
+import { parseLocalTime } from "../../src/dashboard/format/timestamps.ts";
+import { failureStreak, lastRun } from "../../src/dashboard/jobs/last-run.ts";
+import { columnOf, sortJobs } from "../../src/dashboard/jobs/sort.ts";
+import { packLabels, runSteps, scaleOf, spanFor, medianDurationMs } from "../../src/dashboard/ui/time-scale.ts";
 import type { Execution, ListedJob, RecentRun } from "../../src/dashboard/app/types.ts";
 
 const NOON = Date.UTC(2026, 1, 12, 12);
@@ -46,7 +46,7 @@ test("jobs sort by state, name, last start or next run", () => {
   };
   const jobs = [job("c", "completed", at(-1), at(9)), job("a", "failed", null, null), job("b", "unknown", at(-5), at(1))];
   const ids = (by: string): string =>
-    ordered(jobs, columnOf(by))
+    sortJobs(jobs, columnOf(by))
       .map(({ job_id: id }) => id)
       .join("");
   assert.deepEqual(["state", "job", "started", "next", "", "toString"].map(ids), ["abc", "abc", "cba", "bca", "cab", "cab"]);
@@ -55,14 +55,14 @@ test("jobs sort by state, name, last start or next run", () => {
 test("a failure streak ignores runs that never started", () => {
   const runs = recent("running", "failed", "skipped", "unknown", "completed", "failed");
   assert.deepEqual(
-    badRow(runs).map(({ execution_id: id }) => id),
+    failureStreak(runs).map(({ execution_id: id }) => id),
     ["x-1", "x-3"],
   );
   const job = { recent: runs, error: "exit code 1", retries: 2 };
-  assert.equal(whatHappened(job), "2 times in a row: exit code 1");
-  assert.equal(whatHappened({ ...job, recent: recent("failed", "completed") }), "3 attempts: exit code 1");
-  assert.match(whatHappened({ ...job, error: null, retries: 0, recent: recent("unknown") }), /the outcome is unknown/);
-  const { newest, first } = troubleOf(job);
+  assert.equal(failureSummary(job), "2 times in a row: exit code 1");
+  assert.equal(failureSummary({ ...job, recent: recent("failed", "completed") }), "3 attempts: exit code 1");
+  assert.match(failureSummary({ ...job, error: null, retries: 0, recent: recent("unknown") }), /the outcome is unknown/);
+  const { newest, first } = failedRuns(job);
   assert.deepEqual([newest?.execution_id, first?.execution_id], ["x-1", "x-3"]);
 });
 
@@ -87,7 +87,7 @@ test("bar height reflects a run's duration, and failures go below the axis", () 
     ],
   );
   assert.deepEqual(at(5), { up: 0, bad: 0, odd: 0, coming: 30 });
-  assert.deepEqual([usual(runs), usual([run(1, "failed", 5)])], [900, undefined]);
+  assert.deepEqual([medianDurationMs(runs), medianDurationMs([run(1, "failed", 5)])], [900, undefined]);
   assert.deepEqual([4 * MINUTE, 240 * MINUTE, 5_760 * MINUTE, undefined].map(spanFor), ["1h", "24h", "6w", "6w"]);
 });
 
@@ -99,7 +99,7 @@ test("overlapping labels move to another line, if one is free", () => {
     { from: 0.15, wide: 0.05 },
   ];
   const [a, b, c] = texts;
-  assert.deepEqual(inLines(texts, 2), [[a, c], [b]]);
+  assert.deepEqual(packLabels(texts, 2), [[a, c], [b]]);
 });
 
 test("a typed time is read in the displayed time zone", () => {
@@ -109,12 +109,12 @@ test("a typed time is read in the displayed time zone", () => {
     ["2026-03-29T03:30", "Europe/Berlin", "2026-03-29T01:30:00.000Z"],
     ["2026-07-01T06:00:30", "America/New_York", "2026-07-01T10:00:30.000Z"],
   ] as const;
-  for (const [text, zone, at] of rows) assert.equal(new Date(instantIn(text, zone) ?? 0).toISOString(), at);
-  assert.equal(instantIn("", "UTC"), undefined);
+  for (const [text, zone, at] of rows) assert.equal(new Date(parseLocalTime(text, zone) ?? 0).toISOString(), at);
+  assert.equal(parseLocalTime("", "UTC"), undefined);
 });
 
 test("labels are read back as they are shown", () => {
   const rows = [{}, { team: "billing", tier: "1" }, { a: "b=c" }, { empty: "" }];
-  for (const labels of rows) assert.deepEqual(labelsOf(labelsIn(labels)), labels);
-  assert.equal(labelsOf("team"), undefined);
+  for (const labels of rows) assert.deepEqual(parseLabels(formatLabels(labels)), labels);
+  assert.equal(parseLabels("team"), undefined);
 });

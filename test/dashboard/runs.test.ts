@@ -11,8 +11,8 @@ import { findingsOn } from "./visual-checks.ts";
 import { signIn } from "./user-flows.ts";
 
 const YEARLY = { cron: "0 0 1 1 *" };
-const FULL = "echo copying; echo 'cp: <b>No space left on device</b>' >&2; exit 1";
-const SAID = "exit code 1: cp: <b>No space left on device</b>";
+const DISK_FULL = "echo copying; echo 'cp: <b>No space left on device</b>' >&2; exit 1";
+const ERROR_TEXT = "exit code 1: cp: <b>No space left on device</b>";
 
 function shell(id: string, script: string): Parameters<Client["jobs"]["submit"]>[0] {
   return { job_id: id, job_type: "shell", schedule: YEARLY, retry: { max_attempts: 1 }, payload: { argv: ["sh", "-c", script] } };
@@ -24,7 +24,7 @@ async function runToEnd(client: Client, jobId: string): Promise<string> {
   return id;
 }
 
-async function look(page: BrowserPage): Promise<void> {
+async function checkVisuals(page: BrowserPage): Promise<void> {
   assert.deepEqual(await findingsOn(page), []);
 }
 
@@ -42,7 +42,7 @@ async function runAndCancel(page: BrowserPage, client: Client): Promise<void> {
   await page.sees(/Running now.*Slower than usual \(\d.*still exporting.*Runs.*Slower than usual/);
   await page.press("Cancel run");
   await page.sees(/export has been running for \d.*isn't retried/);
-  await look(page);
+  await checkVisuals(page);
   await page.press("Go back");
   await page.open("/executions?job=export");
   await page.sees(/Running.*Slower than usual/);
@@ -62,35 +62,35 @@ async function runAndCancel(page: BrowserPage, client: Client): Promise<void> {
 }
 
 async function nameFailure(page: BrowserPage, client: Client): Promise<void> {
-  await client.jobs.submit(shell("backup", FULL));
+  await client.jobs.submit(shell("backup", DISK_FULL));
   const id = await runToEnd(client, "backup");
   for (const address of ["/", "/failures", "/executions", "/jobs?q=backup", "/jobs/backup"]) {
     await page.open(address);
-    await page.sees(new RegExp(SAID));
+    await page.sees(new RegExp(ERROR_TEXT));
   }
   const { start_time: start, end_time: end } = await client.executions.get(id);
   const took = duration(Date.parse(end ?? "") - Date.parse(start ?? ""));
   assert.deepEqual(await page.tab.locator(".run-line .soft, .runs td.when").allInnerTexts(), [`after ${took}`, took]);
   await page.open(`/executions/${id}`);
-  await page.sees(new RegExp(`backup failed after ${took}\\..*${SAID}.*Failed 1 .{0,30} ${took} `));
+  await page.sees(new RegExp(`backup failed after ${took}\\..*${ERROR_TEXT}.*Failed 1 .{0,30} ${took} `));
   await page.press("Run the job now");
   await page.tab.waitForURL((url) => !url.pathname.endsWith(id));
-  await page.sees(new RegExp(`${SAID}.*Started manually`));
+  await page.sees(new RegExp(`${ERROR_TEXT}.*Started manually`));
 }
 
 async function boundRequests(page: BrowserPage, client: Client): Promise<void> {
-  await client.jobs.submit(shell("often", FULL));
+  await client.jobs.submit(shell("often", DISK_FULL));
   await Promise.all(Array.from({ length: 40 }, () => runToEnd(client, "often")));
-  const asked: string[] = [];
-  page.tab.on("request", (request) => void (request.url().endsWith("/logs") && asked.push(request.url())));
+  const requested: string[] = [];
+  page.tab.on("request", (request) => void (request.url().endsWith("/logs") && requested.push(request.url())));
   await page.tab.setViewportSize({ width: 1280, height: 450 });
   await page.open("/executions?job=often&status=failed");
-  await page.sees(new RegExp(`(${SAID}.*){3}`));
-  assert.ok(asked.length < 10, `${asked.length} outputs were fetched for the few rows on the screen`);
+  await page.sees(new RegExp(`(${ERROR_TEXT}.*){3}`));
+  assert.ok(requested.length < 10, `${requested.length} outputs were fetched for the few rows on the screen`);
   const last = page.tab.locator("table.runs tbody tr").last();
   await last.scrollIntoViewIfNeeded();
   await last.getByText("No space left").waitFor();
-  assert.equal(new Set(asked).size, asked.length);
+  assert.equal(new Set(requested).size, requested.length);
   await page.tab.setViewportSize({ width: 1280, height: 900 });
 }
 
@@ -138,14 +138,14 @@ async function timeChain(page: BrowserPage, client: Client): Promise<void> {
   await client.jobs.trigger("extract");
   await page.open("/jobs/summary");
   await page.sees(/or later\..*load-17 is already taking longer.*slowest job is load-17: .* so far.*load-17 and \d+ more.*slow, /);
-  await look(page);
+  await checkVisuals(page);
 }
 
 async function showOthers(page: BrowserPage, client: Client): Promise<void> {
-  await client.jobs.submit({ ...shell("rotate", FULL), every_node: true });
+  await client.jobs.submit({ ...shell("rotate", DISK_FULL), every_node: true });
   await page.open("/jobs/rotate");
   await page.press("Run now");
-  await page.sees(new RegExp(`On each node.*Failed node-a .*${SAID}`));
+  await page.sees(new RegExp(`On each node.*Failed node-a .*${ERROR_TEXT}`));
   await client.jobs.submit({ ...shell("sync", "echo 2 files vanished; exit 24"), exit_codes: "24=warn", inputs: { region: "eu" } });
   await page.open("/jobs/sync");
   await page.press("Run with");
@@ -190,7 +190,7 @@ async function groupByError(page: BrowserPage, client: Client): Promise<void> {
   await Promise.all(ids.map((id) => client.jobs.submit(shell(id, `echo no key for ${id} >&2; exit 1`)).then(() => runToEnd(client, id))));
   await page.open("/");
   await page.sees(/By error.*exit code 1 a-0: no key for a-0 a-1: no key for a-1 a-2: no key for a-2 (?!a-3)/);
-  await look(page);
+  await checkVisuals(page);
 }
 
 async function inBrowser(t: TestContext, chromium: string): Promise<void> {

@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { estimateOf, isInStep, jobTime, slowestOf, type ChainJob } from "../../src/dashboard/graph/estimates.ts";
+import { estimateOf, isConsistent, jobTime, slowestOf, type ChainJob } from "../../src/dashboard/graph/estimates.ts";
 import { lastLineOf, unstartedBefore } from "../../src/dashboard/runs/describe.ts";
 import type { Execution, Graph, RecentRun } from "../../src/dashboard/app/types.ts";
-import { isSlow, usualOf } from "../../src/dashboard/runs/usual-duration.ts";
+import { isSlow, typicalDuration } from "../../src/dashboard/runs/usual-duration.ts";
 
 const NOW_MS = Date.parse("2026-12-20T06:00:00Z");
 const at = (seconds: number): string => new Date(NOW_MS + seconds * 1_000).toISOString();
@@ -24,10 +24,10 @@ test("a run is slower than usual only against enough runs, and beyond their spre
     [[0.01, 0.01, 0.01, 0.01, 0.01], 0.9, false],
   ];
   for (const [before, seconds, expected] of table) {
-    assert.equal(isSlow(seconds * 1_000, usualOf(runsOf(before))), expected, `${seconds} s after ${before.join()}`);
+    assert.equal(isSlow(seconds * 1_000, typicalDuration(runsOf(before))), expected, `${seconds} s after ${before.join()}`);
   }
-  assert.equal(usualOf([...runsOf([1, 1, 1, 1], "failed"), ...runsOf([60, 60, 60])])?.ms, 60_000);
-  assert.equal(usualOf(runsOf([60, 60, 60]), "completed-0"), undefined);
+  assert.equal(typicalDuration([...runsOf([1, 1, 1, 1], "failed"), ...runsOf([60, 60, 60])])?.ms, 60_000);
+  assert.equal(typicalDuration(runsOf([60, 60, 60]), "completed-0"), undefined);
 });
 
 const idle = (seconds: number): ChainJob => {
@@ -68,8 +68,8 @@ test("a chain's estimate follows its longest path, and is left out where a fact 
 });
 
 test("a graph from before a run started doesn't fit the jobs from after", () => {
-  assert.equal(isInStep(graphOf([]), new Map([["a", idle(1)]])), true);
-  assert.equal(isInStep(graphOf([]), new Map([["a", { ...idle(1), recent: runsOf([1], "running") }]])), false);
+  assert.equal(isConsistent(graphOf([]), new Map([["a", idle(1)]])), true);
+  assert.equal(isConsistent(graphOf([]), new Map([["a", { ...idle(1), recent: runsOf([1], "running") }]])), false);
 });
 
 test("the slowest job of a chain may be one that has only just started", () => {

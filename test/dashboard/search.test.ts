@@ -11,7 +11,7 @@ import { signIn } from "./user-flows.ts";
 
 const JOBS = 100_000;
 /** Every 70th job belongs to one customer. */
-const OF_ACME = Math.ceil(JOBS / 70);
+const ACME_JOBS = Math.ceil(JOBS / 70);
 const PAGES = [
   ["executions", "/executions"],
   ["people", "/people"],
@@ -88,9 +88,9 @@ async function searching({ page }: Scene): Promise<void> {
   await page.tab.evaluate(WATCH);
   await page.tab.getByRole("searchbox").fill("other-99999");
   await page.sees(/(?<!least )1 job found.*sync-other-99999/);
-  const said = await page.tab.evaluate<string[]>("[...said]");
+  const headings = await page.tab.evaluate<string[]>("[...said]");
   assert.deepEqual(
-    said.filter((text) => !text.startsWith("At least 1 ")),
+    headings.filter((text) => !text.startsWith("At least 1 ")),
     ["Loading…", "1 job found."],
   );
   await page.tab.unrouteAll();
@@ -115,7 +115,7 @@ async function allThatMatch({ page, client, changes }: Scene): Promise<void> {
   await page.press("Pause");
   await page.sees(/Paused 1,430 jobs/);
   assert.deepEqual(changes, ["/operations", "/operations"], "one to count, and one to pause");
-  assert.equal(await countOf(client.jobs.list({ status: "paused" })), OF_ACME + 1);
+  assert.equal(await countOf(client.jobs.list({ status: "paused" })), ACME_JOBS + 1);
 
   await until("all six have failed", WITHIN_MS, async () => (await countOf(client.jobs.list({ last_status: "failed" }))) === 6);
   await selectAll(page, "last=failed", "Run now");
@@ -130,7 +130,7 @@ async function allThatMatch({ page, client, changes }: Scene): Promise<void> {
   }
 }
 
-async function sixAgain({ page }: Scene): Promise<void> {
+async function redriveSix({ page }: Scene): Promise<void> {
   await page.open("/failures");
   await page.tab.getByLabel("Select all shown").check();
   await page.tab.getByRole("region", { name: "Selected failures" }).getByRole("button", { name: "Run again" }).click();
@@ -256,7 +256,7 @@ async function inBrowser(t: TestContext, chromium: string): Promise<void> {
     ["the list says that nothing is found only when the node has looked at all jobs", searching],
     ["the list is dense, and shows namespaces, marks and its order", list],
     ["all that match are one operation, with the true count in the question", allThatMatch],
-    ["running six jobs again needs no typing", sixAgain],
+    ["running six jobs again needs no typing", redriveSix],
     ["Ctrl-K finds anything and acts on it, on a phone too", palette],
     ["Ctrl-K keeps to your rights", asViewer],
   ] as const;

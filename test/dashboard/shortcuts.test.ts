@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { needsTyping } from "../../src/dashboard/actions/confirmation-level.ts";
-import { managedAmong, marksOf } from "../../src/dashboard/jobs/badges.ts";
+import { managedWarning, badgesOf } from "../../src/dashboard/jobs/badges.ts";
 import { shortcutOf } from "../../src/dashboard/app/shortcuts.ts";
 
 test("only a key with Alt acts, on any keyboard layout", () => {
@@ -25,8 +25,8 @@ test("only a key with Alt acts, on any keyboard layout", () => {
     [{ key: "Escape" }, "escape Escape"],
     [{ key: "Tab" }, ""],
   ] as const;
-  for (const [press, meant] of rows) {
-    assert.equal(Object.values(shortcutOf({ ...plain, ...press }) ?? {}).join(" "), meant, JSON.stringify(press));
+  for (const [press, expected] of rows) {
+    assert.equal(Object.values(shortcutOf({ ...plain, ...press }) ?? {}).join(" "), expected, JSON.stringify(press));
   }
 });
 
@@ -43,14 +43,14 @@ test("deleting, or starting many runs, needs a typed count", () => {
 
 test("the list shows badges, and a confirmation mentions managed jobs", () => {
   const copies = { total: 2, completed: 2, text: "2 of 2" };
-  const marks = marksOf({ copies, managed_by: "shop", skips: [{ at: null, by: "anna", reason: "disk swap", requested_at: "" }] });
+  const marks = badgesOf({ copies, managed_by: "shop", skips: [{ at: null, by: "anna", reason: "disk swap", requested_at: "" }] });
   assert.deepEqual(
     marks.map(({ word }) => word),
     ["every node", "managed", "skips a run"],
   );
-  assert.deepEqual([marksOf({}), managedAmong([{}])], [[], ""]);
-  const said = managedAmong([{ managed_by: "shop" }, {}], true);
-  assert.equal(said, "At least 1 of them is managed by pawl apply (shop), which may undo this.");
+  assert.deepEqual([badgesOf({}), managedWarning([{}])], [[], ""]);
+  const warning = managedWarning([{ managed_by: "shop" }, {}], true);
+  assert.equal(warning, "At least 1 of them is managed by pawl apply (shop), which may undo this.");
 });
 
 test("the first load is at most 130 kB compressed", () => {

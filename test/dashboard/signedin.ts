@@ -11,7 +11,9 @@ import { BrowserPage } from "./browsing.ts";
 
 /** Serves a page from a different origin on the same host. */
 async function foreignPage(t: TestContext): Promise<string> {
-  const server = createServer((_, answer) => answer.setHeader("content-type", "text/html").end("<!doctype html><title>Elsewhere</title>"));
+  const server = createServer((_, response) =>
+    response.setHeader("content-type", "text/html").end("<!doctype html><title>Elsewhere</title>"),
+  );
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   t.after(() => server.close().closeAllConnections());
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
@@ -20,7 +22,7 @@ async function foreignPage(t: TestContext): Promise<string> {
 type Cluster = { readonly nodes: readonly RealNode[]; readonly client: Client };
 
 /** `jobId` is the job that the cross-site request tries to trigger. */
-export async function byLink(t: TestContext, browser: Browser, { nodes, client }: Cluster, jobId: string): Promise<void> {
+export async function signInByLink(t: TestContext, browser: Browser, { nodes, client }: Cluster, jobId: string): Promise<void> {
   const [first, other] = nodes;
   assert.ok(first !== undefined && other !== undefined);
   const context = await browser.newContext();
@@ -37,9 +39,11 @@ export async function byLink(t: TestContext, browser: Browser, { nodes, client }
 
   const before = await client.jobs.get(jobId);
   await page.tab.goto(await foreignPage(t));
-  const asked = `${other.api}/api/v1/jobs/${jobId}/trigger`;
-  const refused = page.tab.waitForResponse(asked);
-  await page.tab.evaluate(`fetch(${JSON.stringify(asked)}, { method: "POST", mode: "no-cors", credentials: "include" }).then(() => true)`);
+  const triggerUrl = `${other.api}/api/v1/jobs/${jobId}/trigger`;
+  const refused = page.tab.waitForResponse(triggerUrl);
+  await page.tab.evaluate(
+    `fetch(${JSON.stringify(triggerUrl)}, { method: "POST", mode: "no-cors", credentials: "include" }).then(() => true)`,
+  );
   assert.equal((await refused).status(), 403);
   assert.equal((await client.jobs.get(jobId)).execution_id, before.execution_id);
 }

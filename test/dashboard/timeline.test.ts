@@ -2,15 +2,15 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { linkedWords } from "../../src/dashboard/access/audit-records.ts";
-import { decisive, storyLines, suspects, type Revision } from "../../src/dashboard/jobs/timeline-entries.ts";
+import { linkedDescription } from "../../src/dashboard/access/audit-records.ts";
+import { lastDecisiveRun, timelineEntries, suspectChanges, type Revision } from "../../src/dashboard/jobs/timeline-entries.ts";
 import type { AuditRecord, Execution } from "../../src/dashboard/app/types.ts";
 
 const STATUSES: Readonly<Record<string, string>> = { "+": "completed", "-": "failed", s: "skipped", "?": "unknown" };
 const FIELDS: Readonly<Record<string, string>> = { U: "payload.url", D: "description" };
 
 /** Builds a history from one character per minute, oldest first: a run, a change (U or D), or T for the oldest kept revision. */
-function played(signs: string): { revisions: Revision[]; runs: Execution[] } {
+function historyFrom(signs: string): { revisions: Revision[]; runs: Execution[] } {
   const [revisions, runs]: [Revision[], Execution[]] = [[], []];
   for (const [minute, sign] of [...signs].entries()) {
     const at = new Date(minute * 60_000).toISOString();
@@ -40,9 +40,9 @@ test("a change is named only if the job worked right before it and never since",
     ["+U?", []],
   ];
   for (const [signs, wanted] of table) {
-    const { revisions, runs } = played(signs);
-    const found = await suspects(revisions, decisive(runs) as Execution, async ({ status, to = "9" }) => {
-      return decisive(runs.filter((run) => (status ?? run.status) === run.status && run.scheduled_at < to));
+    const { revisions, runs } = historyFrom(signs);
+    const found = await suspectChanges(revisions, lastDecisiveRun(runs) as Execution, async ({ status, to = "9" }) => {
+      return lastDecisiveRun(runs.filter((run) => (status ?? run.status) === run.status && run.scheduled_at < to));
     });
     assert.deepEqual(
       found.map(({ revision }) => revision),
@@ -53,15 +53,15 @@ test("a change is named only if the job worked right before it and never since",
 });
 
 test("runs that ended alike are one line, unless a change lies between them", () => {
-  const { revisions, runs } = played("U++D+--U");
-  const lines = storyLines(revisions, runs).map((line) =>
+  const { revisions, runs } = historyFrom("U++D+--U");
+  const lines = timelineEntries(revisions, runs).map((line) =>
     "newest" in line ? `${line.count} ${line.newest.status}` : line.revision.revision,
   );
   assert.deepEqual(lines, [7, "2 failed", "1 completed", 3, "2 completed", 0]);
 });
 
 test("an audit record links its target where a page shows it", () => {
-  const linked = (action: string, target: string) => linkedWords({ action, target, namespace: "shop" } as AuditRecord);
+  const linked = (action: string, target: string) => linkedDescription({ action, target, namespace: "shop" } as AuditRecord);
   assert.deepEqual(linked("job.update", "updated"), { before: "updated ", after: " in shop", path: ["jobs", "updated"], query: {} });
   assert.deepEqual(linked("secret.put", "key")?.query, { namespace: "shop" });
   assert.deepEqual(linked("drain.set", "node-a")?.path, ["nodes", "node-a"]);

@@ -88,7 +88,7 @@ export async function edit(page: Page, client: Client): Promise<void> {
   assert.deepEqual([schedule?.cron, description], ["30 8 * * 1-5", "by somebody else"]);
 }
 
-export async function act(page: Page): Promise<void> {
+export async function useJobActions(page: Page): Promise<void> {
   await page.press("Pause");
   await page.sees(/made-here is paused/);
   await page.press("Resume");
@@ -102,7 +102,7 @@ export async function act(page: Page): Promise<void> {
 }
 
 /** Sets one failure aside, redrives another, and creates a job that depends on one of them. */
-export async function decide(page: Page, failed: string): Promise<void> {
+export async function triageFailures(page: Page, failed: string): Promise<void> {
   await page.open("/failures");
   await page.press("Set aside");
   await page.write("Reason", MARKUP);
@@ -136,7 +136,7 @@ export async function decide(page: Page, failed: string): Promise<void> {
   await page.sees(/worded was created/);
 }
 
-export async function tell(page: Page): Promise<void> {
+export async function manageAlert(page: Page): Promise<void> {
   await page.open("/alerts");
   await page.write("Notify by", "command");
   await page.write("Command", "exit 7");
@@ -155,7 +155,7 @@ export async function tell(page: Page): Promise<void> {
 }
 
 /** Limits a queue, then pauses it, a node and the cluster. Each shows who paused it and why, and what is waiting. */
-export async function share(page: Page, client: Client): Promise<void> {
+export async function limitAndPause(page: Page, client: Client): Promise<void> {
   await client.queues.set("a-queue", { weight: 2 });
   await page.open("/queues");
   await page.press("Update");
@@ -205,7 +205,7 @@ const MANY = 120;
  * With more than a page of jobs due at once, the forecast suggests jitter commands. Bulk pause and delete work, and their results still
  * show after a reload.
  */
-export async function many(page: BrowserPage, client: Client): Promise<void> {
+export async function bulkActions(page: BrowserPage, client: Client): Promise<void> {
   const cron = `7 ${(new Date().getUTCHours() + 6) % 24} * * *`;
   const job = { job_type: "noop", schedule: { cron }, labels: { batch: "many" } };
   await Promise.all(Array.from({ length: MANY }, (_, i) => client.jobs.submit({ ...job, job_id: `many-${i}` })));

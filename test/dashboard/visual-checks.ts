@@ -4,7 +4,7 @@ import { AxeBuilder } from "@axe-core/playwright";
 import { sized } from "../support/depth.ts";
 import type { BrowserPage } from "./browsing.ts";
 
-const DESK = { width: 1280, height: 900 };
+const DESKTOP = { width: 1280, height: 900 };
 /** Two phones, a 1,280 px window at 200% zoom, and wider windows, including the narrowest that shows table columns. */
 const WIDTHS_PX = [320, 390, 640, 721, 861, 1024, 1360];
 /** The top bar may take up two rows. */
@@ -37,12 +37,12 @@ export async function findingsOn(page: BrowserPage): Promise<readonly string[]> 
   }
   await tab.emulateMedia({ colorScheme: "light" });
   for (const width of WIDTHS_PX) {
-    await tab.setViewportSize({ ...DESK, width });
+    await tab.setViewportSize({ ...DESKTOP, width });
     const [over, bar] = await tab.evaluate<[number, number]>(SIZES);
     if (over > 0) found.push(`${over} px wider than a window of ${width} px: ${String(await tab.evaluate(TOO_WIDE))}`);
     if (bar > BAR_MAX_PX) found.push(`the top bar is ${bar} px high in a window of ${width} px`);
   }
-  await tab.setViewportSize(DESK);
+  await tab.setViewportSize(DESKTOP);
   await tab.emulateMedia({ reducedMotion: "reduce" });
   const moving = Number(await tab.evaluate(MOVING));
   if (moving > 0) found.push(`${moving} elements move for who wants less motion`);

@@ -3,13 +3,20 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { typeable } from "../../src/base/values.ts";
-import { placeOf, to } from "../../src/dashboard/app/url.ts";
+import { parseRoute, to } from "../../src/dashboard/app/url.ts";
 import { clock, moment, nextClockChange } from "../../src/dashboard/format/timestamps.ts";
-import { manyCommand, requestOf, selectionOf, selectionWords, toldOf, worthTelling } from "../../src/dashboard/actions/bulk-operations.ts";
+import {
+  bulkCommand,
+  bulkRequest,
+  selectionOf,
+  describeSelection,
+  describeOperation,
+  visibleOperations,
+} from "../../src/dashboard/actions/bulk-operations.ts";
 import { plain } from "../../src/dashboard/format/sanitize.ts";
 import { scaleOf, stepsOf } from "../../src/dashboard/ui/time-scale.ts";
 import type { Operation } from "../../src/dashboard/app/types.ts";
-import { cronWords, duration, fromNow, isoWords, scheduleWords } from "../../src/dashboard/format/humanize.ts";
+import { cronSummary, duration, fromNow, formatIsoDuration, scheduleSummary } from "../../src/dashboard/format/humanize.ts";
 
 const table = <From, To>(of: (from: From) => To, rows: readonly (readonly [From, To])[]): void => {
   for (const [from, expected] of rows) assert.deepEqual(of(from), expected, JSON.stringify(from));
@@ -29,7 +36,7 @@ test("durations have at most two units, and no false precision", () => {
     [7_320_000, "2 h 2 min"],
     [90_000_000, "1 d 1 h"],
   ]);
-  table(isoWords, [
+  table(formatIsoDuration, [
     ["PT1H", "1 h"],
     ["P1W", "7 d"],
     ["PT0.5S", "500 ms"],
@@ -46,7 +53,7 @@ test("durations have at most two units, and no false precision", () => {
 });
 
 test("cron expressions are put into words, unless their meaning depends on the version that stored them", () => {
-  table(cronWords, [
+  table(cronSummary, [
     ["* * * * *", "Every minute"],
     ["*/5 * * * *", "Every 5 minutes"],
     ["0 * * * *", "Every hour"],
@@ -57,10 +64,10 @@ test("cron expressions are put into words, unless their meaning depends on the v
     ["0 0 */2 * 1", undefined],
     ["nonsense", undefined],
   ]);
-  assert.equal(scheduleWords({ schedule: { cron: "0 7 * * 1-5", timezone: "Europe/Berlin" } }), "At 07:00, Monday to Friday, Berlin");
-  assert.equal(scheduleWords({ schedule: { every: "PT1H" } }), "Every hour");
-  assert.equal(scheduleWords({ schedule: { every: "PT1H30M" } }), "Every 1 hour 30 minutes");
-  assert.equal(scheduleWords({ schedule: null }), "Once");
+  assert.equal(scheduleSummary({ schedule: { cron: "0 7 * * 1-5", timezone: "Europe/Berlin" } }), "At 07:00, Monday to Friday, Berlin");
+  assert.equal(scheduleSummary({ schedule: { every: "PT1H" } }), "Every hour");
+  assert.equal(scheduleSummary({ schedule: { every: "PT1H30M" } }), "Every 1 hour 30 minutes");
+  assert.equal(scheduleSummary({ schedule: null }), "Once");
 });
 
 test("nearby times use a shorter format", () => {
@@ -88,10 +95,10 @@ test("the next DST change is found to the minute", () => {
 
 test("a page URL round-trips, whatever a job is called", () => {
   const id = "a/b?c=d&e#f%2F <img>";
-  const { parts, query } = placeOf(to(["jobs", id], { status: "a b&c=d", q: "", cursor: undefined }));
+  const { parts, query } = parseRoute(to(["jobs", id], { status: "a b&c=d", q: "", cursor: undefined }));
   assert.deepEqual([parts, Object.fromEntries(query)], [["jobs", id], { status: "a b&c=d" }]);
-  assert.deepEqual(placeOf("/jobs/100%").parts, ["jobs", "100%"]);
-  assert.deepEqual(placeOf("").parts, []);
+  assert.deepEqual(parseRoute("/jobs/100%").parts, ["jobs", "100%"]);
+  assert.deepEqual(parseRoute("").parts, []);
 });
 
 test("a command is shell-quoted", () => {
@@ -163,11 +170,11 @@ test("job list filters map to an operation's request, command and description, w
   for (const [filters, select, command, words] of rows) {
     const found = selectionOf({ ...none, ...filters }, 0);
     assert.deepEqual(found, select);
-    assert.deepEqual([manyCommand("cancel", select), selectionWords(select)], [command, words]);
+    assert.deepEqual([bulkCommand("cancel", select), describeSelection(select)], [command, words]);
   }
   assert.equal(selectionOf({ ...none, label: "team" }, 0), undefined);
-  assert.deepEqual(requestOf("pause", {}, true), { action: "pause", select: {}, all: true, dry_run: true });
-  assert.deepEqual(requestOf("pause", { queue: "a" }), { action: "pause", select: { queue: "a" } });
+  assert.deepEqual(bulkRequest("pause", {}, true), { action: "pause", select: {}, all: true, dry_run: true });
+  assert.deepEqual(bulkRequest("pause", { queue: "a" }), { action: "pause", select: { queue: "a" } });
 });
 
 test("an operation shows its progress, then its result and rejections, until it is dismissed", () => {
@@ -192,7 +199,7 @@ test("an operation shows its progress, then its result and rejections, until it 
   const refused = { ...done, done: 0, refused: 2, refusals };
   const stopped = { ...done, status: "cancelled", reason: "cancelled by admin", done: 1 } satisfies Operation;
   assert.deepEqual(
-    [going, done, refused, stopped].map((each) => Object.values(toldOf(each))),
+    [going, done, refused, stopped].map((each) => Object.values(describeOperation(each))),
     [
       ["running", "Pausing jobs with team=a", "1,200 done, 9 left to check", ""],
       ["completed", "Paused 1,200 jobs", "with team=a", ""],
@@ -201,7 +208,7 @@ test("an operation shows its progress, then its result and rejections, until it 
     ],
   );
   const shownAt = (at: string, hidden: readonly string[] = []): readonly unknown[] =>
-    worthTelling([going, done, refused, { ...going, dry_run: true }], Date.parse(at), new Set(hidden));
+    visibleOperations([going, done, refused, { ...going, dry_run: true }], Date.parse(at), new Set(hidden));
   assert.deepEqual(shownAt("2026-11-21T09:05:00Z"), [going, done, refused]);
   assert.deepEqual(shownAt("2026-11-21T12:00:00Z"), [going, refused]);
   assert.deepEqual(shownAt("2026-11-21T09:05:00Z", ["7@2026-11-21T09:00:00.000Z"]), [going]);

@@ -62,7 +62,7 @@ test("an error quotes the word that is wrong", () => {
 test("the API rejects codes that don't fit the job's type, even in an update that omits the type", async () => {
   const { api } = await face();
   const job = { job_id: "a", job_type: "http", payload: { url: "https://example.com" }, schedule: { every: "PT1H" } };
-  const answers = [
+  const responses = [
     await ask(api, "POST", "/api/v1/jobs", { ...job, exit_codes: "1=ok" }),
     await ask(api, "POST", "/api/v1/jobs", { ...job, status_codes: "404=fine" }),
     await ask(api, "POST", "/api/v1/jobs", { ...job, status_codes: "404=ok" }),
@@ -71,10 +71,10 @@ test("the API rejects codes that don't fit the job's type, even in an update tha
     await ask(api, "PUT", "/api/v1/jobs/a", { status_codes: null }),
   ];
   assert.deepEqual(
-    answers.map(({ statusCode }) => statusCode),
+    responses.map(({ statusCode }) => statusCode),
     [422, 422, 201, 422, 422, 200],
   );
-  assert.match(answers[3]?.body ?? "", /exit_codes: only for shell and container jobs, and this job's type is http; use status_codes/);
+  assert.match(responses[3]?.body ?? "", /exit_codes: only for shell and container jobs, and this job's type is http; use status_codes/);
 });
 
 test("a job keeps its codes over a change, unless its new type can't have them", () => {

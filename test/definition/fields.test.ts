@@ -6,17 +6,18 @@ import { mergedChange } from "../../src/api/job-input/merge-patch.ts";
 import { jobPatchOf, jobSpecOf } from "../../src/api/parse.ts";
 import type { JobChangeBody, NewJobBody } from "../../src/api/schemas.ts";
 import { typedValues } from "../../src/cli/flags/job-fields.ts";
-import { differences, wholeJob } from "../../src/cli/import/compare.ts";
+import { differences, normalizeJob } from "../../src/cli/import/compare.ts";
 import type { Job } from "../../src/client/index.ts";
 import { showFields } from "../../src/definition/convert.ts";
 import { patched, type JobSpec } from "../../src/definition/spec.ts";
 import { specBytes, specFrom, specText } from "../../src/definition/stored.ts";
 import { allFields, leavesOf } from "../../src/definition/table.ts";
 import { upgradePending } from "../../src/jobs/versions.ts";
-import { lineOf, newsForm, textOf } from "../../src/worker/alerts/message.ts";
+import { lineOf, newsForm, alertText } from "../../src/worker/alerts/message.ts";
 
 const known = { jobTypes: () => ["noop"], validatePayload: () => undefined };
-const made = (fields: object): JobSpec => jobSpecOf({ job_type: "noop", schedule: { every: "PT1S" }, ...fields } as NewJobBody, known, 0);
+const specWith = (fields: object): JobSpec =>
+  jobSpecOf({ job_type: "noop", schedule: { every: "PT1S" }, ...fields } as NewJobBody, known, 0);
 const patchOf = (change: JobChangeBody) => jobPatchOf(mergedChange(change, undefined), known, 0, "a", undefined);
 
 test("a field that version 1 lacked is optional and names its version, and every field has a line of help", () => {
@@ -33,17 +34,17 @@ test("a field that version 1 lacked is optional and names its version, and every
 });
 
 test("an owner is stored, shown, kept by other changes, and leaves no trace once it is removed", () => {
-  const spec = specFrom(specBytes(made(typedValues({ owner: "Zoë <zoe@example.com>" }))));
+  const spec = specFrom(specBytes(specWith(typedValues({ owner: "Zoë <zoe@example.com>" }))));
   assert.equal(showFields(patched(spec, patchOf({ description: "x" }))).owner, "Zoë <zoe@example.com>");
   for (const owner of [null, ""]) {
     const changed = patched(spec, patchOf({ owner }));
-    assert.deepEqual([specText(changed), "owner" in showFields(changed)], [specText(made({})), false]);
+    assert.deepEqual([specText(changed), "owner" in showFields(changed)], [specText(specWith({})), false]);
   }
 });
 
 test("an owner is refused while an older member would drop it, but removing one is not", () => {
   const refusals = (version: number): unknown[] => [
-    upgradePending(version, { kind: "create", jobId: "a", spec: made({ owner: "data" }) })?.field,
+    upgradePending(version, { kind: "create", jobId: "a", spec: specWith({ owner: "data" }) })?.field,
     ...["data", null].map((owner) => upgradePending(version, { kind: "update", jobId: "a", patch: patchOf({ owner }) })?.field),
   ];
   assert.deepEqual(
@@ -67,11 +68,11 @@ test("an alert names the owner, on one line", () => {
 test("a long owner leaves room for the error", () => {
   const event = { event: "failed", atMs: 0, jobId: "a", owner: "x".repeat(128), text: "exit 1" } as const;
   const events = Array.from({ length: 10 }, () => event);
-  assert.match(textOf({ events, more: 0 }), /^a failed .*: exit 1\n/);
+  assert.match(alertText({ events, more: 0 }), /^a failed .*: exit 1\n/);
 });
 
 test("an import that empties an optional field differs from a job that has it, and from no other", () => {
-  const wanted = wholeJob(JSON.stringify({ job_type: "noop", schedule: { every: "PT1S" }, owner: "", keep_result: false }), 0);
+  const wanted = normalizeJob(JSON.stringify({ job_type: "noop", schedule: { every: "PT1S" }, owner: "", keep_result: false }), 0);
   const { owner: _, keep_result: __, ...without } = wanted;
   assert.deepEqual(differences(wanted, { ...without, owner: "ann", keep_result: true } as Job).sort(), ["keep_result", "owner"]);
   assert.deepEqual(differences(wanted, without as Job), []);

@@ -15,4 +15,4 @@ const cases = [
   ["its clock went back", { startAtMs: 2 * HOUR, endAtMs: HOUR }, { startAtMs: NOON, endAtMs: NOON }],
 ] as const;
 
-for (const [name, told, expected] of cases) test(name, () => assert.deepEqual(runTimes(told, NOON), expected));
+for (const [name, reported, expected] of cases) test(name, () => assert.deepEqual(runTimes(reported, NOON), expected));

@@ -49,13 +49,13 @@ const VARYING: readonly (readonly [RegExp, string])[] = [
   [/ ?\r?\n/g, "\n"],
 ];
 
-export function steady(text: string, varying: readonly RegExp[] = []): string {
+export function normalizeOutput(text: string, varying: readonly RegExp[] = []): string {
   const own = varying.map((pattern) => [pattern, "VARIES"] as const);
   return [...own, ...VARYING].reduce((rest, [pattern, word]) => rest.replaceAll(pattern, word), text).trim();
 }
 
 /** A line of three dots stands for any number of lines, and the character … for any text within a line. */
-export function isAsShown(text: string, printed: string, varying: readonly RegExp[] = []): boolean {
-  const parts = `${steady(printed, varying)}\n`.split(/^\.\.\.\n/m).map((part) => part.replaceAll(/[.*+?^${}()|[\]\\]/g, "\\$&"));
-  return new RegExp(`^${parts.join("(?:.*\\n)*").replaceAll("…", ".*")}$`).test(`${steady(text, varying)}\n`);
+export function matchesOutput(text: string, printed: string, varying: readonly RegExp[] = []): boolean {
+  const parts = `${normalizeOutput(printed, varying)}\n`.split(/^\.\.\.\n/m).map((part) => part.replaceAll(/[.*+?^${}()|[\]\\]/g, "\\$&"));
+  return new RegExp(`^${parts.join("(?:.*\\n)*").replaceAll("…", ".*")}$`).test(`${normalizeOutput(text, varying)}\n`);
 }

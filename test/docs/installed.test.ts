@@ -14,10 +14,10 @@ import { installed } from "./installed.ts";
 import { root } from "./pages.ts";
 
 /** Environment variables that the CLI reads. */
-const ofClients = ["PAWL_SERVER", "PAWL_TOKEN_FILE", "PAWL_CA_FILE"];
+const cliVariables = ["PAWL_SERVER", "PAWL_TOKEN_FILE", "PAWL_CA_FILE"];
 
 test("the manual shows the generated files, and their settings exist", () => {
-  const variables = new Set([...allKeys.map(({ path }) => variableOf(path)), ...ofClients]);
+  const variables = new Set([...allKeys.map(({ path }) => variableOf(path)), ...cliVariables]);
   const flags = new Set(["--config", ...allKeys.map(({ path }) => flagOf(path))]);
   for (const { path, text } of installed) {
     assert.ok(readFileSync(join(root, path), "utf8") === text, `${path} is behind the code: run \`npm run docs\``);

@@ -1,6 +1,6 @@
 // The service files shown in the manual, as `pawl install` generates them for the single executable.
 
-import { formOf, kinds, type Kind } from "../../src/cli/install/plan.ts";
+import { serviceFileFor, kinds, type Kind } from "../../src/cli/install/plan.ts";
 
 const names: Readonly<Record<Kind, string>> = {
   systemd: "pawl.service",
@@ -11,4 +11,4 @@ const names: Readonly<Record<Kind, string>> = {
 
 const program = { argv: ["/usr/local/bin/pawl"], isPacked: true };
 
-export const installed = kinds.map((kind) => ({ kind, path: `docs/install/${names[kind]}`, text: formOf(kind, program).text }));
+export const installed = kinds.map((kind) => ({ kind, path: `docs/install/${names[kind]}`, text: serviceFileFor(kind, program).text }));

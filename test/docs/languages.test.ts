@@ -19,7 +19,7 @@ const languages = [
 
 const authorization = `Bearer ${TOKEN}`;
 
-async function started(t: TestContext): Promise<{ api: string; folder: string }> {
+async function launchNode(t: TestContext): Promise<{ api: string; folder: string }> {
   const {
     nodes: [node = assert.fail("no node")],
     folder,
@@ -35,7 +35,7 @@ async function started(t: TestContext): Promise<{ api: string; folder: string }>
 }
 
 await test("a request that offers an upgrade to HTTP/2, as Java's do, is answered like any other", async (t) => {
-  const { api } = await started(t);
+  const { api } = await launchNode(t);
   const headers = { authorization, "content-type": "application/json", connection: "Upgrade", upgrade: "h2c" };
   const answer = await new Promise<string>((resolve, reject) => {
     request(`${api}/api/v1/jobs`, { method: "POST", headers, agent: false }, (response) => resolve(text(response)))
@@ -48,7 +48,7 @@ await test("a request that offers an upgrade to HTTP/2, as Java's do, is answere
 for (const { program, probe, args, file } of languages) {
   const skip = spawnSync(program, [probe]).status !== 0 && `not tried: needs ${program}`;
   await test(`${file} queues its job`, { skip }, async (t) => {
-    const { api, folder } = await started(t);
+    const { api, folder } = await launchNode(t);
     const source = readFileSync(join(root, "docs", "examples", file), "utf8");
     writeFileSync(join(folder, file), source.replace("http://127.0.0.1:7500", api));
     writeFileSync(join(folder, "shop.token"), `${TOKEN}\n`);

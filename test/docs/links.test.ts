@@ -20,7 +20,7 @@ const pages = [
 const { files } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { readonly files: readonly string[] };
 const isPacked = (path: string): boolean => files.some((pattern) => matchesGlob(path, pattern) || path.startsWith(`${pattern}/`));
 
-function isThere(path: string, anchor: string | undefined): boolean {
+function targetExists(path: string, anchor: string | undefined): boolean {
   return existsSync(join(root, path)) && (anchor === undefined || anchorsOf(pageAt(path)).has(anchor));
 }
 
@@ -32,7 +32,7 @@ test("every link leads to a file and a heading that exist, and stays inside the 
       .flatMap((target) => {
         const [file = "", anchor] = target.split("#");
         const path = file === "" ? from : join(dirname(from), file);
-        return isThere(path, anchor) && (isPacked(path) || !isPacked(from)) ? [] : `${from}: ${target}`;
+        return targetExists(path, anchor) && (isPacked(path) || !isPacked(from)) ? [] : `${from}: ${target}`;
       }),
   );
   assert.deepEqual(dead, []);
@@ -43,7 +43,7 @@ test("every page that the program or the example settings name exists", () => {
   const named = sources.flatMap((from) => [...pageAt(from).text.matchAll(/\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)]);
   assert.ok(named.length > 10);
   assert.deepEqual(
-    named.filter(([, path = "", anchor]) => !isThere(path, anchor)).map(([text]) => text),
+    named.filter(([, path = "", anchor]) => !targetExists(path, anchor)).map(([text]) => text),
     [],
   );
 });

@@ -7,13 +7,13 @@ import { face, TOKEN } from "../api/harness.ts";
 
 test("KEDA finds a number where the manual says", async () => {
   const yaml = readFileSync(new URL("../../docs/install/keda.yaml", import.meta.url), "utf8");
-  const given = (name: string): string => new RegExp(`^ +${name}: "(.*)"$`, "m").exec(yaml)?.[1] ?? assert.fail(name);
-  const { pathname, search } = new URL(given("url"));
-  assert.equal(given("authMode"), "bearer");
+  const setting = (name: string): string => new RegExp(`^ +${name}: "(.*)"$`, "m").exec(yaml)?.[1] ?? assert.fail(name);
+  const { pathname, search } = new URL(setting("url"));
+  assert.equal(setting("authMode"), "bearer");
   assert.match(yaml, /^ +- parameter: ca$/m, "the nodes' certificates come from the cluster's own authority");
   const { api, backend } = await face();
-  const answer = await api.inject({ url: pathname + search, headers: { authorization: `Bearer ${TOKEN}` } });
-  const value = (answer.json() as Record<string, unknown>)[given("valueLocation")];
-  assert.deepEqual([answer.statusCode, value], [200, backend.demand.wanted]);
-  assert.ok(Number(given("targetValue")) > 0);
+  const response = await api.inject({ url: pathname + search, headers: { authorization: `Bearer ${TOKEN}` } });
+  const value = (response.json() as Record<string, unknown>)[setting("valueLocation")];
+  assert.deepEqual([response.statusCode, value], [200, backend.demand.wanted]);
+  assert.ok(Number(setting("targetValue")) > 0);
 });

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { chmodSync, copyFileSync, cpSync, existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
-import { ADMIN, type Lan, type Typed } from "../support/lan/lan.ts";
+import { ADMIN, type Lan, type LanOutput } from "../support/lan/lan.ts";
 import { blocksOf, root, type Page } from "./pages.ts";
 
 const executable = process.env["PAWL_TEST_EXECUTABLE"] || join(root, "dist.binary", "pawl");
@@ -62,7 +62,7 @@ export class Terminal {
     assert.equal(code, 0, `${name} ${line}\n${text}`);
   }
 
-  async type(line: string): Promise<Typed> {
+  async type(line: string): Promise<LanOutput> {
     const { code, text } = await this.run("script -qec 'bash /tmp/line' /dev/null", line);
     if (/^(?:export|unset|cd|umask) /.test(line)) this.exports.push(line);
     // A progress line starts with a carriage return.
@@ -74,7 +74,7 @@ export class Terminal {
     await this.run(`setsid -f bash -c "$(cat /tmp/line)" >> /tmp/servers.log 2>&1`, line);
   }
 
-  private run(command: string, line: string): Promise<Typed> {
+  private run(command: string, line: string): Promise<LanOutput> {
     const { machine, home } = this;
     this.write("/tmp/line", [...this.exports, line].join("\n"));
     const reader = machine === ADMIN ? "env USER=root" : `setpriv --reuid 1000 --regid 1000 --clear-groups env -C ${home} USER=anna`;

@@ -6,9 +6,9 @@ import assert from "node:assert/strict";
 import { existsSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { describe, test } from "node:test";
-import { Lan, lanObstacle, type Typed } from "../support/lan/lan.ts";
+import { Lan, lanObstacle, type LanOutput } from "../support/lan/lan.ts";
 import { until } from "../support/processes.ts";
-import { commandsOf, isAsShown, withOutputs, type ShownCommand } from "./console.ts";
+import { commandsOf, matchesOutput, withOutputs, type ShownCommand } from "./console.ts";
 import { blocksOf, manualPages, pageAt, root, type Page } from "./pages.ts";
 import { setupOf, Terminal } from "./terminal.ts";
 import { noObstacle, requires } from "../support/requires.ts";
@@ -23,25 +23,25 @@ const SERVERS: readonly (readonly [RegExp, string])[] = [
 ];
 /** Read-only commands are retried until the cluster catches up, because a test types faster than a reader. */
 const VERBS = "logs|history|why|ls|get|show|graph|status|health|demand|audit";
-const READING = new RegExp(`^(?:ssh [^|;&]*)?(?:pawl (?:[a-z-]+ )?(?:${VERBS})\\b|grep |journalctl|curl (?!.* -[dX] ))`, "s");
+const READ_ONLY = new RegExp(`^(?:ssh [^|;&]*)?(?:pawl (?:[a-z-]+ )?(?:${VERBS})\\b|grep |journalctl|curl (?!.* -[dX] ))`, "s");
 
 /** Runs a command and checks its output. In recording mode, returns the new output if it differs from the page. */
-async function follow(terminal: Terminal, { line, printed, code }: ShownCommand): Promise<string | undefined> {
+async function checkCommand(terminal: Terminal, { line, printed, code }: ShownCommand): Promise<string | undefined> {
   await terminal.hook("before", line);
   const ready = SERVERS.find(([pattern]) => pattern.test(line))?.[1];
   if (ready !== undefined || line.endsWith(" &")) await terminal.leaveRunning(line.replace(/ &$/, ""));
   if (ready === undefined && line.endsWith(" &")) return undefined;
-  let said: Typed = { code: 0, text: "" };
+  let result: LanOutput = { code: 0, text: "" };
   const isRight = async (): Promise<boolean> => {
-    said = await terminal.type(ready ?? line);
-    return said.code === code && (ready !== undefined || isAsShown(said.text, printed, terminal.varying));
+    result = await terminal.type(ready ?? line);
+    return result.code === code && (ready !== undefined || matchesOutput(result.text, printed, terminal.varying));
   };
   const withinMs = isRecording && ready === undefined ? 1_500 : 20_000;
-  const isRepeated = ready !== undefined || READING.test(line);
+  const isRepeated = ready !== undefined || READ_ONLY.test(line);
   if (isRepeated ? await until(line, withinMs, isRight).catch(() => false) : await isRight()) return undefined;
-  const report = `$ ${line}\nexited with ${said.code} and printed:\n${said.text}\nThe page shows:\n${printed}`;
-  assert.ok(isRecording && said.code === code, report);
-  return said.text.replaceAll(/ *\r*\n/g, "\n").replace(/(?<=[^\n])$/, "\n");
+  const report = `$ ${line}\nexited with ${result.code} and printed:\n${result.text}\nThe page shows:\n${printed}`;
+  assert.ok(isRecording && result.code === code, report);
+  return result.text.replaceAll(/ *\r*\n/g, "\n").replace(/(?<=[^\n])$/, "\n");
 }
 
 function jobsOf(page: Page): string[] {
@@ -53,8 +53,8 @@ function jobsOf(page: Page): string[] {
 /** Submits the job paused, so that it never runs. */
 async function submit(terminal: Terminal, job: string): Promise<void> {
   const { job_id: _, ...fields } = JSON.parse(job) as Record<string, unknown>;
-  const isWhole = ["schedule", "schedule_time", "depends_on", "alert"].some((name) => name in fields);
-  const paused = { ...fields, ...(isWhole ? {} : { schedule_time: "2040-01-01T00:00:00Z" }), paused: true };
+  const hasSchedule = ["schedule", "schedule_time", "depends_on", "alert"].some((name) => name in fields);
+  const paused = { ...fields, ...(hasSchedule ? {} : { schedule_time: "2040-01-01T00:00:00Z" }), paused: true };
   const { code, text } = await terminal.type(`pawl job add --file - <<'END'\n${JSON.stringify(paused)}\nEND`);
   assert.equal(code, 0, `${job}\n${text}`);
 }
@@ -64,10 +64,10 @@ const pages = manualPages().filter((page) => commandsOf(page).length + jobsOf(pa
 
 test("output comparison ignores times and ids, but nothing else", () => {
   assert.ok(pages.length >= 6);
-  assert.ok(isAsShown("a\r\nb\r\nrun 9g64nd2p-1  took 3 ms\r\n", "...\nrun k3x9a2bq-7f took 1.2 s\n"));
-  for (const text of ["", "submitted 3\n", "submitted 2\nwarning\n"]) assert.ok(!isAsShown(text, "submitted 2\n"), text);
-  assert.ok(!isAsShown("warning\n", ""));
-  assert.ok(isAsShown("token pawl_x7Yq\n", "token pawl_…\n") && !isAsShown("token pawl_x\nmore\n", "token pawl_…\n"));
+  assert.ok(matchesOutput("a\r\nb\r\nrun 9g64nd2p-1  took 3 ms\r\n", "...\nrun k3x9a2bq-7f took 1.2 s\n"));
+  for (const text of ["", "submitted 3\n", "submitted 2\nwarning\n"]) assert.ok(!matchesOutput(text, "submitted 2\n"), text);
+  assert.ok(!matchesOutput("warning\n", ""));
+  assert.ok(matchesOutput("token pawl_x7Yq\n", "token pawl_…\n") && !matchesOutput("token pawl_x\nmore\n", "token pawl_…\n"));
 });
 
 // Most of a page's time is spent waiting for elections and jobs.
@@ -84,7 +84,7 @@ describe("each page works as it is written", { concurrency: 2 }, () => {
       await terminal.open();
       const outputs: (string | undefined)[] = [];
       try {
-        for (const command of commandsOf(page)) outputs.push(await follow(terminal, command));
+        for (const command of commandsOf(page)) outputs.push(await checkCommand(terminal, command));
       } finally {
         if (isRecording) writeFileSync(join(root, page.path), withOutputs(pageAt(page.path), outputs));
       }

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { findDeadLetter } from "../../src/jobs/tables/deadletters.ts";
 import { HOUR, hourly, Machine, NOON, spec } from "./machine.ts";
 
-function forgotten(version: number): Machine {
+function afterRetention(version: number): Machine {
   const machine = new Machine();
   machine.entry([{ kind: "raiseVersion", to: version }]);
   machine.create("campaign", spec(hourly), NOON);
@@ -20,13 +20,13 @@ function forgotten(version: number): Machine {
 }
 
 test("redriving a dead letter orphaned by version 2 is refused and doesn't crash the node", () => {
-  const machine = forgotten(2);
+  const machine = afterRetention(2);
   assert.notEqual(findDeadLetter(machine.state, "campaign"), undefined);
   const reply = machine.one({ kind: "redrive", key: undefined, jobId: "campaign", sequence: 0 });
   assert.equal(reply.kind === "refused" && reply.code, "not_found");
 });
 
 test("from version 3 on, the dead letter is forgotten with its job", () => {
-  const { state } = forgotten(3);
+  const { state } = afterRetention(3);
   assert.deepEqual([findDeadLetter(state, "campaign"), state.deadLetters], [undefined, 0]);
 });

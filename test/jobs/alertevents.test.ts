@@ -2,20 +2,20 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { countOf, type StoredNewsEvent } from "../../src/jobs/about.ts";
-import { merged, subjectOf, unlistedCount, withEvent, type Listing } from "../../src/jobs/tables/alertevents.ts";
+import { countEvents, type StoredNewsEvent } from "../../src/jobs/about.ts";
+import { mergeEvents, subjectOf, unlistedCount, withEvent, type Listing } from "../../src/jobs/tables/alertevents.ts";
 import type { AlertRow } from "../../src/jobs/tables/alerts.ts";
 import { limits } from "../../src/limits.ts";
 import { lineOf } from "../../src/worker/alerts/message.ts";
 import { everySecond, Machine, SECOND, spec } from "./machine.ts";
 
-type Watched = {
+type Fixture = {
   readonly machine: Machine;
   readonly run: (jobId: string, outcome: "completed" | "failed" | "timeout", error?: string) => void;
   readonly alert: () => AlertRow;
 };
 
-function watched(version: number): Watched {
+function setUp(version: number): Fixture {
   const machine = new Machine();
   machine.entry([{ kind: "raiseVersion", to: version }]);
   const session = machine.up("node");
@@ -37,7 +37,7 @@ test("from version 4 on, a job that keeps failing hides neither another's failur
     [3, ["a failed", "a failed"], 12],
     [4, ["b failed", "a recovered"], 0],
   ] as const) {
-    const { machine, run, alert } = watched(version);
+    const { machine, run, alert } = setUp(version);
     for (let count = 0; count < 30; count++) run("a", "failed");
     run("b", "failed");
     run("a", "completed");
@@ -47,7 +47,7 @@ test("from version 4 on, a job that keeps failing hides neither another's failur
         .map(({ jobId, event }) => `${jobId} ${event}`),
       last,
     );
-    assert.deepEqual([countOf(alert()), unlistedCount(alert())], [32, unlisted]);
+    assert.deepEqual([countEvents(alert()), unlistedCount(alert())], [32, unlisted]);
     assert.equal(/counted|isUnknown/.test(JSON.stringify(alert())), version === 4);
     assert.deepEqual(machine.restarted().image(), machine.image());
   }
@@ -55,7 +55,7 @@ test("from version 4 on, a job that keeps failing hides neither another's failur
 
 test("a job's own error is never taken for a restore", () => {
   const lines = [4, 3].flatMap((version) => {
-    const { run, alert } = watched(version);
+    const { run, alert } = setUp(version);
     run("a", "failed", "restore");
     run("b", "timeout", "timed out");
     return alert().events.map((event) => lineOf(event, () => "noon"));
@@ -71,7 +71,7 @@ test("a job's own error is never taken for a restore", () => {
 test("a worker's text for a timeout is never taken for a restore or a forced recovery", () => {
   for (const word of ["restore", "forced"]) {
     const texts = [4, 3].map((version) => {
-      const { run, alert } = watched(version);
+      const { run, alert } = setUp(version);
       run("a", "timeout", word);
       return alert().events[0]?.text;
     });
@@ -87,8 +87,8 @@ test("whatever happens, events add up, and each job's newest is listed unless th
     });
     const newest = new Map(events.map((event) => [subjectOf(event), event]));
     const halves = [events.slice(0, 50), events.slice(50)].map((half) => half.reduce(withEvent, nothing)) as [Listing, Listing];
-    for (const listing of [events.reduce(withEvent, nothing), merged(...halves)]) {
-      assert.deepEqual([countOf(listing), listing.events.length], [events.length, limits.alertEventsMax]);
+    for (const listing of [events.reduce(withEvent, nothing), mergeEvents(...halves)]) {
+      assert.deepEqual([countEvents(listing), listing.events.length], [events.length, limits.alertEventsMax]);
       assert.equal(unlistedCount(listing) > 0 && newest.size <= limits.alertEventsMax, false);
       const listed = new Map(listing.events.map((event) => [subjectOf(event), event]));
       if (newest.size <= limits.alertEventsMax) assert.deepEqual(listed, newest, `${jobs} jobs`);

@@ -8,7 +8,7 @@ import { at, Machine, NOON, spec } from "./machine.ts";
 
 const offer = { types: ["noop"], namespaces: [], version: "1", cpuMilli: 0, memoryMib: 0 };
 
-class Attaching extends Machine {
+class AttachMachine extends Machine {
   constructor() {
     super();
     this.entry([{ kind: "raiseVersion", to: 2 }]);
@@ -20,8 +20,8 @@ class Attaching extends Machine {
 
   /** Attaches the worker and returns its session afterwards. */
   attach(fields: Partial<AttachFields> = {}): number {
-    const usual = { node: "w", connection: 1, birth: 7, turn: 1, replaces: this.session, newest: 0, slots: 4, lostAfterMs: 15_000 };
-    this.entry([{ kind: "attach", ...usual, tags: [], offer, held: [], ...fields }]);
+    const defaults = { node: "w", connection: 1, birth: 7, turn: 1, replaces: this.session, newest: 0, slots: 4, lostAfterMs: 15_000 };
+    this.entry([{ kind: "attach", ...defaults, tags: [], offer, held: [], ...fields }]);
     return this.session;
   }
 
@@ -42,7 +42,7 @@ class Attaching extends Machine {
 }
 
 test("held attempts keep their tokens, undelivered starts are requeued, and the rest count as lost", () => {
-  const machine = new Attaching();
+  const machine = new AttachMachine();
   machine.attach();
   const held = machine.run("held");
   const lost = machine.run("lost");
@@ -58,7 +58,7 @@ test("held attempts keep their tokens, undelivered starts are requeued, and the 
 });
 
 test("a new process with the same name can't know what started, so at-most-once runs aren't restarted", () => {
-  const machine = new Attaching();
+  const machine = new AttachMachine();
   machine.attach();
   machine.run("once");
   machine.run("again", "at_least_once");
@@ -68,7 +68,7 @@ test("a new process with the same name can't know what started, so at-most-once 
 });
 
 test("an attach that is stale, or doesn't know the current session, changes nothing", () => {
-  const machine = new Attaching();
+  const machine = new AttachMachine();
   const first = machine.attach();
   const session = machine.attach({ connection: 2, turn: 2 });
   machine.run("job");
@@ -78,7 +78,7 @@ test("an attach that is stale, or doesn't know the current session, changes noth
 });
 
 test("members keep their names, and take them from workers", () => {
-  const machine = new Attaching();
+  const machine = new AttachMachine();
   const member = machine.up("n1");
   machine.attach({ node: "n1", replaces: member });
   assert.equal(machine.state.nodes.find("n1")?.session, member);

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { CountingEnd, JobSpec } from "../../src/definition/spec.ts";
-import { aboutOf } from "../../src/jobs/views/abouts.ts";
+import { extrasOf } from "../../src/jobs/views/abouts.ts";
 import { specBytes } from "../../src/definition/stored.ts";
 import { everySecond, Machine, SECOND, spec } from "./machine.ts";
 
@@ -100,14 +100,14 @@ export class ChainPlay {
     if (!this.isDue(jobId)) return "waits";
     const slot = this.start(jobId);
     const sequence = this.machine.state.live.sequence[slot] as number;
-    const named = (aboutOf(this.machine.state, sequence)?.after ?? []).map(([ordinal]) => this.spanText(this.sequences.get(ordinal) ?? 0));
+    const named = (extrasOf(this.machine.state, sequence)?.after ?? []).map(([ordinal]) => this.spanText(this.sequences.get(ordinal) ?? 0));
     this.end(slot);
     return `${this.spanText(sequence)}: ${named.join(" ")}`;
   }
 
   /** Formats the range of first-job runs that this run covers, or "?" if it is unknown. */
   private spanText(sequence: number): string {
-    const { from, to } = aboutOf(this.machine.state, sequence)?.spans?.[0] ?? { from: sequence, to: sequence };
+    const { from, to } = extrasOf(this.machine.state, sequence)?.spans?.[0] ?? { from: sequence, to: sequence };
     if (!this.firstRuns.includes(to)) return "?";
     const [oldest, newest] = [from, to].map((run) => this.firstRuns.findIndex((each) => each >= run) + 1);
     return oldest === newest ? `${newest}` : `${oldest}-${newest}`;

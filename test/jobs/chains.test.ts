@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { findEnded } from "../../src/jobs/tables/endedrows.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
-import { aboutOf, startAbout } from "../../src/jobs/views/abouts.ts";
+import { extrasOf, startAbout } from "../../src/jobs/views/abouts.ts";
 import { awaitedRunOf } from "../../src/jobs/views/upstreams.ts";
 import { jobWaitsFor } from "../../src/jobs/views/waiting.ts";
 import { limits } from "../../src/limits.ts";
@@ -263,10 +263,10 @@ test("a wide fan-in gets every result, and is told of one that is gone", () => {
   for (const name of names) play.end(play.start(name), "completed", JSON.stringify("r".repeat(3_000)));
   const { state, history } = play.machine;
   const [slot, definition] = [play.start("sum"), definitionOf(state, play.machine.job("sum"))];
-  const told = (kept: typeof history) =>
+  const upstreamRuns = (kept: typeof history) =>
     (JSON.parse(startAbout(state, slot, definition, (ordinal) => kept[ordinal - 1])) as { upstream: object[] }).upstream;
-  assert.equal(told(history).filter((run) => "result" in run).length, 90);
-  assert.equal(told([]).filter((run) => "resultOmitted" in run).length, 90);
+  assert.equal(upstreamRuns(history).filter((run) => "result" in run).length, 90);
+  assert.equal(upstreamRuns([]).filter((run) => "resultOmitted" in run).length, 90);
 });
 
 for (const isPutAside of [false, true]) {
@@ -291,14 +291,14 @@ test("a job's last run starts while its upstream job's final outcome is still fa
   const fan = Array.from({ length: limits.dependantsPerEntryMax + 8 }, (_, i) => [`leaf-${i}`, after("extract")] as const);
   const last = { setup: once, report: after("setup", "extract"), cleanup: after("extract:failure", "report") };
   const play = new ChainPlay({ ...Object.fromEntries(fan), ...last }, 3, fan.length + 10);
-  const tellAll = (): void => {
+  const notifyAll = (): void => {
     while (play.machine.state.links.tellings.size > 0) play.machine.entry([{ kind: "tell" }]);
   };
   play.run("extract", "setup");
-  tellAll();
+  notifyAll();
   play.end(play.start("extract", true));
   play.run("report");
-  tellAll();
+  notifyAll();
   assert.deepEqual(
     ["report", "cleanup"].map((jobId) => findEnded(play.machine.state, jobId)?.status),
     ["completed", "skipped"],
@@ -349,5 +349,5 @@ test("a run that outlives the history keeps its spans", () => {
     { kind: "dropHistory", beforeDay: Math.ceil(NOON / (24 * HOUR)) },
     { kind: "forget", keys: [coldKeys.about(sequence)] },
   ]);
-  assert.notEqual(aboutOf(machine.state, sequence)?.spans, undefined);
+  assert.notEqual(extrasOf(machine.state, sequence)?.spans, undefined);
 });

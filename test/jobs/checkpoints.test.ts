@@ -7,7 +7,7 @@ import { at, Machine, SECOND, spec } from "./machine.ts";
 
 const sessionOf = (machine: Machine): number => machine.state.nodes.rows[0]?.session ?? 0;
 
-function running(version = 2): { machine: Machine; slot: number; sequence: number } {
+function startRun(version = 2): { machine: Machine; slot: number; sequence: number } {
   const machine = new Machine();
   machine.entry([{ kind: "raiseVersion", to: version }]);
   machine.up("node-a", { slots: 5 });
@@ -23,13 +23,13 @@ function save({ machine, sequence }: { machine: Machine; sequence: number }, tok
 }
 
 test("the next attempt gets the latest checkpoint, even after a restart, and saves from older attempts fail", () => {
-  const run = running();
+  const run = startRun();
   const { machine, slot } = run;
   const { live } = machine.state;
   const first = live.token[slot] as number;
   assert.equal(checkpointOf(machine.state, slot), undefined);
   assert.deepEqual([save(run, first, "1"), save(run, first, "2")], ["saved", "saved"]);
-  const told = { token: first, atMs: machine.clockMs, text: "2" };
+  const expected = { token: first, atMs: machine.clockMs, text: "2" };
   machine.result(slot, "failed", machine.clockMs + SECOND, "exit 1");
   // A save may arrive after its attempt has ended, as long as the next attempt hasn't started.
   assert.equal(save(run, first, "2"), "saved");
@@ -37,16 +37,16 @@ test("the next attempt gets the latest checkpoint, even after a restart, and sav
   machine.plan((writer) => writer.start(slot, run.sequence, 1, sessionOf(machine)));
   const second = live.token[slot] as number;
   assert.ok(second > first);
-  assert.deepEqual(checkpointOf(machine.state, slot), told);
+  assert.deepEqual(checkpointOf(machine.state, slot), expected);
   assert.deepEqual([save(run, first, "1"), save(run, 0, "0"), save(run, second + 1, "9")], ["stale_token", "stale_token", "stale_token"]);
   const other = machine.restarted();
   assert.deepEqual(other.image(), machine.image());
-  assert.deepEqual(checkpointOf(other.state, slot), told);
+  assert.deepEqual(checkpointOf(other.state, slot), expected);
   assert.equal(live.lostNodes(slot), 0);
 });
 
 test("a delayed save doesn't replace a later one, and the next attempt counts from one again", () => {
-  const run = running(3);
+  const run = startRun(3);
   const { machine, slot } = run;
   const token = (): number => machine.state.live.token[slot] as number;
   const afterSave = (text: string, serial?: number): unknown => [save(run, token(), text, serial), checkpointOf(machine.state, slot)?.text];
@@ -71,7 +71,7 @@ test("a delayed save doesn't replace a later one, and the next attempt counts fr
 });
 
 test("a checkpoint is deleted with its run, and a redrive starts without one", () => {
-  const run = running();
+  const run = startRun();
   const { machine, slot, sequence } = run;
   const token = machine.state.live.token[slot] as number;
   save(run, token, "7");

@@ -19,10 +19,10 @@ const minuteAt = (fromMs: number): SkipChange["window"] => ({ fromMs, toMs: from
 
 const skip = (play: Play, part: Partial<SkipChange> = {}): string => play.ask({ kind: "skip", jobId: "j", ...part });
 const dueOf = ({ machine }: Play, jobId: string): number => machine.state.jobs.dueAtMs[machine.job(jobId)] as number;
-const shown = ({ machine }: Play): ReturnType<typeof skippingOf> => skippingOf(machine.state, machine.job("j"));
+const skipView = ({ machine }: Play): ReturnType<typeof skippingOf> => skippingOf(machine.state, machine.job("j"));
 
 /** Advances the clock in steps, so that no run is late. */
-function passTo(play: Play, toMs: number): void {
+function advanceTo(play: Play, toMs: number): void {
   while (play.machine.clockMs < toMs) play.pass(Math.min(30 * MINUTE, toMs - play.machine.clockMs));
 }
 
@@ -38,11 +38,11 @@ test("H26g: a parent's skip applies to each copy at its own time, even copies cr
   const play = withJitter(["a", "b"]);
   const firstMs = Math.min(dueOf(play, "j@a"), dueOf(play, "j@b"));
   assert.deepEqual([skip(play), skip(play)], ["changed", "changed"]);
-  assert.deepEqual([shown(play)?.skips.map(({ atMs }) => atMs), shown(play)?.nextRunAtMs], [[firstMs], firstMs + HOUR]);
+  assert.deepEqual([skipView(play)?.skips.map(({ atMs }) => atMs), skipView(play)?.nextRunAtMs], [[firstMs], firstMs + HOUR]);
   play.machine.up("late");
   play.keep();
   assert.deepEqual(play.machine.restarted().state.skips.rows, play.machine.state.skips.rows);
-  passTo(play, NOON + 2.5 * HOUR);
+  advanceTo(play, NOON + 2.5 * HOUR);
   for (const copy of play.copies("j")) assert.deepEqual(play.records(copy), ["13 skipped 1", "14 completed"], copy);
   assert.deepEqual([play.copies("j").length, play.records("j"), play.machine.state.skips.rows.size], [3, [], 0]);
 });
@@ -54,8 +54,8 @@ test("a parent's run is identified by its scheduled time or a copy's, and undo a
   assert.match(skip(play, { window: minuteAt(NOON + 1.5 * HOUR) }), /isn't due then; its first run after that is at .*T14:/);
   assert.equal(skip(play, { isUndo: true, window: minuteAt(NOON + 2 * HOUR) }), "changed");
   assert.equal(skip(play, { isUndo: true, jobId: "j@a" }), "changed");
-  assert.equal(shown(play)?.nextRunAtMs, dueOf(play, "j@a"));
-  passTo(play, NOON + 2.5 * HOUR);
+  assert.equal(skipView(play)?.nextRunAtMs, dueOf(play, "j@a"));
+  advanceTo(play, NOON + 2.5 * HOUR);
   assert.deepEqual(
     [play.records("j@a"), play.records("j@b")],
     [
@@ -69,9 +69,9 @@ test("a parent's run is identified by its scheduled time or a copy's, and undo a
 test("a skip during the jitter window stops the run on the nodes that haven't started it yet", () => {
   const play = withJitter(["a", "b"]);
   const [early, late] = ["j@a", "j@b"].toSorted((x, y) => dueOf(play, x) - dueOf(play, y)) as [string, string];
-  passTo(play, dueOf(play, early));
+  advanceTo(play, dueOf(play, early));
   skip(play);
-  passTo(play, NOON + 2.5 * HOUR);
+  advanceTo(play, NOON + 2.5 * HOUR);
   assert.deepEqual(
     [play.records(early), play.records(late)],
     [
@@ -87,14 +87,14 @@ test("a down node keeps a skip whose time has passed, whether it returns or is r
   skip(play, { window: minuteAt(NOON + 2 * HOUR) });
   play.lose("back");
   play.lose("goes");
-  passTo(play, NOON + 3.5 * HOUR);
+  advanceTo(play, NOON + 3.5 * HOUR);
   play.gone.add("goes");
   play.pass(SECOND);
   assert.deepEqual(play.records("j@goes"), ["13 missed 1", "14 skipped 1", "15 missed 1"]);
   assert.equal(skip(play), "changed");
   play.machine.up("back", { incarnation: 2 });
   play.pass(SECOND);
-  passTo(play, NOON + 4.5 * HOUR);
+  advanceTo(play, NOON + 4.5 * HOUR);
   assert.deepEqual(play.records("j@back"), ["13 missed 1", "14 skipped 1", "15 completed", "16 skipped 1"]);
 });
 
@@ -106,7 +106,7 @@ test("a skip stays when a job starts or stops running on every node", () => {
       play.add("j", everyNode ? spec(when) : everywhere(when));
       skip(play);
       play.ask({ kind: "update", jobId: "j", patch: { class: { everyNode } } });
-      passTo(play, NOON + 1.75 * HOUR);
+      advanceTo(play, NOON + 1.75 * HOUR);
       assert.deepEqual(play.records(everyNode ? "j@a" : "j"), ["13 skipped 1"]);
     }
   }
@@ -129,13 +129,13 @@ test("an after-end interval counts per node, and a skip applies to the next run 
   const play = new Play(["a"]);
   play.add("j", everywhere(afterEnd));
   skip(play);
-  assert.equal(shown(play)?.skips[0]?.atMs, NOON + HOUR);
+  assert.equal(skipView(play)?.skips[0]?.atMs, NOON + HOUR);
   play.pass(30 * MINUTE);
   play.machine.up("late");
   play.keep();
   play.ask({ kind: "update", jobId: "j", patch: { schedule: afterEnd } });
   assert.deepEqual([dueOf(play, "j@a"), dueOf(play, "j@late")], [NOON + HOUR, play.machine.clockMs + HOUR]);
-  passTo(play, NOON + 2.25 * HOUR);
+  advanceTo(play, NOON + 2.25 * HOUR);
   assert.deepEqual([play.records("j@a"), play.records("j@late")], [["13 skipped 1", "14 completed"], ["13 completed"]]);
   assert.deepEqual([play.records("j"), dueOf(play, "j"), play.machine.state.skips.rows.size], [[], 0, 0]);
 });
@@ -176,7 +176,7 @@ const inShop = spec(hourly, { everyNode: true, namespace: "shop", queue: "shop" 
 test("a copy needs its parent's permissions, and the audit log names the requested job", () => {
   const play = new Play();
   play.add("j", inShop);
-  const judged = (grant: string, change: Plannable): unknown => {
+  const auditEvent = (grant: string, change: Plannable): unknown => {
     const { state } = play.machine;
     const number = state.principals.last + 1;
     state.principals.put({ index: 1, kind: "token", name: `t${number}`, madeAtMs: 0, madeBy: "admin", number, grants: [grant] });
@@ -184,9 +184,9 @@ test("a copy needs its parent's permissions, and the audit log names the request
   };
   for (const jobId of ["j", "j@a"]) {
     for (const kind of ["pause", "trigger", "skip"] as const) {
-      assert.throws(() => judged("admin@other", { kind, jobId }), { code: "not_found" });
-      assert.throws(() => judged("viewer@shop", { kind, jobId }), { code: "forbidden" });
-      assert.partialDeepStrictEqual(judged("admin@shop", { kind, jobId }), { action: `job.${kind}`, target: jobId, namespace: "shop" });
+      assert.throws(() => auditEvent("admin@other", { kind, jobId }), { code: "not_found" });
+      assert.throws(() => auditEvent("viewer@shop", { kind, jobId }), { code: "forbidden" });
+      assert.partialDeepStrictEqual(auditEvent("admin@shop", { kind, jobId }), { action: `job.${kind}`, target: jobId, namespace: "shop" });
     }
   }
 });

@@ -18,11 +18,11 @@ const convert = (play: Play, everyNode: boolean): string => update(play, { class
 const statusOf = ({ machine }: Play): string | undefined => findEnded(machine.state, "j")?.status;
 const runsOf = (play: Play, jobId: string): number => play.records(jobId).filter((each) => each.endsWith("completed")).length;
 
-function hours(play: Play, count: number): void {
+function advanceHours(play: Play, count: number): void {
   for (let left = count; left > 0; left--) play.pass(HOUR);
 }
 
-function withRoomFor(jobs: number): Play {
+function withQuota(jobs: number): Play {
   const play = new Play(NODES);
   play.set(settingNames.namespace("default"), { jobs });
   return play;
@@ -37,18 +37,18 @@ function startNext({ leader }: Play): void {
 
 test("H26h: with room for one copy, the nodes take turns, and the parent waits for the last", () => {
   for (const when of [at(NOON + HOUR), upTo(1)]) {
-    const play = withRoomFor(2);
+    const play = withQuota(2);
     play.add("j", everywhere(when));
-    hours(play, 2);
+    advanceHours(play, 2);
     assert.deepEqual([NODES.map((node) => runsOf(play, `j@${node}`)), play.sum("j"), statusOf(play)], [[1, 1, 1], "3 of 3", "completed"]);
   }
 });
 
 test("H26h: the parent also waits for a member that is down and has no copy", () => {
-  const play = withRoomFor(2);
+  const play = withQuota(2);
   play.lose("c");
   play.add("j", everywhere(at(NOON + HOUR)));
-  hours(play, 2);
+  advanceHours(play, 2);
   assert.deepEqual([play.sum("j"), statusOf(play)], ["2 of 3, c is down", undefined]);
   play.machine.up("c", { incarnation: 2 });
   play.pass(SECOND);
@@ -56,9 +56,9 @@ test("H26h: the parent also waits for a member that is down and has no copy", ()
 });
 
 test("H26h: runs missed for lack of quota are recorded", () => {
-  const play = withRoomFor(3);
+  const play = withQuota(3);
   play.add("j", everywhere(hourly));
-  hours(play, 3);
+  advanceHours(play, 3);
   play.set(settingNames.namespace("default"), undefined);
   play.pass(SECOND);
   assert.deepEqual(play.records("j@c"), ["13 missed 2", "15 completed"]);
@@ -67,7 +67,7 @@ test("H26h: runs missed for lack of quota are recorded", () => {
 test("a node doesn't catch up on the time when it wasn't selected, or when it had a copy", () => {
   const pin = (play: Play, ...tags: string[]): string => update(play, { class: { placement: { tags, mode: "all" } } });
   for (const isOrderLate of [false, true]) {
-    const play = withRoomFor(3);
+    const play = withQuota(3);
     play.lose("c");
     const job = everywhere(hourly, { misfire: { policy: "fire_all", withinMs: SECOND, max: 9 } });
     play.machine.entry(play.commands({ kind: "create", jobId: "j", spec: job }));
@@ -78,7 +78,7 @@ test("a node doesn't catch up on the time when it wasn't selected, or when it ha
     play.machine.up("c", { incarnation: 2 });
     play.machine.entry(order);
     play.keep();
-    hours(play, 2);
+    advanceHours(play, 2);
     pin(play, "node:a");
     pin(play);
     play.pass(SECOND);
@@ -90,7 +90,7 @@ test("an absent node whose copy has no room for its new policies catches up with
   const play = new Play(["c"]);
   for (const jobId of ["j", "k"]) play.add(jobId, everywhere(hourly));
   play.lose("c");
-  hours(play, 3);
+  advanceHours(play, 3);
   const { classes } = play.machine.state;
   const { most } = classes;
   classes.most = classes.size + 1;
@@ -103,11 +103,11 @@ test("an absent node whose copy has no room for its new policies catches up with
 });
 
 test("a job with no room for any copy is refused, and a refused conversion changes nothing", () => {
-  const play = withRoomFor(1);
+  const play = withQuota(1);
   assert.match(play.add("j", everywhere(hourly)), /no room for one: default may have 1 jobs/);
   play.add("j", spec(hourly));
   assert.match(convert(play, true), /no room for one/);
-  hours(play, 1);
+  advanceHours(play, 1);
   assert.deepEqual(play.records("j"), ["13 completed"]);
 });
 
@@ -209,9 +209,9 @@ test("H26k: runs stay counted through conversions, new schedules and dropped cop
   for (const [name, [isEveryNode, change]] of Object.entries(cases)) {
     const play = new Play(["a"]);
     play.add("j", (isEveryNode ? everywhere : spec)(upTo(3)));
-    hours(play, 2);
+    advanceHours(play, 2);
     change(play);
-    hours(play, 4);
+    advanceHours(play, 4);
     assert.deepEqual([play.machine.history.filter(({ how }) => how === "completed").length, statusOf(play)], [3, "completed"], name);
   }
 });
@@ -237,11 +237,11 @@ test("H25h: after a replacement, each node has the runs that it had left", () =>
   const play = new Play(["a", "b"]);
   play.add("j", everywhere(upTo(3), { misfire: { policy: "skip", withinMs: HOUR / 2, max: 1 } }));
   play.lose("b");
-  hours(play, 2);
+  advanceHours(play, 2);
   assert.equal(play.ask({ kind: "replace", jobId: "j", spec: everywhere(upTo(3)) }), "submitted");
   play.machine.up("b", { incarnation: 2 });
   play.keep();
-  hours(play, 4);
+  advanceHours(play, 4);
   assert.deepEqual([runsOf(play, "j@a"), runsOf(play, "j@b"), statusOf(play)], [1, 3, "completed"]);
 });
 

@@ -24,11 +24,11 @@ function machineWithNode(): Machine {
   return machine;
 }
 
-const once = (machine: Machine, jobId: string): void => {
+const addOneOff = (machine: Machine, jobId: string): void => {
   assert.equal(machine.create(jobId, spec(at(machine.clockMs)), machine.clockMs).kind, "done");
 };
 
-const follow = (machine: Machine, jobId: string, of: JobSpec): void => {
+const addDependant = (machine: Machine, jobId: string, of: JobSpec): void => {
   const reply = machine.create(jobId, of, 0);
   assert.equal(reply.kind, "done", JSON.stringify(reply));
 };
@@ -56,8 +56,8 @@ function isDue({ state, clockMs, ...machine }: Machine, jobId: string): boolean 
   return job !== 0 && dueMs !== 0 && dueMs <= clockMs;
 }
 
-const ended = (machine: Machine, jobId: string): string | undefined => findEnded(machine.state, jobId)?.status;
-const same = (machine: Machine): void => assert.deepEqual(machine.restarted().image(), machine.image());
+const finalStatus = (machine: Machine, jobId: string): string | undefined => findEnded(machine.state, jobId)?.status;
+const assertRestartable = (machine: Machine): void => assert.deepEqual(machine.restarted().image(), machine.image());
 
 test("a run releases matching dependants once, and is passed to them", () => {
   for (const [how, on, expected] of [
@@ -72,17 +72,17 @@ test("a run releases matching dependants once, and is passed to them", () => {
     ["cancelled", "completion", "due"],
   ] as const) {
     const machine = machineWithNode();
-    once(machine, "a");
-    follow(machine, "b", after(["a", on]));
+    addOneOff(machine, "a");
+    addDependant(machine, "b", after(["a", on]));
     assert.equal(isDue(machine, "b"), false);
     run(machine, "a", how);
-    const found = isDue(machine, "b") ? "due" : (ended(machine, "b") ?? jobStatus(machine.state, machine.job("b")));
+    const found = isDue(machine, "b") ? "due" : (finalStatus(machine, "b") ?? jobStatus(machine.state, machine.job("b")));
     assert.equal(found, expected, `${how}, waited for ${on}`);
-    same(machine);
+    assertRestartable(machine);
     if (expected !== "due") continue;
     const ordinal = machine.history.at(-1)?.ordinal;
     assert.deepEqual(run(machine, "b")?.after, [[ordinal, machine.history.at(-2)?.ending]]);
-    assert.equal(ended(machine, "b"), "completed");
+    assert.equal(finalStatus(machine, "b"), "completed");
     assert.equal(machine.state.links.count, 0);
   }
 });
@@ -90,28 +90,28 @@ test("a run releases matching dependants once, and is passed to them", () => {
 test("a dependant added later sees the upstream job's outcome", () => {
   for (const how of ["completed", "failed"] as const) {
     const machine = machineWithNode();
-    once(machine, "a");
+    addOneOff(machine, "a");
     run(machine, "a", how);
-    assert.equal(ended(machine, "a"), how);
-    follow(machine, "b", after("a"));
+    assert.equal(finalStatus(machine, "a"), how);
+    addDependant(machine, "b", after("a"));
     assert.equal(isDue(machine, "b"), how === "completed");
     if (how === "completed") continue;
     assert.equal(jobStatus(machine.state, machine.job("a")), "failed");
-    same(machine);
+    assertRestartable(machine);
     assert.equal(machine.one({ kind: "redrive", key: undefined, jobId: "a", sequence: 0 }).kind, "done");
     const { session } = machine.state.nodes.rows[0] as { session: number };
     machine.start(machine.only("a"), session);
     machine.result(machine.only("a"), "completed");
-    assert.equal(ended(machine, "a"), "completed");
+    assert.equal(finalStatus(machine, "a"), "completed");
     assert.equal(isDue(machine, "b"), true);
-    same(machine);
+    assertRestartable(machine);
   }
 });
 
 test("a run needs a new run of each upstream, and uses the latest", () => {
   const machine = machineWithNode();
   for (const id of ["a", "b"]) machine.create(id, spec(everySecond), machine.clockMs);
-  follow(machine, "c", after("a", "b"));
+  addDependant(machine, "c", after("a", "b"));
   const next = (id: string, how: "completed" | "failed" = "completed"): void => {
     machine.clockMs += SECOND;
     const { session } = machine.state.nodes.rows[0] as { session: number };
@@ -128,7 +128,7 @@ test("a run needs a new run of each upstream, and uses the latest", () => {
   next("a");
   const newest = machine.history.at(-1)?.ordinal;
   const good = machine.history.filter(({ how }) => how === "completed").map(({ ordinal }) => ordinal);
-  same(machine);
+  assertRestartable(machine);
   assert.deepEqual(
     run(machine, "c")?.after?.map(([ordinal]) => ordinal),
     [newest, good.at(-3)],
@@ -140,13 +140,13 @@ test("a run needs a new run of each upstream, and uses the latest", () => {
 
 test("a chain that can never run is skipped entirely, whatever its length", () => {
   const machine = machineWithNode();
-  once(machine, "job-0");
-  for (let i = 1; i < 300; i++) follow(machine, `job-${i}`, after(`job-${i - 1}`));
+  addOneOff(machine, "job-0");
+  for (let i = 1; i < 300; i++) addDependant(machine, `job-${i}`, after(`job-${i - 1}`));
   run(machine, "job-0", "cancelled");
-  for (let i = 1; i < 300; i++) assert.equal(ended(machine, `job-${i}`), "skipped", `job-${i}`);
+  for (let i = 1; i < 300; i++) assert.equal(finalStatus(machine, `job-${i}`), "skipped", `job-${i}`);
   assert.equal(machine.state.jobs.pool.count, 0);
   assert.equal(machine.history.at(-1)?.note, "upstream");
-  same(machine);
+  assertRestartable(machine);
 });
 
 for (const schedule of ["at", "every"] as const)
@@ -156,13 +156,13 @@ for (const schedule of ["at", "every"] as const)
     machine.up("node-a");
     machine.create("a", spec(schedule === "at" ? at(machine.clockMs) : everySecond), machine.clockMs);
     const count = 3_000;
-    for (let i = 0; i < count; i++) follow(machine, `b-${i}`, after("a"));
+    for (let i = 0; i < count; i++) addDependant(machine, `b-${i}`, after("a"));
     run(machine, "a", "completed", schedule === "at" ? 0 : machine.clockMs + SECOND);
-    let told = 0;
+    let notified = 0;
     for (let entries = 1; machine.state.links.tellings.size > 0; entries++) {
       const due = Array.from({ length: count }, (_, i) => i).filter((i) => isDue(machine, `b-${i}`)).length;
-      assert.ok(due > told && due < count, `${due} of ${count} know`);
-      told = due;
+      assert.ok(due > notified && due < count, `${due} of ${count} know`);
+      notified = due;
       const other = machine.restarted();
       for (const each of [machine, other]) each.entry([{ kind: "tell" }]);
       // Avoid `deepEqual` here: diffing two images of this size runs out of memory.
@@ -170,14 +170,14 @@ for (const schedule of ["at", "every"] as const)
       assert.ok(entries < 10);
     }
     assert.ok(Array.from({ length: count }, (_, i) => i).every((i) => isDue(machine, `b-${i}`)));
-    assert.equal(ended(machine, "a"), schedule === "at" ? "completed" : undefined);
+    assert.equal(finalStatus(machine, "a"), schedule === "at" ? "completed" : undefined);
   });
 
 test("a job with dependants can only be deleted together with them", () => {
   const machine = machineWithNode();
   machine.create("a", spec(everySecond), machine.clockMs + SECOND);
-  follow(machine, "b", after("a"));
-  follow(machine, "c", after("b", "a"));
+  addDependant(machine, "b", after("a"));
+  addDependant(machine, "c", after("b", "a"));
   const cancel = (cancelDependants: boolean) =>
     machine.one({ kind: "cancel", key: undefined, ref: machine.ref("a"), jobId: "a", cancelRunning: false, cancelDependants });
   const refusal = cancel(false);
@@ -186,31 +186,31 @@ test("a job with dependants can only be deleted together with them", () => {
   assert.equal(cancel(true).kind, "done");
   assert.equal(machine.state.jobs.pool.count, 0);
   assert.equal(machine.state.links.count, 0);
-  same(machine);
+  assertRestartable(machine);
 });
 
 test("a failed job that was reloaded for its dependants is deleted with them", () => {
   for (const others of [[], ["other"]]) {
     const machine = machineWithNode();
-    once(machine, "load");
+    addOneOff(machine, "load");
     run(machine, "load", "failed");
-    assert.equal(ended(machine, "load"), "failed");
+    assert.equal(finalStatus(machine, "load"), "failed");
     for (const jobId of others) machine.create(jobId, spec(everySecond), machine.clockMs);
-    follow(machine, "report", after("load", ...others));
-    follow(machine, "mail", after("report"));
+    addDependant(machine, "report", after("load", ...others));
+    addDependant(machine, "mail", after("report"));
     const ref = machine.ref("load");
     const reply = machine.one({ kind: "cancel", key: undefined, ref, jobId: "load", cancelRunning: false, cancelDependants: true });
     assert.equal(reply.kind, "done");
-    for (const jobId of ["load", "report", "mail"]) assert.equal(ended(machine, jobId), "cancelled", jobId);
+    for (const jobId of ["load", "report", "mail"]) assert.equal(finalStatus(machine, jobId), "cancelled", jobId);
     assert.equal(machine.state.jobs.pool.count, others.length);
-    same(machine);
+    assertRestartable(machine);
   }
 });
 
 test("a dependant released while paused is due on resume", () => {
   const machine = machineWithNode();
   machine.create("a", spec(everySecond), machine.clockMs);
-  follow(machine, "b", after("a"));
+  addDependant(machine, "b", after("a"));
   const specJson = (paused: boolean) =>
     new TextEncoder().encode(JSON.stringify({ after: [["a"]], type: "noop", ...(paused && { paused }) }));
   machine.one({ kind: "pause", key: undefined, ref: machine.ref("b"), specJson: specJson(true) });
@@ -239,7 +239,7 @@ test("a batch can't exceed a job's limit of dependants", () => {
 
 test("invalid dependencies are refused with a reason", () => {
   const machine = machineWithNode();
-  once(machine, "a");
+  addOneOff(machine, "a");
   const refusalOf = (of: JobSpec): string => {
     const reply = machine.create("b", of, 0);
     return reply.kind === "refused" ? `${reply.code} ${reply.message}` : reply.kind;
@@ -256,8 +256,8 @@ test("when a wrong clock is set back, released jobs are due at once, and an aler
   const rightMs = machine.clockMs;
   machine.create("told", spec({ kind: "alert", on: ["failed"], match: {}, everyMs: 60_000 }, { overlap: "queue" }), 0);
   machine.clockMs += 365 * 86_400_000;
-  once(machine, "a");
-  follow(machine, "b", after(["a", "failure"]));
+  addOneOff(machine, "a");
+  addDependant(machine, "b", after(["a", "failure"]));
   run(machine, "a", "failed");
   assert.ok(isDue(machine, "b"));
   const reply = machine.one({ kind: "lowerClock", toMs: rightMs });
@@ -266,6 +266,6 @@ test("when a wrong clock is set back, released jobs are due at once, and an aler
   assert.ok(isDue(machine, "b"), "not in a year");
   const dueMs = machine.state.jobs.dueAtMs[machine.job("told")] as number;
   assert.ok(dueMs !== 0 && dueMs <= rightMs + limits.alertQuietMaxMs, `${dueMs - rightMs} ms`);
-  same(machine);
+  assertRestartable(machine);
   assert.equal(run(machine, "b")?.after?.length, 1);
 });

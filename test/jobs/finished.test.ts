@@ -17,7 +17,7 @@ import { at, fieldsOf, Machine, NOON, SECOND, spec } from "./machine.ts";
 
 const once = spec(at(NOON));
 
-function begun(capacity?: Capacity, version = 3): Machine {
+function newMachine(capacity?: Capacity, version = 3): Machine {
   const machine = new Machine(capacity);
   machine.entry([{ kind: "raiseVersion", to: version }]);
   machine.up("n");
@@ -46,7 +46,7 @@ function run(machine: Machine, jobId: string, name: string | undefined): void {
   machine.entry([{ kind: "results", items: results.take() }]);
 }
 
-async function listed(queries: Queries, filter: JobFilter, limit: number, between?: () => void): Promise<JobView[]> {
+async function listJobs(queries: Queries, filter: JobFilter, limit: number, between?: () => void): Promise<JobView[]> {
   const jobs: JobView[] = [];
   let cursor: string | undefined;
   do {
@@ -65,7 +65,7 @@ const kinds = ["create", "batch", "run", "run", "run", "cancel", "follow", "arch
 type Step = { readonly kind: (typeof kinds)[number]; readonly from: number; readonly count: number };
 
 /** Applies one step and returns the reply that a caller would see. */
-function take(machine: Machine, { kind, from, count }: Step, isNamed: boolean): unknown {
+function applyStep(machine: Machine, { kind, from, count }: Step, isNamed: boolean): unknown {
   const [jobId = ""] = idsOf(1, from);
   if (kind === "create") return machine.create(jobId, once, NOON);
   if (kind === "batch") return machine.one(batchOf(idsOf(count, from)));
@@ -82,13 +82,13 @@ function take(machine: Machine, { kind, from, count }: Step, isNamed: boolean): 
 
 const filters: JobFilter[] = [{}, { status: "completed" }, { status: "cancelled" }, { prefix: "j\u00f6b.1" }, { lastStatus: "completed" }];
 
-async function seenIn(machine: Machine): Promise<unknown> {
+async function visibleState(machine: Machine): Promise<unknown> {
   const { state } = machine;
   const queries = queriesOf(machine);
   const executions = await queries.answer({ kind: "executions", filter: {}, limit: 1_000 });
   const events = await queries.answer({ kind: "events", after: { index: 0, at: 0 }, limit: 10_000 });
   return {
-    lists: await Promise.all(filters.map((filter) => listed(queries, filter, 7))),
+    lists: await Promise.all(filters.map((filter) => listJobs(queries, filter, 7))),
     ended: idsOf(2 * IDS).map((jobId) => findEnded(state, jobId)),
     counts: [state.jobs.pool.count, state.groups.space("default").jobs, state.classes.size],
     executions,
@@ -102,20 +102,20 @@ test("H2e: callers see the same no matter when finished jobs are archived, even 
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
       const capacity = { jobsMax: 48, liveMax: 10 };
-      let [machine, model] = [begun(capacity), begun(capacity)];
-      const steady = begun({ ...capacity, jobRoom: 100 });
+      let [machine, model] = [newMachine(capacity), newMachine(capacity)];
+      const steady = newMachine({ ...capacity, jobRoom: 100 });
       for (const each of [{ kind: "batch", from: 0, count: 40 } as const, ...steps]) {
         if (each.kind === "restart") [machine, model] = [restarted(machine), restarted(model)];
         else {
-          assert.deepEqual(take(machine, each, true), take(model, each, false));
-          take(steady, each, true);
+          assert.deepEqual(applyStep(machine, each, true), applyStep(model, each, false));
+          applyStep(steady, each, true);
         }
       }
       finished += machine.state.jobs.pool.parkedCount;
       assert.deepEqual(machine.state.hash(), steady.state.hash(), "neither a restart nor more room changes the state");
-      assert.deepEqual(await seenIn(machine), await seenIn(model));
+      assert.deepEqual(await visibleState(machine), await visibleState(model));
       for (const each of [machine, model]) each.entry([{ kind: "archive", most: capacity.jobsMax }]);
-      assert.deepEqual(await seenIn(machine), await seenIn(model));
+      assert.deepEqual(await visibleState(machine), await visibleState(model));
     }),
     { numRuns: 60, examples: [[[{ kind: "run", from: 0, count: 40 }]]] },
   );
@@ -137,17 +137,17 @@ test("H16.15: a completed job is listed once, even if it is archived between pag
     [20, 20],
     [30, 0],
   ] as const) {
-    const machine = begun();
+    const machine = newMachine();
     const jobIds = idsOf(20);
     machine.one(batchOf(jobIds));
     for (const [i, jobId] of jobIds.toReversed().entries()) run(machine, jobId, i % 5 === 0 ? undefined : jobId);
-    const jobs = await listed(queriesOf(machine), {}, limit, () => void machine.entry([{ kind: "archive", most }]));
+    const jobs = await listJobs(queriesOf(machine), {}, limit, () => void machine.entry([{ kind: "archive", most }]));
     assert.deepEqual(jobs.map(({ jobId }) => jobId).toSorted(), jobIds.toSorted(), `pages of ${limit}`);
   }
 });
 
 test("a job finishes without a cold row being read or written", (context) => {
-  const machine = begun();
+  const machine = newMachine();
   machine.one(batchOf(idsOf(3)));
   const [jobId = ""] = idsOf(1);
   machine.fire(jobId, 0, 1);
@@ -168,7 +168,7 @@ test("a job is archived as it ends when the name is another job's, the state is 
     ["job", 2, 0],
     ["job", 3, 2 ** 32],
   ] as const) {
-    const machine = begun(undefined, version);
+    const machine = newMachine(undefined, version);
     machine.create("job", once, NOON);
     machine.clockMs += lateMs;
     run(machine, "job", name);
@@ -179,7 +179,7 @@ test("a job is archived as it ends when the name is another job's, the state is 
 
 test("H16.11: events name a job that has just ended, however many older ones wait to be archived", async () => {
   const backlog = limits.departedMax + 16;
-  const machine = begun({ jobsMax: backlog + 1, liveMax: 10 });
+  const machine = newMachine({ jobsMax: backlog + 1, liveMax: 10 });
   const { jobs } = machine.state;
   machine.create("fresh", once, NOON);
   for (let i = 0; i < backlog; i++) jobs.pool.park(jobs.pool.take());

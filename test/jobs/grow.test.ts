@@ -17,18 +17,18 @@ function replica(jobRoom: number): Machine {
   return machine;
 }
 
-function told(reply: Reply): string {
+function formatReply(reply: Reply): string {
   return reply.kind === "refused" ? `${reply.code}: ${reply.message}` : reply.kind;
 }
 
-const grow = (machine: Machine, jobs: number): string => told(machine.one({ kind: "grow", key: undefined, jobs }));
-const create = (machine: Machine, jobId: string): string => told(machine.create(jobId, spec(hourly), NOON + HOUR));
+const grow = (machine: Machine, jobs: number): string => formatReply(machine.one({ kind: "grow", key: undefined, jobs }));
+const create = (machine: Machine, jobId: string): string => formatReply(machine.create(jobId, spec(hourly), NOON + HOUR));
 
 test("H2c: the cluster's job limit applies, whatever a replica's own capacity", () => {
   const hashes = [3, 50].map((room) => {
     const machine = replica(room);
     const next = "delete some, or raise the limit with `pawl cluster grow`";
-    const full = (most: number): string => `capacity: all ${most} jobs are in use; ${next}`;
+    const full = (max: number): string => `capacity: all ${max} jobs are in use; ${next}`;
     assert.deepEqual(
       ["a", "b", "c"].map((id) => create(machine, id)),
       ["done", "done", full(2)],

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
 import type { JobSpec } from "../../src/definition/spec.ts";
 import { specText } from "../../src/definition/stored.ts";
-import { standingOf } from "../../src/jobs/apply/applymanaged.ts";
+import { itemState } from "../../src/jobs/apply/applymanaged.ts";
 import type { ApplyStep } from "../../src/jobs/managed.ts";
 import type { Reply } from "../../src/jobs/reply.ts";
 import { findSet, setCount } from "../../src/jobs/tables/managedrows.ts";
@@ -27,9 +27,9 @@ class Cluster {
 
   reply(change: Plannable, number = 0): Reply {
     const { state, clockMs } = this.machine;
-    const asked = { ...change, by: { number, principal: `p${number}` } };
-    const judged = judge(state, asked, () => false) ?? assert.fail();
-    const { command } = planChange(state, new ScheduleBook(state), asked, undefined, clockMs);
+    const request = { ...change, by: { number, principal: `p${number}` } };
+    const judged = judge(state, request, () => false) ?? assert.fail();
+    const { command } = planChange(state, new ScheduleBook(state), request, undefined, clockMs);
     return this.machine.one({ kind: "as", ...judged, command });
   }
 
@@ -53,8 +53,8 @@ class Cluster {
     return this.machine.state.appliedIndex;
   }
 
-  standing(id: string): ReturnType<typeof standingOf> {
-    return standingOf(this.machine.state, { kind: "job", id });
+  standing(id: string): ReturnType<typeof itemState> {
+    return itemState(this.machine.state, { kind: "job", id });
   }
 
   step(apply: number, id: string, change: StepChange | undefined, part: Partial<ApplyStep> = {}): Plannable {

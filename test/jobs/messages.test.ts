@@ -6,12 +6,12 @@ import type { News } from "../../src/jobs/about.ts";
 import type { PlanWriter } from "../../src/jobs/items.ts";
 import type { ClassSpec } from "../../src/definition/spec.ts";
 import type { AlertRow } from "../../src/jobs/tables/alerts.ts";
-import { aboutOf } from "../../src/jobs/views/abouts.ts";
+import { extrasOf } from "../../src/jobs/views/abouts.ts";
 import { limits } from "../../src/limits.ts";
 import { at, fieldsOf, HOUR, Machine, SECOND, spec } from "./machine.ts";
 
 const when = { kind: "alert", on: ["failed"], match: {}, everyMs: 10 * SECOND } as const;
-const usualRetry = { maxAttempts: 3, backoff: "exponential", initialMs: 1_000, maxMs: 300_000, multiplier: 2, jitter: 0.1 } as const;
+const defaultRetry = { maxAttempts: 3, backoff: "exponential", initialMs: 1_000, maxMs: 300_000, multiplier: 2, jitter: 0.1 } as const;
 
 /** A state with one alert, "page". */
 class Alerting {
@@ -22,7 +22,7 @@ class Alerting {
   constructor(version: number, part: Partial<ClassSpec> = {}) {
     this.machine.entry([{ kind: "raiseVersion", to: version }]);
     this.restartNode();
-    this.machine.create("page", spec(when, { overlap: "queue", retry: usualRetry, ...part }), 0);
+    this.machine.create("page", spec(when, { overlap: "queue", retry: defaultRetry, ...part }), 0);
   }
 
   get alert(): AlertRow {
@@ -61,7 +61,7 @@ class Alerting {
 
   newsOf(slot: number): News {
     const { state } = this.machine;
-    return aboutOf(state, state.live.sequence[slot] as number)?.news as News;
+    return extrasOf(state, state.live.sequence[slot] as number)?.news as News;
   }
 
   /** Records the next due message in the history without running it. */

@@ -22,15 +22,15 @@ function machineWithNode(jobsMax = 400): Machine {
 
 const sessionOf = (machine: Machine): number => machine.state.nodes.rows[0]?.session ?? 0;
 
-type Ran = { readonly sequence: number; readonly about: About | undefined };
+type RunInfo = { readonly sequence: number; readonly about: About | undefined };
 
 /** Starts and finishes the job's due run. Returns the run's sequence number and the context that it received. */
-function run(machine: Machine, jobId: string, outcome: "completed" | "failed", nextDueMs = 0): Ran {
+function run(machine: Machine, jobId: string, outcome: "completed" | "failed", nextDueMs = 0): RunInfo {
   machine.fire(jobId, nextDueMs, sessionOf(machine));
   return finish(machine, jobId, outcome);
 }
 
-function finish(machine: Machine, jobId: string, outcome: "completed" | "failed"): Ran {
+function finish(machine: Machine, jobId: string, outcome: "completed" | "failed"): RunInfo {
   const slot = machine.only(jobId);
   const sequence = machine.state.live.sequence[slot] as number;
   const stored = machine.cold.get(coldKeys.about(sequence));
@@ -44,7 +44,7 @@ const codeOf = (machine: Machine, command: Command): string => {
   const reply = machine.one(command);
   return reply.kind === "refused" ? reply.code : reply.kind === "done" ? reply.status : reply.kind;
 };
-const same = (machine: Machine): void => assert.deepEqual(machine.restarted().image(), machine.image());
+const assertRestartable = (machine: Machine): void => assert.deepEqual(machine.restarted().image(), machine.image());
 
 test("a recurring job is a dead letter from its failure to the next success, whatever was skipped between them", () => {
   const machine = machineWithNode();
@@ -61,7 +61,7 @@ test("a recurring job is a dead letter from its failure to the next success, wha
   const { job, generation, revision } = machine.ref("a");
   machine.plan((writer) => writer.range(job, generation, revision, machine.clockMs, machine.clockMs, 1, machine.clockMs + SECOND));
   assert.deepEqual([dead(), machine.state.deadLetters, machine.history.at(-1)?.how], [true, 1, "missed"]);
-  same(machine);
+  assertRestartable(machine);
   machine.clockMs = jobs.dueAtMs[job] as number;
   next("completed");
   assert.deepEqual([dead(), machine.state.deadLetters, findDeadLetter(machine.state, "a")], [false, 0, undefined]);
@@ -76,7 +76,7 @@ test("a failed one-off job can be redriven once, and keeps its history", () => {
   assert.equal(codeOf(machine, redrive("x")), "not_found");
   assert.equal(codeOf(machine, redrive("a", sequence)), "redriven");
   assert.equal(codeOf(machine, redrive("a", sequence)), "conflict");
-  same(machine);
+  assertRestartable(machine);
   machine.start(machine.only("a"), sessionOf(machine));
   const again = finish(machine, "a", "completed");
   assert.equal(again.about?.redriveOf, sequence);
@@ -84,7 +84,7 @@ test("a failed one-off job can be redriven once, and keeps its history", () => {
   assert.deepEqual([second?.previous, second?.scheduledAtMs], [first?.ordinal, first?.scheduledAtMs]);
   assert.deepEqual([findEnded(machine.state, "a")?.status, machine.state.deadLetters], ["completed", 0]);
   assert.equal(codeOf(machine, redrive("a")), "conflict");
-  same(machine);
+  assertRestartable(machine);
 });
 
 test("lateness counts scheduled runs, but not redrives of old ones", () => {
@@ -105,14 +105,14 @@ test("dismissing a failure records the reason, and skips the jobs waiting for it
   machine.create("b", spec({ kind: "after", upstreams: [{ jobId: "a", on: "success" }] }, { overlap: "queue" }), 0);
   const { sequence } = run(machine, "a", "failed");
   assert.equal(codeOf(machine, aside("a")), "put_aside");
-  const { aside: told } = decodeAbout(machine.cold.get(coldKeys.about(sequence)) as Uint8Array);
-  assert.deepEqual(told, { atMs: machine.clockMs, by: "ann", reason: "known" });
+  const { aside: dismissal } = decodeAbout(machine.cold.get(coldKeys.about(sequence)) as Uint8Array);
+  assert.deepEqual(dismissal, { atMs: machine.clockMs, by: "ann", reason: "known" });
   assert.deepEqual(
     ["a", "b"].map((id) => findEnded(machine.state, id)?.status),
     ["failed", "skipped"],
   );
   assert.equal(machine.state.deadLetters, 0);
-  same(machine);
+  assertRestartable(machine);
 });
 
 test("deleting a job clears its dead letter", () => {
@@ -131,7 +131,7 @@ const alertOn = (on: readonly ("failed" | "recovered" | "missed")[], match: obje
   spec({ kind: "alert", on, match, everyMs: 300_000 }, { overlap: "queue" });
 
 /** Advances the clock until the alert is due, and returns its message. */
-function toldBy(machine: Machine, alert: string): About["news"] {
+function nextMessage(machine: Machine, alert: string): About["news"] {
   const dueMs = machine.state.jobs.dueAtMs[machine.job(alert)] as number;
   assert.notEqual(dueMs, 0, `${alert} has nothing to tell`);
   machine.clockMs = Math.max(machine.clockMs, dueMs);
@@ -147,15 +147,15 @@ test("an alert sends a match promptly, and batches later ones", () => {
   make("etl-2", { tier: "2" });
   make("web", { tier: "1" });
   for (const id of ["etl-1", "etl-2", "web"]) run(machine, id, "failed", machine.clockMs + SECOND);
-  same(machine);
-  const [event, ...others] = toldBy(machine, "page-me")?.events ?? [];
+  assertRestartable(machine);
+  const [event, ...others] = nextMessage(machine, "page-me")?.events ?? [];
   assert.deepEqual([event?.event, event?.jobId, event?.text, others], ["failed", "etl-1", "exit 1", []]);
-  const toldAtMs = machine.clockMs;
+  const sentAtMs = machine.clockMs;
   run(machine, "etl-1", "completed", machine.clockMs + SECOND);
-  assert.equal(machine.state.jobs.dueAtMs[machine.job("page-me")], toldAtMs + 300_000);
-  same(machine);
+  assert.equal(machine.state.jobs.dueAtMs[machine.job("page-me")], sentAtMs + 300_000);
+  assertRestartable(machine);
   assert.deepEqual(
-    toldBy(machine, "page-me")?.events.map(({ event: name }) => name),
+    nextMessage(machine, "page-me")?.events.map(({ event: name }) => name),
     ["recovered"],
   );
 });
@@ -168,7 +168,7 @@ test("a failure storm is counted in one message", () => {
     run(machine, `job-${i}`, "failed");
     machine.clockMs += 10;
   }
-  const news = toldBy(machine, "page-me");
+  const news = nextMessage(machine, "page-me");
   assert.deepEqual([news?.events.length, news?.more], [limits.alertEventsMax, 1_000 - limits.alertEventsMax]);
   assert.equal(machine.state.jobs.dueAtMs[machine.job("page-me")], 0);
 });
@@ -210,7 +210,7 @@ test("a batch refuses only the alerts that exceed the limit", () => {
   assert.ok(reply.kind === "done");
   const last = [0, 1, 2].map((more) => limits.alertsMax + more);
   assert.deepEqual([machine.state.alerts.rows.size, reply.refused?.map(({ at }) => at)], [limits.alertsMax, last]);
-  same(machine);
+  assertRestartable(machine);
 });
 
 test("an event names the job's owner, and has no such key where the job has none", () => {
@@ -220,9 +220,9 @@ test("an event names the job's owner, and has no such key where the job has none
   machine.create("a", spec(everySecond, {}, { owner: "data" }), machine.clockMs);
   machine.create("b", spec(everySecond), machine.clockMs);
   for (const id of ["a", "b"]) run(machine, id, "failed", machine.clockMs + SECOND);
-  same(machine);
+  assertRestartable(machine);
   assert.deepEqual(
-    toldBy(machine, "page-me")?.events.map((event) => "owner" in event && event.owner),
+    nextMessage(machine, "page-me")?.events.map((event) => "owner" in event && event.owner),
     ["data", false],
   );
 });

@@ -2,23 +2,23 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { keptRevisions, specOfRevision, storyOf } from "../../src/api/revisions/history.ts";
+import { storedRevisions, specOfRevision, revisionHistory } from "../../src/api/revisions/history.ts";
 import { utf8Bytes, utf8Text } from "../../src/base/bytes.ts";
 import type { JobSpec } from "../../src/definition/spec.ts";
 import { specBytes } from "../../src/definition/stored.ts";
 import type { Command } from "../../src/jobs/command.ts";
 import { ownCommit, type SetRow } from "../../src/jobs/managed.ts";
-import { pastOf } from "../../src/jobs/past.ts";
+import { readChanges } from "../../src/jobs/past.ts";
 import { findSet } from "../../src/jobs/tables/managedrows.ts";
-import { undone, undoOf } from "../../src/jobs/undo.ts";
+import { applyUndo, undoOf } from "../../src/jobs/undo.ts";
 import type { JobView } from "../../src/jobs/views.ts";
 import { showJob } from "../../src/jobs/views/show.ts";
 import { limits } from "../../src/limits.ts";
 import { daily, fieldsOf, HOUR, hourly, Machine, NOON, spec } from "./machine.ts";
 
-const all = { seesPayload: true, seesNames: true };
+const fullAccess = { seesPayload: true, seesNames: true };
 
-function machine(version = 3): Machine {
+function newMachine(version = 3): Machine {
   const made = new Machine();
   made.entry([{ kind: "raiseVersion", to: version }]);
   made.create("report", spec(hourly), NOON + HOUR);
@@ -36,7 +36,7 @@ function save(on: Machine, fields: Partial<JobSpec>, schedule = hourly): void {
 }
 
 const view = (on: Machine): JobView => showJob(on.state, on.job("report"), undefined);
-const numbers = (on: Machine): number[] => keptRevisions(view(on)).map(({ revision }) => revision);
+const numbers = (on: Machine): number[] => storedRevisions(view(on)).map(({ revision }) => revision);
 
 test("an undo restores exactly the older fields", () => {
   const objects = [[1, 1], [1], { a: 1, b: 2 }, { b: 2, a: 1 }, JSON.parse('{"__proto__":1}')];
@@ -45,13 +45,13 @@ test("an undo restores exactly the older fields", () => {
     for (const newer of values) {
       const [from, to] = [older, newer].map((payload) => utf8Bytes(JSON.stringify({ type: "noop", payload }))) as [Uint8Array, Uint8Array];
       const stored = JSON.parse(utf8Text(utf8Bytes(JSON.stringify(undoOf(from, to) ?? []))));
-      assert.equal(utf8Text(undone(to, stored)), utf8Text(from));
+      assert.equal(utf8Text(applyUndo(to, stored)), utf8Text(from));
     }
   }
 });
 
 test("each revision has its author and its changes, after a restart too", () => {
-  let on = machine();
+  let on = newMachine();
   assert.equal(view(on).past, undefined, "a job that was never changed stores nothing");
   save(on, { description: "sales" });
   save(on, { description: "sales" });
@@ -59,7 +59,7 @@ test("each revision has its author and its changes, after a restart too", () => 
   on = on.restarted();
   const at = new Date(NOON).toISOString();
   const changed = { at, action: "changed", by: "anna" };
-  assert.deepEqual(storyOf(view(on), all), [
+  assert.deepEqual(revisionHistory(view(on), fullAccess), [
     { revision: 4, ...changed, changes: [{ field: "description", from: "sales", to: "" }], same_as: 1 },
     { revision: 2, ...changed, changes: [{ field: "description", from: "", to: "sales" }] },
     { revision: 1, at, action: "created", by: null, changes: [] },
@@ -69,18 +69,21 @@ test("each revision has its author and its changes, after a restart too", () => 
 });
 
 test("the oldest revisions are dropped, and edits never push out a pause", () => {
-  const on = machine();
+  const on = newMachine();
   run(on, "ben", { kind: "pause", key: undefined, ref: on.ref("report"), specJson: specBytes({ ...spec(hourly), paused: true }) });
   for (let edit = 1; edit <= limits.revisionsKeptMax + 5; edit++) save(on, { description: `edit ${edit}` });
   assert.deepEqual([numbers(on).length, numbers(on).at(-1)], [limits.revisionsKeptMax + 1, 7]);
   assert.equal(specOfRevision(view(on), 7, "to").description, "edit 5");
   assert.throws(() => specOfRevision(view(on), 6, "to"), /no longer kept/);
-  assert.deepEqual([storyOf(view(on), all).at(-1)?.truncated, storyOf(view(on), all).at(-1)?.by], [true, "anna"]);
-  assert.deepEqual(pastOf(view(on), 0)?.turns[0], { atMs: NOON, did: "pause", by: "ben" });
+  assert.deepEqual(
+    [revisionHistory(view(on), fullAccess).at(-1)?.truncated, revisionHistory(view(on), fullAccess).at(-1)?.by],
+    [true, "anna"],
+  );
+  assert.deepEqual(readChanges(view(on), 0)?.turns[0], { atMs: NOON, did: "pause", by: "ben" });
 });
 
 test("a small change of a large payload is small, and of large ones only the last is kept", () => {
-  const on = machine();
+  const on = newMachine();
   const script = "echo\n".repeat(10_000);
   for (const line of ["a", "b", "c"]) save(on, { payload: { script: script + line + script } });
   assert.deepEqual(numbers(on), [4, 3, 2, 1]);
@@ -91,7 +94,7 @@ test("a small change of a large payload is small, and of large ones only the las
 });
 
 test("state version 2 stores what it always did, and revisions begin with the upgrade", () => {
-  const on = machine(2);
+  const on = newMachine(2);
   save(on, { description: "one" });
   assert.equal(view(on).past, `{"sinceMs":${NOON},"turns":[]}`);
   save(on, {}, daily);
@@ -99,19 +102,26 @@ test("state version 2 stores what it always did, and revisions begin with the up
   assert.equal(view(on).past, `{"sinceMs":${NOON},"turns":[${turn}]}`);
   on.entry([{ kind: "raiseVersion", to: 3 }]);
   save(on, { description: "two" }, daily);
-  assert.deepEqual(storyOf(view(on), all).at(-1), { revision: 3, at: null, action: "changed", by: null, changes: [], truncated: true });
+  assert.deepEqual(revisionHistory(view(on), fullAccess).at(-1), {
+    revision: 3,
+    at: null,
+    action: "changed",
+    by: null,
+    changes: [],
+    truncated: true,
+  });
   assert.deepEqual(numbers(on), [4, 3]);
 });
 
 test("without the rights, a reader learns only that the payload changed, and no name", () => {
-  const on = machine();
+  const on = newMachine();
   save(on, { payload: { password: "one", user: "two" } });
-  const [newest] = storyOf(view(on), { seesPayload: false, seesNames: false });
+  const [newest] = revisionHistory(view(on), { seesPayload: false, seesNames: false });
   assert.deepEqual([newest?.by, newest?.changes], [null, [{ field: "payload", hidden: true }]]);
 });
 
 test("an apply that names no commit isn't credited to the one before it", () => {
-  const on = machine();
+  const on = newMachine();
   const commits = [{ id: "aaaaaaa", atMs: NOON }, undefined, { id: "bbbbbbb", atMs: NOON }].map((commit) => {
     const text = JSON.stringify({ set: "shop", plannedOn: findSet(on.state, "shop")?.version ?? 0, commit });
     run(on, "ci", { kind: "manageBegin", key: undefined, text });

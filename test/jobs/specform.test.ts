@@ -6,7 +6,7 @@ import { classText, scheduleText, specBytes, specFrom } from "../../src/definiti
 import type { ClassSpec, JobSpec } from "../../src/definition/spec.ts";
 import fc from "../support/fc.ts";
 
-const some = <T>(of: fc.Arbitrary<T>): fc.Arbitrary<T | undefined> => fc.option(of, { nil: undefined });
+const optional = <T>(of: fc.Arbitrary<T>): fc.Arbitrary<T | undefined> => fc.option(of, { nil: undefined });
 const ms = fc.constantFrom(1_000, 60_000, 3_600_000);
 
 const shared: fc.Arbitrary<ClassSpec> = fc.record({
@@ -26,12 +26,12 @@ const shared: fc.Arbitrary<ClassSpec> = fc.record({
   delivery: fc.constantFrom("at_least_once", "at_most_once"),
   placement: fc.record({ tags: fc.subarray(["gpu", "ssd", "eu"]), mode: fc.constantFrom("any", "all") }),
   hasPayload: fc.boolean(),
-  maxConcurrent: some(fc.integer({ min: 1, max: 9 })),
-  concurrencyKey: some(fc.constant("default/db")),
-  queue: some(fc.constantFrom("reports", "default")),
-  resources: some(fc.record({ cpuMilli: fc.nat(4_000), memoryMib: fc.integer({ min: 1, max: 512 }) })),
-  namespace: some(fc.constant("reports")),
-  heartbeatMs: some(ms),
+  maxConcurrent: optional(fc.integer({ min: 1, max: 9 })),
+  concurrencyKey: optional(fc.constant("default/db")),
+  queue: optional(fc.constantFrom("reports", "default")),
+  resources: optional(fc.record({ cpuMilli: fc.nat(4_000), memoryMib: fc.integer({ min: 1, max: 512 }) })),
+  namespace: optional(fc.constant("reports")),
+  heartbeatMs: optional(ms),
 });
 
 test("a stored definition yields its original class and schedule", () => {

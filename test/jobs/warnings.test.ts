@@ -5,7 +5,7 @@ import { test } from "node:test";
 import type { AlertEvent } from "../../src/definition/spec.ts";
 import { LeaderDesk } from "../../src/dispatch/desk.ts";
 import { ResultCursor, ResultWriter, resultOutcome } from "../../src/jobs/items.ts";
-import { aboutOf } from "../../src/jobs/views/abouts.ts";
+import { extrasOf } from "../../src/jobs/views/abouts.ts";
 import { showRecord } from "../../src/jobs/views/show.ts";
 import { WARNED_BIT, warnedText } from "../../src/jobs/warnings.ts";
 import { releasedBy } from "../../src/planner/unblocked.ts";
@@ -14,7 +14,7 @@ import { noHistory } from "../../src/storage/history/historymarks.ts";
 import { emptyHistoryRow, endings } from "../../src/jobs/history.ts";
 import { limits } from "../../src/limits.ts";
 import { detailedEvents } from "../../src/worker/alerts/context.ts";
-import { severityOf, titleOf } from "../../src/worker/alerts/message.ts";
+import { severityOf, alertTitle } from "../../src/worker/alerts/message.ts";
 import { Crashable } from "../storage/bench.ts";
 import { at, everySecond, Machine, NOON, SECOND, spec } from "./machine.ts";
 
@@ -60,7 +60,7 @@ test("a warning marks a completed run, which keeps its result", () => {
   const cluster = new Cluster();
   const { status, warning, error, reason } = cluster.run("warned", warnedText("exit code 1", '{"rows":7}'));
   assert.deepEqual([status, warning, error, reason], ["completed", "exit code 1", undefined, undefined]);
-  assert.deepEqual([aboutOf(cluster.state, 1)?.result, cluster.state.deadLetters], ['{"rows":7}', 0]);
+  assert.deepEqual([extrasOf(cluster.state, 1)?.result, cluster.state.deadLetters], ['{"rows":7}', 0]);
   const types = cluster.state.events.after({ index: 0, at: 0 }, 100)?.map(({ type }) => type);
   assert.deepEqual(types?.slice(-2), ["execution.warned", "execution.completed"]);
   assert.equal(cluster.run("completed").warning, undefined);
@@ -88,7 +88,10 @@ test("in a message, warnings are less severe than failures and leave them the de
   const warnings = ["a", "b", "c"].map((jobId) => ({ event: "warned", atMs: NOON, jobId, executionId: jobId, text: "" }) as const);
   const mixed = { events: [...warnings, { event: "failed", atMs: NOON, jobId: "d", executionId: "d", text: "" } as const], more: 0 };
   const alone = { events: warnings, more: 0 };
-  assert.deepEqual([severityOf(alone), severityOf(mixed), titleOf(alone)], ["warning", "error", "a completed with a warning, and 2 more"]);
+  assert.deepEqual(
+    [severityOf(alone), severityOf(mixed), alertTitle(alone)],
+    ["warning", "error", "a completed with a warning, and 2 more"],
+  );
   assert.deepEqual(
     detailedEvents(mixed).map(({ jobId }) => jobId),
     ["d", "a", "b"],

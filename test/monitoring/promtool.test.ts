@@ -17,21 +17,21 @@ import { installed, requires } from "../support/requires.ts";
 type Nodes = Readonly<Record<string, string | readonly string[]>>;
 type Case = { readonly name: string; readonly series: Nodes; readonly fires: readonly string[]; readonly at?: string };
 
-const still = (value: number): string => `${value}+0x70`;
+const flat = (value: number): string => `${value}+0x70`;
 const rising = (perMinute: number): string => `0+${perMinute}x70`;
 const COMPLETED = 'pawl_executions_total{status="completed"}';
 const FAILED = 'pawl_executions_total{status="failed"}';
 const MISSED = 'pawl_executions_total{status="missed"}';
 const ON_TIME = 'pawl_start_lateness_seconds_bucket{le="10"}';
 const C_IS_UP = 'pawl_member_up{member="c"}';
-const [NO, YES, PLENTY] = [still(0), still(1), still(1e10)];
+const [NO, YES, PLENTY] = [flat(0), flat(1), flat(1e10)];
 
 // oxfmt-ignore
 const healthy: Nodes = {
   up: YES, pawl_leader: [YES, NO, NO], pawl_paused: NO, pawl_dead_letters: NO, pawl_alerts_failing: NO,
   'pawl_member_up{member="a"}': [YES], 'pawl_member_up{member="b"}': [YES], [C_IS_UP]: [YES],
-  'pawl_waiting{for="slot"}': [NO], 'pawl_waiting{for="rate"}': [still(50)],
-  [COMPLETED]: rising(100), [FAILED]: rising(5), [MISSED]: still(7),
+  'pawl_waiting{for="slot"}': [NO], 'pawl_waiting{for="rate"}': [flat(50)],
+  [COMPLETED]: rising(100), [FAILED]: rising(5), [MISSED]: flat(7),
   [ON_TIME]: rising(97), 'pawl_start_lateness_seconds_bucket{le="20"}': rising(100),
   'pawl_start_lateness_seconds_bucket{le="+Inf"}': rising(100),
   pawl_disk_free_bytes: PLENTY, pawl_disk_free_inodes: PLENTY, pawl_disk_full: NO, pawl_certificate_expiry_seconds: PLENTY,
@@ -54,18 +54,18 @@ const cases: readonly Case[] = [
   { name: "a short pause", series: { pawl_paused: YES }, fires: [] },
   { name: "a long pause", series: { pawl_paused: YES }, fires: ["PawlPaused"], at: "65m" },
   { name: "late starts", series: { [ON_TIME]: rising(90) }, fires: ["PawlLateStarts"] },
-  { name: "no slots", series: { 'pawl_waiting{for="slot"}': [still(3)] }, fires: ["PawlRunsWaiting"] },
+  { name: "no slots", series: { 'pawl_waiting{for="slot"}': [flat(3)] }, fires: ["PawlRunsWaiting"] },
   { name: "a missed run", series: { [MISSED]: "0+0x20 1+0x20" }, fires: ["PawlRunsMissed"] },
   { name: "a node replays old runs", series: { [MISSED]: [NO, NO, "0+0x20 9+0x20"], [FAILED]: [NO, NO, rising(900)] }, fires: [] },
   { name: "a dead letter", series: { pawl_dead_letters: YES }, fires: ["PawlJobsFailing"] },
   { name: "many failures", series: { [FAILED]: rising(20) }, fires: ["PawlHighFailureRate"] },
   { name: "no runs at all", series: { [COMPLETED]: NO, [FAILED]: NO }, fires: [] },
   { name: "a stuck alert", series: { pawl_alerts_failing: YES }, fires: ["PawlAlertUndelivered"] },
-  { name: "few bytes", series: { pawl_disk_free_bytes: [PLENTY, still(9e8)] }, fires: ["PawlDiskLow"] },
-  { name: "few inodes", series: { pawl_disk_free_inodes: [PLENTY, still(5_000)] }, fires: ["PawlDiskLow"] },
-  { name: "a full disk", series: { pawl_disk_free_bytes: [still(1e8)], pawl_disk_full: [YES] }, fires: ["PawlDiskFull"] },
-  { name: "20 days left", series: { pawl_certificate_expiry_seconds: [still(20 * 86_400)] }, fires: ["PawlCertificateExpiring"] },
-  { name: "expired", series: { pawl_certificate_expiry_seconds: [still(-5)] }, fires: ["PawlCertificateAboutToExpire"] },
+  { name: "few bytes", series: { pawl_disk_free_bytes: [PLENTY, flat(9e8)] }, fires: ["PawlDiskLow"] },
+  { name: "few inodes", series: { pawl_disk_free_inodes: [PLENTY, flat(5_000)] }, fires: ["PawlDiskLow"] },
+  { name: "a full disk", series: { pawl_disk_free_bytes: [flat(1e8)], pawl_disk_full: [YES] }, fires: ["PawlDiskFull"] },
+  { name: "20 days left", series: { pawl_certificate_expiry_seconds: [flat(20 * 86_400)] }, fires: ["PawlCertificateExpiring"] },
+  { name: "expired", series: { pawl_certificate_expiry_seconds: [flat(-5)] }, fires: ["PawlCertificateAboutToExpire"] },
 ];
 
 function seriesOf(nodes: Nodes, job: string): object[] {

@@ -63,8 +63,8 @@ export class Rig {
 
   /** Starts Prometheus with the generated files, shortening only `for` and the scrape and evaluation intervals. */
   async startPrometheus(): Promise<void> {
-    const said = await this.pawl("install", "--for", "prometheus");
-    await this.pawl(...(/pawl (token add .*)/.exec(said)?.[1] ?? "").replaceAll("'", "").split(" "));
+    const output = await this.pawl("install", "--for", "prometheus");
+    await this.pawl(...(/pawl (token add .*)/.exec(output)?.[1] ?? "").replaceAll("'", "").split(" "));
     execFileSync("promtool", ["check", "config", "pawl-prometheus.yml"]);
     edit("pawl-rules.yml", (text) => text.replaceAll(/^( +for:) .*/gm, "$1 4s"));
     edit("pawl-prometheus.yml", (text) => `global: { evaluation_interval: 1s }\n${text.replace("15s", "1s")}`);
@@ -90,9 +90,9 @@ export class Rig {
   }
 
   private async ask<T>(path: string): Promise<T> {
-    const answer = (await (await fetch(`${this.url}/api/v1/${path}`)).json()) as { data: T; error?: string };
-    assert.equal(answer.error, undefined, path);
-    return answer.data;
+    const response = (await (await fetch(`${this.url}/api/v1/${path}`)).json()) as { data: T; error?: string };
+    assert.equal(response.error, undefined, path);
+    return response.data;
   }
 
   async query(expr: string): Promise<Sample[]> {

@@ -2,7 +2,7 @@
 
 import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 
-const judging = "test/planner/authorization.test.ts";
+const authorization = "test/planner/authorization.test.ts";
 const sessions = "test/api/sessions.test.ts";
 
 export const access: readonly Mutant[] = [
@@ -11,17 +11,17 @@ export const access: readonly Mutant[] = [
     find: "  if (!isCurrent && !isRepeated(state, inner)) return stale;\n",
     put: "",
   }),
-  mutant("H19a", "a token keeps permissions that its user has lost", judging, {
+  mutant("H19a", "a token keeps permissions that its user has lost", authorization, {
     file: "src/jobs/tables/principals.ts",
     find: "new Rights(row.grants, ...(owner === undefined ? [] : [owner.grants]))",
     put: "new Rights(row.grants)",
   }),
-  mutant("H19c", "a personal token is audited as admin of everything", judging, {
+  mutant("H19c", "a personal token is audited as admin of everything", authorization, {
     file: "src/planner/authorization.ts",
     find: "isUnlimited ? principals.rows.get(row.owner) : row",
     put: "row",
   }),
-  mutant("H19b", "the retry of a successful change is forbidden", judging, {
+  mutant("H19b", "the retry of a successful change is forbidden", authorization, {
     file: "src/planner/authorization.ts",
     find: "number === 0 || isRepeated ? everything",
     put: "number === 0 ? everything",
@@ -41,17 +41,17 @@ export const access: readonly Mutant[] = [
     find: "key?.nameScope === undefined || version <= 2",
     put: "key?.nameScope === undefined || version <= 1",
   }),
-  mutant("H19b", "a key that expires in flight bypasses permissions", judging, {
+  mutant("H19b", "a key that expires in flight bypasses permissions", authorization, {
     file: "src/planner/authorization.ts",
     find: "isRepeated ? UNJUDGED : ",
     put: "",
   }),
-  mutant("H19c", "a retried change is audited again", judging, {
+  mutant("H19c", "a retried change is audited again", authorization, {
     file: "src/jobs/apply/applyaccess.ts",
     find: '  if (reply?.kind !== "done" || reply.index !== index) return reply;\n',
     put: '  if (reply?.kind !== "done") return reply;\n',
   }),
-  mutant("H19c", "changes that were only counted are forgotten with their minute", judging, {
+  mutant("H19c", "changes that were only counted are forgotten with their minute", authorization, {
     file: "src/jobs/tables/audit.ts",
     find: "if (first !== undefined) this.write(",
     put: "if (first !== undefined && more < 0) this.write(",

@@ -6,8 +6,8 @@ const plays = "test/jobs/everynode.test.ts";
 const combined = "test/jobs/copycombos.test.ts";
 const promises = "test/jobs/copypromises.test.ts";
 const simulated = "test/sim/everynode.test.ts";
-const passing = (find: string, put: string): Edit => ({ file: "src/jobs/apply/everynode.ts", find, put });
-const ofNodes = (find: string, put: string): Edit => ({ file: "src/jobs/apply/applycopies.ts", find, put });
+const editJob = (find: string, put: string): Edit => ({ file: "src/jobs/apply/everynode.ts", find, put });
+const editCopy = (find: string, put: string): Edit => ({ file: "src/jobs/apply/applycopies.ts", find, put });
 
 // oxfmt-ignore
 export const everyNode: readonly Mutant[] = [
@@ -15,48 +15,48 @@ export const everyNode: readonly Mutant[] = [
     file: "src/jobs/apply/admission.ts", find: "node.rules.nameTags && ", put: "",
   }),
   mutant("H26a", "the copies of a paused job go on", plays,
-    passing("if (state.jobs.has(copy, jobFlags.paused)) continue;", "continue;")),
+    editJob("if (state.jobs.has(copy, jobFlags.paused)) continue;", "continue;")),
   mutant("H26a", "a parent changes before its copies' runs have records", plays,
-    passing(".copiesOf(job).some(", ".copiesOf(0).some(")),
+    editJob(".copiesOf(job).some(", ".copiesOf(0).some(")),
   mutant("H26b", "a copy's first run counts from when a leader looks", plays, {
     file: "src/planner/copies.ts", find: "specOf(definitionOf(state, job)), sinceMs)", put: "specOf(definitionOf(state, job)), nowMs)",
   }),
   mutant("H26b", "a copy takes a time from its earlier schedule", plays,
-    ofNodes("if (isAsSeen(each) && everyNode.copies", "if (everyNode.copies")),
+    editCopy("if (isAsSeen(each) && everyNode.copies", "if (everyNode.copies")),
   mutant("H26c", "runs pile up for a node that is down", plays, {
     file: "src/planner/planner.ts", find: "spec.everyNode && this.waitsForNode(job)", put: "false",
   }),
-  mutant("H26c", "a node that is back runs all that it missed", plays, ofNodes("{ backAtMs: clockMs }", "{ backAtMs: 0 }")),
-  mutant("H26d", "a copy is deleted although its node is back", plays, ofNodes("!== each.session) continue;", "< 0) continue;")),
+  mutant("H26c", "a node that is back runs all that it missed", plays, editCopy("{ backAtMs: clockMs }", "{ backAtMs: 0 }")),
+  mutant("H26d", "a copy is deleted although its node is back", plays, editCopy("!== each.session) continue;", "< 0) continue;")),
   mutant("H26d", "a deleted copy's missed runs have no record", simulated,
-    ofNodes("  recordUnrun(state, copy,", "  void Array.of<unknown>(copy,")),
-  mutant("H26e", "a restart counts as a boot", simulated, ofNodes(" && before.bootId !== bootId;", ";")),
-  mutant("H26e", "an upgrade counts as a boot", plays, ofNodes("before.bootId !== undefined && ", "")),
-  mutant("H26e", "a worker's new name counts as a boot", plays, ofNodes("other !== node && isSame(other)", "false")),
+    editCopy("  recordUnrun(state, copy,", "  void Array.of<unknown>(copy,")),
+  mutant("H26e", "a restart counts as a boot", simulated, editCopy(" && before.bootId !== bootId;", ";")),
+  mutant("H26e", "an upgrade counts as a boot", plays, editCopy("before.bootId !== undefined && ", "")),
+  mutant("H26e", "a worker's new name counts as a boot", plays, editCopy("other !== node && isSame(other)", "false")),
   mutant("H26e", "a job runs for a boot before it was created", plays,
-    ofNodes("?.backAtMs === 0) continue;", "?.backAtMs === -1) continue;")),
+    editCopy("?.backAtMs === 0) continue;", "?.backAtMs === -1) continue;")),
   mutant("H26f", "a node that has run a job once gets another copy", plays, {
     file: "src/jobs/everynode.ts", find: " && !everyNode.hasEndedOn(parent, node.id)", put: "",
   }),
   mutant("H26f", "a job that runs once starts again on a node that matches again", combined,
-    passing("reschedule ? undefined : statusIfDropped(state, copy)", "undefined")),
+    editJob("reschedule ? undefined : statusIfDropped(state, copy)", "undefined")),
   mutant("H26g", "a parent's skip doesn't reach its copies", combined, {
     file: "src/jobs/apply/applyonerun.ts", find: "  if (everyNode.isParent(job)) passSkipOn(state, job, atMs, skip);\n", put: "",
   }),
   mutant("H26g", "a copy's skip ignores its jitter", combined, {
     file: "src/jobs/apply/copyskips.ts", find: "atMs + this.shiftOf(copy)", put: "atMs",
   }),
-  mutant("H26g", "a node that joins runs what was skipped", combined, passing("    inheritSkips(state, parent, copy);\n", "")),
+  mutant("H26g", "a node that joins runs what was skipped", combined, editJob("    inheritSkips(state, parent, copy);\n", "")),
   mutant("H26g", "the missed runs of a node that is gone swallow a skip", combined, {
     file: "src/planner/copies.ts", find: "Math.min(nowMs, skipMs - 1)", put: "nowMs",
   }),
-  mutant("H27e", "a resumed copy is due while it runs", combined, ofNodes("  holdInterval(state, copy);\n", "")),
+  mutant("H27e", "a resumed copy is due while it runs", combined, editCopy("  holdInterval(state, copy);\n", "")),
   mutant("H26h", "a parent ends while nodes wait for room", promises, {
     file: "src/jobs/tables/everynode.ts", find: "version < 4 ? parent.ended", put: "version < 9 ? parent.ended",
   }),
-  mutant("H26h", "what a node missed for lack of room has no record", promises, passing("waitedSinceMs ?? clockMs", "clockMs")),
+  mutant("H26h", "what a node missed for lack of room has no record", promises, editJob("waitedSinceMs ?? clockMs", "clockMs")),
   mutant("H26i", "finished copies outlive their parent", promises,
-    passing("state.version < 4 ? [] : state.nodes.rows", "state.nodes.rows.slice(9)")),
+    editJob("state.version < 4 ? [] : state.nodes.rows", "state.nodes.rows.slice(9)")),
   mutant("H26i", "a deleted copy's retry waits for ever", promises, {
     file: "src/jobs/apply/executions.ts", find: ".everyNode === true) cancelLive(state, slot);", put: ".everyNode === true) return;",
   }),
@@ -66,7 +66,7 @@ export const everyNode: readonly Mutant[] = [
   mutant("H9", "each change during a pause queues another catch-up run", "test/jobs/pausedchanges.test.ts", {
     file: "src/jobs/breaks.ts", find: "!(isAway || isInPausedQueue(state, job))", put: "!isAway",
   }),
-  mutant("H26k", "a copy counts its runs from zero", "test/sim/conversions.test.ts", passing("carryRuns(state, copy, runCount);", "")),
+  mutant("H26k", "a copy counts its runs from zero", "test/sim/conversions.test.ts", editJob("carryRuns(state, copy, runCount);", "")),
   mutant("H26k", "a copy starts beside the job's earlier run", promises, {
     file: "src/jobs/apply/admission.ts", find: "spec.everyNode === true && version > 3", put: "version > 9",
   }),

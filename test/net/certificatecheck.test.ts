@@ -10,18 +10,18 @@ import { makeCertificates, type Certificate, type TlsMaterial } from "../../src/
 const NOW_MS = Date.UTC(2026, 10, 21);
 const DAY_MS = 86_400_000;
 
-type Made = { readonly ca: Certificate; readonly a: Certificate; readonly b: Certificate };
-let own: Made;
-let other: Made;
+type CertSet = { readonly ca: Certificate; readonly a: Certificate; readonly b: Certificate };
+let own: CertSet;
+let other: CertSet;
 
-async function made(): Promise<Made> {
+async function makeCertSet(): Promise<CertSet> {
   const members = ["a", "b"].map((id) => ({ id, hosts: [`${id}.example`] }));
   const { ca, nodes } = await makeCertificates("prod", members, { days: 100, nowMs: NOW_MS });
   return { ca, a: nodes["a"] as Certificate, b: nodes["b"] as Certificate };
 }
 
 before(async () => {
-  [own, other] = await Promise.all([made(), made()]);
+  [own, other] = await Promise.all([makeCertSet(), makeCertSet()]);
 });
 
 function check(tls: Partial<TlsMaterial>, daysLater = 0): CertificateTerm {
@@ -62,15 +62,15 @@ test("unusable files are refused, and the error names the file", () => {
 
 test("certificates have the key identifiers that strict clients require", () => {
   const [SUBJECT_KEY, AUTHORITY_KEY] = ["2.5.29.14", "2.5.29.35"];
-  const marks = (pem: string): (string | undefined)[] => {
+  const keyIds = (pem: string): (string | undefined)[] => {
     const certificate = new X509Certificate(pem);
     return [SUBJECT_KEY, AUTHORITY_KEY].map((type) => {
       const found = certificate.getExtension(type) as { keyId?: string } | null;
       return found?.keyId;
     });
   };
-  const [caKey, caIssuer] = marks(own.ca.cert);
-  const [nodeKey, nodeIssuer] = marks(own.a.cert);
+  const [caKey, caIssuer] = keyIds(own.ca.cert);
+  const [nodeKey, nodeIssuer] = keyIds(own.a.cert);
   assert.ok(caKey !== undefined && nodeKey !== undefined && nodeKey !== caKey);
   assert.deepEqual([caIssuer, nodeIssuer], [caKey, caKey]);
 });

@@ -6,16 +6,16 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import { test } from "node:test";
-import { usersAt, usersIn, type Ends } from "../../src/net/localusers.ts";
+import { usersAt, usersIn, type PortPair } from "../../src/net/localusers.ts";
 import { linux, requires, rootUser } from "../support/requires.ts";
 import { closeAll, freePorts, makeNode, upCount, type TestNode } from "./harness.ts";
 
-const SOMEBODY = 65_534;
+const OTHER_UID = 65_534;
 
 test("the connection table shows who owns the other end", () => {
   const row = (local: string, remote: string, state: string, user: number): string =>
     `   0: ${local} ${remote} ${state} 00000000:00000000 00:00000000 00000000  ${user}        0 1234 1 0000000000000000 20 4 30 10 -1`;
-  const ends: Ends = { localPort: 7600, remotePort: 40_000 };
+  const ends: PortPair = { localPort: 7600, remotePort: 40_000 };
   const [theirs, ours] = ["0100007F:9C40", "0100007F:1DB0"];
   const table = (...rows: string[]): string => ["  sl  local_address rem_address   st", ...rows, ""].join("\n");
   assert.deepEqual(usersIn(table(row(ours, theirs, "01", 0), row(theirs, ours, "01", 1000)), ends), [1000]);
@@ -31,9 +31,9 @@ test("a connection from another user is detected", async (t) => {
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;
   const script = `exec 3<>/dev/tcp/127.0.0.1/${port}; read -r line <&3`;
-  const child = spawn("/bin/bash", ["-c", script], { uid: SOMEBODY, gid: SOMEBODY, cwd: "/", env: {}, stdio: "ignore" });
+  const child = spawn("/bin/bash", ["-c", script], { uid: OTHER_UID, gid: OTHER_UID, cwd: "/", env: {}, stdio: "ignore" });
   const [socket] = (await once(server, "connection")) as [Socket];
-  assert.deepEqual(usersAt(socket), [SOMEBODY]);
+  assert.deepEqual(usersAt(socket), [OTHER_UID]);
   socket.end("go\n");
   await once(child, "exit");
   server.close();
@@ -47,7 +47,7 @@ async function pair(
 ): Promise<[TestNode, TestNode]> {
   const ports = await freePorts("a", "b");
   const node = (id: string, token: string | undefined, isStrict: () => boolean): TestNode =>
-    makeNode(id, ports, { neighbours: { isStrict, secrets: () => (token === undefined ? [] : [token]), usersAt: () => [SOMEBODY] } });
+    makeNode(id, ports, { neighbours: { isStrict, secrets: () => (token === undefined ? [] : [token]), usersAt: () => [OTHER_UID] } });
   const [a, b] = [node("a", tokens[0], isStrict), node("b", tokens[1], isStrictToo)];
   await Promise.all([a.links.start(), b.links.start()]);
   return [a, b];
@@ -89,11 +89,11 @@ test("a missing or wrong token gets an error with the remedy", async () => {
       await b.watch.until(() => b.watch.of("refused").length >= 2 * round);
       nextDials(b);
     }
-    const told = b.watch
+    const messages = b.watch
       .of("log")
       .map(({ message }) => message)
       .filter((message) => message.includes("refused this node"));
-    assert.match(told.join(), /runs as a different system user.*the same auth\.admin_token_file, or use TLS/);
+    assert.match(messages.join(), /runs as a different system user.*the same auth\.admin_token_file, or use TLS/);
     assert.deepEqual([upCount(a, "b"), upCount(b, "a")], [0, 0]);
     await closeAll(a, b);
   }

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
 import type { StoredAuditRecord } from "../../src/jobs/auditrecord.ts";
 import type { PrincipalFields } from "../../src/jobs/tables/principals.ts";
-import { hashOf } from "../../src/jobs/tables/audit.ts";
+import { hashRecord } from "../../src/jobs/tables/audit.ts";
 import { BulkWriter } from "../../src/jobs/bulk.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
@@ -25,8 +25,8 @@ class Cluster {
     this.machine.entry([{ kind: "raiseVersion", to: 2 }]);
   }
 
-  /** Submits a change and returns its status or error. `late` runs between authorization and apply, to simulate a race. */
-  ask(number: number, change: Plannable, key?: string, late: () => void = () => undefined): string {
+  /** Submits a change and returns its status or error. `beforeApply` runs between authorization and apply, to simulate a race. */
+  ask(number: number, change: Plannable, key?: string, beforeApply: () => void = () => undefined): string {
     const { state, clockMs } = this.machine;
     const name = number === 0 ? "admin" : (state.principals.rows.get(number)?.name ?? "nobody");
     const by = { number, principal: name, from: "127.0.0.1", node: "node-a" };
@@ -36,7 +36,7 @@ class Cluster {
       const judged = judge(state, { ...change, by }, isKnown);
       const { command } = planChange(state, new ScheduleBook(state), { ...change, by }, used, clockMs);
       assert.ok(judged);
-      late();
+      beforeApply();
       const reply = this.machine.one({ kind: "as", ...judged, command });
       return reply.kind === "done" ? reply.status : reply.kind === "refused" ? `${reply.code}: ${reply.message}` : "stale";
     } catch (error) {
@@ -186,12 +186,12 @@ test("a run gets the current values of the secrets in its payload, from its own 
   machine.create("x", spec(at(machine.clockMs), { hasPayload: true }, { payload, namespace: "a" }), machine.clockMs);
   put("a", "sealed 2", operator);
   machine.fire("x", 0, state.nodes.rows[0]?.session);
-  const told = startAbout(state, machine.only("x"), definitionOf(state, machine.job("x")), () => undefined);
-  assert.deepEqual(JSON.parse(told), { secrets: { key: "sealed 2" } });
+  const context = startAbout(state, machine.only("x"), definitionOf(state, machine.job("x")), () => undefined);
+  assert.deepEqual(JSON.parse(context), { secrets: { key: "sealed 2" } });
   assert.deepEqual(machine.restarted().image(), machine.image());
   assert.ok(!JSON.stringify(cluster.records("access")).includes("sealed"));
-  const anew = { kind: "secret", namespace: "a", name: "key", sealed: "sealed 3" } as const;
-  const reseal = (from: string, by = 0): string => cluster.ask(by, { ...anew, from });
+  const resealed = { kind: "secret", namespace: "a", name: "key", sealed: "sealed 3" } as const;
+  const reseal = (from: string, by = 0): string => cluster.ask(by, { ...resealed, from });
   assert.match(reseal("sealed 1"), /^conflict/, "a value that was set meanwhile stays");
   assert.match(reseal("sealed 2", operator), /^forbidden: op lacks cluster:admin/);
   assert.equal(reseal("sealed 2"), "changed");
@@ -220,7 +220,7 @@ test("each change is audited, and missing or altered records are detectable", ()
   assert.deepEqual([work.at(-1)?.count, work.at(-1)?.until], [5, `j${limits.auditWholePerMinute + 4}`]);
   for (const records of [work, cluster.records("access")]) {
     for (const [i, record] of records.entries()) {
-      assert.equal(hashOf(record), record.hash);
+      assert.equal(hashRecord(record), record.hash);
       assert.equal(record.previous, records[i - 1]?.hash ?? "");
     }
   }

@@ -4,11 +4,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Churn } from "./churn.ts";
 
-const USUAL_SEEDS = "1-4";
+const DEFAULT_SEEDS = "1-4";
 const STEPS = 300;
 
 test("under random churn nothing throws, replicas agree, and every execution ends", async () => {
-  const [first = 0, last = first] = (process.env["PAWL_SEED"] ?? USUAL_SEEDS).split("-").map(Number);
+  const [first = 0, last = first] = (process.env["PAWL_SEED"] ?? DEFAULT_SEEDS).split("-").map(Number);
   let starts = 0;
   for (let seed = first; seed <= last; seed++) {
     try {

@@ -11,7 +11,7 @@ import { ResultWriter, resultOutcome } from "../../src/jobs/items.ts";
 import type { State } from "../../src/jobs/state.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
-import { runsOf } from "../../src/jobs/views/demand.ts";
+import { runStats } from "../../src/jobs/views/demand.ts";
 import { queuesIn } from "../../src/jobs/views/queues.ts";
 import { executionWaitsFor, jobWaitsFor } from "../../src/jobs/views/waiting.ts";
 import { planChange, type Plannable } from "../../src/planner/changes.ts";
@@ -74,13 +74,13 @@ export class Churn {
   /** Returns how many attempts started. */
   async play(steps: number): Promise<number> {
     const { random } = this;
-    const [mostInFlight, endsOneIn, stepMs] = [1 + random(6), pick(random, [1, 3, 20, 200]), pick(random, [20, 200, 1_000])];
+    const [maxInFlight, endsOneIn, stepMs] = [1 + random(6), pick(random, [1, 3, 20, 200]), pick(random, [20, 200, 1_000])];
     for (let step = 0; step < steps; step++) {
       this.nowMs += random(100) === 0 ? random(40_000) : random(stepMs);
-      const asked = Array.from({ length: pick(random, [0, 0, 1, 1, 2, 10]) }, () => this.changes.next(this.state, this.nowMs));
-      this.propose(this.upkeep(), asked, this.results(endsOneIn), pick(random, [1, 5, 100, 4_096]));
+      const requests = Array.from({ length: pick(random, [0, 0, 1, 1, 2, 10]) }, () => this.changes.next(this.state, this.nowMs));
+      this.propose(this.upkeep(), requests, this.results(endsOneIn), pick(random, [1, 5, 100, 4_096]));
       this.look();
-      while (this.inFlight.length > random(mostInFlight + 1)) this.commit();
+      while (this.inFlight.length > random(maxInFlight + 1)) this.commit();
       if (random(150) === 0) this.failOver();
       await (random(25) === 0 ? this.query() : undefined);
     }
@@ -111,7 +111,7 @@ export class Churn {
   }
 
   /** Builds an entry in the same order as the real leader. The log refuses one entry in twenty. */
-  private propose(own: readonly Command[], asked: readonly Plannable[], results: Uint8Array | undefined, budget: number): void {
+  private propose(own: readonly Command[], requests: readonly Plannable[], results: Uint8Array | undefined, budget: number): void {
     const {
       state,
       nowMs,
@@ -122,7 +122,7 @@ export class Churn {
     if (state.links.tellings.size > 0) commands.push({ kind: "tell" });
     const refreshed = refresh.look(nowMs, state.appliedIndex + this.inFlight.length, () => false);
     if (refreshed) commands.push(refreshed);
-    for (const change of asked) {
+    for (const change of requests) {
       const { settle, command } = planChange(state, book, change, undefined, nowMs, sinceMs);
       if (settle) commands.push({ kind: "plan", items: settle });
       commands.push(command);
@@ -219,7 +219,7 @@ export class Churn {
   private look(): void {
     const { state } = this;
     queuesIn(state, this.leader.planner.waits(this.nowMs), { kind: "queues", limit: 100 });
-    runsOf(state.classes, { tags: [] }, 1);
+    runStats(state.classes, { tags: [] }, 1);
   }
 
   private async query(): Promise<void> {
@@ -267,14 +267,14 @@ export class Churn {
     for (let left = 3 * this.state.capacity.liveMax + DRAIN_ENTRIES_SPARE; left > 0; left--) {
       const { jobs, live, operations } = this.state;
       const enabled = usedIn(jobs.pool).filter((job) => jobs.enabled(job));
-      const going = [...operations.rows.values()].filter(({ endedAtMs }) => endedAtMs === 0);
-      if (enabled.length + going.length + live.pool.count === 0) return this.compare();
+      const active = [...operations.rows.values()].filter(({ endedAtMs }) => endedAtMs === 0);
+      if (enabled.length + active.length + live.pool.count === 0) return this.compare();
       this.nowMs += 200;
-      const asked = [
-        ...going.map(({ number }): Plannable => ({ kind: "end_operation", number })),
+      const requests = [
+        ...active.map(({ number }): Plannable => ({ kind: "end_operation", number })),
         ...enabled.map((job): Plannable => ({ kind: "pause", jobId: definitionOf(this.state, job).jobId })),
       ];
-      this.propose([], asked, this.results(1, "completed"), 4_096);
+      this.propose([], requests, this.results(1, "completed"), 4_096);
       while (this.inFlight.length > 0) this.commit();
     }
     assert.fail(`${this.state.live.pool.count} executions never end: ${JSON.stringify(this.leader.planner.waits(this.nowMs))}`);

@@ -20,8 +20,8 @@ export const queueNames = ["default", "mail", "reports"];
 const calendars = [undefined, { dates: [], weekend: [] }, { dates: [{ date: "2026-11-21" }], weekend: [] }];
 
 const rareKinds = ["operate", "set", "backfill", "calendar", "mute"] as const;
-const usualKinds = ["create", "batch", "update", "cancel", "pause", "resume", "trigger", "redrive", "put_aside", "stop"] as const;
-type Kind = (typeof rareKinds | typeof usualKinds)[number];
+const commonKinds = ["create", "batch", "update", "cancel", "pause", "resume", "trigger", "redrive", "put_aside", "stop"] as const;
+type Kind = (typeof rareKinds | typeof commonKinds)[number];
 
 export function usedIn(pool: NumberPool): number[] {
   const used: number[] = [];
@@ -45,7 +45,7 @@ export class Changes {
     this.hasChains = random(2) === 0;
     const some = (kinds: readonly Kind[], weights: readonly number[]): Kind[] =>
       kinds.flatMap((kind) => Array.from({ length: pick(random, weights) }, () => kind));
-    this.mix = ["create", "create", "cancel", ...some(rareKinds, [0, 1, 2]), ...some(usualKinds, [0, 2, 5, 20])];
+    this.mix = ["create", "create", "cancel", ...some(rareKinds, [0, 1, 2]), ...some(commonKinds, [0, 2, 5, 20])];
   }
 
   jobId(): string {

@@ -35,7 +35,7 @@ function bookOf(machine: Machine, of: ScheduleSpec): ScheduleBook {
 }
 
 /** Runs the check to completion and applies its commands. Returns the number of corrected jobs. */
-function look(machine: Machine, book: ScheduleBook): number {
+function runCheck(machine: Machine, book: ScheduleBook): number {
   const check = new DueCheck(machine.state, book);
   for (let turn = 0; !check.isDone; turn++) {
     assert.ok(turn < 100, "the check finds no end");
@@ -65,7 +65,7 @@ test("H14: a job fires once a day, however often leaders with different zone dat
         const book = bookOf(machine, zones[now] as ScheduleSpec);
         leader.elect(book);
         // Sometimes a leader is replaced before it has checked the job.
-        if (random(4) !== 0) look(machine, book);
+        if (random(4) !== 0) runCheck(machine, book);
       }
       leader.pass(HOUR / 2);
       leader.settle();
@@ -83,10 +83,10 @@ test("a future run time is corrected to match the schedule, and a correct one is
   machine.create("a", spec(daily("Etc/GMT-1")), due);
   machine.create("b", spec({ kind: "every", everyMs: HOUR, anchorMs: 7 }), NOON + 7);
   machine.create("c", spec(daily("UTC"), {}, { paused: true }), 0);
-  assert.equal(look(machine, new ScheduleBook(machine.state)), 0);
+  assert.equal(runCheck(machine, new ScheduleBook(machine.state)), 0);
   const { revision, dueAtMs } = machine.state.jobs;
   assert.equal(revision[machine.job("a")], 1);
-  assert.equal(look(machine, bookOf(machine, daily("UTC"))), 1);
+  assert.equal(runCheck(machine, bookOf(machine, daily("UTC"))), 1);
   assert.deepEqual([dueAtMs[machine.job("a")], revision[machine.job("a")]], [due + HOUR, 2]);
   assert.deepEqual([dueAtMs[machine.job("b")], dueAtMs[machine.job("c")]], [NOON + 7, 0]);
 });
@@ -97,13 +97,16 @@ test("wrong times are corrected in batches, and a lost batch is resent", () => {
   const due = firstDue(daily("UTC"), NOON);
   for (let job = 0; job < jobs; job++) machine.create(`j${job}`, spec(daily("UTC")), due + HOUR);
   const check = new DueCheck(machine.state, new ScheduleBook(machine.state));
-  const lot = (atMs: number): number => {
+  const nextBatch = (atMs: number): number => {
     const commands = check.look(NOON, atMs, () => false);
     if (atMs !== 0) machine.entry(commands);
     return commands.length;
   };
-  assert.deepEqual([lot(0), lot(1), lot(limits.proposalTimeoutMs)], [limits.dueCheckLotMax, 0, limits.dueCheckLotMax]);
+  assert.deepEqual([nextBatch(0), nextBatch(1), nextBatch(limits.proposalTimeoutMs)], [limits.dueCheckLotMax, 0, limits.dueCheckLotMax]);
   const after = limits.proposalTimeoutMs + 1;
-  assert.deepEqual([lot(after), lot(after + 1), lot(after + 2), check.isDone, check.corrected], [limits.dueCheckLotMax, 10, 0, true, jobs]);
+  assert.deepEqual(
+    [nextBatch(after), nextBatch(after + 1), nextBatch(after + 2), check.isDone, check.corrected],
+    [limits.dueCheckLotMax, 10, 0, true, jobs],
+  );
   assert.ok(machine.state.jobs.dueAtMs.subarray(1, jobs + 1).every((atMs) => atMs === due));
 });

@@ -24,10 +24,10 @@ class Leader {
   /** Authorizes a change now, and returns a function that applies it later. */
   judged(name: string, change: Plannable): () => string {
     const { state, clockMs } = this.machine;
-    const asked = { ...change, by: { number: state.principals.named(name)?.number ?? 0, principal: name } };
-    const judged = judge(state, asked, () => false);
+    const request = { ...change, by: { number: state.principals.named(name)?.number ?? 0, principal: name } };
+    const judged = judge(state, request, () => false);
     assert.ok(judged);
-    const { command } = planChange(state, new ScheduleBook(state), asked, undefined, clockMs);
+    const { command } = planChange(state, new ScheduleBook(state), request, undefined, clockMs);
     return () => this.machine.one({ kind: "as", ...judged, command }).kind;
   }
 
@@ -73,10 +73,10 @@ test("a change authorized before its mapping was removed has no effect", () => {
 });
 
 test("groups and company users wait until every member knows them", () => {
-  const making = (value: PrincipalFields): Change => ({ kind: "principal", name: value.name, number: 0, from: 0, value });
+  const createChange = (value: PrincipalFields): Change => ({ kind: "principal", name: value.name, number: 0, from: 0, value });
   for (const value of [group("ops", "viewer@*"), anna]) {
-    assert.match(upgradePending(2, making(value))?.message ?? "", /^company login requires every member to run the same newer/);
-    assert.equal(upgradePending(3, making(value)), undefined);
+    assert.match(upgradePending(2, createChange(value))?.message ?? "", /^company login requires every member to run the same newer/);
+    assert.equal(upgradePending(3, createChange(value)), undefined);
   }
-  assert.equal(upgradePending(2, making({ kind: "user", name: "ben", grants: [] })), undefined);
+  assert.equal(upgradePending(2, createChange({ kind: "user", name: "ben", grants: [] })), undefined);
 });

@@ -13,7 +13,7 @@ const inputs = { month: "", region: "eu" };
 const withJob = (): Bench => new Bench().add("a", hourly, { jobType: "shell" }, { inputs });
 
 /** Returns the inputs that a worker receives for the job's only live run. */
-function handed({ machine }: Bench): unknown {
+function receivedInputs({ machine }: Bench): unknown {
   const { state } = machine;
   const slot = machine.only("a");
   const definition = findDefinition(state, machine.job("a"), state.live.version[slot] as number);
@@ -32,7 +32,7 @@ function handed({ machine }: Bench): unknown {
 test("a scheduled run gets the defaults, and stores nothing", () => {
   const bench = withJob();
   bench.at(60);
-  assert.deepEqual([handed(bench), bench.machine.cold.under("about/")], [{ region: "eu" }, []]);
+  assert.deepEqual([receivedInputs(bench), bench.machine.cold.under("about/")], [{ region: "eu" }, []]);
 });
 
 test("a triggered run keeps its values through a restart, a retry, a change of the job and a redrive", () => {
@@ -43,17 +43,17 @@ test("a triggered run keeps its values through a restart, a retry, a change of t
   bench.machine.result(bench.machine.only("a"), "failed", minute(2));
   bench.ask({ kind: "update", jobId: "a", patch: { inputs: { month: "1", region: "us" } } });
   bench.backAt(3);
-  assert.deepEqual(handed(bench), values);
+  assert.deepEqual(receivedInputs(bench), values);
   for (let redrives = 0; redrives < 2; redrives++) {
     bench.machine.result(bench.machine.only("a"), "failed");
     assert.equal(bench.ask({ kind: "redrive", jobId: "a" }), "redriven");
     bench.leader.settle();
-    assert.deepEqual(handed(bench), values);
+    assert.deepEqual(receivedInputs(bench), values);
   }
   bench.machine.result(bench.machine.only("a"), "failed");
   bench.ask({ kind: "update", jobId: "a", patch: { inputs: { region: "us" } } });
   bench.ask({ kind: "redrive", jobId: "a" });
-  assert.deepEqual(handed(bench), { region: "eu" });
+  assert.deepEqual(receivedInputs(bench), { region: "eu" });
 });
 
 test("a dead letter that outlives the history is redriven with its values", () => {
@@ -69,15 +69,15 @@ test("a dead letter that outlives the history is redriven with its values", () =
     ]);
     assert.deepEqual(machine.cold.under("about/"), []);
     assert.equal(bench.ask({ kind: "redrive", jobId: "a" }), "redriven");
-    assert.deepEqual(handed(bench), { month: "11", region: "eu" });
+    assert.deepEqual(receivedInputs(bench), { month: "11", region: "eu" });
   }
 });
 
 test("only declared names can be set", () => {
   const bench = withJob();
   for (const name of ["PATH", "Month", "constructor", "__proto__"]) {
-    const answer = bench.ask({ kind: "trigger", jobId: "a", inputs: Object.fromEntries([[name, "x"]]) });
-    assert.equal(answer, `unprocessable: inputs: a has no input "${name}"; it has month, region`);
+    const reply = bench.ask({ kind: "trigger", jobId: "a", inputs: Object.fromEntries([[name, "x"]]) });
+    assert.equal(reply, `unprocessable: inputs: a has no input "${name}"; it has month, region`);
   }
   assert.deepEqual(bench.machine.liveOf("a"), []);
 });

@@ -27,7 +27,7 @@ function operate({ machine }: Play, commands: ReturnType<Play["commands"]>): Ope
 }
 
 /** Runs an operation and returns its [changed, refused] counts. Asserts that a dry run predicts the same. */
-function counted(play: Play, action: Action, select: Selection): number[] {
+function runAndCount(play: Play, action: Action, select: Selection): number[] {
   const [dry, real] = [true, false].map((isDry) => {
     const { done, refused } = operate(play, play.commands({ kind: "operate", action, select, rate: 1, isDry }));
     return [done, refused];
@@ -37,14 +37,14 @@ function counted(play: Play, action: Action, select: Selection): number[] {
   return real as number[];
 }
 
-async function listed({ machine }: Play, filter: JobFilter): Promise<string[]> {
+async function listJobIds({ machine }: Play, filter: JobFilter): Promise<string[]> {
   const answer = await queriesOf(machine).answer({ kind: "jobs", filter, limit: 100, cursor: undefined });
   assert.ok(answer.kind === "jobs");
   return answer.page.items.map(({ jobId }) => jobId).toSorted();
 }
 
 /** The copy j@a comes before its parent in the table, and j@b after it. */
-function playing(): Play {
+function setUp(): Play {
   const play = new Play();
   play.add("gone", spec(hourly));
   play.add("j", spec(hourly));
@@ -58,34 +58,34 @@ function playing(): Play {
 }
 
 test("copies that match with their parent are counted, and changed once", async () => {
-  const play = playing();
-  const all = await listed(play, { prefix: "j" });
-  assert.deepEqual(counted(play, "trigger", { prefix: "j" }), [all.length, 0]);
+  const play = setUp();
+  const all = await listJobIds(play, { prefix: "j" });
+  assert.deepEqual(runAndCount(play, "trigger", { prefix: "j" }), [all.length, 0]);
   assert.equal(play.machine.state.live.pool.count, 2);
   play.pass(0);
-  assert.deepEqual(counted(play, "pause", { status: "scheduled" }), [3, 0]);
-  assert.deepEqual(await listed(play, { status: "paused" }), all);
-  assert.deepEqual(counted(play, "resume", {}), [3, 0]);
+  assert.deepEqual(runAndCount(play, "pause", { status: "scheduled" }), [3, 0]);
+  assert.deepEqual(await listJobIds(play, { status: "paused" }), all);
+  assert.deepEqual(runAndCount(play, "resume", {}), [3, 0]);
   play.ask({ kind: "pause", jobId: "j@b" });
-  assert.deepEqual(counted(play, "trigger", {}), [2, 0], "a copy that was paused separately doesn't run with its parent");
+  assert.deepEqual(runAndCount(play, "trigger", {}), [2, 0], "a copy that was paused separately doesn't run with its parent");
   play.pass(0);
-  assert.deepEqual(counted(play, "cancel", { search: "J" }), [3, 0]);
+  assert.deepEqual(runAndCount(play, "cancel", { search: "J" }), [3, 0]);
   assert.equal(play.machine.state.jobs.pool.count, 0);
 });
 
 test("a copy that matches without its parent is changed alone, but never deleted", async () => {
-  const play = playing();
+  const play = setUp();
   play.pass(HOUR, "b");
-  assert.deepEqual(await listed(play, { lastStatus: "completed" }), ["j@a"]);
-  assert.deepEqual(counted(play, "trigger", { lastStatus: "completed" }), [1, 0]);
+  assert.deepEqual(await listJobIds(play, { lastStatus: "completed" }), ["j@a"]);
+  assert.deepEqual(runAndCount(play, "trigger", { lastStatus: "completed" }), [1, 0]);
   assert.equal(play.machine.liveOf("j@a").length, 1);
   play.add("warm", everywhere(boot));
-  assert.deepEqual(counted(play, "pause", { search: "@a" }), [2, 0]);
-  assert.deepEqual(await listed(play, { status: "paused" }), ["j@a", "warm@a"]);
-  assert.deepEqual(counted(play, "cancel", { status: "paused" }), [0, 2]);
+  assert.deepEqual(runAndCount(play, "pause", { search: "@a" }), [2, 0]);
+  assert.deepEqual(await listJobIds(play, { status: "paused" }), ["j@a", "warm@a"]);
+  assert.deepEqual(runAndCount(play, "cancel", { status: "paused" }), [0, 2]);
   assert.match([...play.machine.state.operations.rows.values()].at(-1)?.refusals[0]?.message ?? "", /delete j instead/);
   play.pass(HOUR);
-  assert.deepEqual(counted(play, "resume", { status: "paused" }), [2, 0]);
+  assert.deepEqual(runAndCount(play, "resume", { status: "paused" }), [2, 0]);
   play.pass(HOUR);
   assert.deepEqual([play.records("j@a"), play.records("warm@a")], [["13 completed", "13 completed", "15 completed"], []]);
 });

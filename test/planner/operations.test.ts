@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { wholePast } from "../../src/api/why/past-state.ts";
+import { fullHistory } from "../../src/api/why/past-state.ts";
 import { causeAt } from "../../src/api/why/cause.ts";
-import { Clock } from "../../src/api/why/moment.ts";
+import { TimeFormatter } from "../../src/api/why/moment.ts";
 import { dueTimes } from "../../src/cluster/answers/duetimes.ts";
 import { operationViews } from "../../src/cluster/answers/operationviews.ts";
 import { Slices } from "../../src/cluster/answers/slices.ts";
@@ -24,7 +24,7 @@ import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { coldOf, queriesOf } from "../cluster/answering.ts";
 import { HOUR, hourly, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
 
-type Asked = Extract<Change, { kind: "operate" }>;
+type OperateChange = Extract<Change, { kind: "operate" }>;
 
 /** A cluster whose leaders come and go. */
 class Cluster {
@@ -54,8 +54,8 @@ class Cluster {
     return Number(reply?.kind === "done" ? reply.jobId : 0);
   }
 
-  begin(asked: Omit<Asked, "kind">): number {
-    return this.change({ kind: "operate", ...asked });
+  begin(request: Omit<OperateChange, "kind">): number {
+    return this.change({ kind: "operate", ...request });
   }
 
   of(number: number): OperationRow {
@@ -123,13 +123,13 @@ class Cluster {
   }
 }
 
-function many(cluster: Cluster, count: number, of: (at: number) => Parameters<typeof spec>[2] = () => ({})): void {
+function addJobs(cluster: Cluster, count: number, of: (at: number) => Parameters<typeof spec>[2] = () => ({})): void {
   for (let at = 1; at <= count; at++) cluster.machine.create(`job-${at}`, spec(hourly, {}, of(at)), NOON + HOUR);
 }
 
 test("each selected job is paused once, despite failovers and lost or repeated steps", async () => {
   const cluster = new Cluster();
-  many(cluster, 5_000);
+  addJobs(cluster, 5_000);
   const number = cluster.begin({ action: "pause", select: {} });
   const revisions = cluster.machine.state.jobs.revision.slice(1, 5_001);
   const written = cluster.machine.cold.rows.size;
@@ -153,7 +153,7 @@ test("each selected job is paused once, despite failovers and lost or repeated s
 
 test("a job updated between the scan and the step is still changed once; a job created later is not", async () => {
   const cluster = new Cluster();
-  many(cluster, 100);
+  addJobs(cluster, 100);
   cluster.change({ kind: "cancel", jobId: "job-7", running: "leave" });
   const number = cluster.begin({ action: "pause", select: {} });
   const seen = (await cluster.step()) as Command[];
@@ -176,7 +176,7 @@ test("a job updated between the scan and the step is still changed once; a job c
 
 test("an overdue run is recorded before its job is paused; a resumed job follows its schedule", async () => {
   const cluster = new Cluster();
-  many(cluster, 3);
+  addJobs(cluster, 3);
   cluster.machine.clockMs = NOON + HOUR;
   await cluster.finish(cluster.begin({ action: "pause", select: { prefix: "job-" } }));
   const { state } = cluster.machine;
@@ -190,7 +190,7 @@ test("an overdue run is recorded before its job is paused; a resumed job follows
 
 test("a run that comes due between the scan and the step, while the job is still paused, is dropped like earlier ones", async () => {
   const cluster = new Cluster();
-  many(cluster, 3);
+  addJobs(cluster, 3);
   const { machine } = cluster;
   machine.create("once", spec({ kind: "at", atMs: NOON + HOUR }), NOON + HOUR);
   await cluster.finish(cluster.begin({ action: "pause", select: {} }));
@@ -207,11 +207,11 @@ test("job why reports who paused a job in bulk, for as long as history is kept",
   const cluster = new Cluster();
   cluster.machine.entry([{ kind: "raiseVersion", to: 2 }]);
   const { machine } = cluster;
-  many(cluster, 5, (at) => ({ labels: { team: at === 5 ? "b" : "a" } }));
+  addJobs(cluster, 5, (at) => ({ labels: { team: at === 5 ? "b" : "a" } }));
   const by = { number: 0, principal: "alice", index: 0 };
-  const doing = async (minutes: number, asked: Omit<Asked, "kind" | "by">): Promise<void> => {
+  const operateAt = async (minutes: number, request: Omit<OperateChange, "kind" | "by">): Promise<void> => {
     machine.clockMs = NOON + minutes * 60_000;
-    assert.ok((await cluster.finish(cluster.begin({ ...asked, by } as Asked))).done > 0);
+    assert.ok((await cluster.finish(cluster.begin({ ...request, by } as OperateChange))).done > 0);
   };
   const why = (jobId: string, minutes: number): string => {
     const { state, clockMs: nowMs } = machine;
@@ -219,16 +219,16 @@ test("job why reports who paused a job in bulk, for as long as history is kept",
     const shown = showJob(state, number, undefined);
     const job = { ...shown, byMany: turnsByMany(state, number, shown) };
     const fromMs = NOON + minutes * 60_000;
-    const facts = { job, past: wholePast(job), nowMs, clock: new Clock("UTC", fromMs), runs: [] };
+    const facts = { job, past: fullHistory(job), nowMs, clock: new TimeFormatter("UTC", fromMs), runs: [] };
     const { code, text } = causeAt(facts, { fromMs, toMs: fromMs + 60_000 });
     return `${code}: ${text}`;
   };
-  await doing(10, { action: "pause", select: { labels: { team: "a" } } });
+  await operateAt(10, { action: "pause", select: { labels: { team: "a" } } });
   assert.match(why("job-1", 60), /^paused: It has been paused by alice since 12:10, along with other jobs\. It won't run then/);
-  await doing(130, { action: "resume", select: { status: "paused" } });
+  await operateAt(130, { action: "resume", select: { status: "paused" } });
   // The resume below finds job-1 already active, so it must not affect that job's explanation.
-  await doing(140, { action: "pause", select: { prefix: "job-5" } });
-  await doing(150, { action: "resume", select: {} });
+  await operateAt(140, { action: "pause", select: { prefix: "job-5" } });
+  await operateAt(150, { action: "resume", select: {} });
   for (const minutes of [60, 120]) {
     assert.equal(why("job-1", minutes), "paused: It was paused by alice from 12:10 until 14:10, along with other jobs.");
   }
@@ -246,7 +246,7 @@ test("job why reports who paused a job in bulk, for as long as history is kept",
 test("labels, prefix, namespace, status, queue and type select together; a dry run changes nothing", async () => {
   const cluster = new Cluster();
   const labelled = (at: number): object => ({ labels: { team: at % 2 === 0 ? "a" : "b", tier: String(at % 5) } });
-  many(cluster, 1_000, labelled);
+  addJobs(cluster, 1_000, labelled);
   const table: readonly (readonly [OperationFields["select"], number])[] = [
     [{}, 1_000],
     [{ labels: { team: "a" } }, 500],
@@ -266,7 +266,7 @@ test("labels, prefix, namespace, status, queue and type select together; a dry r
 
 test("the first ten refusals are listed, and other jobs proceed", async () => {
   const cluster = new Cluster();
-  many(cluster, 40);
+  addJobs(cluster, 40);
   const after = (jobId: string) => ({ kind: "after", upstreams: [{ jobId, on: "success" }] }) as const;
   for (let at = 1; at <= 12; at++) cluster.machine.create(`then-${at}`, spec(after(`job-${at}`)), 0);
   const { done, refused, refusals } = await cluster.finish(cluster.begin({ action: "cancel", select: { prefix: "job-" } }));
@@ -276,14 +276,14 @@ test("the first ten refusals are listed, and other jobs proceed", async () => {
 
 test("the rate is enforced, triggers wait for capacity, and cancelling stops the work", async () => {
   const cluster = new Cluster();
-  many(cluster, 2_000);
+  addJobs(cluster, 2_000);
   const number = cluster.begin({ action: "trigger", select: {}, rate: 100 });
   const fromMs = cluster.nowMs;
   for (let steps = 0; steps < 11; steps++) cluster.apply((await cluster.step()) ?? []);
   const perSecond = (cluster.of(number).done * 1_000) / (cluster.nowMs - fromMs);
   assert.ok(perSecond > 50 && perSecond <= 110, `${perSecond} a second`);
-  const [told] = operationViews(cluster.machine.state, number);
-  assert.equal(told?.left, 2_000 - told.done);
+  const [view] = operationViews(cluster.machine.state, number);
+  assert.equal(view?.left, 2_000 - view.done);
   cluster.change({ kind: "end_operation", number });
   const { reason, done } = cluster.of(number);
   assert.equal(reason, "cancelled by admin");
@@ -299,7 +299,7 @@ test("the rate is enforced, triggers wait for capacity, and cancelling stops the
 
 test("sixteen operations take turns; finished ones are forgotten after a day", async () => {
   const cluster = new Cluster();
-  many(cluster, 10);
+  addJobs(cluster, 10);
   const numbers = Array.from({ length: limits.operationsMax }, () => cluster.begin({ action: "pause", select: {}, isDry: true }));
   assert.equal(new Set(numbers).size, limits.operationsMax);
   assert.throws(() => cluster.begin({ action: "pause", select: {} }), /overloaded/);
@@ -311,7 +311,7 @@ test("sixteen operations take turns; finished ones are forgotten after a day", a
 
 test("a backfill runs each scheduled time that has no completed or live run once, oldest first and one at a time", async () => {
   const cluster = new Cluster();
-  many(cluster, 1);
+  addJobs(cluster, 1);
   const hours = (...of: readonly number[]): number[] => of.map((each) => NOON + each * HOUR);
   cluster.machine.clockMs = NOON + 5 * HOUR;
   cluster.change({ kind: "update", jobId: "job-1", patch: { description: "what is due has its record now" } });
@@ -349,7 +349,7 @@ test("a backfill runs each scheduled time that has no completed or live run once
 
 test("a backfill ends with its job, and scheduled times beyond the limit are only counted", async () => {
   const cluster = new Cluster();
-  many(cluster, 1);
+  addJobs(cluster, 1);
   const { count, isMore, times } = await cluster.missing("job-1", NOON - 20_000 * HOUR, NOON);
   assert.deepEqual([count, isMore, times.length], [20_001, false, limits.backfillTimesMax]);
   const number = await cluster.backfill("job-1", NOON - 3 * HOUR, NOON);
@@ -364,7 +364,7 @@ test("a backfill ends with its job, and scheduled times beyond the limit are onl
 
 test("a backfill is refused when its job was deleted after its due times were read", async () => {
   const cluster = new Cluster();
-  many(cluster, 1);
+  addJobs(cluster, 1);
   const { times, uid } = await cluster.missing("job-1", NOON - 3 * HOUR, NOON);
   cluster.change({ kind: "cancel", jobId: "job-1", running: "leave" });
   assert.throws(() => cluster.change({ kind: "backfill", jobId: "job-1", times, fromMs: 0, toMs: NOON, most: 1, uid }), /no such job/);
@@ -412,7 +412,7 @@ test("what is left of an operation doesn't reveal how many jobs other namespaces
 
 test("a slice ends on time when the matching jobs are far apart", () => {
   const cluster = new Cluster();
-  many(cluster, 1_000, (at) => ({ paused: at % 100 === 0 }));
+  addJobs(cluster, 1_000, (at) => ({ paused: at % 100 === 0 }));
   const { state } = cluster.machine;
   const number = cluster.begin({ action: "resume", select: { status: "paused" } });
   // With this clock, every time slice has expired by its first check.

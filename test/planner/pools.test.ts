@@ -38,14 +38,14 @@ class Sessions {
 
 test("a placement is compared once per kind of session, whatever the number of sessions, runs or plans (O1)", () => {
   const sessions = new Sessions();
-  const sorts = [[], ["gpu"], ["gpu", "eu"]];
-  const rows = Array.from({ length: 999 }, (_, i) => sessions.node(i + 1, sorts[i % 3] as string[], 10));
+  const tagSets = [[], ["gpu"], ["gpu", "eu"]];
+  const rows = Array.from({ length: 999 }, (_, i) => sessions.node(i + 1, tagSets[i % 3] as string[], 10));
   const lines = [line([]), line(["gpu"]), line(["absent"]), line(["absent"])];
   for (let plan = 0; plan < 5; plan++) {
     sessions.pools.begin([...rows]);
     for (const wanted of lines) sessions.take(wanted, 100);
   }
-  assert.equal(sessions.compared, lines.length * sorts.length);
+  assert.equal(sessions.compared, lines.length * tagSets.length);
   rows[0] = sessions.node(1_000, ["absent"], 10);
   sessions.pools.begin(rows);
   assert.deepEqual(sessions.take(lines[2] as Line, 2), [1_000, 1_000], "another session is another answer");
@@ -120,12 +120,12 @@ test("workers that leave when idle get only the overflow, fullest first, and are
   assert.equal(sessions.take(plain, 1)[0], 6);
 
   const others = Array.from({ length: 100 }, (_, at) => sessions.node(at + 10, [], 10));
-  let looks = 0;
-  const watched = Object.defineProperty(leaving(200, 10, 0), "running", { get: () => (looks++, 0) });
+  let reads = 0;
+  const watched = Object.defineProperty(leaving(200, 10, 0), "running", { get: () => (reads++, 0) });
   sessions.pools.begin([...others, watched]);
-  const counted = looks;
+  const counted = reads;
   assert.ok(!sessions.take(plain, 1_000).includes(200));
-  assert.equal(looks, counted, "who does not need them does not look at them");
+  assert.equal(reads, counted, "who does not need them does not look at them");
   assert.deepEqual(sessions.take(plain, 1), [200]);
 });
 

@@ -31,10 +31,10 @@ function set(machine: Machine, dates: readonly string[]): void {
 
 /** Runs the calendar refresh to completion, as a leader does over several turns. */
 function refresh(machine: Machine, book: ScheduleBook): void {
-  const looking = new CalendarRefresh(machine.state, book);
+  const refresher = new CalendarRefresh(machine.state, book);
   for (let turns = 0; machine.state.calendars.refreshes.size > 0; turns++) {
     assert.ok(turns < 10, "the look at due times finds no end");
-    const command = looking.look(machine.clockMs, machine.state.appliedIndex, () => false);
+    const command = refresher.look(machine.clockMs, machine.state.appliedIndex, () => false);
     if (command) machine.entry([command]);
   }
 }
@@ -77,9 +77,9 @@ test("each run follows the calendar in force at its time, despite failovers and 
       .liveOf("a")
       .map((slot) => machine.state.live.scheduledAtMs[slot] as number)
       .sort((a, b) => a - b);
-    const shown = (times: readonly number[]): string[] => times.map((atMs) => new Date(atMs).toISOString().slice(5, 13));
+    const format = (times: readonly number[]): string[] => times.map((atMs) => new Date(atMs).toISOString().slice(5, 13));
     assert.ok(edits > 0);
-    assert.deepEqual(shown(ran), shown(expected), `round ${round}`);
+    assert.deepEqual(format(ran), format(expected), `round ${round}`);
   }
 });
 

@@ -84,9 +84,9 @@ class Play {
 }
 
 /** Plans and applies a change, as a leader would. */
-function change({ machine, leader }: Play, asked: Plannable): void {
+function change({ machine, leader }: Play, requested: Plannable): void {
   const { state, clockMs } = machine;
-  const { settle, command } = planChange(state, new ScheduleBook(state), asked, undefined, clockMs, leader.servedSinceMs);
+  const { settle, command } = planChange(state, new ScheduleBook(state), requested, undefined, clockMs, leader.servedSinceMs);
   machine.entry([...(settle === undefined ? [] : [{ kind: "plan", items: settle } as const]), command]);
 }
 
@@ -247,7 +247,7 @@ test("resources: a node gets no more than it offers, and nothing until it makes 
 });
 
 /** Returns how a job due every ten seconds catches up after an outage of `awayMs`. Each run ends before the next plan. */
-function caughtUp(misfire: ClassSpec["misfire"], awayMs: number): { ran: number; records: string[] } {
+function catchUp(misfire: ClassSpec["misfire"], awayMs: number): { ran: number; records: string[] } {
   const play = new Play();
   play.add("a", everyTen, { overlap: "skip", misfire });
   play.leader.pass(awayMs);
@@ -260,13 +260,13 @@ function caughtUp(misfire: ClassSpec["misfire"], awayMs: number): { ran: number;
 test("H9: runs missed in a short outage catch up in order; after a long one the misfire policy decides for all", () => {
   const within = { withinMs: MINUTE, max: 100 };
   for (const policy of ["fire_once", "fire_all", "skip"] as const) {
-    assert.deepEqual(caughtUp({ policy, ...within }, 29 * SECOND), { ran: 3, records: [] }, policy);
+    assert.deepEqual(catchUp({ policy, ...within }, 29 * SECOND), { ran: 3, records: [] }, policy);
   }
   const away = 299 * SECOND;
-  assert.deepEqual(caughtUp({ policy: "fire_once", ...within }, away), { ran: 1, records: ["missed 0 x29"] });
-  assert.deepEqual(caughtUp({ policy: "fire_all", ...within }, away), { ran: 30, records: [] });
-  assert.deepEqual(caughtUp({ policy: "fire_all", withinMs: MINUTE, max: 10 }, away), { ran: 10, records: ["missed 0 x20"] });
-  assert.deepEqual(caughtUp({ policy: "skip", ...within }, away), { ran: 6, records: ["missed 0 x24"] });
+  assert.deepEqual(catchUp({ policy: "fire_once", ...within }, away), { ran: 1, records: ["missed 0 x29"] });
+  assert.deepEqual(catchUp({ policy: "fire_all", ...within }, away), { ran: 30, records: [] });
+  assert.deepEqual(catchUp({ policy: "fire_all", withinMs: MINUTE, max: 10 }, away), { ran: 10, records: ["missed 0 x20"] });
+  assert.deepEqual(catchUp({ policy: "skip", ...within }, away), { ran: 6, records: ["missed 0 x24"] });
 });
 
 test("H9: runs missed while a queue or the cluster was paused catch up as after an outage", () => {
@@ -382,8 +382,8 @@ test("H12: a run of an older definition uses its resources, without futile propo
   leader.servedSinceMs = NOON - 1;
   play.set(settingNames.offer("n"), { cpuMilli: 4_000, memoryMib: 1_000 });
   const needs = (memoryMib: number): Partial<ClassSpec> => ({ resources: { cpuMilli: 0, memoryMib } });
-  const asked = { large: 5_000, small: 600, second: 600 };
-  for (const [jobId, memoryMib] of Object.entries(asked)) play.add(jobId, at(NOON + 1), needs(memoryMib));
+  const requested = { large: 5_000, small: 600, second: 600 };
+  for (const [jobId, memoryMib] of Object.entries(requested)) play.add(jobId, at(NOON + 1), needs(memoryMib));
   play.pass(2 * SECOND);
   assert.deepEqual(
     play.started.map(({ jobId }) => jobId),

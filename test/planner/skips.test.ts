@@ -15,7 +15,7 @@ const every = (minutes: number) => ({ kind: "every", everyMs: minutes * MINUTE, 
 const tenMinutes = { kind: "cron", expression: "*/10 * * * *", timezone: "UTC", gap: "skip", overlap: "first" } as const;
 const misfire = (policy: ClassSpec["misfire"]["policy"]): Partial<ClassSpec> => ({ misfire: { policy, withinMs: MINUTE, max: 100 } });
 
-function shown({ machine }: Bench): unknown {
+function skipView({ machine }: Bench): unknown {
   const skipping = skippingOf(machine.state, machine.job("a"));
   return skipping && { at: skipping.skips.map(({ atMs }) => atMs), next: skipping.nextRunAtMs };
 }
@@ -24,7 +24,7 @@ test("the next run is recorded as skipped, with who and why, also after a restar
   const bench = new Bench().add("a", tenMinutes);
   assert.equal(bench.skip("a", undefined, { reason: "first thought" }), "changed");
   assert.equal(bench.skip("a", undefined, { reason: "disk swap" }), "changed");
-  assert.deepEqual(shown(bench), { at: [minute(10)], next: minute(20) });
+  assert.deepEqual(skipView(bench), { at: [minute(10)], next: minute(20) });
   assert.deepEqual(bench.machine.restarted().image(), bench.machine.image());
   bench.backAt(5);
   bench.at(10);
@@ -42,10 +42,10 @@ test("a time must be one of the job's and lie ahead; undo takes back the earlies
   assert.match(bench.skip("b"), /^conflict: b has no schedule of its own/);
   assert.match(bench.skip("nobody"), /^not_found/);
   for (const time of [40, 20, 30]) bench.skip("a", time);
-  assert.deepEqual(shown(bench), { at: [20, 30, 40].map(minute), next: minute(10) });
+  assert.deepEqual(skipView(bench), { at: [20, 30, 40].map(minute), next: minute(10) });
   bench.skip("a", 30, { isUndo: true });
   bench.skip("a", undefined, { isUndo: true });
-  assert.deepEqual(shown(bench), { at: [minute(40)], next: minute(10) });
+  assert.deepEqual(skipView(bench), { at: [minute(40)], next: minute(10) });
 });
 
 test("a job's skips are limited, and are deleted with it", () => {
@@ -62,7 +62,7 @@ test("a repeated request doesn't skip a second run", () => {
   bench.ask({ kind: "skip", jobId: "a" }, "key");
   bench.at(10);
   assert.equal(bench.ask({ kind: "skip", jobId: "a" }, "key"), "changed");
-  assert.equal(shown(bench), undefined);
+  assert.equal(skipView(bench), undefined);
 });
 
 test("log order decides for runs planned before a skip or its undo", () => {
@@ -134,8 +134,8 @@ test("of the times that wait for a long run, the newest one that isn't skipped r
     bench.at(65);
     if (isChanged) assert.equal(bench.ask({ kind: "update", jobId: "a", patch: { description: "d" } }), "updated");
     bench.complete("a");
-    const [waited, asked] = ["skipped: overlap", "skipped: by admin"];
-    const wanted = ["10 completed", `20 ${waited}`, `30 ${asked}`, `40 ${waited}`, "50 completed", `60 ${asked}`];
+    const [waited, requested] = ["skipped: overlap", "skipped: by admin"];
+    const wanted = ["10 completed", `20 ${waited}`, `30 ${requested}`, `40 ${waited}`, "50 completed", `60 ${requested}`];
     assert.deepEqual(bench.records().toSorted(), wanted);
   }
 });
@@ -158,7 +158,7 @@ test("a skip keeps its time when the schedule changes, and lapses if the job isn
   const bench = new Bench().add("a", tenMinutes, misfire("skip"));
   for (const time of [10, 20, 30]) bench.skip("a", time);
   bench.ask({ kind: "update", jobId: "a", patch: { schedule: every(4) } });
-  assert.deepEqual(shown(bench), { at: [minute(20)], next: minute(4) });
+  assert.deepEqual(skipView(bench), { at: [minute(20)], next: minute(4) });
   bench.backAt(35);
   const missed = (times: string): string => `${times} missed: misfire`;
   assert.deepEqual(bench.records(), [missed("4-8"), missed("12-16"), "20 skipped: by admin", missed("24-28"), missed("32")]);

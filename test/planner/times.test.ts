@@ -13,7 +13,7 @@ import { Leader } from "./leader.ts";
 const MINUTE = 60 * SECOND;
 const everyTenMinutes = { kind: "cron", expression: "*/10 * * * *", timezone: "UTC", gap: "skip", overlap: "first" } as const;
 
-function made(jobIds: readonly string[], schedule: AnySpec, part: Partial<ClassSpec> = {}): Leader {
+function leaderWith(jobIds: readonly string[], schedule: AnySpec, part: Partial<ClassSpec> = {}): Leader {
   const machine = new Machine();
   machine.entry([{ kind: "raiseVersion", to: 2 }]);
   machine.up("n", { slots: 100 });
@@ -26,7 +26,7 @@ function made(jobIds: readonly string[], schedule: AnySpec, part: Partial<ClassS
 }
 
 /** Advances the clock, completing each run immediately. Returns the scheduled times of each job's runs. */
-function played(leader: Leader, ms: number, stepMs = 10 * SECOND): Map<string, number[]> {
+function runFor(leader: Leader, ms: number, stepMs = 10 * SECOND): Map<string, number[]> {
   const { machine } = leader;
   const { state } = machine;
   const dueAt = new Map<string, number[]>();
@@ -47,10 +47,10 @@ function played(leader: Leader, ms: number, stepMs = 10 * SECOND): Map<string, n
 test("jobs share a schedule, each has a constant jitter, and all end after the window", () => {
   const jobIds = ["a", "b", "c"];
   const endMs = NOON + 30 * MINUTE;
-  const leader = made(jobIds, { kind: "any", of: [everyTenMinutes], startMs: NOON + 5 * MINUTE, endMs, jitterMs: 5 * MINUTE });
+  const leader = leaderWith(jobIds, { kind: "any", of: [everyTenMinutes], startMs: NOON + 5 * MINUTE, endMs, jitterMs: 5 * MINUTE });
   const { state } = leader.machine;
   assert.equal(state.schedules.size, 1);
-  const dueAt = played(leader, 60 * MINUTE);
+  const dueAt = runFor(leader, 60 * MINUTE);
   for (const jobId of jobIds) {
     const delayMs = delayOf(hashText(jobId), 5 * MINUTE);
     assert.deepEqual(
@@ -64,7 +64,7 @@ test("jobs share a schedule, each has a constant jitter, and all end after the w
 });
 
 test("missed runs are counted with the job's jitter, and only within the window", () => {
-  const leader = made(["a"], { kind: "any", of: [everyTenMinutes], endMs: NOON + 60 * MINUTE, jitterMs: 5 * MINUTE });
+  const leader = leaderWith(["a"], { kind: "any", of: [everyTenMinutes], endMs: NOON + 60 * MINUTE, jitterMs: 5 * MINUTE });
   const job = leader.machine.job("a");
   const delayMs = delayOf(hashText("a"), 5 * MINUTE);
   const book = new ScheduleBook(leader.machine.state);
@@ -82,18 +82,18 @@ describe("max_executions", () => {
   const minutes = (...at: number[]): number[] => at.map((minute) => NOON + minute * MINUTE);
 
   test("ends the job after that many runs, and the schedule is still shared", () => {
-    const leader = made(["a", "b"], twice);
+    const leader = leaderWith(["a", "b"], twice);
     const { machine } = leader;
     machine.one({ kind: "trigger", key: undefined, ref: machine.ref("a") });
     assert.equal(machine.state.schedules.size, 1);
-    const dueAt = played(leader, 60 * MINUTE);
+    const dueAt = runFor(leader, 60 * MINUTE);
     // The triggered run doesn't count toward the limit.
     assert.deepEqual([dueAt.get("a")?.slice(1), dueAt.get("b")], [minutes(10, 20), minutes(10, 20)]);
     assert.deepEqual([machine.job("a"), machine.job("b"), machine.state.schedules.size], [0, 0, 0]);
   });
 
   test("does not count what was skipped", () => {
-    const leader = made(["a"], twice, { overlap: "skip", timeoutMs: 60 * MINUTE });
+    const leader = leaderWith(["a"], twice, { overlap: "skip", timeoutMs: 60 * MINUTE });
     const { machine } = leader;
     leader.servedSinceMs = NOON;
     leader.pass(10 * MINUTE);
@@ -103,18 +103,18 @@ describe("max_executions", () => {
     leader.settle();
     assert.equal(machine.state.jobs.lastAtMs[machine.job("a")], NOON + 20 * MINUTE);
     machine.result(first, "completed");
-    assert.deepEqual(played(leader, 30 * MINUTE).get("a"), minutes(30));
+    assert.deepEqual(runFor(leader, 30 * MINUTE).get("a"), minutes(30));
   });
 
   test("isn't reset by a pause during the last run, and can't be set below the runs so far", () => {
-    const leader = made(["a"], twice);
+    const leader = leaderWith(["a"], twice);
     const { machine } = leader;
     const book = new ScheduleBook(machine.state);
     const change = (of: Parameters<typeof planChange>[2]): string => {
       const reply = machine.one(planChange(machine.state, book, of, undefined, machine.clockMs).command);
       return reply.kind === "refused" ? reply.message : reply.kind;
     };
-    played(leader, 10 * MINUTE);
+    runFor(leader, 10 * MINUTE);
     const schedule = { ...twice, runsMax: 1 };
     assert.match(change({ kind: "update", jobId: "a", patch: { schedule } }), /already had 1 scheduled run; set it to 2 or more/);
     leader.pass(10 * MINUTE);

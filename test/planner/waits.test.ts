@@ -67,7 +67,7 @@ const cases: readonly Case[] = [
   { reason: "placement", text: "a could run it, but is drained: `pawl node resume` undoes that", set: [settingNames.nodeHalt("a"), halt] },
 ];
 
-function leaderOf(): Leader {
+function newLeader(): Leader {
   const machine = new Machine();
   machine.entry([{ kind: "raiseVersion", to: 2 }]);
   return new Leader(machine);
@@ -75,7 +75,7 @@ function leaderOf(): Leader {
 
 for (const { reason, text, own = {}, set, isBeside, slots } of cases) {
   test(`waits for ${reason}: ${text}`, () => {
-    const leader = leaderOf();
+    const leader = newLeader();
     const { machine } = leader;
     machine.up("a", { slots: slots ?? 10 });
     if (set) machine.one({ kind: "put", key: undefined, name: set[0], text: JSON.stringify(set[1]) });
@@ -95,7 +95,7 @@ for (const { reason, text, own = {}, set, isBeside, slots } of cases) {
 }
 
 test("a run that waits for its job's previous run says so; running and future runs have no wait reason", () => {
-  const leader = leaderOf();
+  const leader = newLeader();
   const { machine } = leader;
   machine.up("a");
   machine.create("own", spec(everySecond, { overlap: "queue", queue: "etl" }), NOON + SECOND);

@@ -71,9 +71,9 @@ a: &a {b: *a}
   );
   const imported = await project.pawl("job", "import", join(project.path, "jobs.yaml"));
   assert.equal(imported.code, 2);
-  for (const said of [await project.apply(2, "--yes"), imported.stderr]) {
+  for (const output of [await project.apply(2, "--yes"), imported.stderr]) {
     for (const problem of [/YAML tag/, /schedule\.every/, /timout.*schedule\.cron/, /"shel"/, /not a job/, /alias/]) {
-      assert.match(said, problem);
+      assert.match(output, problem);
     }
   }
   assert.equal((await project.client.jobs.find(["fine"])).size, 0);
@@ -113,8 +113,11 @@ async function pruning(project: Project): Promise<void> {
   await project.apply(1, "--yes", "--prune=2");
   const broken = { "a.yaml": "- job_id: [", "b.json": "", "c.yaml": "- {job_id: p1, job_type: noop}", "d.yaml": "secret: db\nvalue: x" };
   for (const [file, text] of Object.entries({ ...broken, "e.yaml": "- job_id: e\n- job_id: e\n" })) project.write(file, text);
-  const said = await project.apply(2, "--yes", "--prune=3");
-  assert.match(said, /^a.yaml: line 1.*\nb.json is empty.*\nd.yaml:1: secrets.*\ne.yaml:2: job e is .*\njobs.ndjson:1: job p1 is already/);
+  const output = await project.apply(2, "--yes", "--prune=3");
+  assert.match(
+    output,
+    /^a.yaml: line 1.*\nb.json is empty.*\nd.yaml:1: secrets.*\ne.yaml:2: job e is .*\njobs.ndjson:1: job p1 is already/,
+  );
   assert.equal((await project.client.jobs.get("p4")).status, "scheduled");
   for (const file of [...Object.keys(broken), "e.yaml"]) rmSync(join(project.path, file));
   await project.apply(0, "--yes", "--prune=3");
@@ -165,7 +168,7 @@ async function crontab(project: Project): Promise<void> {
   assert.match((await project.pawl("apply", "--tz", "UTC", "--yes", "--prune", file)).stdout, /"0 3 1 1 \*" -> "0 4 1 1 \*"/);
 }
 
-async function othersInBetween(project: Project): Promise<void> {
+async function concurrentChanges(project: Project): Promise<void> {
   const { client } = project;
   const owner = async (): Promise<unknown> => (await client.jobs.get("r")).owner;
   project.has(yearly("r", { owner: "one" }));
@@ -251,7 +254,7 @@ test("pawl apply", async (t) => {
   await t.test("replaces a job whose depends_on changed, with those after it", () => chains(project("chains")));
   await t.test("treats a finished one-off as applied, and requires secrets", () => oneShotsAndSecrets(project("once")));
   await t.test("reads a crontab", () => crontab(project("cron")));
-  await t.test("H25f: plans again after others, and doesn't apply an older commit", () => othersInBetween(project("racing")));
+  await t.test("H25f: plans again after others, and doesn't apply an older commit", () => concurrentChanges(project("racing")));
   await t.test("respects permissions", () => rights(project("rights")));
   await t.test("finishes after kill -9 of the command and the node", () => kills(project("kills"), node, t));
 });

@@ -84,9 +84,12 @@ async function outputOf(client: Client, job: NewJob): Promise<string> {
 
 async function assertStreamsOnly(client: Client): Promise<void> {
   const command = (): Promise<string> => outputOf(client, { job_type: "shell", payload: { command: LIST } });
-  const [ofPlugin, ...ofCommands] = await Promise.all([outputOf(client, { job_type: "list" }), ...Array.from({ length: 4 }, command)]);
-  assert.deepEqual([...new Set(ofCommands)], [STREAMS]);
-  assert.match(ofPlugin, new RegExp(`${STREAMS} and ${STREAMS}$`));
+  const [pluginOutput, ...commandOutputs] = await Promise.all([
+    outputOf(client, { job_type: "list" }),
+    ...Array.from({ length: 4 }, command),
+  ]);
+  assert.deepEqual([...new Set(commandOutputs)], [STREAMS]);
+  assert.match(pluginOutput, new RegExp(`${STREAMS} and ${STREAMS}$`));
 }
 
 /** Submits jobs until LevelDB writes a table, which makes it open new files. */
@@ -167,11 +170,11 @@ test("a program that embeds a node passes on the descriptors that it lists, and 
     const node = await createNode({ dataDir: ${JSON.stringify(temporaryFolder(t))} });
     for (const stdio of [[0, 1, 2], [0, 1, 2, 1]]) execSync("${LIST}", { stdio });
     await node.stop();`;
-  const listed = execFileSync(process.execPath, [moduleOf(t, text)], bounded);
+  const listed = execFileSync(process.execPath, [writeModule(t, text)], bounded);
   assert.equal(String(listed), `${STREAMS}\n${STREAMS}, 3\n`);
 });
 
-function moduleOf(t: TestContext, text: string): string {
+function writeModule(t: TestContext, text: string): string {
   const file = join(temporaryFolder(t), "program.mjs");
   writeFileSync(file, text);
   return file;
@@ -230,7 +233,7 @@ test("without the fork handler, the warning sees that files leak", { skip }, (t)
     console.log(inheritanceWarning());
     withholdDescriptors();
     console.log(inheritanceWarning());`;
-  const printed = execFileSync(process.execPath, [moduleOf(t, text)], bounded);
+  const printed = execFileSync(process.execPath, [writeModule(t, text)], bounded);
   assert.match(String(printed), /can inherit this process's open files.*\nundefined\n$/);
 });
 

@@ -8,13 +8,13 @@ import { test } from "node:test";
 import { Pawl, TOKEN, layOut, ran, until, type RealCluster, type RealNode } from "../support/processes.ts";
 
 type Credential = Readonly<Record<string, string>>;
-type Answer = { readonly status: number; readonly body: Record<string, string>; readonly cookie: Credential };
+type ApiResult = { readonly status: number; readonly body: Record<string, string>; readonly cookie: Credential };
 
 const PASSWORD = "correct horse battery";
 const bearer = (token = ""): Credential => ({ authorization: `Bearer ${token}` });
 const admin = bearer(TOKEN);
 
-class Desk {
+class AuthFixture {
   readonly cluster: RealCluster;
   readonly first: RealNode;
 
@@ -23,20 +23,20 @@ class Desk {
     this.first = cluster.nodes[0] as RealNode;
   }
 
-  async ask(by: Credential, request: string, body?: object, node = this.first): Promise<Answer> {
+  async ask(by: Credential, request: string, body?: object, node = this.first): Promise<ApiResult> {
     const [method = "", path = ""] = request.split(" ");
     const sent = body && { headers: { ...by, "content-type": "application/json" }, body: JSON.stringify(body) };
     const response = await fetch(`${node.api}/api/v1${path}`, { method, headers: by, ...sent }).catch((cause: unknown) => {
       throw new Error(`${request} at ${node.id}:\n${node.process?.tail}`, { cause });
     });
     const cookie = response.headers.get("set-cookie")?.split(";", 1)[0] ?? "";
-    return { status: response.status, body: (await response.json()) as Answer["body"], cookie: { cookie } };
+    return { status: response.status, body: (await response.json()) as ApiResult["body"], cookie: { cookie } };
   }
 
-  async done(by: Credential, request: string, body?: object): Promise<Answer> {
-    const answer = await this.ask(by, request, body);
-    assert.ok(answer.status < 300, `${request}: ${JSON.stringify(answer.body)}`);
-    return answer;
+  async done(by: Credential, request: string, body?: object): Promise<ApiResult> {
+    const result = await this.ask(by, request, body);
+    assert.ok(result.status < 300, `${request}: ${JSON.stringify(result.body)}`);
+    return result;
   }
 
   async newUser(name: string): Promise<Credential> {
@@ -47,8 +47,8 @@ class Desk {
   }
 
   async logIn(name: string, cookie = false): Promise<Credential> {
-    const answer = await this.done({}, "POST /auth/login", { name, password: PASSWORD, cookie });
-    return cookie ? answer.cookie : bearer(answer.body["token"]);
+    const result = await this.done({}, "POST /auth/login", { name, password: PASSWORD, cookie });
+    return cookie ? result.cookie : bearer(result.body["token"]);
   }
 
   async newToken(name: string, owner?: Credential): Promise<Credential> {
@@ -68,9 +68,9 @@ class Desk {
   async expect(wanted: string | 401, ...credentials: readonly Credential[]): Promise<void> {
     for (const node of this.cluster.nodes) {
       await until(`${node.id} has caught up`, 30_000, async () => (await this.ask(admin, "GET /users", undefined, node)).status === 200);
-      const answers = await Promise.all(credentials.map((by) => this.ask(by, "GET /auth/me", undefined, node)));
+      const results = await Promise.all(credentials.map((by) => this.ask(by, "GET /auth/me", undefined, node)));
       assert.deepEqual(
-        answers.map(({ status, body }) => body["name"] ?? status),
+        results.map(({ status, body }) => body["name"] ?? status),
         credentials.map(() => wanted),
         node.id,
       );
@@ -100,15 +100,15 @@ class Desk {
 
   async keyIsEverywhere(): Promise<void> {
     for (const node of this.cluster.nodes) {
-      const set = (): Promise<Answer> => this.ask(admin, "PUT /secrets/probe", { value: "a value of some length" }, node);
+      const set = (): Promise<ApiResult> => this.ask(admin, "PUT /secrets/probe", { value: "a value of some length" }, node);
       await until(`${node.id} has the cluster key`, 30_000, async () => (await set()).status < 300);
     }
   }
 }
 
-async function eachEnds(desk: Desk): Promise<void> {
-  const login = await desk.newUser("anna");
-  const [own, ci] = [await desk.newToken("laptop", login), await desk.newToken("ci")];
+async function checkRevocation(fixture: AuthFixture): Promise<void> {
+  const login = await fixture.newUser("anna");
+  const [own, ci] = [await fixture.newToken("laptop", login), await fixture.newToken("ci")];
   const makers = [
     [login, "anna", " login"],
     [own, "anna", " token anna:laptop"],
@@ -116,40 +116,40 @@ async function eachEnds(desk: Desk): Promise<void> {
     [admin, "admin", ""],
   ] as const;
   for (const [by, name, via] of makers) {
-    const session = await desk.session(by);
-    assert.equal(await desk.newestRecord(), `dashboard.code ${name}${via}`);
-    await desk.done(session, "POST /cluster/clock/confirm");
-    assert.equal(await desk.newestRecord(), `cluster.clock ${name}${via}`);
-    await desk.endWith(name, [session], () => desk.done(session, "POST /auth/logout"));
-    await desk.expect(name, by);
+    const session = await fixture.session(by);
+    assert.equal(await fixture.newestRecord(), `dashboard.code ${name}${via}`);
+    await fixture.done(session, "POST /cluster/clock/confirm");
+    assert.equal(await fixture.newestRecord(), `cluster.clock ${name}${via}`);
+    await fixture.endWith(name, [session], () => fixture.done(session, "POST /auth/logout"));
+    await fixture.expect(name, by);
   }
-  await desk.endWith("ci", [ci], () => desk.done(admin, "DELETE /tokens/ci"));
-  await desk.endWith("anna", [login], () => desk.done(login, "POST /auth/logout"));
-  await desk.endWith("anna", [await desk.logIn("anna", true)], () => desk.done(admin, "POST /users/anna/logout"));
-  await desk.endWith("anna", [await desk.logIn("anna")], () => desk.done(admin, "POST /cluster/key"));
+  await fixture.endWith("ci", [ci], () => fixture.done(admin, "DELETE /tokens/ci"));
+  await fixture.endWith("anna", [login], () => fixture.done(login, "POST /auth/logout"));
+  await fixture.endWith("anna", [await fixture.logIn("anna", true)], () => fixture.done(admin, "POST /users/anna/logout"));
+  await fixture.endWith("anna", [await fixture.logIn("anna")], () => fixture.done(admin, "POST /cluster/key"));
   const passwords = { password: PASSWORD, new_password: `${PASSWORD} stapled` };
-  await desk.endWith("anna", [await desk.logIn("anna")], () => desk.done(own, "POST /auth/password", passwords));
-  const last = bearer((await desk.done({}, "POST /auth/login", { name: "anna", password: passwords.new_password })).body["token"]);
-  const { code } = (await desk.done(admin, "POST /users/anna/code")).body;
-  await desk.endWith("anna", [last, own], () => desk.done(admin, "DELETE /users/anna"));
-  await desk.refuse({ code, password: PASSWORD });
+  await fixture.endWith("anna", [await fixture.logIn("anna")], () => fixture.done(own, "POST /auth/password", passwords));
+  const last = bearer((await fixture.done({}, "POST /auth/login", { name: "anna", password: passwords.new_password })).body["token"]);
+  const { code } = (await fixture.done(admin, "POST /users/anna/code")).body;
+  await fixture.endWith("anna", [last, own], () => fixture.done(admin, "DELETE /users/anna"));
+  await fixture.refuse({ code, password: PASSWORD });
 }
 
-async function adminTokenEnds(desk: Desk): Promise<void> {
+async function checkAdminToken(fixture: AuthFixture): Promise<void> {
   const second = "a-second-admin-token-0123456789";
   const write = async (text: string, status: number): Promise<void> => {
-    writeFileSync(join(desk.cluster.folder, "admin.token"), text);
-    for (const node of desk.cluster.nodes) {
-      const isRead = async (): Promise<boolean> => (await desk.ask(bearer(second), "GET /auth/me", undefined, node)).status === status;
+    writeFileSync(join(fixture.cluster.folder, "admin.token"), text);
+    for (const node of fixture.cluster.nodes) {
+      const isRead = async (): Promise<boolean> => (await fixture.ask(bearer(second), "GET /auth/me", undefined, node)).status === status;
       await until(`${node.id} has read the file`, 30_000, isRead);
     }
   };
   await write(`${TOKEN}\n${second}\n`, 200);
-  await desk.endWith("admin", [bearer(second)], () => write(TOKEN, 401));
+  await fixture.endWith("admin", [bearer(second)], () => write(TOKEN, 401));
 }
 
 /** Replaces all three nodes with a cluster restored from the backup, with the same keys. Returns what the command printed. */
-async function restore({ cluster: { nodes, folder, client }, first }: Desk, backup: string): Promise<string> {
+async function restore({ cluster: { nodes, folder, client }, first }: AuthFixture, backup: string): Promise<string> {
   const key = join(folder, "cluster.key");
   copyFileSync(join(first.dataDir, "cluster.key"), key);
   await Promise.all(nodes.map((node) => node.kill("SIGKILL")));
@@ -168,32 +168,32 @@ async function restore({ cluster: { nodes, folder, client }, first }: Desk, back
 }
 
 test("each credential is revoked with its owner on all nodes, and a restored cluster accepts no old login", async (t) => {
-  const desk = new Desk(await layOut(t, ["a", "b", "c"]));
-  const { nodes, folder } = desk.cluster;
+  const fixture = new AuthFixture(await layOut(t, ["a", "b", "c"]));
+  const { nodes, folder } = fixture.cluster;
   for (const node of nodes) node.start();
   await Promise.all(nodes.map((node) => node.ready()));
-  await desk.keyIsEverywhere();
-  await t.test("in a new cluster", () => eachEnds(desk));
-  await t.test("the admin token", () => adminTokenEnds(desk));
+  await fixture.keyIsEverywhere();
+  await t.test("in a new cluster", () => checkRevocation(fixture));
+  await t.test("the admin token", () => checkAdminToken(fixture));
 
   await t.test("what a backup holds", async () => {
-    const stolen = await desk.newUser("ben");
-    const [own, deploy] = [await desk.newToken("laptop", stolen), await desk.newToken("deploy")];
-    const sessions = await Promise.all([stolen, own, deploy, admin].map((by) => desk.session(by)));
-    const { code } = (await desk.done(admin, "POST /users/ben/code")).body;
+    const stolen = await fixture.newUser("ben");
+    const [own, deploy] = [await fixture.newToken("laptop", stolen), await fixture.newToken("deploy")];
+    const sessions = await Promise.all([stolen, own, deploy, admin].map((by) => fixture.session(by)));
+    const { code } = (await fixture.done(admin, "POST /users/ben/code")).body;
     const backup = join(folder, "backup.pawl");
-    assert.equal((await ran(["backup", backup, "--server", desk.first.api, "--token-file", join(folder, "admin.token")])).code, 0);
-    await desk.done(admin, "POST /users/ben/logout");
-    const later = [await desk.newUser("carla"), await desk.newToken("later")];
-    const printed = await restore(desk, backup);
-    await desk.keyIsEverywhere();
+    assert.equal((await ran(["backup", backup, "--server", fixture.first.api, "--token-file", join(folder, "admin.token")])).code, 0);
+    await fixture.done(admin, "POST /users/ben/logout");
+    const later = [await fixture.newUser("carla"), await fixture.newToken("later")];
+    const printed = await restore(fixture, backup);
+    await fixture.keyIsEverywhere();
     // Dora gets the number that Carla had.
-    await desk.expect("dora", await desk.newUser("dora"));
-    await desk.expect(401, stolen, ...sessions, ...later);
-    await desk.refuse({ code, password: PASSWORD });
-    await desk.expect("ben", own, await desk.logIn("ben"));
-    await desk.expect("deploy", deploy);
+    await fixture.expect("dora", await fixture.newUser("dora"));
+    await fixture.expect(401, stolen, ...sessions, ...later);
+    await fixture.refuse({ code, password: PASSWORD });
+    await fixture.expect("ben", own, await fixture.logIn("ben"));
+    await fixture.expect("deploy", deploy);
     assert.match(printed, /All users must log in again/);
   });
-  await t.test("in the restored cluster", () => eachEnds(desk));
+  await t.test("in the restored cluster", () => checkRevocation(fixture));
 });

@@ -44,23 +44,23 @@ async function submitAll({ nodes }: RealCluster, lines: readonly object[]): Prom
 /** Kills the leader, and starts it again at once. */
 async function killLeader({ nodes, client }: RealCluster): Promise<void> {
   const leader = await until("there is a leader", 20_000, async () => {
-    const status = await tried(() => client.cluster.status());
+    const status = await tryRequest(() => client.cluster.status());
     return nodes.find((node) => node.id === status?.leader_id && node.process?.isRunning === true);
   });
   await leader.kill("SIGKILL");
   leader.start();
 }
 
-async function tried<T>(ask: () => Promise<T>): Promise<T | undefined> {
+async function tryRequest<T>(send: () => Promise<T>): Promise<T | undefined> {
   try {
-    return await ask();
+    return await send();
   } catch (error) {
     if (error instanceof PawlError) return undefined;
     throw error;
   }
 }
 
-async function endedOf(client: Client): Promise<Map<string, Execution[]>> {
+async function runsByJob(client: Client): Promise<Map<string, Execution[]>> {
   const found = new Map<string, Execution[]>();
   for await (const each of client.executions.list({ job_type: "noop", limit: 1_000 })) {
     found.set(each.job_id, [...(found.get(each.job_id) ?? []), each]);
@@ -87,10 +87,10 @@ test("leaders die during a fan-out: each dependant runs once, each failure is re
   ]);
   await until("the first one runs", 10_000, () => target.reached.has("/first"));
   await killLeader(cluster);
-  await until("some of those after it have run", 30_000, async () => ((await tried(() => endedOf(client)))?.size ?? 0) > 0);
+  await until("some of those after it have run", 30_000, async () => ((await tryRequest(() => runsByJob(client)))?.size ?? 0) > 0);
   await killLeader(cluster);
   const ended = await until("all of them have run", SETTLED_MS, async () => {
-    const found = await tried(() => endedOf(client));
+    const found = await tryRequest(() => runsByJob(client));
     const isOver = found?.size === FAN && [...found.values()].flat().every(({ end_time: at }) => at !== null);
     return isOver ? found : undefined;
   });

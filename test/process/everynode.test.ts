@@ -24,7 +24,7 @@ async function outcomesOn(client: Client, name: string): Promise<Outcome[]> {
 }
 
 /** Waits until each node has completed a run scheduled more than `aheadMs` from now. Returns when the wait began. */
-async function runsOn(client: Client, names: readonly string[], aheadMs = 0): Promise<number> {
+async function waitForRuns(client: Client, names: readonly string[], aheadMs = 0): Promise<number> {
   const nowMs = Date.now();
   for (const name of names) {
     await until(`${name} has run`, WAIT_MS, async () => {
@@ -56,21 +56,21 @@ test("H26: each machine has exactly one run or one missed run for each due time"
     overlap: "allow",
     misfire: { policy: "skip", within: "PT3S" },
   });
-  const firstMs = await runsOn(client, [...members, ...workerNames.slice(0, 7)]);
+  const firstMs = await waitForRuns(client, [...members, ...workerNames.slice(0, 7)]);
 
   const { leader_id: leaderId } = await client.cluster.status();
   const leader = nodes.find(({ id }) => id === leaderId);
   await Promise.all([workers.get("w1")?.kill("SIGKILL"), workers.get("w2")?.kill("SIGKILL"), workers.get("w3")?.kill("SIGTERM")]);
   await leader?.kill("SIGKILL");
   for (const name of workerNames.slice(7)) start(name);
-  const lateMs = await runsOn(client, workerNames.slice(3), 4 * EVERY_MS);
+  const lateMs = await waitForRuns(client, workerNames.slice(3), 4 * EVERY_MS);
   await client.jobs.update("tick", { description: "changed while some are away" });
   await until("the sum names those that are down", WAIT_MS, async () => {
     return (await client.jobs.get("tick")).copies?.text === `9 of 13, ${leaderId}, w1 and 2 others are down`;
   });
   leader?.start();
   for (const name of ["w1", "w2", "w3"]) start(name);
-  const lastMs = await runsOn(client, [...members, ...workerNames]);
+  const lastMs = await waitForRuns(client, [...members, ...workerNames]);
   await client.jobs.pause("tick");
   await until("nothing runs any more", WAIT_MS, async () => (await client.jobs.get("tick")).running === 0);
 

@@ -11,8 +11,8 @@ import { freePorts, temporaryFolder, until } from "../support/processes.ts";
 import { linux, requires } from "../support/requires.ts";
 
 const run = promisify(execFile);
-const made = join(dirname(fileURLToPath(import.meta.url)), "..", "..", "dist.binary", "pawl");
-const executable = process.env["PAWL_TEST_EXECUTABLE"] ?? made;
+const builtPath = join(dirname(fileURLToPath(import.meta.url)), "..", "..", "dist.binary", "pawl");
+const executable = process.env["PAWL_TEST_EXECUTABLE"] ?? builtPath;
 const TOKEN = "a-token-for-this-test-alone";
 const NOBODY = 65_534;
 const PLUGIN = `import { definePlugin } from "pawl";
@@ -68,18 +68,18 @@ test("one file, in a folder that nobody may write to, as another user, without H
   const document = (await (await fetch(`${server}/api/v1/openapi.json`, { headers })).json()) as { openapi?: string };
   assert.equal(document.openapi, "3.1.0");
 
-  const asked = { PAWL_SERVER: server, PAWL_TOKEN: TOKEN };
-  await pawl(["job", "add", "--id", "hi", "--", "echo", "hi there"], asked);
-  await pawl(["job", "add", "--id", "greet", "--type", "greet"], asked);
-  for (const [job, said] of [
+  const clientEnv = { PAWL_SERVER: server, PAWL_TOKEN: TOKEN };
+  await pawl(["job", "add", "--id", "hi", "--", "echo", "hi there"], clientEnv);
+  await pawl(["job", "add", "--id", "greet", "--type", "greet"], clientEnv);
+  for (const [job, expected] of [
     ["hi", /hi there/],
     ["greet", /hello/],
   ] as const) {
     const ran = await until(`${job} has run`, 20_000, async () => {
-      const found: unknown = JSON.parse((await pawl(["job", "history", job, "--json"], asked)).stdout);
+      const found: unknown = JSON.parse((await pawl(["job", "history", job, "--json"], clientEnv)).stdout);
       return (found as { execution_id: string; status: string }[]).find(({ status }) => status === "completed");
     });
-    assert.match((await pawl(["execution", "logs", ran.execution_id], asked)).stdout, said);
+    assert.match((await pawl(["execution", "logs", ran.execution_id], clientEnv)).stdout, expected);
   }
   const next = ["schedule", "next", "30 2 * * *", "--tz", "Europe/Berlin", "--after", "2026-07-01T00:00:00Z", "--count", "1"];
   const { stdout } = await pawl(next);

@@ -13,11 +13,11 @@ export const VALUE = "t0p/s3cret+val ue";
 const KEY = `whsec_${Buffer.from("k".repeat(32)).toString("base64")}`;
 const HIDDEN = [VALUE, KEY, encodeURIComponent(VALUE), Buffer.from(VALUE).toString("base64").slice(0, -3)];
 
-type Asked = { readonly headers: IncomingHttpHeaders; readonly body: string; readonly verified: readonly boolean[] };
+type SeenRequest = { readonly headers: IncomingHttpHeaders; readonly body: string; readonly verified: readonly boolean[] };
 
 /** Starts a target that fails the first request and accepts the second. Each time, it verifies all fencing tokens seen so far. */
-async function target(t: TestContext, client: Client): Promise<{ readonly url: string; readonly asked: Asked[] }> {
-  const asked: Asked[] = [];
+async function target(t: TestContext, client: Client): Promise<{ readonly url: string; readonly asked: SeenRequest[] }> {
+  const asked: SeenRequest[] = [];
   const server = createServer(
     (request, response) =>
       void request.toArray().then(async (pieces) => {
@@ -65,12 +65,12 @@ export async function useSecrets(t: TestContext, { client, nodes }: RealCluster)
 
   const { payload: shown, execution_id: id } = await client.jobs.get("charge");
   assert.deepEqual(shown, payload);
-  const said = await tellsAll(
+  const responses = await fetchAll(
     nodes.map(({ api }) => api),
     id ?? "",
   );
-  assert.match(said, /you are Bearer \[secret stripe\], Bearer \[secret stripe\]/);
-  for (const text of [said, ...nodes.map(({ process }) => `${process?.stdout}${process?.stderr}`)]) hides(Buffer.from(text), "told");
+  assert.match(responses, /you are Bearer \[secret stripe\], Bearer \[secret stripe\]/);
+  for (const text of [responses, ...nodes.map(({ process }) => `${process?.stdout}${process?.stderr}`)]) hides(Buffer.from(text), "told");
   for (const node of nodes) for (const file of filesIn(node.dataDir)) hides(readFileSync(file), file);
   assert.deepEqual(await client.cluster.rotateKey(), { status: "replaced", secrets: 2 });
   assert.deepEqual([(await client.secrets.get("stripe")).readable, (await client.secrets.get("stripe")).revision], [true, 1]);
@@ -81,7 +81,7 @@ export function hides(bytes: Buffer, where: string): void {
   for (const value of HIDDEN) assert.ok(!bytes.includes(value), `${where} has ${value}`);
 }
 
-async function tellsAll(apis: readonly string[], id: string): Promise<string> {
+async function fetchAll(apis: readonly string[], id: string): Promise<string> {
   const paths = [
     "jobs?payload=true",
     "jobs/charge",
@@ -96,10 +96,10 @@ async function tellsAll(apis: readonly string[], id: string): Promise<string> {
     "dead-letters",
   ];
   const read = async (url: string): Promise<string> => {
-    const enough = new AbortController();
-    const answer = await fetch(url, { headers: { authorization: `Bearer ${TOKEN}` }, signal: enough.signal });
+    const controller = new AbortController();
+    const answer = await fetch(url, { headers: { authorization: `Bearer ${TOKEN}` }, signal: controller.signal });
     // The event stream never ends by itself.
-    if (url.includes("/events")) setTimeout(() => enough.abort(), 1_000);
+    if (url.includes("/events")) setTimeout(() => controller.abort(), 1_000);
     let text = "";
     try {
       for await (const piece of answer.body ?? []) text += Buffer.from(piece).toString();

@@ -31,21 +31,21 @@ const versions: readonly object[] = [
   http,
 ];
 
-async function imported(project: Project, code: number, ...flags: readonly string[]): Promise<string> {
+async function runImport(project: Project, code: number, ...flags: readonly string[]): Promise<string> {
   const ran = await project.pawl("job", "import", join(project.path, "jobs.ndjson"), ...flags);
   assert.equal(ran.code, code, ran.stdout + ran.stderr);
   return ran.stdout + ran.stderr;
 }
 
 /** Updates a job through every version, and checks each time that it equals a newly created one. */
-async function throughVersions(project: Project, id: string, bring: () => Promise<void>): Promise<void> {
+async function throughVersions(project: Project, id: string, sync: () => Promise<void>): Promise<void> {
   const { jobs } = project.client;
-  const shown = async (jobId: string): Promise<object> => ({ ...definitionOf(await jobs.get(jobId)), job_id: id });
+  const fetchDefinition = async (jobId: string): Promise<object> => ({ ...definitionOf(await jobs.get(jobId)), job_id: id });
   for (const [at, version] of versions.entries()) {
     project.has(yearly(id, version));
-    await bring();
+    await sync();
     await jobs.submit(yearly(`${id}-${at}`, version) as NewJob);
-    assert.deepEqual(await shown(id), await shown(`${id}-${at}`), `version ${at}`);
+    assert.deepEqual(await fetchDefinition(id), await fetchDefinition(`${id}-${at}`), `version ${at}`);
     const hasCopy = (await jobs.find([`${id}@a`])).get(`${id}@a`)?.status === "scheduled";
     assert.equal(hasCopy, (await jobs.get(id)).every_node === true, `version ${at}`);
   }
@@ -60,8 +60,8 @@ function appliedFields(project: Project): Promise<void> {
 
 function importedFields(project: Project): Promise<void> {
   return throughVersions(project, "imported", async () => {
-    assert.match(await imported(project, 0, "--update"), /submitted 1|updated 1/);
-    assert.match(await imported(project, 0, "--dry-run"), /imported: unchanged/);
+    assert.match(await runImport(project, 0, "--update"), /submitted 1|updated 1/);
+    assert.match(await runImport(project, 0, "--dry-run"), /imported: unchanged/);
   });
 }
 
@@ -71,10 +71,10 @@ async function exported(project: Project): Promise<void> {
   assert.doesNotMatch(stdout, /@a|managed_by|skips|copies|warning/);
   project.write("jobs.ndjson", stdout);
   const count = stdout.trim().split("\n").length;
-  assert.match(await imported(project, 0), new RegExp(`unchanged ${count}\n`));
+  assert.match(await runImport(project, 0), new RegExp(`unchanged ${count}\n`));
   project.write("jobs.ndjson", stdout.replaceAll('"job_id":"', '"job_id":"again-'));
   await project.apply(0, "--yes");
-  assert.match(await imported(project, 0), new RegExp(`unchanged ${count}\n`));
+  assert.match(await runImport(project, 0), new RegExp(`unchanged ${count}\n`));
   assert.match(await project.apply(0, "--check"), new RegExp(`: ${count} unchanged`));
 }
 
@@ -118,9 +118,9 @@ async function chainsAndEveryNode(project: Project): Promise<void> {
 
 async function chainOnEveryNode(project: Project): Promise<void> {
   project.has(yearly("head"), after("tail", "head"));
-  assert.match(await imported(project, 1, "--every-node", "--dry-run"), /line 2: .*every node/);
+  assert.match(await runImport(project, 1, "--every-node", "--dry-run"), /line 2: .*every node/);
   project.has(yearly("head", { every_node: true }), after("tail", "head"));
-  assert.match(await imported(project, 1, "--dry-run"), /line 2: .*head runs on every node/);
+  assert.match(await runImport(project, 1, "--dry-run"), /line 2: .*head runs on every node/);
 }
 
 async function tidiedUp(project: Project): Promise<void> {
@@ -135,12 +135,12 @@ async function tidiedUp(project: Project): Promise<void> {
 
 async function ofelia(project: Project): Promise<void> {
   project.write("ofelia.ini", '[job-local "clean"]\nschedule = @yearly\ncommand = true\n');
-  const said = async (...flags: string[]): Promise<string> => {
+  const dryRun = async (...flags: string[]): Promise<string> => {
     const { stdout, stderr } = await project.pawl("job", "import", join(project.path, "ofelia.ini"), "--dry-run", ...flags);
     return stdout + stderr;
   };
-  assert.match(await said(), /import with --node NAME/);
-  assert.doesNotMatch(await said("--node", "a"), /import with --node NAME/);
+  assert.match(await dryRun(), /import with --node NAME/);
+  assert.doesNotMatch(await dryRun("--node", "a"), /import with --node NAME/);
 }
 
 async function crontab(project: Project): Promise<void> {
@@ -164,12 +164,12 @@ async function namespaces(project: Project): Promise<void> {
   const team = { ...env, PAWL_TOKEN: (await client.tokens.add({ name: "team", grants: ["admin@team"] })).token ?? "" };
   project.has(yearly("ours"), { job_id: "ours-told", ...http, alert: { on: ["failed"] } });
   project.env = team;
-  await imported(project, 0);
-  assert.match(await imported(project, 0), /unchanged 2/);
+  await runImport(project, 0);
+  assert.match(await runImport(project, 0), /unchanged 2/);
   project.env = env;
-  assert.match(await imported(project, 1, "--update"), /namespace: can't be changed/);
+  assert.match(await runImport(project, 1, "--update"), /namespace: can't be changed/);
   project.has({ job_id: "ours-told", namespace: "team", ...http, alert: { on: ["failed"] } });
-  assert.match(await imported(project, 1, "--update"), /alert.match.namespace: the alert covers only team/);
+  assert.match(await runImport(project, 1, "--update"), /alert.match.namespace: the alert covers only team/);
   project.has(yearly("ours"), { job_id: "ours-told", ...http, alert: { on: ["failed"] } });
   assert.match(await project.apply(1, "--yes", "--adopt"), /job ours: namespace: the job is in team, .*nothing was changed/s);
   project.env = team;
@@ -185,9 +185,9 @@ async function olderExport(project: Project): Promise<void> {
   const line = async (id: string, state: object): Promise<object> => ({ ...definitionOf(await project.client.jobs.get(id)), ...state });
   const copies = { total: 1, completed: 0, text: "1 node, no runs yet" };
   project.has(await line("applied", { managed_by: "applied", skips: [], warning: "exit code 1" }), await line("applied-1", { copies }));
-  assert.match(await imported(project, 0), /unchanged 2/);
+  assert.match(await runImport(project, 0), /unchanged 2/);
   project.has(yearly("typed", { managed_by: "applied" }));
-  assert.match(await imported(project, 1), /managed_by: unknown field/);
+  assert.match(await runImport(project, 1), /managed_by: unknown field/);
 }
 
 test("import and apply, with placement, inputs and codes", async (t) => {

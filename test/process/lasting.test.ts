@@ -19,10 +19,10 @@ const plugin = (type: string): string => `export const ${type} = { type: "${type
   if (payload?.hangs) return new Promise(() => {});
 } };`;
 
-type Stage = { node: RealNode; client: Client; folder: string; start: string[]; worker: string[] };
+type Fixture = { node: RealNode; client: Client; folder: string; start: string[]; worker: string[] };
 
 /** Sets up a node that runs jobs of type "here", and a worker that runs jobs of type "there". */
-async function stage(t: TestContext): Promise<Stage> {
+async function setUp(t: TestContext): Promise<Fixture> {
   let own = "";
   t.after(() => own !== "" && spawnSync("/bin/sh", ["-c", `kill -9 ${processesNaming(own).join(" ")}`]));
   const { nodes, client, folder } = await layOut(t, ["a"]);
@@ -36,38 +36,38 @@ async function stage(t: TestContext): Promise<Stage> {
   return { node, client, folder, worker, start: ["start", "--config", node.configFile, ...plugins("here")] };
 }
 
-async function runs(client: Client, job_type: string): Promise<void> {
+async function assertRuns(client: Client, job_type: string): Promise<void> {
   await until(`somebody runs ${job_type}`, PATIENCE_MS, async () => JSON.stringify(await client.nodes.list()).includes(`"${job_type}"`));
   const { job_id } = await client.jobs.submit({ job_type, schedule_time: new Date().toISOString() });
   await until(`${job_type} has run`, PATIENCE_MS, async () => (await client.jobs.get(job_id)).status === "completed");
 }
 
 test("without a terminal, neither HUP, USR1 and USR2 nor a log reader that goes away ends a node or a worker", async (t) => {
-  const { node, client, start, worker } = await stage(t);
+  const { node, client, start, worker } = await setUp(t);
   node.process = new Pawl(start);
   await node.ready();
   for (const [pawl, type] of [
     [new Pawl(worker), "there"],
     [node.process, "here"],
   ] as const) {
-    await runs(client, type);
+    await assertRuns(client, type);
     for (const signal of ["SIGHUP", "SIGUSR1", "SIGUSR2"] as const) pawl.child.kill(signal);
-    await runs(client, type);
+    await assertRuns(client, type);
     assert.doesNotMatch(pawl.stderr, /debugger|inspector/i);
     for (const stream of [pawl.child.stdout, pawl.child.stderr]) stream?.destroy();
-    for (let round = 0; round < 2; round++) await runs(client, type);
+    for (let round = 0; round < 2; round++) await assertRuns(client, type);
     assert.deepEqual(await pawl.kill("SIGTERM"), { code: 0, signal: null });
   }
 });
 
 test("a log on a full disk ends neither a node nor a worker", { skip }, async (t) => {
-  const { node, client, start, worker } = await stage(t);
+  const { node, client, start, worker } = await setUp(t);
   const full = openSync("/dev/full", "w");
   const [file = "", ...first] = program;
   const children = [worker, start].map((args) => spawn(file, [...first, ...args], { stdio: ["ignore", full, full] }));
   closeSync(full);
   await node.ready();
-  for (const type of ["there", "here", "there", "here"]) await runs(client, type);
+  for (const type of ["there", "here", "there", "here"]) await assertRuns(client, type);
   for (const child of children) {
     assert.ok(child.kill("SIGTERM"));
     assert.deepEqual(await once(child, "exit"), [0, null]);
@@ -76,7 +76,7 @@ test("a log on a full disk ends neither a node nor a worker", { skip }, async (t
 
 test("a node and a worker stop cleanly when their terminal closes", { skip }, async (t) => {
   if (!requires(t, installed("/usr/bin/script"))) return;
-  const { node, client, folder, start, worker } = await stage(t);
+  const { node, client, folder, start, worker } = await setUp(t);
   const terminals = [worker, start].map((args, at) => {
     const codeFile = join(folder, `code-${at}`);
     // This shell forwards SIGHUP, as a login shell does.
@@ -85,7 +85,7 @@ test("a node and a worker stop cleanly when their terminal closes", { skip }, as
     return { codeFile, terminal: spawn("script", ["-qc", line, "/dev/null"], { env, stdio: ["pipe", "ignore", "ignore"] }) };
   });
   await node.ready();
-  await runs(client, "there");
+  await assertRuns(client, "there");
   for (const { codeFile, terminal } of terminals) {
     terminal.kill("SIGKILL");
     assert.equal(await until("it ends", PATIENCE_MS, () => (existsSync(codeFile) && readFileSync(codeFile, "utf8")) || undefined), "0\n");
@@ -95,28 +95,28 @@ test("a node and a worker stop cleanly when their terminal closes", { skip }, as
 test("a disk that runs out of inodes, then of bytes: the node says which, and goes on when there is room", { skip }, async (t) => {
   let mounted = "";
   t.after(() => spawnSync("umount", ["-l", mounted]));
-  const { node, client, start } = await stage(t);
+  const { node, client, start } = await setUp(t);
   mkdirSync((mounted = node.dataDir));
   const mount = spawnSync("mount", ["-t", "tmpfs", "-o", "size=330m,nr_inodes=2000", "pawl-test", mounted]);
   if (!requires(t, { name: "the right to mount a file system", isMet: mount.status === 0 })) return;
   node.process = new Pawl(start);
   await node.ready();
-  const kept: string[] = [];
+  const accepted: string[] = [];
   let count = 0;
-  const answers = (status: number): Promise<unknown> =>
+  const waitForStatus = (status: number): Promise<unknown> =>
     until(`it answers ${status}`, PATIENCE_MS, async () => {
       assert.ok(node.process?.isRunning, node.process?.tail);
-      const answer = await ask(node, "POST", "/jobs", yearly(`job-${++count}`));
-      if (answer?.status === 201) kept.push(`job-${count}`);
-      return answer?.status === status;
+      const response = await ask(node, "POST", "/jobs", yearly(`job-${++count}`));
+      if (response?.status === 201) accepted.push(`job-${count}`);
+      return response?.status === status;
     });
   const filler = join(mounted, "filler");
   mkdirSync(filler);
   for (let left = statfsSync(mounted).ffree; left > 100; left--) writeFileSync(join(filler, String(left)), "");
-  await answers(507);
+  await waitForStatus(507);
   await until("the log says which", PATIENCE_MS, () => /inodes free, see `df -i`/.test(node.process?.stdout ?? ""));
   rmSync(filler, { recursive: true });
-  await answers(201);
+  await waitForStatus(201);
 
   const fillUntil = (message: RegExp): Promise<unknown> => {
     spawnSync("dd", ["if=/dev/zero", `of=${filler}`, "bs=4M"]);
@@ -127,9 +127,9 @@ test("a disk that runs out of inodes, then of bytes: the node says which, and go
   };
   await fillUntil(/disk is full \(0 MiB free\)\. This node restarts automatically/);
   rmSync(filler);
-  await answers(201);
-  for (const id of kept) assert.equal((await client.jobs.get(id)).job_id, id);
-  await runs(client, "noop");
+  await waitForStatus(201);
+  for (const id of accepted) assert.equal((await client.jobs.get(id)).job_id, id);
+  await assertRuns(client, "noop");
 
   await client.jobs.submit({ job_type: "here", payload: { hangs: true }, schedule_time: new Date().toISOString() });
   await until("the plugin runs", PATIENCE_MS, () => /^out$/m.test(node.process?.stdout ?? ""));

@@ -9,11 +9,11 @@ import { withChromium, launch } from "../dashboard/chromium.ts";
 import { Pawl, layOut, ran, until, type RealCluster, type RealNode } from "../support/processes.ts";
 import { CLIENT_SECRET, TestProvider, Visitor } from "../support/provider.ts";
 
-type Stage = RealCluster & { readonly provider: TestProvider; readonly first: RealNode; readonly env: Record<string, string> };
+type Fixture = RealCluster & { readonly provider: TestProvider; readonly first: RealNode; readonly env: Record<string, string> };
 
 const BUTTON = { name: /^Log in with your company account/ };
 
-async function stage(t: TestContext): Promise<Stage> {
+async function setUp(t: TestContext): Promise<Fixture> {
   const cluster = await layOut(t, ["a", "b", "c"]);
   const first = cluster.nodes[0] as RealNode;
   const provider = await new TestProvider().start(t, first.api);
@@ -34,7 +34,7 @@ async function stage(t: TestContext): Promise<Stage> {
   return { ...cluster, provider, first, env };
 }
 
-async function printed(pawl: Pawl): Promise<string> {
+async function stdoutOf(pawl: Pawl): Promise<string> {
   assert.equal((await pawl.ended).code, 0, pawl.tail);
   return pawl.stdout;
 }
@@ -57,7 +57,7 @@ async function changeAndRemove(page: Page, group: string, expire: () => Promise<
   await row.waitFor({ state: "detached" });
 }
 
-async function inDashboard({ nodes, provider, first, client }: Stage, page: Page): Promise<void> {
+async function inDashboard({ nodes, provider, first, client }: Fixture, page: Page): Promise<void> {
   const signedIn = (): Promise<void> => page.getByRole("heading", { name: "Map a group" }).waitFor();
   let rounds = 0;
   const expire = async (): Promise<void> => {
@@ -108,7 +108,7 @@ async function inDashboard({ nodes, provider, first, client }: Stage, page: Page
   await page.getByRole("dialog").getByText("login_required").waitFor();
 }
 
-async function withBrowser({ nodes, folder }: Stage, page: Page): Promise<void> {
+async function withBrowser({ nodes, folder }: Fixture, page: Page): Promise<void> {
   const login = new Pawl(["login", "--server", nodes[2]?.api ?? ""], { HOME: folder, BROWSER: "true" });
   const address = await until("an address is shown", 20_000, () => /^ {2}(http\S+)\n/m.exec(login.stderr)?.[1]);
   await page.goto(address, { waitUntil: "commit" });
@@ -119,21 +119,21 @@ async function withBrowser({ nodes, folder }: Stage, page: Page): Promise<void> 
   await page.goto(address, { waitUntil: "commit" });
   await page.getByRole("button", { name: "Yes, I ran pawl login" }).click();
   await page.getByText("You are logged in to Pawl as anna").waitFor();
-  assert.match(await printed(login), /^logged in as anna/);
+  assert.match(await stdoutOf(login), /^logged in as anna/);
 }
 
-async function withCode({ nodes, folder, first, provider, client }: Stage): Promise<void> {
+async function withCode({ nodes, folder, first, provider, client }: Fixture): Promise<void> {
   const pawl = (...args: string[]): Pawl => new Pawl(args, { HOME: folder });
   await client.groups.map("ops", ["admin@*"]);
   const login = pawl("login", "--no-browser", "--server", nodes.map(({ api }) => api).join());
   const [, url = "", code = ""] = await until("a code is shown", 20_000, () => /open (\S+) .*\n +(\S+)\n/.exec(login.stderr) ?? false);
   await first.kill("SIGKILL");
   await new Visitor().enterCode(url, code);
-  assert.match(await printed(login), /^logged in as anna/);
-  assert.match(await printed(pawl("whoami")), /^anna at process, via company login, until .*\ngrants: admin@\*\n$/);
-  await printed(pawl("access", "map", "ops", "--grant", "admin@reports"));
-  assert.match(await printed(pawl("access", "ls")), /^ops +admin@reports +1 /m);
-  await printed(pawl("access", "unmap", "ops"));
+  assert.match(await stdoutOf(login), /^logged in as anna/);
+  assert.match(await stdoutOf(pawl("whoami")), /^anna at process, via company login, until .*\ngrants: admin@\*\n$/);
+  await stdoutOf(pawl("access", "map", "ops", "--grant", "admin@reports"));
+  assert.match(await stdoutOf(pawl("access", "ls")), /^ops +admin@reports +1 /m);
+  await stdoutOf(pawl("access", "unmap", "ops"));
   const refused = pawl("job", "add", "--id", "late", "--every", "1d", "--type", "noop", "--namespace", "reports");
   await refused.ended;
   assert.match(refused.stderr, /anna lacks jobs:write/);
@@ -149,7 +149,7 @@ async function withCode({ nodes, folder, first, provider, client }: Stage): Prom
   for (const secret of [CLIENT_SECRET, ...provider.issued]) assert.ok(!kept.includes(secret));
 }
 
-async function afterRestore({ nodes, folder, first, env, client }: Stage): Promise<void> {
+async function afterRestore({ nodes, folder, first, env, client }: Fixture): Promise<void> {
   const backup = join(folder, "backup.pawl");
   assert.equal((await ran(["backup", backup, "--server", nodes[1]?.api ?? "", "--token-file", join(folder, "admin.token")])).code, 0);
   await Promise.all(nodes.map((node) => node.kill("SIGKILL")));
@@ -163,7 +163,7 @@ async function afterRestore({ nodes, folder, first, env, client }: Stage): Promi
 }
 
 test("company login in a cluster of three", async (t) => {
-  const staged = await stage(t);
+  const fixture = await setUp(t);
   await t.test(
     "in Chromium",
     withChromium(async (inner, path) => {
@@ -172,11 +172,11 @@ test("company login in a cluster of three", async (t) => {
       const page = await (await browser.newContext()).newPage();
       const addresses: string[] = [];
       page.context().on("request", (request) => addresses.push(request.url()));
-      await inner.test("the dashboard", () => inDashboard(staged, page));
-      await inner.test("pawl login", () => withBrowser(staged, page));
-      for (const token of staged.provider.issued) assert.ok(!addresses.join().includes(token));
+      await inner.test("the dashboard", () => inDashboard(fixture, page));
+      await inner.test("pawl login", () => withBrowser(fixture, page));
+      for (const token of fixture.provider.issued) assert.ok(!addresses.join().includes(token));
     }),
   );
-  await t.test("pawl login by a code, while the member that began it is killed", () => withCode(staged));
-  await t.test("a restored cluster has the mappings", () => afterRestore(staged));
+  await t.test("pawl login by a code, while the member that began it is killed", () => withCode(fixture));
+  await t.test("a restored cluster has the mappings", () => afterRestore(fixture));
 });

@@ -34,34 +34,36 @@ async function projectWith(archive: string, folder: string): Promise<string> {
 }
 
 /** Returns the files that shouldn't be in the package, such as files in dist without a source file. */
-function surplus(pawl: string): string[] {
+function unexpectedFiles(pawl: string): string[] {
   const files = readdirSync(pawl, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
   const paths = files.map((entry) => join(entry.parentPath, entry.name).slice(pawl.length + 1));
   const others = /^(bin\/(pawl|(package|process)\.json)|docs\/.+|src\/\w+\.md|package\.json|cluster\.example\.toml|LICENSE|[A-Z]+\.md)$/;
-  const ofDashboard = /^dist\/dashboard\/[\w-]+\.\w+$/;
+  const dashboardFile = /^dist\/dashboard\/[\w-]+\.\w+$/;
   const sourceOf = (path: string): string => join(root, path.replace(/^dist/, "src").replace(/(\.d\.ts|\.js)$/, ".ts"));
-  return paths.filter((path) => !others.test(path) && !ofDashboard.test(path) && !(path.startsWith("dist/") && existsSync(sourceOf(path))));
+  return paths.filter(
+    (path) => !others.test(path) && !dashboardFile.test(path) && !(path.startsWith("dist/") && existsSync(sourceOf(path))),
+  );
 }
 
 /** Runs a program until its output matches, then signals it. It must exit with 0 and print nothing to stderr. */
-async function runs(t: TestContext, project: string, args: readonly string[], wanted: RegExp, signal: NodeJS.Signals): Promise<void> {
+async function assertRuns(t: TestContext, project: string, args: readonly string[], wanted: RegExp, signal: NodeJS.Signals): Promise<void> {
   const env = { ...process.env, HOME: project, TMPDIR: project };
   const child = spawn(process.execPath, args, { cwd: project, env, stdio: ["ignore", "pipe", "pipe"] });
   t.after(() => child.kill("SIGKILL"));
   const ended = new Promise((resolve) => child.once("close", resolve));
   let out = "";
-  let complaints = "";
+  let stderr = "";
   child.stdout.setEncoding("utf8").on("data", (text: string) => (out += text));
-  child.stderr.setEncoding("utf8").on("data", (text: string) => (complaints += text));
+  child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
   await until(`${args.join(" ")} says ${wanted}`, 60_000, () => {
-    assert.equal(child.exitCode, null, `${out}${complaints}`);
+    assert.equal(child.exitCode, null, `${out}${stderr}`);
     return wanted.test(out);
   });
   child.kill(signal);
-  assert.deepEqual([await ended, complaints], [0, ""], args.join(" "));
+  assert.deepEqual([await ended, stderr], [0, ""], args.join(" "));
 }
 
-async function compiles(project: string, module: readonly string[], files: readonly string[]): Promise<void> {
+async function assertCompiles(project: string, module: readonly string[], files: readonly string[]): Promise<void> {
   const strict = ["--strict", "--skipLibCheck", "false", "--noEmit", "--target", "es2022", "--lib", "es2022"];
   const types = ["--types", "node", "--typeRoots", join(root, "node_modules", "@types")];
   const command = [join(root, "node_modules", ".bin", "tsc"), ...strict, ...types, ...module, ...files];
@@ -124,7 +126,7 @@ test("`npm install --global .` in a fresh clone installs the clone's packages", 
 test("the package holds what it needs and runs in an empty project", async (t) => {
   const folder = temporaryFolder(t);
   const project = await projectWith(await pack(root, folder), folder);
-  assert.deepEqual(surplus(join(project, "node_modules", "pawl")), []);
+  assert.deepEqual(unexpectedFiles(join(project, "node_modules", "pawl")), []);
 
   const example = readFileSync(join(root, "test", "process", "embed-example.ts"), "utf8");
   const body = example.replace('import { createNode } from "pawl";', "");
@@ -138,10 +140,10 @@ test("the package holds what it needs and runs in an empty project", async (t) =
   };
   for (const [name, program] of Object.entries(programs)) writeFileSync(join(project, name), program);
   await Promise.all([
-    runs(t, project, [join("node_modules", "pawl", "bin", "pawl"), "dev", "--nodes", "1"], /^token: /m, "SIGINT"),
-    runs(t, project, ["modules.mts", "modules"], /greeted/, "SIGTERM"),
-    runs(t, project, ["common.cts", "common"], /greeted/, "SIGTERM"),
-    compiles(project, ["--module", "nodenext"], ["modules.mts", "client.mts", "testing.mts", "types.cts"]),
-    compiles(project, ["--module", "esnext", "--moduleResolution", "bundler"], ["modules.mts", "client.mts", "testing.mts"]),
+    assertRuns(t, project, [join("node_modules", "pawl", "bin", "pawl"), "dev", "--nodes", "1"], /^token: /m, "SIGINT"),
+    assertRuns(t, project, ["modules.mts", "modules"], /greeted/, "SIGTERM"),
+    assertRuns(t, project, ["common.cts", "common"], /greeted/, "SIGTERM"),
+    assertCompiles(project, ["--module", "nodenext"], ["modules.mts", "client.mts", "testing.mts", "types.cts"]),
+    assertCompiles(project, ["--module", "esnext", "--moduleResolution", "bundler"], ["modules.mts", "client.mts", "testing.mts"]),
   ]);
 });

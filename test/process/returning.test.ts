@@ -16,7 +16,7 @@ test("a node never rejects a token created while it was down", async (t) => {
   const seen = new Set<number>();
   for (let round = 0; round < ROUNDS; round++) {
     await away.kill("SIGKILL");
-    const token = await tokenOf(leader, `t${round}`);
+    const token = await createToken(leader, `t${round}`);
     away.start();
     let status = 0;
     // Any other status is final.
@@ -26,18 +26,18 @@ test("a node never rejects a token created while it was down", async (t) => {
   assert.deepEqual([...seen], [200]);
 });
 
-async function tokenOf(node: RealNode, name: string): Promise<string> {
+async function createToken(node: RealNode, name: string): Promise<string> {
   const headers = { authorization: `Bearer ${TOKEN}`, "content-type": "application/json" };
   const body = JSON.stringify({ name, grants: ["viewer@*"] });
-  const answer = await fetch(`${node.api}/api/v1/tokens`, { method: "POST", headers, body });
-  return ((await answer.json()) as { token: string }).token;
+  const response = await fetch(`${node.api}/api/v1/tokens`, { method: "POST", headers, body });
+  return ((await response.json()) as { token: string }).token;
 }
 
 /** Returns the HTTP status, or 0 if there is no response. */
 function statusFor(node: RealNode, token: string): Promise<number> {
   const headers = { authorization: `Bearer ${token}` };
   return fetch(`${node.api}/api/v1/jobs`, { headers }).then(
-    async (answer) => (await answer.body?.cancel(), answer.status),
+    async (response) => (await response.body?.cancel(), response.status),
     () => 0,
   );
 }

@@ -11,7 +11,7 @@ import { layOut, ran, TOKEN, until } from "../support/processes.ts";
 
 const yearly = { cron: "0 6 1 1 *" };
 
-async function applied({ apply }: Client, description: string, commit?: ApplyCommit): Promise<void> {
+async function applyJob({ apply }: Client, description: string, commit?: ApplyCommit): Promise<void> {
   const item = { kind: "job", name: "from-git", definition: { job_type: "noop", schedule: yearly, description } } as const;
   const [planned] = await apply.plan("shop", [item]);
   const id = await apply.begin("shop", { planned_on: (await apply.get("shop")).version, ...(commit && { commit }) });
@@ -20,9 +20,9 @@ async function applied({ apply }: Client, description: string, commit?: ApplyCom
 
 async function byApply(client: Client, pawl: (...words: string[]) => Promise<Ran>): Promise<void> {
   const commit = (id: string): ApplyCommit => ({ id, committed_at: "2026-01-01T00:00:00Z" });
-  await applied(client, "one", commit("aaaaaaa"));
-  await applied(client, "two", commit("bbbbbbb"));
-  await applied(client, "three");
+  await applyJob(client, "one", commit("aaaaaaa"));
+  await applyJob(client, "two", commit("bbbbbbb"));
+  await applyJob(client, "three");
   const { revisions, managed } = await client.jobs.revisions("from-git");
   assert.deepEqual(
     revisions.map(({ apply }) => apply),

@@ -136,7 +136,7 @@ type Row = {
 };
 /** `rank` returns the rank of the caller's role in a namespace, or across all namespaces for "*". */
 type Caller = { readonly name: string; readonly token: string | undefined; rank(namespace: string): number };
-type Told = { readonly status: number; readonly text: string };
+type ApiResult = { readonly status: number; readonly text: string };
 
 const rows = table
   .trim()
@@ -145,7 +145,7 @@ const rows = table
     const [, role = "", reach = "", method = "", path = "", body] = /^(\S+) +(\S+) +(\S+) +(\S+) *(.*)$/.exec(line) ?? [];
     return { lowest: (ranks as readonly string[]).indexOf(role), reach, method, path, body: body === "" ? undefined : body };
   });
-const isThing = ({ reach }: Row): boolean => reach === "job" || reach === "execution";
+const targetsObject = ({ reach }: Row): boolean => reach === "job" || reach === "execution";
 
 /** Returns the outcome that the table predicts for a request in this namespace. */
 function expected({ lowest, reach }: Row, { token, rank }: Caller, namespace: string): "done" | 401 | 403 | 404 {
@@ -158,7 +158,7 @@ function expected({ lowest, reach }: Row, { token, rank }: Caller, namespace: st
   return reach === "secret" || (reach !== "body" && rank(namespace) < VIEWER) ? 404 : 403;
 }
 
-async function ask(node: RealNode, token: string | undefined, { method, path, body, reach }: Omit<Row, "lowest">): Promise<Told> {
+async function send(node: RealNode, token: string | undefined, { method, path, body, reach }: Omit<Row, "lowest">): Promise<ApiResult> {
   const headers = new Headers(token === undefined ? {} : { authorization: `Bearer ${token}` });
   if (body !== undefined) headers.set("content-type", reach === "lines" ? "application/x-ndjson" : "application/json");
   const response = await fetch(node.api + path, { method, headers, ...(body !== undefined && { body }) });
@@ -170,14 +170,14 @@ async function ask(node: RealNode, token: string | undefined, { method, path, bo
 
 async function post(node: RealNode, path: string, body: object | string, reach = "any"): Promise<string> {
   const text = typeof body === "string" ? body : JSON.stringify(body);
-  const answer = await ask(node, TOKEN, { method: "POST", path: `/api/v1${path}`, body: text, reach });
+  const answer = await send(node, TOKEN, { method: "POST", path: `/api/v1${path}`, body: text, reach });
   assert.ok(answer.status < 300, answer.text);
   return answer.text;
 }
 
 /** Returns the routes of the OpenAPI document that the table doesn't cover. */
 async function unlisted(node: RealNode): Promise<string[]> {
-  const { text } = await ask(node, TOKEN, { method: "GET", path: "/api/v1/openapi.json", body: undefined, reach: "any" });
+  const { text } = await send(node, TOKEN, { method: "GET", path: "/api/v1/openapi.json", body: undefined, reach: "any" });
   const { paths } = JSON.parse(text) as { paths: Record<string, object> };
   const named = rows.map(({ method, path }) => `${method} ${path.split("?")[0]}`);
   return Object.entries(paths).flatMap(([path, methods]) => {
@@ -193,7 +193,7 @@ async function unlisted(node: RealNode): Promise<string[]> {
   });
 }
 
-async function callersOf(node: RealNode): Promise<Caller[]> {
+async function createCallers(node: RealNode): Promise<Caller[]> {
   const withGrants = async (name: string, ...grants: string[]): Promise<string> => {
     return (JSON.parse(await post(node, "/tokens", { name, grants })) as { token: string }).token;
   };
@@ -210,12 +210,12 @@ async function callersOf(node: RealNode): Promise<Caller[]> {
 }
 
 /** Whether the response matches the table. A hidden object must get exactly the same response as a missing one. */
-function isRight({ status, text }: Told, row: Row, wanted: ReturnType<typeof expected>, missing: Told | undefined): boolean {
+function isExpected({ status, text }: ApiResult, row: Row, wanted: ReturnType<typeof expected>, missing: ApiResult | undefined): boolean {
   if (wanted === 404) return status === 404 && (missing === undefined || (missing.status === 404 && missing.text === text));
   // A caller who can see the object may get 409 instead of 403, if the action is impossible anyway.
-  if (wanted !== "done") return status === wanted || (wanted === 403 && isThing(row) && status === 409);
+  if (wanted !== "done") return status === wanted || (wanted === 403 && targetsObject(row) && status === 409);
   if (row.path.startsWith("/api/v1/auth/")) return status !== 403;
-  return status !== 401 && status !== 403 && (!isThing(row) || status !== 404 || text.includes("no output is stored"));
+  return status !== 401 && status !== 403 && (!targetsObject(row) || status !== 404 || text.includes("no output is stored"));
 }
 
 test("each route answers each role as the table says, here and in a foreign namespace", async (t) => {
@@ -226,9 +226,9 @@ test("each route answers each role as the table says, here and in a foreign name
   node.start();
   await node.ready();
   assert.deepEqual(await unlisted(node), [], "routes without a row");
-  const callers = await callersOf(node);
+  const callers = await createCallers(node);
   // Each request gets its own job, because it may delete it.
-  const count = rows.filter(isThing).length * callers.length + 1;
+  const count = rows.filter(targetsObject).length * callers.length + 1;
   const job = { job_type: "noop", schedule: { every: "P1D" } };
   const run = new Map<string, string>();
   for (const namespace of spaces) {
@@ -243,20 +243,20 @@ test("each route answers each role as the table says, here and in a foreign name
     for (const [row, namespace] of rows.flatMap((each) => spaces.map((space) => [each, space] as const))) {
       const jobId = row.reach === "job" ? `${namespace}-${1 + Math.floor(next++ / 2)}` : `${namespace}-0`;
       const executionId = run.get(namespace) ?? "";
-      const asked = (job: string, execution: string): Promise<Told> => {
+      const requestFor = (job: string, execution: string): Promise<ApiResult> => {
         const named = (text: string): string => text.replaceAll("JOB", job).replaceAll("EXECUTION", execution).replaceAll("NS", namespace);
-        return ask(node, caller.token, { ...row, path: named(row.path), body: row.body && named(row.body) });
+        return send(node, caller.token, { ...row, path: named(row.path), body: row.body && named(row.body) });
       };
-      const told = await asked(jobId, executionId);
+      const result = await requestFor(jobId, executionId);
       const wanted = expected(row, caller, namespace);
       const absent = executionId.replace(/-.*/, "-zzzz");
-      const missing = wanted === 404 && isThing(row) ? await asked("nothing", absent) : undefined;
+      const missing = wanted === 404 && targetsObject(row) ? await requestFor("nothing", absent) : undefined;
       const same = missing && { ...missing, text: missing.text.replaceAll("nothing", jobId).replaceAll(absent, executionId) };
       const what = `${caller.name}: ${row.method} ${row.path} in ${namespace}`;
-      const seen = `${told.status}, not ${wanted}: ${told.text.slice(0, 200)} ${same?.text ?? ""}`;
-      if (!isRight(told, row, wanted, same)) wrong.push(`${what}: ${seen}`);
+      const seen = `${result.status}, not ${wanted}: ${result.text.slice(0, 200)} ${same?.text ?? ""}`;
+      if (!isExpected(result, row, wanted, same)) wrong.push(`${what}: ${seen}`);
       const isBlind = caller.rank(FOREIGN) < VIEWER && row.reach === "list" && row.method === "GET";
-      if (isBlind && told.text.includes(`${FOREIGN}-`)) wrong.push(`${what} shows ${FOREIGN}`);
+      if (isBlind && result.text.includes(`${FOREIGN}-`)) wrong.push(`${what} shows ${FOREIGN}`);
     }
   }
   assert.deepEqual(wrong, []);

@@ -9,10 +9,10 @@ import type { Client, Execution, NewJob } from "../../src/client/index.ts";
 import { createWorker } from "../../src/workernode.ts";
 import { layOut, Pawl, TOKEN, until } from "../support/processes.ts";
 
-const BESIDE = 20;
+const SLOW_JOBS = 20;
 
 /** A worker with an unknown token exits with an explanation. */
-async function refused(t: TestContext, folder: string, api: string): Promise<void> {
+async function checkBadToken(t: TestContext, folder: string, api: string): Promise<void> {
   const tokenFile = join(folder, "wrong.token");
   writeFileSync(tokenFile, `${TOKEN}x`);
   const stranger = new Pawl(["worker", "--join", api, "--token-file", tokenFile]);
@@ -22,7 +22,7 @@ async function refused(t: TestContext, folder: string, api: string): Promise<voi
 }
 
 /** An alert that runs on a worker gets a failed run's node and output from its member. */
-async function alerted(client: Client, api: string): Promise<void> {
+async function checkAlert(client: Client, api: string): Promise<void> {
   let details: string | undefined;
   const worker = await createWorker({
     servers: [api],
@@ -67,7 +67,7 @@ test("workers take work, survive the loss of their member, and stop cleanly", as
       return run !== undefined && ["completed", "failed", "unknown"].includes(run.status) ? run : undefined;
     });
 
-  await Promise.all([refused(t, folder, first.api), alerted(client, first.api)]);
+  await Promise.all([checkBadToken(t, folder, first.api), checkAlert(client, first.api)]);
 
   await assert.rejects(submit({ job_id: "early", job_type: "greet" }), /unknown job type "greet"/);
   const greeted: unknown[] = [];
@@ -95,7 +95,7 @@ test("workers take work, survive the loss of their member, and stop cleanly", as
   const output = await client.executions.logs(greeting?.execution_id ?? "");
   assert.match(JSON.stringify(output), /hello/);
 
-  const jobs = Array.from({ length: BESIDE }, (_, at) => `slow-${at}`);
+  const jobs = Array.from({ length: SLOW_JOBS }, (_, at) => `slow-${at}`);
   await Promise.all(jobs.map((id) => submit({ job_id: id, job_type: "slow" })));
   await until("all of them run", 20_000, async () => {
     const all = await Promise.all(jobs.map(runs));

@@ -1,10 +1,10 @@
 // Runs the Python package's own tests against scripted servers.
 
 import { test } from "node:test";
-import { needsPython, passesUnittest } from "./python.ts";
+import { needsPython, runUnittest } from "./python.ts";
 
 const options = needsPython();
 
-await test("the Python client retries, resumes and reports outcomes", options, () => passesUnittest("test_client.py"));
+await test("the Python client retries, resumes and reports outcomes", options, () => runUnittest("test_client.py"));
 
-await test("the Python worker handles lost calls, refusals, timeouts and stops", options, () => passesUnittest("test_worker.py"));
+await test("the Python worker handles lost calls, refusals, timeouts and stops", options, () => runUnittest("test_worker.py"));

@@ -5,7 +5,7 @@ import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { TOKEN, layOut, ran } from "../support/processes.ts";
-import { needsPython, passesUnittest } from "./python.ts";
+import { needsPython, runUnittest } from "./python.ts";
 
 await test("the Python package works with real nodes, also after the leader is killed", needsPython(), async (t) => {
   const { nodes, folder } = await layOut(t, ["a", "b", "c"]);
@@ -16,7 +16,7 @@ await test("the Python package works with real nodes, also after the leader is k
     cpSync(join(out, node.id), join(node.dataDir, "tls"), { recursive: true });
     node.start();
   }
-  await passesUnittest("test_cluster.py", {
+  await runUnittest("test_cluster.py", {
     PAWL_SERVER: nodes.map((node) => node.api.replace("http:", "https:")).join(","),
     PAWL_TOKEN: TOKEN,
     PAWL_CA_FILE: join(out, "a", "ca.pem"),

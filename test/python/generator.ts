@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { ask, face } from "../api/harness.ts";
-import { PythonTypes, identifier, pascal, wrapped, type JsonSchema } from "./pytypes.ts";
+import { PythonTypes, identifier, pascal, wrapLine, type JsonSchema } from "./pytypes.ts";
 
 type Content = Readonly<Record<string, { readonly schema: JsonSchema }>>;
 type ApiParameter = { readonly in: string; readonly name: string; readonly required?: boolean; readonly schema: JsonSchema };
@@ -20,7 +20,7 @@ export type OpenApiDocument = {
 type NamedRoute = ApiOperation & { readonly method: string; readonly path: string; readonly name: string };
 type BodyCode = { readonly positional: readonly string[]; readonly keywords: readonly string[]; readonly code: string | undefined };
 
-/** Method names that `nameOf` can't derive from the path. An empty list means that the route gets no method. */
+/** Method names that `methodName` can't derive from the path. An empty list means that the route gets no method. */
 const names: Readonly<Record<string, readonly string[]>> = {
   "POST /jobs": ["jobs.submit"],
   "POST /jobs/batch": ["jobs.submit_many"],
@@ -71,7 +71,7 @@ export function pythonFiles(document: OpenApiDocument): { readonly path: string;
   const routes = routesOf(document);
   const groups = Map.groupBy(routes, ({ name }) => (name.includes(".") ? name.slice(0, name.indexOf(".")) : ""));
   const named = [...groups.keys()].filter((group) => group !== "");
-  const methods = (group: string): string => (groups.get(group) ?? []).map((route) => methodOf(route, types)).join("\n\n");
+  const methods = (group: string): string => (groups.get(group) ?? []).map((route) => renderMethod(route, types)).join("\n\n");
   const start = "    def __init__(self, caller: Caller) -> None:\n        self._caller = caller\n";
   const members = named.map((group) => `        self.${group} = ${pascal(group)}Routes(caller)\n`).join("");
   const classes = named.map((group) => `class ${pascal(group)}Routes:\n${start}\n${methods(group)}`);
@@ -101,7 +101,7 @@ function routesOf({ paths }: OpenApiDocument): NamedRoute[] {
   const routes = Object.entries(paths).flatMap(([path, methods]) =>
     Object.entries(methods).flatMap(([lower, operation]) => {
       const [method, short] = [lower.toUpperCase(), path.replace("/api/v1", "")];
-      return (names[`${method} ${short}`] ?? [nameOf(method, short)]).map((name) => ({ ...operation, method, path, name }));
+      return (names[`${method} ${short}`] ?? [methodName(method, short)]).map((name) => ({ ...operation, method, path, name }));
     }),
   );
   for (const [name, same] of Map.groupBy(routes, (route) => route.name)) {
@@ -111,7 +111,7 @@ function routesOf({ paths }: OpenApiDocument): NamedRoute[] {
 }
 
 /** POST /jobs/{job_id}/pause is jobs.pause, GET /jobs is jobs.list, and PUT /queues/{queue} is queues.set. */
-function nameOf(method: string, path: string): string {
+function methodName(method: string, path: string): string {
   const [group = "", ...rest] = path.split("/").slice(1);
   const words = rest.filter((part) => !part.startsWith("{"));
   const verb = verbs[method] ?? (rest.length === 0 ? "list" : "get");
@@ -119,7 +119,7 @@ function nameOf(method: string, path: string): string {
   return `${identifier(group)}.${identifier([...(needsVerb ? [verb] : []), ...words].join("_"))}`;
 }
 
-function methodOf(route: NamedRoute, types: PythonTypes): string {
+function renderMethod(route: NamedRoute, types: PythonTypes): string {
   const typeName = pascal(route.name);
   const all = route.parameters ?? [];
   const success = Object.entries(route.responses).find(([status]) => status.startsWith("2"))?.[1];
@@ -134,7 +134,7 @@ function methodOf(route: NamedRoute, types: PythonTypes): string {
   const hasKey = all.some(({ name }) => name === "Idempotency-Key");
   const keywords = [
     ...body.keywords,
-    ...[...where("query"), ...where("header")].map((parameter) => parameterOf(parameter, typeName, types)),
+    ...[...where("query"), ...where("header")].map((parameter) => renderParameter(parameter, typeName, types)),
     ...(hasKey ? ["idempotency_key: Optional[str] = None"] : []),
   ];
   const positional = [...where("path").map(({ name }) => `${identifier(name)}: str`), ...body.positional];
@@ -142,8 +142,8 @@ function methodOf(route: NamedRoute, types: PythonTypes): string {
   const call = [
     `"${route.method}"`,
     `${path.includes("{") ? "f" : ""}"${path}"`,
-    ...(where("query").length > 0 ? [`query=${dictOf(where("query").map(({ name }) => name))}`] : []),
-    ...(where("header").length > 0 ? [`headers=${dictOf(where("header").map(({ name }) => name))}`] : []),
+    ...(where("query").length > 0 ? [`query=${renderDict(where("query").map(({ name }) => name))}`] : []),
+    ...(where("header").length > 0 ? [`headers=${renderDict(where("header").map(({ name }) => name))}`] : []),
     ...(body.code === undefined ? [] : [`body=${body.code}`]),
     ...(hasKey ? ["key=key_or_new(idempotency_key)"] : []),
   ];
@@ -154,7 +154,9 @@ function methodOf(route: NamedRoute, types: PythonTypes): string {
     "list[",
     "builtins.list[",
   );
-  return [wrapped(signature), docstringOf(route), wrapped(`        call = Call(${call.join(", ")})`), `        return ${code}`].join("\n");
+  return [wrapLine(signature), docstringOf(route), wrapLine(`        call = Call(${call.join(", ")})`), `        return ${code}`].join(
+    "\n",
+  );
 }
 
 function readerOf(
@@ -191,12 +193,12 @@ function bodyOf({ requestBody, name }: NamedRoute, types: PythonTypes): BodyCode
     const isNullable = type.startsWith("Optional[");
     return { field, isAlways: isNullable, keyword: `${identifier(field)}: ${isNullable ? `${type} = UNSET` : `Optional[${type}] = None`}` };
   });
-  const always = dictOf(fields.filter(({ isAlways }) => isAlways).map(({ field }) => field));
-  const optional = dictOf(fields.filter(({ isAlways }) => !isAlways).map(({ field }) => field));
+  const always = renderDict(fields.filter(({ isAlways }) => isAlways).map(({ field }) => field));
+  const optional = renderDict(fields.filter(({ isAlways }) => !isAlways).map(({ field }) => field));
   return { positional: [], keywords: fields.map(({ keyword }) => keyword), code: `fields_body(${always}, ${optional})` };
 }
 
-function parameterOf({ name, schema, required }: ApiParameter, typeName: string, types: PythonTypes): string {
+function renderParameter({ name, schema, required }: ApiParameter, typeName: string, types: PythonTypes): string {
   const plain = withDatetime("", name, types.qualified(schema, typeName + pascal(name)));
   const type = /^Literal\[("true"|"false"|, )+\]$/.test(plain) ? "bool" : plain;
   return `${identifier(name.toLowerCase())}: ${required === true ? type : `Optional[${type}] = None`}`;
@@ -207,7 +209,7 @@ function withDatetime(route: string, name: string, type: string): string {
   return type === "str" && instants.has(name) && route !== "cluster.transfer" ? "Union[str, datetime]" : type;
 }
 
-function dictOf(fields: readonly string[]): string {
+function renderDict(fields: readonly string[]): string {
   return `{${fields.map((field) => `"${field}": ${identifier(field.toLowerCase())}`).join(", ")}}`;
 }
 

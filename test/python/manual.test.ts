@@ -9,14 +9,14 @@ import { test, type TestContext } from "node:test";
 import type { Client, Execution } from "../../src/client/index.ts";
 import { blocksOf, pageAt } from "../docs/pages.ts";
 import { layOut, until } from "../support/processes.ts";
-import { needsPython, python, pythonEnv, ranPython } from "./python.ts";
+import { needsPython, python, pythonEnv, runPython } from "./python.ts";
 
-type Stage = { readonly client: Client; readonly folder: string; readonly env: Readonly<Record<string, string>> };
+type Fixture = { readonly client: Client; readonly folder: string; readonly env: Readonly<Record<string, string>> };
 
 const page = pageAt("docs/python.md");
 const examples = new Map(blocksOf(page, "python").map((text) => [/^# (\w+\.py)\n/.exec(text)?.[1] ?? "", text]));
 
-async function stageOf(t: TestContext): Promise<Stage> {
+async function setUp(t: TestContext): Promise<Fixture> {
   const { nodes, folder, client } = await layOut(t, ["a"]);
   for (const node of nodes) node.start();
   await Promise.all(nodes.map((node) => node.ready()));
@@ -27,7 +27,7 @@ async function stageOf(t: TestContext): Promise<Stage> {
 }
 
 /** Starts a worker and waits until Pawl lists it. Returns a function that sends SIGTERM and expects exit code 0. */
-async function startWorker(t: TestContext, { client, folder, env }: Stage, file: string): Promise<() => Promise<void>> {
+async function startWorker(t: TestContext, { client, folder, env }: Fixture, file: string): Promise<() => Promise<void>> {
   const child = spawn(python, [file], { cwd: folder, env: { ...pythonEnv, ...env }, stdio: ["ignore", "ignore", "pipe"] });
   t.after(() => child.kill("SIGKILL"));
   let log = "";
@@ -43,7 +43,7 @@ async function startWorker(t: TestContext, { client, folder, env }: Stage, file:
   };
 }
 
-function runOf(client: Client, jobId: string, status: string): Promise<Execution & { execution_id: string }> {
+function waitForRun(client: Client, jobId: string, status: string): Promise<Execution & { execution_id: string }> {
   return until(`${jobId} is ${status}`, 20_000, async () => {
     const { items } = await client.executions.page({ job_id: jobId });
     const id = items.find((run) => run.status === status)?.execution_id;
@@ -52,21 +52,21 @@ function runOf(client: Client, jobId: string, status: string): Promise<Execution
 }
 
 /** Runs an example. The comment after each `print` gives the expected output. */
-async function printsWhatItSays({ env, folder }: Stage, file: string): Promise<void> {
+async function assertOutput({ env, folder }: Fixture, file: string): Promise<void> {
   const expected = [...(examples.get(file) ?? "").matchAll(/print\(.*\) {2}# (.+)/g)].map(([, line]) => `${line}\n`);
-  assert.equal(await ranPython([file], env, folder), expected.join(""));
+  assert.equal(await runPython([file], env, folder), expected.join(""));
 }
 
 await test("the examples of the Python page work", needsPython(), async (t) => {
   assert.deepEqual([...examples.keys()], ["worker.py", "enqueue.py", "errors.py", "routes.py", "long_jobs.py"]);
-  const stage = await stageOf(t);
-  const { client } = stage;
-  const [stopResizing, stopLongJobs] = await Promise.all([startWorker(t, stage, "worker.py"), startWorker(t, stage, "long_jobs.py")]);
-  await printsWhatItSays(stage, "enqueue.py");
-  await printsWhatItSays(stage, "errors.py");
-  await printsWhatItSays(stage, "routes.py");
-  assert.deepEqual((await runOf(client, "resize-1", "completed")).result, { width: 640 });
-  const gaveUp = await runOf(client, "resize-2", "failed");
+  const fixture = await setUp(t);
+  const { client } = fixture;
+  const [stopResizing, stopLongJobs] = await Promise.all([startWorker(t, fixture, "worker.py"), startWorker(t, fixture, "long_jobs.py")]);
+  await assertOutput(fixture, "enqueue.py");
+  await assertOutput(fixture, "errors.py");
+  await assertOutput(fixture, "routes.py");
+  assert.deepEqual((await waitForRun(client, "resize-1", "completed")).result, { width: 640 });
+  const gaveUp = await waitForRun(client, "resize-2", "failed");
   assert.deepEqual([gaveUp.attempt, gaveUp.error], [1, "the width must be positive"]);
   await stopResizing();
 
@@ -74,16 +74,16 @@ await test("the examples of the Python page work", needsPython(), async (t) => {
   await client.jobs.submit({ ...now, job_id: "pong", job_type: "ping", payload: { seconds: 0 } });
   await client.jobs.submit({ ...now, job_id: "endless", job_type: "ping", payload: { seconds: 600 } });
   await client.jobs.submit({ ...now, job_id: "export", job_type: "export", payload: { pages: 6000 }, retry: { max_attempts: 1 } });
-  assert.equal((await runOf(client, "pong", "completed")).result, "pong");
-  await client.executions.cancel((await runOf(client, "endless", "running")).execution_id);
-  await runOf(client, "endless", "cancelled");
-  const { execution_id: exportId } = await runOf(client, "export", "running");
+  assert.equal((await waitForRun(client, "pong", "completed")).result, "pong");
+  await client.executions.cancel((await waitForRun(client, "endless", "running")).execution_id);
+  await waitForRun(client, "endless", "cancelled");
+  const { execution_id: exportId } = await waitForRun(client, "export", "running");
   const saved = async (): Promise<number> => Number((await client.executions.get(exportId)).checkpoint ?? 0);
   await until("a checkpoint is saved", 20_000, async () => (await saved()) > 0);
   await stopLongJobs();
   const resumedAt = await saved();
-  writeFileSync(join(stage.folder, "quick_jobs.py"), examples.get("long_jobs.py")?.replace("sleep(0.1)", "sleep(0)") ?? "");
-  const stopAgain = await startWorker(t, stage, "quick_jobs.py");
-  assert.deepEqual((await runOf(client, "export", "completed")).result, { resumed_at: resumedAt });
+  writeFileSync(join(fixture.folder, "quick_jobs.py"), examples.get("long_jobs.py")?.replace("sleep(0.1)", "sleep(0)") ?? "");
+  const stopAgain = await startWorker(t, fixture, "quick_jobs.py");
+  assert.deepEqual((await waitForRun(client, "export", "completed")).result, { resumed_at: resumedAt });
   await stopAgain();
 });

@@ -7,13 +7,13 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { blocksOf, pageAt } from "../docs/pages.ts";
 import { temporaryFolder } from "../support/processes.ts";
-import { needsPython, packageFolder, ranPython } from "./python.ts";
+import { needsPython, packageFolder, runPython } from "./python.ts";
 
 async function installs(source: string, target: string): Promise<void> {
   const pip = ["-m", "pip", "install", "--no-index", "--no-cache-dir", "--no-compile", "--disable-pip-version-check", "--target", target];
-  await ranPython([...pip, source], { PYTHONPATH: "" });
+  await runPython([...pip, source], { PYTHONPATH: "" });
   const program = "import importlib.metadata as m, pawl; assert m.version('pawl-client') == pawl.__version__; print(pawl.__file__)";
-  assert.equal(await ranPython(["-c", program], { PYTHONPATH: target }), `${join(target, "pawl", "__init__.py")}\n`);
+  assert.equal(await runPython(["-c", program], { PYTHONPATH: target }), `${join(target, "pawl", "__init__.py")}\n`);
   assert.ok(existsSync(join(target, "pawl", "py.typed")));
 }
 
@@ -34,5 +34,5 @@ await test("pip installs the Python package from its folder and from a git URL",
 await test("the Python package and the manual's examples pass mypy --strict", needsPython("mypy"), async (t) => {
   const folder = temporaryFolder(t);
   for (const [at, text] of blocksOf(pageAt("docs/python.md"), "python").entries()) writeFileSync(join(folder, `example${at}.py`), text);
-  assert.match(await ranPython(["-m", "mypy", "--strict", "--cache-dir", "/dev/null", "src", "backend", folder]), /^Success/);
+  assert.match(await runPython(["-m", "mypy", "--strict", "--cache-dir", "/dev/null", "src", "backend", folder]), /^Success/);
 });

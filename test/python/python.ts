@@ -23,7 +23,7 @@ export function needsPython(...modules: readonly string[]): { readonly skip: str
 }
 
 /** Runs Python and returns its output. Rejects with the output if the exit code isn't 0. */
-export function ranPython(args: readonly string[], env: Readonly<Record<string, string>> = {}, cwd = packageFolder): Promise<string> {
+export function runPython(args: readonly string[], env: Readonly<Record<string, string>> = {}, cwd = packageFolder): Promise<string> {
   const options = { cwd, env: { ...pythonEnv, ...env }, timeout: underLoad(90_000), killSignal: "SIGKILL" } as const;
   return new Promise((resolve, reject) => {
     execFile(python, args, options, (error, stdout, stderr) => {
@@ -33,6 +33,6 @@ export function ranPython(args: readonly string[], env: Readonly<Record<string, 
   });
 }
 
-export async function passesUnittest(file: string, env: Readonly<Record<string, string>> = {}): Promise<void> {
-  assert.match(await ranPython(["-m", "unittest", file], env, join(packageFolder, "tests")), /Ran [1-9]\d* tests? in .*\n\nOK\n/);
+export async function runUnittest(file: string, env: Readonly<Record<string, string>> = {}): Promise<void> {
+  assert.match(await runPython(["-m", "unittest", file], env, join(packageFolder, "tests")), /Ran [1-9]\d* tests? in .*\n\nOK\n/);
 }

@@ -34,7 +34,7 @@ export function pascal(name: string): string {
 }
 
 /** Breaks a long line after commas. Python allows that, because every comma of the generated code is inside brackets. */
-export function wrapped(line: string): string {
+export function wrapLine(line: string): string {
   const indent = `${/^ */.exec(line)?.[0] ?? ""}        `;
   const lines: string[] = [];
   let rest = line;
@@ -81,7 +81,7 @@ export class PythonTypes {
     const schema = this.components[name];
     assert.ok(schema, `no schema is named ${name}`);
     const type = this.of(schema, schema.type === "object" ? name : `${name}Form`);
-    if (type !== name) this.define(name, wrapped(`${name} = ${type}`));
+    if (type !== name) this.define(name, wrapLine(`${name} = ${type}`));
     return name;
   }
 
@@ -98,7 +98,7 @@ export class PythonTypes {
     if (required.length === 0 || optional.length === 0) return this.define(name, typedDict(name, fields));
     // Python 3.9 has no NotRequired, so required and optional fields go into two base classes.
     const parts = [typedDict(`_${name}Required`, required), typedDict(`_${name}Optional`, optional)];
-    return this.define(name, [...parts, `${wrapped(`class ${name}(_${name}Required, _${name}Optional):`)}\n    pass`].join("\n\n\n"));
+    return this.define(name, [...parts, `${wrapLine(`class ${name}(_${name}Required, _${name}Optional):`)}\n    pass`].join("\n\n\n"));
   }
 
   private define(name: string, text: string): string {
@@ -112,9 +112,9 @@ export class PythonTypes {
 function typedDict(name: string, fields: readonly PythonField[]): string {
   const total = fields.every((field) => field.isRequired) ? "" : ", total=False";
   if (fields.every((field) => identifier(field.name) === field.name)) {
-    return [`class ${name}(TypedDict${total}):`, ...fields.map((field) => wrapped(`    ${field.name}: ${field.type}`))].join("\n");
+    return [`class ${name}(TypedDict${total}):`, ...fields.map((field) => wrapLine(`    ${field.name}: ${field.type}`))].join("\n");
   }
-  const entries = fields.map((field) => wrapped(`    "${field.name}": ${field.type},`));
+  const entries = fields.map((field) => wrapLine(`    "${field.name}": ${field.type},`));
   return [`${name} = TypedDict("${name}", {`, ...entries, `}${total})`].join("\n");
 }
 

@@ -6,19 +6,19 @@ import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { test } from "node:test";
 import { root, temporaryFolder } from "../support/processes.ts";
-import { presentBuild } from "./calls/builds.ts";
+import { currentBuild } from "./calls/builds.ts";
 import { play } from "./calls/play.ts";
 import { namedCalls } from "./commands/play.ts";
 import { corrected } from "./corrected.ts";
-import { assertAllKept } from "./kept.ts";
+import { assertAllCompatible } from "./kept.ts";
 import { recorded, versions, type Version } from "./versions.ts";
 
 type Answers = Readonly<Record<string, unknown>>;
 const DATA_CALL = /^data of /;
 
 test("responses match released versions, apart from added fields", async (t) => {
-  const now = await play(await presentBuild(), temporaryFolder(t));
-  assertAllKept(
+  const now = await play(await currentBuild(), temporaryFolder(t));
+  assertAllCompatible(
     versions.map((version) => [version, recorded(version, "answers") as Answers]),
     now,
   );

@@ -3,10 +3,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { temporaryFolder } from "../support/processes.ts";
-import { presentBuild } from "./calls/builds.ts";
+import { currentBuild } from "./calls/builds.ts";
 import { namedCalls, playCommands, type Answers } from "./commands/play.ts";
 import { FIRST_RECORDED, commandIn, commandsOf } from "./commands/released.ts";
-import { assertAllKept } from "./kept.ts";
+import { assertAllCompatible } from "./kept.ts";
 import { recorded, versions } from "./versions.ts";
 
 const recordings = versions
@@ -34,7 +34,7 @@ test("command output matches each release, except for additions", { concurrency:
     recordings.map(([version, then]) =>
       t.test(version.commit, async (inner) => {
         const calls = namedCalls().filter(({ name }) => name in then);
-        assertAllKept([[version, then]], await playCommands(await presentBuild(), temporaryFolder(inner), calls));
+        assertAllCompatible([[version, then]], await playCommands(await currentBuild(), temporaryFolder(inner), calls));
       }),
     ),
   );

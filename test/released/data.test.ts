@@ -8,11 +8,11 @@ import { test, type TestContext } from "node:test";
 import { root, temporaryFolder } from "../support/processes.ts";
 import { DatedNode } from "./dated.ts";
 import type { Credentials } from "./fill2.ts";
-import { assertKept } from "./kept.ts";
+import { assertCompatible } from "./kept.ts";
 import { ids, openAlone, openLater, openMember, unpack } from "./opened.ts";
-import type { Row, Rows, Seen } from "./seen.ts";
-import { recordsOn, resume } from "./seen2.ts";
-import { thirdOn } from "./seen3.ts";
+import type { Row, Rows, ApiSnapshot } from "./seen.ts";
+import { readRecords, resume } from "./seen2.ts";
+import { readV3 } from "./seen3.ts";
 import { folderOf, recorded, versions, type Version } from "./versions.ts";
 
 // oxfmt-ignore
@@ -21,12 +21,16 @@ const definition = [
   "placement", "payload", "revision",
 ];
 /** Fields added in version 2. Responses may gain fields, but these must not appear on a job that didn't set them. */
-const sinceSecond = ["heartbeat_timeout", "max_concurrent", "concurrency_key", "queue", "resources", "keep_result", "depends_on", "alert"];
-const sinceThird = ["every_node", "owner", "output_encoding", "exit_codes", "status_codes", "keep_output", "inputs"];
+const addedInV2 = ["heartbeat_timeout", "max_concurrent", "concurrency_key", "queue", "resources", "keep_result", "depends_on", "alert"];
+const addedInV3 = ["every_node", "owner", "output_encoding", "exit_codes", "status_codes", "keep_output", "inputs"];
 
 type Recorded = {
-  readonly alone: Seen & { readonly tokens: Readonly<Record<string, string | null>>; readonly repeated: unknown; readonly next: unknown };
-  readonly member: Seen & { readonly told: unknown };
+  readonly alone: ApiSnapshot & {
+    readonly tokens: Readonly<Record<string, string | null>>;
+    readonly repeated: unknown;
+    readonly next: unknown;
+  };
+  readonly member: ApiSnapshot & { readonly told: unknown };
   /** From version 2 on. */
   readonly credentials?: Readonly<Record<string, Credentials>>;
   readonly records?: unknown;
@@ -43,7 +47,7 @@ async function nodeOn(t: TestContext, version: Version, id: string): Promise<Dat
   return nodes[0] as DatedNode;
 }
 
-function chosen(rows: Rows, choose: (row: Row) => Row | undefined): Rows {
+function filterMapRows(rows: Rows, choose: (row: Row) => Row | undefined): Rows {
   return Object.fromEntries(
     Object.entries(rows).flatMap(([name, row]) => {
       const part = choose(row);
@@ -53,13 +57,13 @@ function chosen(rows: Rows, choose: (row: Row) => Row | undefined): Rows {
 }
 
 /** Keeps only what doesn't change over time: job definitions and finished runs. */
-function timeless({ number }: Version, { jobs, executions }: Seen): object {
-  const fields = [definition, sinceSecond, sinceThird].slice(0, number).flat();
-  const defined = chosen(jobs, (row) => Object.fromEntries(fields.map((name) => [name, row[name]])));
-  return { jobs: defined, executions: chosen(executions, (row) => (String(row["end_time"]).startsWith("2026") ? row : undefined)) };
+function timeless({ number }: Version, { jobs, executions }: ApiSnapshot): object {
+  const fields = [definition, addedInV2, addedInV3].slice(0, number).flat();
+  const defined = filterMapRows(jobs, (row) => Object.fromEntries(fields.map((name) => [name, row[name]])));
+  return { jobs: defined, executions: filterMapRows(executions, (row) => (String(row["end_time"]).startsWith("2026") ? row : undefined)) };
 }
 
-function tokenOf({ executions }: Seen, id: string): bigint {
+function tokenOf({ executions }: ApiSnapshot, id: string): bigint {
   return BigInt(String(executions[id]?.["fencing_token"] ?? 0));
 }
 
@@ -76,24 +80,24 @@ for (const version of versions) {
     const node = await nodeOn(t, version, ids.alone);
     const { seen, lasting, repeated } = await openAlone(node);
     const { tokens, next, ...kept } = alone;
-    assertKept(version, "data of a node", kept, { ...lasting, repeated });
+    assertCompatible(version, "data of a node", kept, { ...lasting, repeated });
     const running = Object.keys(seen.executions).filter((id) => seen.executions[id]?.["status"] === "running");
     assert.ok(running.length > 1 && running.every((id) => tokenOf(seen, id) > BigInt(tokens[id] ?? 0)), "with higher tokens");
     if (credentials !== undefined) {
-      assertKept(version, "data of a node, its records", records, await recordsOn(node));
-      assertKept(version, "data of a node, resumed", resumed, await resume(node, credentials));
+      assertCompatible(version, "data of a node, its records", records, await readRecords(node));
+      assertCompatible(version, "data of a node, resumed", resumed, await resume(node, credentials));
     }
-    if (third !== undefined) assertKept(version, "data of a node, what version 3 added", third, await thirdOn(node));
+    if (third !== undefined) assertCompatible(version, "data of a node, what version 3 added", third, await readV3(node));
 
     await node.end("SIGKILL");
     const later = await openLater(node);
     const stillThere = { ...timeless(version, later.seen), next: later.next };
-    assertKept(version, "data of a node, years later", { ...timeless(version, alone), next }, stillThere);
+    assertCompatible(version, "data of a node, years later", { ...timeless(version, alone), next }, stillThere);
   });
 
   test(`what a member of three has from ${version.commit} goes on by force`, async (t) => {
     const { told, seen, lasting } = await openMember(await nodeOn(t, version, ids.member), root);
-    assertKept(version, "data of a member", member, { told, ...lasting });
+    assertCompatible(version, "data of a member", member, { told, ...lasting });
     const [running, ended] = [true, false].map((isRunning) =>
       Object.keys(seen.executions).filter((id) => (seen.executions[id]?.["status"] === "running") === isRunning),
     ) as [string[], string[]];

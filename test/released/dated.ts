@@ -9,7 +9,7 @@ const READY_MAX_MS = 60_000;
 const clock = pathToFileURL(join(import.meta.dirname, "clock.mjs")).href;
 const plugin = join(import.meta.dirname, "report.mjs");
 
-export type Answer = { readonly status: number; readonly body: unknown; readonly headers: Headers };
+export type DatedResponse = { readonly status: number; readonly body: unknown; readonly headers: Headers };
 export type Request = {
   readonly method: string;
   readonly path: string;
@@ -18,7 +18,7 @@ export type Request = {
 };
 
 /** Returns environment variables that start a process's wall clock at `atMs`. */
-export function dated(atMs: number): Readonly<Record<string, string>> {
+export function fakeClockEnv(atMs: number): Readonly<Record<string, string>> {
   return { NODE_OPTIONS: `--import=${clock}`, PAWL_TEST_AHEAD_MS: String(atMs - Date.now()) };
 }
 
@@ -63,7 +63,7 @@ export class DatedNode {
   /** Starts the node with its wall clock at `atMs`, and waits until it is ready. Pass `build` to switch to another build. */
   async start(atMs: number, build = this.build): Promise<void> {
     this.build = build;
-    const started = new Pawl(["start", "--config", this.configFile], dated(atMs), build);
+    const started = new Pawl(["start", "--config", this.configFile], fakeClockEnv(atMs), build);
     this.process = started;
     await until(`${this.id} is ready`, READY_MAX_MS, async () => {
       if (!started.isRunning) throw new Error(`${this.id} has ended`);
@@ -88,14 +88,14 @@ export class DatedNode {
     });
   }
 
-  async ask(request: Request): Promise<Answer> {
+  async ask(request: Request): Promise<DatedResponse> {
     const response = await this.send(request);
-    const said = bodyOf(response.headers.get("content-type") ?? "", await response.text());
-    return { status: response.status, body: said, headers: response.headers };
+    const parsed = parseBody(response.headers.get("content-type") ?? "", await response.text());
+    return { status: response.status, body: parsed, headers: response.headers };
   }
 }
 
-function bodyOf(type: string, text: string): unknown {
+function parseBody(type: string, text: string): unknown {
   if (type.includes("ndjson"))
     return text
       .trimEnd()

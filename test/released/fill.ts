@@ -5,7 +5,7 @@ import { Ledger } from "../support/ledger.ts";
 import { until } from "../support/processes.ts";
 import { DatedNode } from "./dated.ts";
 import { fillAge, type Age, type Credentials } from "./fill2.ts";
-import { fillThird } from "./fill3.ts";
+import { fillV3 } from "./fill3.ts";
 import { Filler, WAIT_MAX_MS, later, long, now, tenMinutes } from "./filler.ts";
 import type { Version } from "./versions.ts";
 
@@ -113,14 +113,14 @@ async function thirdRun(filler: Filler): Promise<void> {
 
 export type Filled<T> = { readonly seen: T; readonly credentials: Partial<Record<Age, Credentials>> };
 
-/** Fills a single node with data, calls `look`, then kills the node. */
-export async function fillAlone<T>(node: DatedNode, version: Version, look: (node: DatedNode) => Promise<T>): Promise<Filled<T>> {
+/** Fills a single node with data, calls `inspect`, then kills the node. */
+export async function fillSingleNode<T>(node: DatedNode, version: Version, inspect: (node: DatedNode) => Promise<T>): Promise<Filled<T>> {
   const filler = new Filler(node);
   const credentials: Partial<Record<Age, Credentials>> = {};
   await node.start(on("00:29:40"));
   await firstRun(filler);
   if (version.number > 1) credentials.early = await fillAge(filler, "early");
-  if (version.number > 2) await fillThird(filler, "early");
+  if (version.number > 2) await fillV3(filler, "early");
   await node.end("SIGKILL");
   await node.start(on("01:15:00"));
   await secondRun(filler);
@@ -128,15 +128,15 @@ export async function fillAlone<T>(node: DatedNode, version: Version, look: (nod
   await node.start(on("01:29:50"));
   await filler.see({ full: "completed 3" });
   if (version.number > 1) credentials.late = await fillAge(filler, "late");
-  if (version.number > 2) await fillThird(filler, "late");
+  if (version.number > 2) await fillV3(filler, "late");
   await thirdRun(filler);
-  const seen = await look(node);
+  const seen = await inspect(node);
   await node.end("SIGKILL");
   return { seen, credentials };
 }
 
 /** Fills a cluster of three, makes the first member the leader, then kills them all. */
-export async function fillTogether<T>(nodes: readonly DatedNode[], look: (node: DatedNode) => Promise<T>): Promise<T> {
+export async function fillCluster<T>(nodes: readonly DatedNode[], inspect: (node: DatedNode) => Promise<T>): Promise<T> {
   const first = nodes[0] as DatedNode;
   const filler = new Filler(first);
   await Promise.all(nodes.map((node) => node.start(on("00:31:00"))));
@@ -154,7 +154,7 @@ export async function fillTogether<T>(nodes: readonly DatedNode[], look: (node: 
   for (const at of Array(6).keys()) await filler.send("POST", "/jobs", { job_id: `runs-${at}`, job_type: "noop", ...now, payload: long });
   await filler.send("POST", "/jobs", { job_id: "often", job_type: "noop", schedule: tenMinutes });
   await filler.see(Object.fromEntries(Array.from({ length: 6 }, (_, at) => [`runs-${at}`, "running"])));
-  const seen = await look(first);
+  const seen = await inspect(first);
   await Promise.all(nodes.map((node) => node.end("SIGKILL")));
   return seen;
 }

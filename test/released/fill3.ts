@@ -70,7 +70,7 @@ async function fillCopies(filler: Filler, age: Age): Promise<void> {
   await filler.send("POST", `/jobs/${age}-everywhere/skip`, {});
 }
 
-export async function fillThird(filler: Filler, age: Age): Promise<void> {
+export async function fillV3(filler: Filler, age: Age): Promise<void> {
   await filler.send("PUT", `/queues/${age}-third`, { weight: 1 });
   await filler.send("POST", `/queues/${age}-third/pause`, { reason: "until the data are opened" });
   await fillApply(filler, age);

@@ -19,9 +19,9 @@ export class Filler {
 
   /** Returns the response body. */
   async send<T = unknown>(method: string, path: string, body?: unknown, headers: Readonly<Record<string, string>> = {}): Promise<T> {
-    const answer = await this.node.ask({ method, path: `/api/v1${path}`, body, headers });
-    assert.ok(answer.status < 300, `${method} ${path}: ${JSON.stringify(answer.body)}`);
-    return answer.body as T;
+    const response = await this.node.ask({ method, path: `/api/v1${path}`, body, headers });
+    assert.ok(response.status < 300, `${method} ${path}: ${JSON.stringify(response.body)}`);
+    return response.body as T;
   }
 
   /** Waits until each job has runs with the given status: "failed" waits for one, and "failed 2" for two. */

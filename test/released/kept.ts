@@ -22,34 +22,35 @@ export function differences(was: unknown, now: unknown, at: readonly string[] = 
 }
 
 /** Returns a copy with the value at the path replaced, or removed if `now` is undefined. */
-export function replaced(answer: unknown, [name, ...rest]: readonly string[], now: unknown): unknown {
+export function replaceAt(response: unknown, [name, ...rest]: readonly string[], now: unknown): unknown {
   if (name === undefined) return now;
-  assert.ok(isObject(answer), `test/released/corrected.ts: there is no place ${name}`);
-  const value = replaced(answer[name], rest, now);
-  if (Array.isArray(answer)) return answer.map((each, i) => (String(i) === name ? value : each));
-  const others = Object.entries(answer).filter(([other]) => other !== name);
+  assert.ok(isObject(response), `test/released/corrected.ts: there is no place ${name}`);
+  const value = replaceAt(response[name], rest, now);
+  if (Array.isArray(response)) return response.map((each, i) => (String(i) === name ? value : each));
+  const others = Object.entries(response).filter(([other]) => other !== name);
   return Object.fromEntries(value === undefined ? others : [...others, [name, value]]);
 }
 
-function shown(value: unknown): string {
+function formatValue(value: unknown): string {
   const text = value === undefined ? "nothing" : JSON.stringify(value);
   return text.length > TEXT_CHARS_MAX ? `${text.slice(0, TEXT_CHARS_MAX)}...` : text;
 }
 
 /** Asserts that `now` matches the release's response, allowing for added fields and corrections. */
-export function assertKept(version: Version, call: string, was: unknown, now: unknown, rows: readonly Corrected[] = corrected): void {
+export function assertCompatible(version: Version, call: string, was: unknown, now: unknown, rows: readonly Corrected[] = corrected): void {
   const { number, commit } = version;
   const own = rows.filter((row) => row.call === call && (row.version ?? number) === number);
   const found = differences(
-    own.reduce((answer, row) => replaced(answer, row.at, row.now), was),
+    own.reduce((response, row) => replaceAt(response, row.at, row.now), was),
     now,
   );
   if (found.length === 0) return;
-  const line = ({ at, was, now: is }: Difference): string => `  ${at.join(" > ") || "all of it"}: was ${shown(was)}, now ${shown(is)}`;
+  const line = ({ at, was, now: is }: Difference): string =>
+    `  ${at.join(" > ") || "all of it"}: was ${formatValue(was)}, now ${formatValue(is)}`;
   const lines = found.slice(0, DIFFERENCES_MAX).map(line);
   const more = found.length > DIFFERENCES_MAX ? [`  and ${found.length - DIFFERENCES_MAX} more`] : [];
   const [first] = found as [Difference];
-  const row = `{ call: ${JSON.stringify(call)}, at: ${JSON.stringify(first.at)}, now: ${shown(first.now)}, why: "..." }`;
+  const row = `{ call: ${JSON.stringify(call)}, at: ${JSON.stringify(first.at)}, now: ${formatValue(first.now)}, why: "..." }`;
   assert.fail(
     [
       `${call}: not what ${commit} answered, which programs out there rely on:`,
@@ -71,10 +72,10 @@ function failureOf(check: () => void): string | undefined {
   }
 }
 
-/** Like `assertKept`, for whole recordings. Reports every call that differs. */
-export function assertAllKept(recordings: readonly (readonly [Version, Fields])[], now: Fields): void {
+/** Like `assertCompatible`, for whole recordings. Reports every call that differs. */
+export function assertAllCompatible(recordings: readonly (readonly [Version, Fields])[], now: Fields): void {
   const failures = recordings.flatMap(([version, then]) =>
-    Object.entries(then).flatMap(([call, was]) => failureOf(() => assertKept(version, call, was, now[call])) ?? []),
+    Object.entries(then).flatMap(([call, was]) => failureOf(() => assertCompatible(version, call, was, now[call])) ?? []),
   );
   if (failures.length > 0) assert.fail(`${failures.length} calls differ\n${failures.join("\n")}`);
 }

@@ -12,12 +12,12 @@ import { play } from "./calls/play.ts";
 import { releasedBuild } from "./calls/builds.ts";
 import { DatedNode } from "./dated.ts";
 import { definitionsOf } from "./definitions.ts";
-import { fillAlone, fillTogether } from "./fill.ts";
-import { assertKept } from "./kept.ts";
+import { fillSingleNode, fillCluster } from "./fill.ts";
+import { assertCompatible } from "./kept.ts";
 import { ids, openAlone, openLater, openMember, pack, unpack } from "./opened.ts";
-import { seenOn } from "./seen.ts";
-import { recordsOn, resume } from "./seen2.ts";
-import { thirdOn } from "./seen3.ts";
+import { takeSnapshot } from "./seen.ts";
+import { readRecords, resume } from "./seen2.ts";
+import { readV3 } from "./seen3.ts";
 import { folderOf, versions, type Version } from "./versions.ts";
 
 const LOOPBACK = `[http]\nallow_addresses = ["127.0.0.0/8"]\n`;
@@ -35,9 +35,9 @@ function checkOut({ commit }: Version, folder: string): string {
 
 async function makeData(version: Version, build: string, folder: string, target: string): Promise<void> {
   const [alone] = (await DatedNode.cluster(build, folder, [ids.alone], LOOPBACK)) as [DatedNode];
-  const { seen: before, credentials } = await fillAlone(alone, version, seenOn);
+  const { seen: before, credentials } = await fillSingleNode(alone, version, takeSnapshot);
   const together = await DatedNode.cluster(build, folder, [ids.member, "b", "c"]);
-  await fillTogether(together, seenOn);
+  await fillCluster(together, takeSnapshot);
   const file = join(target, "data.tar.gz");
   pack(folder, file);
   const again = join(folder, "again");
@@ -45,8 +45,8 @@ async function makeData(version: Version, build: string, folder: string, target:
   unpack(file, again);
   const [first] = (await DatedNode.cluster(build, again, [ids.alone])) as [DatedNode];
   const opened = await openAlone(first);
-  const second = version.number > 1 ? { credentials, records: await recordsOn(first), resumed: await resume(first, credentials) } : {};
-  const third = version.number > 2 ? { third: await thirdOn(first) } : {};
+  const second = version.number > 1 ? { credentials, records: await readRecords(first), resumed: await resume(first, credentials) } : {};
+  const third = version.number > 2 ? { third: await readV3(first) } : {};
   await first.end("SIGKILL");
   const { next } = await openLater(first);
   await first.end("SIGKILL");
@@ -54,17 +54,17 @@ async function makeData(version: Version, build: string, folder: string, target:
   const recovered = await openMember(member, build);
   await member.end("SIGKILL");
   const tokens = Object.entries(before.executions).map(([id, { fencing_token: token }]) => [id, token]);
-  const ofAlone = { tokens: Object.fromEntries(tokens), ...opened.lasting, repeated: opened.repeated, next };
-  write(target, "data", { alone: ofAlone, ...second, ...third, member: { told: recovered.told, ...recovered.lasting } });
+  const singleNode = { tokens: Object.fromEntries(tokens), ...opened.lasting, repeated: opened.repeated, next };
+  write(target, "data", { alone: singleNode, ...second, ...third, member: { told: recovered.told, ...recovered.lasting } });
 }
 
 /** Runs the calls twice. Anything that differs between the runs must be masked in calls/normal.ts. */
-async function makeAnswers(version: Version, build: string, folder: string, target: string): Promise<void> {
+async function recordResponses(version: Version, build: string, folder: string, target: string): Promise<void> {
   const [first, second] = [join(folder, "first"), join(folder, "second")];
   for (const each of [first, second]) mkdirSync(each);
   const answers = await play(await releasedBuild(build), first);
   const again = await play(await releasedBuild(build), second);
-  assertKept(version, "the second play", answers, again, []);
+  assertCompatible(version, "the second play", answers, again, []);
   write(target, "answers", answers);
 }
 
@@ -74,13 +74,13 @@ async function makeDefinitions(build: string, target: string): Promise<void> {
 }
 
 function write(target: string, name: string, value: unknown): void {
-  writeFileSync(join(target, `${name}.json`), `${lines(value, name === "data" ? 3 : 1)}\n`);
+  writeFileSync(join(target, `${name}.json`), `${formatJson(value, name === "data" ? 3 : 1)}\n`);
 }
 
 /** Formats JSON with line breaks in the top `levels` levels only, so that it is readable but short. */
-function lines(value: unknown, levels: number): string {
+function formatJson(value: unknown, levels: number): string {
   if (levels === 0 || typeof value !== "object" || value === null || Array.isArray(value)) return JSON.stringify(value);
-  const rows = Object.entries(value).map(([name, each]) => `${JSON.stringify(name)}: ${lines(each, levels - 1)}`);
+  const rows = Object.entries(value).map(([name, each]) => `${JSON.stringify(name)}: ${formatJson(each, levels - 1)}`);
   return `{\n${rows.join(",\n")}\n}`;
 }
 
@@ -97,7 +97,7 @@ try {
   const build = given ?? checkOut(version, folder);
   if (missing.includes("definitions")) await makeDefinitions(build, target);
   if (missing.includes("data")) await makeData(version, build, folder, target);
-  if (missing.includes("answers")) await makeAnswers(version, build, folder, target);
+  if (missing.includes("answers")) await recordResponses(version, build, folder, target);
 } finally {
   rmSync(folder, { recursive: true, force: true });
   if (given === undefined) run("git", ["worktree", "prune"], root);

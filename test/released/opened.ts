@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { Pawl, until } from "../support/processes.ts";
-import { DatedNode, dated } from "./dated.ts";
+import { DatedNode, fakeClockEnv } from "./dated.ts";
 import { reopenedAtMs } from "./fill.ts";
-import { lasting, repeatedOn, seenOn, type Row, type Seen } from "./seen.ts";
+import { stableSnapshot, resendKeyed, takeSnapshot, type Row, type ApiSnapshot } from "./seen.ts";
 
 /** How long a node may take to settle after starting, even on a busy machine. */
 const SETTLED_MAX_MS = 30_000;
@@ -26,28 +26,30 @@ function tar(args: readonly string[]): void {
 }
 
 /** Waits until these jobs are running again, then returns a snapshot of the node. */
-async function seenRunning(node: DatedNode, jobIds: readonly string[]): Promise<Seen> {
+async function snapshotWhenRunning(node: DatedNode, jobIds: readonly string[]): Promise<ApiSnapshot> {
   for (const id of jobIds) {
     await until(`${id} runs again`, SETTLED_MAX_MS, async () => {
       const { body } = await node.ask({ method: "GET", path: `/api/v1/jobs/${id}` });
       return (body as { status: string }).status === "running";
     });
   }
-  return seenOn(node);
+  return takeSnapshot(node);
 }
 
-export type Opened = { readonly seen: Seen; readonly lasting: Seen; readonly repeated: unknown };
+export type Opened = { readonly seen: ApiSnapshot; readonly lasting: ApiSnapshot; readonly repeated: unknown };
 
 export async function openAlone(node: DatedNode): Promise<Opened> {
   await node.start(reopenedAtMs);
-  const seen = await seenRunning(node, ["carried", "newest"]);
-  return { seen, lasting: lasting(seen, reopenedAtMs), repeated: await repeatedOn(node) };
+  const seen = await snapshotWhenRunning(node, ["carried", "newest"]);
+  return { seen, lasting: stableSnapshot(seen, reopenedAtMs), repeated: await resendKeyed(node) };
 }
 
 const laterMs = Date.parse("2041-05-05T06:01:00Z");
 
 /** Opens the data years later. Once all missed runs are handled, returns a snapshot and each job's next run. */
-export async function openLater(node: DatedNode): Promise<{ readonly seen: Seen; readonly next: Readonly<Record<string, unknown>> }> {
+export async function openLater(
+  node: DatedNode,
+): Promise<{ readonly seen: ApiSnapshot; readonly next: Readonly<Record<string, unknown>> }> {
   await node.start(laterMs);
   // After such a long gap, the leader needs its clock confirmed.
   await node.ask({ method: "POST", path: "/api/v1/cluster/clock/confirm" });
@@ -55,27 +57,31 @@ export async function openLater(node: DatedNode): Promise<{ readonly seen: Seen;
     const { body } = await node.ask({ method: "GET", path: "/api/v1/jobs?limit=1000" });
     return (body as readonly Row[]).every(({ next_run: next }) => next === null || Date.parse(String(next)) > laterMs);
   });
-  const seen = await seenOn(node);
+  const seen = await takeSnapshot(node);
   // Compare only UTC schedules, because time zone rules may change by then.
   const inUtc = Object.entries(seen.jobs).filter(([, { schedule }]) => ((schedule as Row | null)?.["timezone"] ?? "UTC") === "UTC");
   return { seen, next: Object.fromEntries(inUtc.map(([id, job]) => [id, job["next_run"]])) };
 }
 
-export type Recovered = { readonly told: Readonly<Record<string, unknown>>; readonly seen: Seen; readonly lasting: Seen };
+export type Recovered = { readonly told: Readonly<Record<string, unknown>>; readonly seen: ApiSnapshot; readonly lasting: ApiSnapshot };
 
 /** Force-recovers the member as a new cluster, as after a permanent loss of the majority. */
 export async function openMember(node: DatedNode, build: string): Promise<Recovered> {
-  const recover = new Pawl(["recover", "--force-new-cluster", "--yes", "--json", "--config", node.configFile], dated(reopenedAtMs), build);
+  const recover = new Pawl(
+    ["recover", "--force-new-cluster", "--yes", "--json", "--config", node.configFile],
+    fakeClockEnv(reopenedAtMs),
+    build,
+  );
   const { code } = await recover.ended;
   assert.equal(code, 0, recover.stderr);
   await node.start(reopenedAtMs);
-  const seen = await seenRunning(node, ["runs-0", "runs-5"]);
+  const seen = await snapshotWhenRunning(node, ["runs-0", "runs-5"]);
   const { voters, last_index, checkpoint_index, jobs, executions, done } = JSON.parse(recover.stdout);
   const told = { voters, last_index, checkpoint_index, jobs, executions, done };
   const {
     cluster: { members },
     ...rest
-  } = lasting(seen, reopenedAtMs);
+  } = stableSnapshot(seen, reopenedAtMs);
   // Leave out the cluster id, which changes on recovery.
   return { told, seen, lasting: { ...rest, cluster: { members } } };
 }

@@ -5,12 +5,12 @@ import { keyed } from "./fill.ts";
 
 export type Row = Readonly<Record<string, unknown>>;
 export type Rows = Readonly<Record<string, Row>>;
-export type Seen = { readonly jobs: Rows; readonly executions: Rows; readonly cluster: Row };
+export type ApiSnapshot = { readonly jobs: Rows; readonly executions: Rows; readonly cluster: Row };
 
 /** An upper bound on the time it takes to start a node and query it. */
 export const OPENING_MS = 400_000;
 
-export async function rows(node: DatedNode, path: string): Promise<readonly Row[]> {
+export async function fetchRows(node: DatedNode, path: string): Promise<readonly Row[]> {
   const found: Row[] = [];
   for (let next: string | undefined = path; next !== undefined;) {
     const { body, headers } = await node.ask({ method: "GET", path: next });
@@ -25,16 +25,16 @@ function nameOf({ execution_id: id, job_id: job, scheduled_at: at, status }: Row
   return typeof id === "string" ? id : `${job} ${at} ${status}`;
 }
 
-export async function seenOn(node: DatedNode): Promise<Seen> {
+export async function takeSnapshot(node: DatedNode): Promise<ApiSnapshot> {
   const one = async (path: string): Promise<Row> => (await node.ask({ method: "GET", path: `/api/v1/${path}` })).body as Row;
-  const ids = (await rows(node, "/api/v1/jobs?limit=1000")).map((job) => String(job["job_id"])).sort();
+  const ids = (await fetchRows(node, "/api/v1/jobs?limit=1000")).map((job) => String(job["job_id"])).sort();
   const jobs = await Promise.all(ids.map(async (id) => [id, await one(`jobs/${id}`)] as const));
-  const executions = (await rows(node, "/api/v1/executions?limit=1000")).map((row) => [nameOf(row), row] as const);
+  const executions = (await fetchRows(node, "/api/v1/executions?limit=1000")).map((row) => [nameOf(row), row] as const);
   return { jobs: Object.fromEntries(jobs), executions: Object.fromEntries(executions), cluster: await one("cluster") };
 }
 
 /** Strips what changes with each start: recent timestamps and values derived from them, tokens, log positions and addresses. */
-export function lasting({ jobs, executions, cluster }: Seen, startedAtMs: number): Seen {
+export function stableSnapshot({ jobs, executions, cluster }: ApiSnapshot, startedAtMs: number): ApiSnapshot {
   const isNew = (value: unknown): boolean => {
     const sinceMs = typeof value === "string" && /^\d{4}-\d\d-\d\dT/.test(value) ? Date.parse(value) - startedAtMs : -1;
     return sinceMs >= 0 && sinceMs < OPENING_MS;
@@ -49,11 +49,11 @@ export function lasting({ jobs, executions, cluster }: Seen, startedAtMs: number
   return { jobs: all(jobs), executions: all(executions), cluster: { cluster_id: cluster["cluster_id"], name: cluster["name"], members } };
 }
 
-export async function repeatedOn(node: DatedNode): Promise<Readonly<Record<string, unknown>>> {
-  const answers: Record<string, unknown> = {};
+export async function resendKeyed(node: DatedNode): Promise<Readonly<Record<string, unknown>>> {
+  const responses: Record<string, unknown> = {};
   for (const { key, path, body } of keyed) {
-    const { status, body: said } = await node.ask({ method: "POST", path, body, headers: { "idempotency-key": key } });
-    answers[key] = { status, body: said };
+    const { status, body: responseBody } = await node.ask({ method: "POST", path, body, headers: { "idempotency-key": key } });
+    responses[key] = { status, body: responseBody };
   }
-  return answers;
+  return responses;
 }

@@ -1,12 +1,12 @@
 // Reads back the data written by fill2.ts, and resumes its unfinished work.
 
 import { until } from "../support/processes.ts";
-import { normal } from "./calls/normal.ts";
+import { normalize } from "./calls/normal.ts";
 import type { DatedNode } from "./dated.ts";
 import { reopenedAtMs } from "./fill.ts";
 import { PASSWORD, type Credentials } from "./fill2.ts";
 import { Filler, WAIT_MAX_MS } from "./filler.ts";
-import { OPENING_MS, rows, type Row, type Rows } from "./seen.ts";
+import { OPENING_MS, fetchRows, type Row, type Rows } from "./seen.ts";
 
 // oxfmt-ignore
 /** Maps each list route to the fields that identify a row. */
@@ -17,10 +17,10 @@ const lists = {
 };
 const singles = ["calendars/holidays", "calendars/early", "calendars/late"];
 
-export async function recordsOn(node: DatedNode): Promise<Row> {
+export async function readRecords(node: DatedNode): Promise<Row> {
   const records: Record<string, unknown> = {};
   for (const [path, names] of Object.entries(lists)) {
-    const found = await rows(node, `/api/v1/${path}`);
+    const found = await fetchRows(node, `/api/v1/${path}`);
     records[path] = Object.fromEntries(found.map((row) => [names.map((name) => row[name]).join(" "), row]));
   }
   // Keep only the queue settings, because running and waiting counts are recomputed at startup.
@@ -36,46 +36,46 @@ export async function recordsOn(node: DatedNode): Promise<Row> {
 }
 
 /** Tries each credential that the release issued. */
-async function admitted(node: DatedNode, age: string, { tokens, code }: Credentials): Promise<Row> {
-  const answers: Record<string, unknown> = {};
+async function tryCredentials(node: DatedNode, age: string, { tokens, code }: Credentials): Promise<Row> {
+  const results: Record<string, unknown> = {};
   for (const [kind, token] of Object.entries(tokens)) {
     const { status, body } = await node.ask({ method: "GET", path: "/api/v1/auth/me", headers: { authorization: `Bearer ${token}` } });
     const { name, grants, via, expires_at: expiresAt } = body as Row;
-    answers[kind] = { status, name, grants, via, expires_at: expiresAt };
+    results[kind] = { status, name, grants, via, expires_at: expiresAt };
   }
   // The early code has expired.
   for (const [kind, by] of Object.entries({ password: { name: `${age}-anna` }, code: { code } })) {
-    answers[kind] = (await node.ask({ method: "POST", path: "/api/v1/auth/login", body: { ...by, password: PASSWORD } })).status;
+    results[kind] = (await node.ask({ method: "POST", path: "/api/v1/auth/login", body: { ...by, password: PASSWORD } })).status;
   }
-  return answers;
+  return results;
 }
 
-async function finished(filler: Filler, age: string): Promise<Row> {
+async function finishWork(filler: Filler, age: string): Promise<Row> {
   await filler.send("POST", `/queues/${age}-held/resume`);
   await filler.send("POST", `/dead-letters/${age}-dead/redrive`);
-  const answers: Record<string, unknown> = {};
+  const results: Record<string, unknown> = {};
   for (const name of ["saving", "secret", "diamond", "join", "alert", "dead"]) {
     await filler.see({ [`${age}-${name}`]: "completed" });
     const executions = await filler.send<readonly Row[]>("GET", `/jobs/${age}-${name}/executions`);
     const { result } = await filler.send<Row>("GET", `/executions/${String(executions[0]?.["execution_id"])}`);
-    answers[name] = { statuses: executions.map(({ status }) => status), result };
+    results[name] = { statuses: executions.map(({ status }) => status), result };
   }
   await filler.see({ [`${age}-backfilled`]: "completed 3" });
   const backfilled = await filler.send<readonly Row[]>("GET", `/jobs/${age}-backfilled/executions`);
-  return { ...answers, backfilled: backfilled.map((row) => row["scheduled_at"]) };
+  return { ...results, backfilled: backfilled.map((row) => row["scheduled_at"]) };
 }
 
 /** Resumes the paused queues and waits for their work. Returns the results, and which credentials still work. */
 export async function resume(node: DatedNode, credentials: Readonly<Record<string, Credentials>>): Promise<unknown> {
   const filler = new Filler(node);
-  const answers: Record<string, unknown> = {};
+  const results: Record<string, unknown> = {};
   for (const [age, given] of Object.entries(credentials)) {
-    answers[age] = { ...(await admitted(node, age, given)), ...(await finished(filler, age)) };
+    results[age] = { ...(await tryCredentials(node, age, given)), ...(await finishWork(filler, age)) };
   }
   await until("the backfills are done", WAIT_MAX_MS, async () =>
     (await filler.send<readonly Row[]>("GET", "/operations")).every(({ status }) => status !== "running"),
   );
   // Drop `age_ms`, which depends on how quickly the node started.
-  const lasting: unknown = JSON.parse(JSON.stringify(answers, (name, value: unknown) => (name === "age_ms" ? undefined : value)));
-  return normal(lasting, { names: [], fromMs: reopenedAtMs, toMs: reopenedAtMs + OPENING_MS });
+  const stable: unknown = JSON.parse(JSON.stringify(results, (name, value: unknown) => (name === "age_ms" ? undefined : value)));
+  return normalize(stable, { names: [], fromMs: reopenedAtMs, toMs: reopenedAtMs + OPENING_MS });
 }

@@ -16,7 +16,7 @@ async function resultOf(filler: Filler, jobId: string): Promise<unknown> {
 }
 
 /** Reads the records, then resumes the paused queues and waits for the work in them. */
-export async function thirdOn(node: DatedNode): Promise<Row> {
+export async function readV3(node: DatedNode): Promise<Row> {
   const filler = new Filler(node);
   const seen: Record<string, unknown> = { groups: await filler.send("GET", "/groups") };
   for (const age of ages) {

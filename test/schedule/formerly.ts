@@ -12,12 +12,12 @@ const NAME = /jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec|sun|mon|tue|wed|th
 const WORDS = ["", "", "", "", "janfebmaraprmayjunjulaugsepoctnovdec", "sunmontuewedthufrisat"];
 
 /** Returns undefined for an expression that the old parser rejected. */
-export function formerly(text: string): CronFields | undefined {
+export function parseLegacyCron(text: string): CronFields | undefined {
   const raw = (firstAliases.get(text) ?? text).split(" ");
   if (raw.length < 5 || raw.length > 6) return undefined;
   if (raw.length === 5) raw.unshift("0");
   if (raw.some((field) => field.replace(NAME, "").includes("H")) || raw.some(isWide)) return undefined;
-  const read = parsed(raw.join(" "));
+  const read = tryParse(raw.join(" "));
   if (read === undefined) return undefined;
   const { second, minute, hour, dayOfMonth, month, dayOfWeek } = read;
   const of = (values: readonly (number | string)[]): number[] => values.filter((value) => typeof value === "number");
@@ -41,7 +41,7 @@ export function formerly(text: string): CronFields | undefined {
   return { ...times, rules: noDays, days, elapsed };
 }
 
-function parsed(text: string): ReturnType<typeof CronExpressionParser.parse>["fields"] | undefined {
+function tryParse(text: string): ReturnType<typeof CronExpressionParser.parse>["fields"] | undefined {
   try {
     return CronExpressionParser.parse(text, { currentDate: 0, tz: "UTC" }).fields;
   } catch {

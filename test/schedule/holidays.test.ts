@@ -18,23 +18,23 @@ const MINUTE = 60_000;
 const DUE_TIMES_MAX = 600;
 const NOW = Date.parse("2026-12-20T12:00:00Z");
 
-type Plain = { readonly dates: readonly string[]; readonly weekend: readonly WeekdayName[] };
+type PlainCalendar = { readonly dates: readonly string[]; readonly weekend: readonly WeekdayName[] };
 
-function isOff({ dates, weekend }: Plain, date: string): boolean {
+function isOff({ dates, weekend }: PlainCalendar, date: string): boolean {
   return dates.includes(date) || weekend.includes(weekdayNames[new Date(date).getUTCDay()] as WeekdayName);
 }
 
-function shifted(date: string, days: number): string {
+function addDays(date: string, days: number): string {
   return new Date(Date.parse(date) + days * DAY).toISOString().slice(0, 10);
 }
 
 /** Returns the time that a run moves to, or undefined if it is skipped. */
-function moved(dueMs: number, plain: Plain, onHoliday: HolidayPolicy, clock: (second: number) => number): number | undefined {
+function moveRun(dueMs: number, plain: PlainCalendar, onHoliday: HolidayPolicy, clock: (second: number) => number): number | undefined {
   const [date, time] = new Date(clock(dueMs / 1000) * 1000).toISOString().split("T") as [string, string];
   if (!isOff(plain, date)) return dueMs;
   if (onHoliday === "skip") return undefined;
   let day = date;
-  while (isOff(plain, day)) day = shifted(day, onHoliday === "next" ? 1 : -1);
+  while (isOff(plain, day)) day = addDays(day, onHoliday === "next" ? 1 : -1);
   const wanted = Date.parse(`${day}T${time}`);
   let atMs = 2 * wanted - clock(wanted / 1000) * 1000 - 130 * MINUTE;
   while (clock(atMs / 1000) * 1000 < wanted) atMs += MINUTE;
@@ -54,7 +54,7 @@ function instantsOf(localMs: number, spec: CronSpec, clock: (second: number) => 
   return [atMs];
 }
 
-function listed(schedule: DueTimes, fromMs: number, untilMs: number): number[] {
+function listRuns(schedule: DueTimes, fromMs: number, untilMs: number): number[] {
   const due: number[] = [];
   let next = schedule.nextAfter(fromMs - 1);
   while (next !== undefined && next < untilMs) {
@@ -65,11 +65,11 @@ function listed(schedule: DueTimes, fromMs: number, untilMs: number): number[] {
 }
 
 /** Generates random holidays near `nearMs`, both single and consecutive. */
-function randomDays(random: Random, nearMs: number): Plain {
+function randomDays(random: Random, nearMs: number): PlainCalendar {
   const dates = new Set<string>();
   for (let rows = random(4); rows > 0; rows--) {
     const first = new Date(nearMs + (random(24) - 12) * DAY).toISOString().slice(0, 10);
-    for (let day = random(5); day >= 0; day--) dates.add(shifted(first, day));
+    for (let day = random(5); day >= 0; day--) dates.add(addDays(first, day));
   }
   const weekends: readonly (readonly WeekdayName[])[] = [["SAT", "SUN"], ["SAT", "SUN"], ["FRI", "SAT"], ["SUN"], []];
   return { dates: [...dates], weekend: pick(random, weekends) };
@@ -94,20 +94,20 @@ function compare(random: Random, timezone: string, clock: (second: number) => nu
   }
   const [fromMs, untilMs] = [centreMs - 10 * DAY, centreMs + 10 * DAY];
   const written = spec.kind === "cron" ? compileSchedule({ ...spec, timezone: "UTC" }) : schedule;
-  const all = listed(written, fromMs - 20 * DAY, untilMs + 20 * DAY);
+  const all = listRuns(written, fromMs - 20 * DAY, untilMs + 20 * DAY);
   if (all.length > DUE_TIMES_MAX) return 0;
   const kept = new Set(
     all.flatMap((dueMs) => {
-      if (spec.kind !== "cron") return moved(dueMs, plain, onHoliday, clock) ?? [];
-      const localMs = moved(dueMs, plain, onHoliday, (second) => second);
+      if (spec.kind !== "cron") return moveRun(dueMs, plain, onHoliday, clock) ?? [];
+      const localMs = moveRun(dueMs, plain, onHoliday, (second) => second);
       return localMs === undefined ? [] : instantsOf(localMs, spec, clock);
     }),
   );
   const expected = [...kept].filter((dueMs) => dueMs >= fromMs && dueMs < untilMs).sort((a, b) => a - b);
   const around = aroundHolidays(schedule, timezone, calendarDays(plain.dates, plain.weekend), onHoliday);
-  const shown = (list: readonly number[]): string[] => list.map((dueMs) => new Date(dueMs).toISOString());
+  const format = (list: readonly number[]): string[] => list.map((dueMs) => new Date(dueMs).toISOString());
   const what = `${JSON.stringify(spec)} ${onHoliday} ${JSON.stringify(plain)}, seed ${SEED}`;
-  assert.deepEqual(shown(listed(around, fromMs, untilMs)), shown(expected), what);
+  assert.deepEqual(format(listRuns(around, fromMs, untilMs)), format(expected), what);
   return expected.length;
 }
 
@@ -134,7 +134,7 @@ const christmas = calendarDays(["2026-12-25", "2026-12-26"], ["SAT", "SUN"]);
 
 test("a holiday is left out, or its run comes on the nearest working day", () => {
   const days = (onHoliday: HolidayPolicy, expression: string): string[] => {
-    const due = listed(aroundHolidays(daily(expression), "UTC", christmas, onHoliday), NOW, NOW + 10 * DAY);
+    const due = listRuns(aroundHolidays(daily(expression), "UTC", christmas, onHoliday), NOW, NOW + 10 * DAY);
     return due.map((atMs) => new Date(atMs).toISOString().slice(5, 16));
   };
   assert.deepEqual(days("skip", "0 9 25 * *"), []);
@@ -163,7 +163,7 @@ test("a moved run keeps the time that was written, and follows the DST rules of 
   ];
   for (const [spec, off, onHoliday, from, expected] of rows) {
     const schedule = aroundHolidays(compileSchedule(spec), berlin.timezone, calendarDays([], off), onHoliday);
-    const due = listed(schedule, Date.parse(from), Date.parse(from) + 3.5 * DAY);
+    const due = listRuns(schedule, Date.parse(from), Date.parse(from) + 3.5 * DAY);
     assert.deepEqual(
       due.map((atMs) => new Date(atMs).toISOString().slice(5, 16)),
       expected,
@@ -173,7 +173,7 @@ test("a moved run keeps the time that was written, and follows the DST rules of 
 });
 
 /** Counts the calls to `nextAfter`. */
-class Counted implements DueTimes {
+class CountingSchedule implements DueTimes {
   asked = 0;
   private readonly schedule: DueTimes;
 
@@ -191,7 +191,7 @@ test("the search is bounded when a calendar excludes every run", () => {
   const calendars: readonly CalendarDays[] = [calendarDays([], weekdayNames), calendarDays([], ["SAT", "SUN"])];
   for (const [at, days] of calendars.entries()) {
     for (const onHoliday of at === 0 ? holidayPolicies : (["skip"] as const)) {
-      const counted = new Counted(daily("* * * * * SAT,SUN", "Europe/Berlin"));
+      const counted = new CountingSchedule(daily("* * * * * SAT,SUN", "Europe/Berlin"));
       const schedule = aroundHolidays(counted, "Europe/Berlin", days, onHoliday);
       assert.equal(schedule.nextAfter(NOW), undefined);
       assert.ok(counted.asked < 40 * 54, `asked ${counted.asked} times`);
@@ -204,9 +204,9 @@ test("the search is bounded when a calendar excludes every run", () => {
 });
 
 test("the search is bounded for the longest possible stretch of holidays", () => {
-  const dates = Array.from({ length: 4096 }, (_, day) => shifted("2026-12-21", day));
+  const dates = Array.from({ length: 4096 }, (_, day) => addDays("2026-12-21", day));
   for (const onHoliday of holidayPolicies) {
-    const counted = new Counted(daily("*/7 * * * * *"));
+    const counted = new CountingSchedule(daily("*/7 * * * * *"));
     const schedule = aroundHolidays(counted, "Europe/Berlin", calendarDays(dates, []), onHoliday);
     assert.ok((schedule.nextAfter(NOW + 2 * DAY) as number) > NOW + 4000 * DAY);
     assert.ok(counted.asked < 4 * 4096, `${onHoliday}: asked ${counted.asked} times`);

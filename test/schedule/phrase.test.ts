@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { presentTimes, scheduleSpecOf } from "../../src/api/job-input/schedule.ts";
 import type { ScheduleBody } from "../../src/api/schemas.ts";
 import { PawlError } from "../../src/base/errors.ts";
-import { scheduleWords } from "../../src/dashboard/format/humanize.ts";
+import { scheduleSummary } from "../../src/dashboard/format/humanize.ts";
 import type { ScheduleSpec } from "../../src/definition/spec.ts";
 import { readPhrase } from "../../src/schedule/phrase.ts";
 import { sameTimes } from "../../src/schedule/fields.ts";
@@ -238,7 +238,7 @@ test("the dashboard's short words can be typed", () => {
   for (const body of [...zoned, { every: "PT1H30M" }, { every: "PT45S" }]) {
     const spec = scheduleSpecOf(body);
     assert.ok(spec.kind !== "at");
-    const text = scheduleWords({ schedule: presentTimes(spec) });
+    const text = scheduleSummary({ schedule: presentTimes(spec) });
     assert.deepEqual(timesOf(scheduleSpecOf({ when: text })), timesOf(spec), text);
   }
 });

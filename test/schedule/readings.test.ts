@@ -9,7 +9,7 @@ import { sameTimes, type CronFields } from "../../src/schedule/fields.ts";
 import { firstReading } from "../../src/schedule/firstreading.ts";
 import { changedWhenSaved, withoutStars } from "../../src/schedule/resaved.ts";
 import { parseCron } from "../../src/schedule/schedule.ts";
-import { formerly } from "./formerly.ts";
+import { parseLegacyCron } from "./formerly.ts";
 import { pick, seeded, type Random } from "./random.ts";
 
 const SEED = Number(process.env["PAWL_SEED"] ?? 20_261_121);
@@ -53,7 +53,7 @@ function texts(seed: number): string[] {
   });
 }
 
-function today(text: string): CronFields | undefined {
+function parseCurrent(text: string): CronFields | undefined {
   try {
     return parseFields(text);
   } catch (error) {
@@ -66,12 +66,12 @@ test("stored expressions keep their times", (t) => {
   t.diagnostic(`PAWL_SEED=${SEED}`);
   let read = 0;
   for (const text of texts(SEED)) {
-    const before = formerly(text);
+    const before = parseLegacyCron(text);
     if (before === undefined) continue;
     read += 1;
     const stored = firstReading(text);
     assert.ok(stored !== undefined && sameTimes(stored, before), text);
-    const now = today(text);
+    const now = parseCurrent(text);
     const warning = changedWhenSaved({ kind: "cron", expression: text, timezone: "UTC", gap: "skip", overlap: "first" });
     assert.equal(warning === undefined, now !== undefined && sameTimes(now, before), `${text}: ${warning}`);
     if (now === undefined || sameTimes(now, before)) continue;
@@ -86,9 +86,9 @@ test("stored expressions keep their times", (t) => {
 test("the marker is omitted only if the legacy parser gives the same times", () => {
   let [marked, plain] = [0, 0];
   for (const text of texts(SEED + 1)) {
-    const now = today(text);
+    const now = parseCurrent(text);
     if (now === undefined) continue;
-    const before = formerly(text);
+    const before = parseLegacyCron(text);
     const isSame = before !== undefined && sameTimes(before, now);
     let spec: ReturnType<typeof parseCron>;
     try {

@@ -9,7 +9,7 @@ import { delayOf } from "../../src/schedule/spread.ts";
 
 const JOBS = Array.from({ length: 6_000 }, (_, at) => hashText(`report-${at}`));
 
-function filled(expression: string, idHash: number): string {
+function expandH(expression: string, idHash: number): string {
   const spec = parseCron(expression, "UTC", "skip", "first", idHash);
   assert.ok(spec.kind === "cron");
   return spec.expression;
@@ -29,10 +29,10 @@ describe("H", () => {
   for (const [expression, form] of FORMS) {
     test(`${expression} is filled in, the same each time`, () => {
       for (const job of JOBS.slice(0, 200)) {
-        const text = filled(expression, job);
+        const text = expandH(expression, job);
         assert.match(text, form);
-        assert.equal(filled(expression, job), text);
-        assert.equal(filled(text, 0), text, "what is told is taken back");
+        assert.equal(expandH(expression, job), text);
+        assert.equal(expandH(text, 0), text, "what is told is taken back");
       }
     });
   }
@@ -40,7 +40,7 @@ describe("H", () => {
   test("spreads jobs evenly and independently over minutes and hours", () => {
     const perMinute = new Map<string, number>();
     for (const job of JOBS) {
-      const [minute = "", hour = ""] = filled("H H(0-9) * * *", job).split(" ");
+      const [minute = "", hour = ""] = expandH("H H(0-9) * * *", job).split(" ");
       for (const key of [`minute ${minute}`, `hour ${hour}`]) perMinute.set(key, (perMinute.get(key) ?? 0) + 1);
     }
     assert.equal(perMinute.size, 70);
@@ -48,14 +48,14 @@ describe("H", () => {
       const fair = key.startsWith("minute") ? 100 : 600;
       assert.ok(Math.abs(count - fair) < fair / 2, `${key}: ${count}`);
     }
-    assert.equal(new Set(JOBS.map((job) => filled("H H(0-9) * * *", job))).size > 590, true, "no pair of minute and hour is left out");
+    assert.equal(new Set(JOBS.map((job) => expandH("H H(0-9) * * *", job))).size > 590, true, "no pair of minute and hour is left out");
   });
 
   const WRONG = ["H(5-1) * * * *", "H(0-70) * * * *", "H/61 * * * *", "H(1-3)/9 * * * *", "Hourly * * * *", "H H H(1-31) * *"];
   for (const wrong of WRONG) {
     test(`${wrong} is refused with what to write`, () => {
       assert.throws(
-        () => filled(wrong, 1),
+        () => expandH(wrong, 1),
         (error) => error instanceof PawlError && /between|within|write /.test(error.message),
       );
     });

@@ -8,11 +8,11 @@ import type { AnySpec, DaysSpec } from "../../src/definition/spec.ts";
 const at = (text: string): number => Date.parse(text);
 
 function times(schedule: DueTimes, after: string, count: number): string[] {
-  const told: string[] = [];
-  for (let next = schedule.nextAfter(at(after)); next !== undefined && told.length < count; next = schedule.nextAfter(next)) {
-    told.push(new Date(next).toISOString().slice(0, 16));
+  const results: string[] = [];
+  for (let next = schedule.nextAfter(at(after)); next !== undefined && results.length < count; next = schedule.nextAfter(next)) {
+    results.push(new Date(next).toISOString().slice(0, 16));
   }
-  return told;
+  return results;
 }
 
 const cron = (text: string) => parseCron(text, "UTC", "skip", "first");
@@ -31,9 +31,9 @@ describe("a window", () => {
 
   test("doesn't depend on earlier queries", () => {
     const schedule = compileSchedule(nine);
-    const asked = ["2026-03-03T10:00Z", "2026-01-01T00:00Z", "2026-03-04T09:00Z", "2026-03-02T09:00Z"];
-    const told = asked.map((after) => schedule.nextAfter(at(after)));
-    assert.deepEqual(told, [at("2026-03-04T09:00Z"), at("2026-03-02T09:00Z"), undefined, at("2026-03-03T09:00Z")]);
+    const queries = ["2026-03-03T10:00Z", "2026-01-01T00:00Z", "2026-03-04T09:00Z", "2026-03-02T09:00Z"];
+    const results = queries.map((after) => schedule.nextAfter(at(after)));
+    assert.deepEqual(results, [at("2026-03-04T09:00Z"), at("2026-03-02T09:00Z"), undefined, at("2026-03-03T09:00Z")]);
   });
 });
 

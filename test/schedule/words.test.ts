@@ -61,10 +61,11 @@ describe("schedules in words", () => {
 });
 
 test("a warning explains how saving a legacy schedule would change it, and how to avoid that", () => {
-  const told = (expression: string): string | undefined =>
+  const warningFor = (expression: string): string | undefined =>
     changedWhenSaved({ kind: "cron", expression, timezone: "UTC", gap: "skip", overlap: "first" });
-  assert.match(told("0 0 */2 * MON") ?? "", /only when both day fields match; to keep its times, save it as "0 0 1-31\/2 \* MON"$/);
-  assert.match(told("0/15 * * * ? *") ?? "", /^if saved again, it would be rejected: schedule\.cron: /);
-  for (const same of ["0 9 * * 1-5", "0 0 */2 * *", "0 0 ? * MON", "@daily", "0 0 1 * MON"]) assert.equal(told(same), undefined, same);
+  assert.match(warningFor("0 0 */2 * MON") ?? "", /only when both day fields match; to keep its times, save it as "0 0 1-31\/2 \* MON"$/);
+  assert.match(warningFor("0/15 * * * ? *") ?? "", /^if saved again, it would be rejected: schedule\.cron: /);
+  for (const same of ["0 9 * * 1-5", "0 0 */2 * *", "0 0 ? * MON", "@daily", "0 0 1 * MON"])
+    assert.equal(warningFor(same), undefined, same);
   assert.equal(changedWhenSaved(parseCron("0 0 */2 * MON", "UTC", "skip", "first")), undefined, "it was saved again");
 });

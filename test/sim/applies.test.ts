@@ -11,7 +11,7 @@ import { PawlError } from "../../src/base/errors.ts";
 import type { JobSpec } from "../../src/definition/spec.ts";
 import { specFrom, specText } from "../../src/definition/stored.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
-import { standingOf } from "../../src/jobs/apply/applymanaged.ts";
+import { itemState } from "../../src/jobs/apply/applymanaged.ts";
 import type { State } from "../../src/jobs/state.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import { findSet } from "../../src/jobs/tables/managedrows.ts";
@@ -34,7 +34,7 @@ function nextChange({ world }: Simulation, state: State, apply: number): Change 
     return { kind: "manage_begin", begin: { set: SET, plannedOn, commit: { id: "c", atMs: plannedOn } } };
   }
   const jobId = world.pick(IDS);
-  const { fingerprint: from } = standingOf(state, { kind: "job", id: jobId });
+  const { fingerprint: from } = itemState(state, { kind: "job", id: jobId });
   const description = String(apply);
   const wanted = spec(at(FAR_MS), {}, { description });
   const created: StepChange = { kind: "create", jobId, spec: wanted };
@@ -73,7 +73,7 @@ function applier(simulation: Simulation, outcomes: Map<string, number>): void {
 function watch({ judge: { reference } }: Simulation): void {
   const { state } = reference;
   const applyEntry = reference.apply.bind(reference);
-  const standings = (): ReturnType<typeof standingOf>[] => IDS.map((id) => standingOf(state, { kind: "job", id }));
+  const standings = (): ReturnType<typeof itemState>[] => IDS.map((id) => itemState(state, { kind: "job", id }));
   reference.apply = (entry) => {
     const [before, jobsBefore] = [findSet(state, SET), standings()];
     applyEntry(entry);
@@ -92,7 +92,7 @@ function watch({ judge: { reference } }: Simulation): void {
   };
 }
 
-type Kept = {
+type PreservedState = {
   readonly jobId: string;
   readonly spec: JobSpec;
   readonly arrange?: Change;
@@ -100,7 +100,7 @@ type Kept = {
   amount(state: State, job: number): number;
 };
 
-const kept: readonly Kept[] = [
+const preserved: readonly PreservedState[] = [
   {
     jobId: "skipped",
     spec: spec(at(FAR_MS)),
@@ -121,7 +121,7 @@ const kept: readonly Kept[] = [
 ];
 
 /** Repeatedly replaces one job, once it has state that could be lost. */
-function replacer(simulation: Simulation, { jobId, spec: wanted, arrange, amount }: Kept, outcomes: Map<string, number>): void {
+function replacer(simulation: Simulation, { jobId, spec: wanted, arrange, amount }: PreservedState, outcomes: Map<string, number>): void {
   const {
     world,
     nodes,
@@ -154,7 +154,7 @@ test("I22: only the newest of racing applies takes effect, and replacements keep
     const simulation = new Simulation({ seed, nodes: 3, stormMs: sized(8_000, 20_000) });
     watch(simulation);
     for (let count = 0; count < APPLIERS; count++) applier(simulation, outcomes);
-    for (const each of kept) replacer(simulation, each, outcomes);
+    for (const each of preserved) replacer(simulation, each, outcomes);
     await simulation.run().catch((error: Error) => assert.fail(`seed ${seed}: ${error.message}`));
   }
   const wanted = [
@@ -163,7 +163,7 @@ test("I22: only the newest of racing applies takes effect, and replacements keep
     "manage_step done",
     "manage_step superseded",
     "manage_step unprocessable",
-    ...kept.map(({ jobId }) => `${jobId} replaced`),
+    ...preserved.map(({ jobId }) => `${jobId} replaced`),
   ];
   assert.deepEqual(
     wanted.filter((what) => !outcomes.has(what)),

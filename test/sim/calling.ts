@@ -9,7 +9,7 @@ import type { ResultBatch, StartBatch } from "../../src/worker/types.ts";
 import { SimFace } from "./face.ts";
 import { SLOTS } from "./node.ts";
 import { demand } from "./oracle.ts";
-import type { Around } from "./remotes.ts";
+import type { WorkerSimContext } from "./remotes.ts";
 import { Process } from "./world.ts";
 
 const offer = { types: ["noop"], namespaces: [], version: "http", cpuMilli: 1_000, memoryMib: 1_000 };
@@ -18,24 +18,24 @@ const GIVE_UP_MS = WAIT_MS + 2_000;
 
 type Deliver = (call: TakeCall, answered: (verdict: CallVerdict) => void) => void;
 
-class CallingProcess {
+class HttpWorkerProcess {
   readonly about: CallingWorker;
   readonly process: Process;
   readonly face: SimFace;
   readonly results = new Map<number, CallResult>();
   isLeaving = false;
   private readonly running = new Map<number, number>();
-  private readonly around: Around;
+  private readonly around: WorkerSimContext;
   private readonly deliver: Deliver;
   private newest = 0;
 
-  constructor(node: string, around: Around, deliver: Deliver) {
+  constructor(node: string, around: WorkerSimContext, deliver: Deliver) {
     const { world } = around;
     this.around = around;
     this.deliver = deliver;
     this.process = new Process(0, world.nowMs);
     this.about = { node, birth: 1 + Math.floor(world.random() * 2 ** 40), slots: SLOTS, tags: [], offer, lostAfterMs: 15_000 };
-    const started: Around["started"] = (seen) => {
+    const started: WorkerSimContext["started"] = (seen) => {
       around.note("started by an HTTP worker");
       around.started(seen);
     };
@@ -92,7 +92,7 @@ class CallingProcess {
     const tokens = verdict.cancel.filter((token) => this.running.has(token));
     this.face.stop({ tokens, sequences: tokens.map((token) => this.running.get(token) as number), reason: "void" });
     const from = verdict.starts?.tokens.findIndex((token) => token > this.newest) ?? -1;
-    if (verdict.starts !== undefined && from >= 0) this.start({ ...rest(verdict.starts, from), notAfterMs });
+    if (verdict.starts !== undefined && from >= 0) this.start({ ...sliceBatch(verdict.starts, from), notAfterMs });
     if (!verdict.mayLeave) return;
     this.around.note("an HTTP worker left");
     this.process.alive = false;
@@ -123,7 +123,7 @@ class CallingProcess {
 }
 
 /** The batch without its first `from` starts. */
-function rest(batch: StartBatch, from: number): StartBatch {
+function sliceBatch(batch: StartBatch, from: number): StartBatch {
   const { idSpace, ends, bytes } = batch.details;
   const offset = ends[from - 1] ?? 0;
   return {
@@ -136,14 +136,14 @@ function rest(batch: StartBatch, from: number): StartBatch {
   };
 }
 
-export class CallingWorkers {
-  private readonly around: Around;
-  private readonly workers = new Map<string, CallingProcess>();
+export class SimHttpWorkers {
+  private readonly around: WorkerSimContext;
+  private readonly workers = new Map<string, HttpWorkerProcess>();
   private readonly open = new Map<number, (verdict: CallVerdict) => void>();
   private readonly count: number;
   private lastId = 0;
 
-  constructor(around: Around, count: number) {
+  constructor(around: WorkerSimContext, count: number) {
     this.count = count;
     this.around = around;
   }
@@ -157,7 +157,8 @@ export class CallingWorkers {
     const { world, storming } = this.around;
     const worker = this.workers.get(name);
     const fate = world.random();
-    if (worker?.process.alive !== true) this.workers.set(name, new CallingProcess(name, this.around, (...call) => this.deliver(...call)));
+    if (worker?.process.alive !== true)
+      this.workers.set(name, new HttpWorkerProcess(name, this.around, (...call) => this.deliver(...call)));
     else if (!storming) worker.process.pausedUntilMs = 0;
     else if (fate < 0.04) worker.process.alive = false;
     else if (fate < 0.08) worker.isLeaving = true;

@@ -1,10 +1,10 @@
 // Checks that `why` gives the right cause for each scheduled time (H23). The oracle reports outcomes as they happen, and calculates the
 // times that fell during a pause, before the job's creation or after its deletion.
 
-import { wholePast } from "../../src/api/why/past-state.ts";
-import { causeAt, soughtIn } from "../../src/api/why/cause.ts";
+import { fullHistory } from "../../src/api/why/past-state.ts";
+import { causeAt, searchRange } from "../../src/api/why/cause.ts";
 import type { Cause, Facts } from "../../src/api/why/facts.ts";
-import { Clock } from "../../src/api/why/moment.ts";
+import { TimeFormatter } from "../../src/api/why/moment.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import type { HistoryRow } from "../../src/jobs/history.ts";
 import type { State } from "../../src/jobs/state.ts";
@@ -18,10 +18,16 @@ import { demand } from "./oracle.ts";
 type Code = Cause["code"];
 /** `sequence` identifies the execution created for this time, if any. */
 type Expected = { readonly atMs: number; readonly code?: Code; readonly sequence?: number };
-type Told = { readonly id: string; readonly uid: number; readonly expected: Expected[]; readonly rows: HistoryRow[]; isWhole: boolean };
+type TrackedJob = {
+  readonly id: string;
+  readonly uid: number;
+  readonly expected: Expected[];
+  readonly rows: HistoryRow[];
+  isWhole: boolean;
+};
 
 /** For each job, only this many of the latest times per outcome are checked. */
-const ASKED = 3;
+const SAMPLES_MAX = 3;
 const ended: Readonly<Partial<Record<StoredEvent["type"], Code>>> = {
   "execution.completed": "ran",
   "execution.failed": "ran",
@@ -31,7 +37,7 @@ const ended: Readonly<Partial<Record<StoredEvent["type"], Code>>> = {
 
 export class Causes {
   private readonly state: State;
-  private readonly jobs = new Map<string, Told>();
+  private readonly jobs = new Map<string, TrackedJob>();
   private readonly ends = new Map<number, Code>();
   /** How many causes were compared. */
   compared = 0;
@@ -43,22 +49,22 @@ export class Causes {
   /** Registers a new job. `isWhole` means that the state records all its changes, which needs version 2. */
   made(key: string, id: string, uid: number, atMs: number): void {
     // A job that is created, deleted and recreated in one entry reuses its uid. Only the last one can be queried.
-    for (const [other, told] of this.jobs) if (told.uid === uid && told.id === id) this.jobs.delete(other);
+    for (const [other, tracked] of this.jobs) if (tracked.uid === uid && tracked.id === id) this.jobs.delete(other);
     const expected = [{ atMs: atMs - 1, code: "not_made" } as const];
     this.jobs.set(key, { id, uid, expected, rows: [], isWhole: this.state.version > 1 });
   }
 
   expect(key: string, expected: Expected, row?: HistoryRow): void {
-    const told = this.jobs.get(key);
+    const tracked = this.jobs.get(key);
     // If a run that fell in a pause is later recorded as missed, the pause is still the cause.
-    const pause = told?.expected.findIndex(({ atMs, code }) => code === "paused" && atMs === expected.atMs) ?? -1;
-    if (told === undefined || (pause >= 0 && expected.code === "missed")) return;
+    const pause = tracked?.expected.findIndex(({ atMs, code }) => code === "paused" && atMs === expected.atMs) ?? -1;
+    if (tracked === undefined || (pause >= 0 && expected.code === "missed")) return;
     // A resumed one-off job would have run, had an unfinished run not blocked it. So the cause is the skip, not the pause.
-    if (pause >= 0 && expected.code === "skipped") told.expected.splice(pause, 1);
-    const alike = told.expected.filter(({ code }) => code === expected.code);
-    if (alike.length >= ASKED) told.expected.splice(told.expected.indexOf(alike[0] as Expected), 1);
-    told.expected.push(expected);
-    if (row !== undefined && told.rows.at(-1) !== row) told.rows.push(row);
+    if (pause >= 0 && expected.code === "skipped") tracked.expected.splice(pause, 1);
+    const alike = tracked.expected.filter(({ code }) => code === expected.code);
+    if (alike.length >= SAMPLES_MAX) tracked.expected.splice(tracked.expected.indexOf(alike[0] as Expected), 1);
+    tracked.expected.push(expected);
+    if (row !== undefined && tracked.rows.at(-1) !== row) tracked.rows.push(row);
   }
 
   event({ type, sequence }: StoredEvent): void {
@@ -70,16 +76,16 @@ export class Causes {
   finished(records: readonly HistoryRow[]): void {
     const bySequence = new Map(records.map((row) => [row.sequence, row]));
     const kept = new Set(records.map(({ ordinal }) => ordinal));
-    for (const told of this.jobs.values()) {
-      const job = told.isWhole ? this.view(told) : undefined;
+    for (const tracked of this.jobs.values()) {
+      const job = tracked.isWhole ? this.view(tracked) : undefined;
       if (job === undefined) continue;
-      const rows = told.rows.filter(({ ordinal }) => kept.has(ordinal));
-      for (const expected of told.expected) this.compare(job, expected, rows, bySequence);
+      const rows = tracked.rows.filter(({ ordinal }) => kept.has(ordinal));
+      for (const expected of tracked.expected) this.compare(job, expected, rows, bySequence);
     }
   }
 
   /** Returns undefined if the job has been forgotten, or its id now belongs to another job. */
-  private view({ id, uid }: Told): JobView | undefined {
+  private view({ id, uid }: TrackedJob): JobView | undefined {
     const { state } = this;
     const job = findJob(state, id);
     const ended = job === 0 ? findEnded(state, id) : undefined;
@@ -94,8 +100,8 @@ export class Causes {
     all: ReadonlyMap<number, HistoryRow>,
   ): void {
     const { state } = this;
-    const known = { job, past: wholePast(job), nowMs: state.clockMs, clock: new Clock("UTC", atMs) };
-    const { fromMs, toMs } = soughtIn(known, { fromMs: atMs, toMs: atMs + 1 });
+    const known = { job, past: fullHistory(job), nowMs: state.clockMs, clock: new TimeFormatter("UTC", atMs) };
+    const { fromMs, toMs } = searchRange(known, { fromMs: atMs, toMs: atMs + 1 });
     const own = sequence === undefined ? undefined : all.get(sequence);
     const isIn = (row: HistoryRow): boolean => row.scheduledAtMs < toMs && Math.max(row.scheduledAtMs, row.rangeToMs) >= fromMs;
     const found = [...rows, ...(own ? [own] : [])].filter(isIn);

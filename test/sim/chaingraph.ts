@@ -21,7 +21,7 @@ export function pick<T>(random: () => number, items: readonly T[]): T {
 
 /** Generates a root job, two branches, and further jobs that each depend on a few earlier ones. */
 export function drawGraph(random: () => number, sizeMax: number, everyMs: number): Graph {
-  const graph = new Map([[FIRST_JOB, specOf(random, { kind: "every", everyMs, anchorMs: 0 })]]);
+  const graph = new Map([[FIRST_JOB, randomSpec(random, { kind: "every", everyMs, anchorMs: 0 })]]);
   const size = 4 + Math.floor(random() * (sizeMax - 3));
   for (let at = 1; at < size; at++) {
     const ids = [...graph.keys()];
@@ -31,12 +31,12 @@ export function drawGraph(random: () => number, sizeMax: number, everyMs: number
       const rare = jobId === FIRST_JOB ? (["completion"] as const) : (["completion", "failure"] as const);
       return { jobId, on: random() < 0.8 ? "success" : pick(random, rare) };
     });
-    graph.set(`${CHAIN_PREFIX}${at}`, specOf(random, { kind: "after", upstreams }));
+    graph.set(`${CHAIN_PREFIX}${at}`, randomSpec(random, { kind: "after", upstreams }));
   }
   return graph;
 }
 
-function specOf(random: () => number, schedule: WhenSpec): JobSpec {
+function randomSpec(random: () => number, schedule: WhenSpec): JobSpec {
   const policy: ClassSpec = {
     jobType: "noop",
     priority: "medium",
@@ -56,7 +56,7 @@ export function playChain(world: World, nodes: readonly SimNode[], state: State,
   if (isOver()) return;
   const up = nodes.filter((node) => node.up && node.assembled !== undefined);
   if (up.length > 0 && state.version > 2) {
-    const change = findJob(state, FIRST_JOB) === 0 ? batchOf(graph) : actionOn(world, graph);
+    const change = findJob(state, FIRST_JOB) === 0 ? batchOf(graph) : randomAction(world, graph);
     world.pick(up).assembled?.replica.submit(change, undefined, 200, () => undefined);
   }
   world.at(world.between(0, ACTION_GAP_MS), () => playChain(world, nodes, state, graph, isOver));
@@ -68,7 +68,7 @@ function batchOf(graph: Graph): Change {
   return { kind: "create_many", batch: writer.take() };
 }
 
-function actionOn(world: World, graph: Graph): Change {
+function randomAction(world: World, graph: Graph): Change {
   const kind = world.pick(["trigger", "trigger", "redrive", "redrive", "redrive", "pause", "resume", "resume", "resume"] as const);
   return { kind, jobId: world.pick([...graph.keys()]) };
 }

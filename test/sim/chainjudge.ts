@@ -12,14 +12,14 @@ import type { UpstreamSpec } from "../../src/definition/spec.ts";
 import type { State } from "../../src/jobs/state.ts";
 import type { StoredEvent } from "../../src/jobs/tables/eventlog.ts";
 import { jobFlags } from "../../src/jobs/tables/jobtable.ts";
-import { aboutOf } from "../../src/jobs/views/abouts.ts";
+import { extrasOf } from "../../src/jobs/views/abouts.ts";
 import { limits } from "../../src/limits.ts";
 import type { Graph } from "./chaingraph.ts";
-import { counting } from "./followers.ts";
+import { matchingOutcomes } from "./followers.ts";
 import { demand } from "./oracle.ts";
 
-type Ended = DueSpan & { readonly ordinal: number; readonly how: string };
-type Input = UpstreamSpec & { unused: Ended[] };
+type RunOutcome = DueSpan & { readonly ordinal: number; readonly how: string };
+type Input = UpstreamSpec & { unused: RunOutcome[] };
 type Job = { readonly id: string; readonly inputs: readonly Input[]; done: number; last: DueSpan; skippedFrom: number };
 
 export class ChainJudge {
@@ -62,7 +62,7 @@ export class ChainJudge {
   }
 
   private made(job: Job, sequence: number): void {
-    const { after = [], spans, redriveOf } = aboutOf(this.state, sequence) ?? {};
+    const { after = [], spans, redriveOf } = extrasOf(this.state, sequence) ?? {};
     if (job.inputs.length === 0) this.firstRuns.push(sequence);
     const span = spans?.[0] ?? { from: sequence, to: sequence };
     const expected =
@@ -71,7 +71,7 @@ export class ChainJudge {
         : redriveOf !== undefined
           ? this.spans.get(redriveOf)
           : after.length === 0
-            ? byHand(job)
+            ? manualSpan(job)
             : this.caused(job, after);
     const [is, should] = [span, expected].map((each) => `${each?.from}-${each?.to}`);
     demand(is === should, "I17", `run ${sequence} of ${job.id} is for ${is}, and should be for ${should}`);
@@ -122,17 +122,17 @@ export class ChainJudge {
     const end = { ...(span as DueSpan), ordinal, how: endings[ending] as string };
     for (const job of this.jobs.values()) {
       const input = job.inputs.find(({ jobId }) => jobId === id);
-      if (input !== undefined && counting[input.on].has(end.how)) this.keep(job, input, end);
+      if (input !== undefined && matchingOutcomes[input.on].has(end.how)) this.keep(job, input, end);
     }
   }
 
-  private keep(job: Job, input: Input, end: Ended): void {
+  private keep(job: Job, input: Input, end: RunOutcome): void {
     const isJoin = job.inputs.length > 1;
     const isDue = this.readyRuns(job).length > 0;
     if (isJoin && (job.done === 0 ? end.to === 0 && input.unused.some(({ to }) => to !== 0) : end.to <= job.done)) return;
     const bare = isJoin && isDue && end.to !== 0 ? input.unused.filter(({ to }) => to === 0) : [];
     const all = [...input.unused.filter(({ to }) => to !== 0), end].sort((one, other) => one.to - other.to);
-    const kept: Ended[] = [];
+    const kept: RunOutcome[] = [];
     // Newest first. An outcome for the same root run, or one beyond the limit, is merged into the newer one.
     for (const each of all.toReversed()) {
       const newer = kept[0];
@@ -152,7 +152,7 @@ export class ChainJudge {
   }
 }
 
-function byHand({ last, skippedFrom, done }: Job): DueSpan {
+function manualSpan({ last, skippedFrom, done }: Job): DueSpan {
   return skippedFrom === 0 ? last : { from: skippedFrom, to: done };
 }
 

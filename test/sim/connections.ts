@@ -13,7 +13,7 @@ import type { Process, World } from "./world.ts";
 const CONNECTIONS = 2 ** 48 - 1;
 
 /** One direction of a connection. */
-class Way {
+class Direction {
   private newestMs = 0;
   private stalledUntilMs = 0;
 
@@ -34,8 +34,8 @@ export class Connection {
   readonly server: Process | undefined;
   /** The worker's end. */
   readonly socket: SimSocket;
-  readonly up = new Way();
-  readonly down = new Way();
+  readonly up = new Direction();
+  readonly down = new Direction();
   /** Drops all messages without notifying either end. */
   isCut = false;
   isAccepted = false;
@@ -58,7 +58,7 @@ export class Connection {
     world.at(limits.workerWelcomeMs, () => this.socket.readyState === 0 && this.socket.fail("Opening handshake has timed out"), worker);
   }
 
-  private carry(way: Way, to: Process | undefined, run: () => void): void {
+  private carry(way: Direction, to: Process | undefined, run: () => void): void {
     const { world } = this;
     if (this.isCut) return;
     const atMs = way.arrivesMs(world.nowMs + world.between(0.1, 3));

@@ -20,7 +20,7 @@ import type { World } from "./world.ts";
 
 const NAMESPACE = "converted";
 const RUNS_MAX = 4;
-const ASK_MS = 400;
+const REQUEST_GAP_MS = 400;
 const TIDY_ROUNDS = 25;
 const PLAIN = "";
 const members = ["n1", "n2", "n3"];
@@ -82,7 +82,8 @@ export class Conversions {
     const changes = isOver() ? this.tidying() : this.state.version < 4 ? [] : [this.next(world)];
     for (const change of up.length > 0 ? changes : []) world.pick(up).assembled?.replica.submit(change, undefined, 200, () => undefined);
     // Keep cleaning up for a while, because a drain may still be in flight when the faults stop.
-    if (!isOver() || changes.length > 0 || this.tidyRounds++ < TIDY_ROUNDS) world.at(ASK_MS, () => this.begin(world, nodes, isOver));
+    if (!isOver() || changes.length > 0 || this.tidyRounds++ < TIDY_ROUNDS)
+      world.at(REQUEST_GAP_MS, () => this.begin(world, nodes, isOver));
   }
 
   private tidying(): Change[] {
@@ -138,7 +139,7 @@ export class Conversions {
     return name;
   }
 
-  event(event: StoredEvent, isByHand: (sequence: number) => boolean): void {
+  event(event: StoredEvent, isRedrive: (sequence: number) => boolean): void {
     const { type, atMs, sequence } = event;
     const named = this.state.nodes.number(event.node)?.id ?? "";
     if (type === "node.up") this.upSinceMs.set(named, atMs);
@@ -154,11 +155,11 @@ export class Conversions {
     if (type === "job.updated" && node === PLAIN) this.counts.converted++;
     if (type.startsWith("execution.")) account.recorded.add(node);
     if (type === "execution.queued") demand(account.state !== "deleted", "I25", `${name} runs after ${parentId} was deleted`);
-    if (type === "execution.queued" && isByHand(sequence)) this.counts.redriven++;
+    if (type === "execution.queued" && isRedrive(sequence)) this.counts.redriven++;
     else if (type === "execution.queued") this.ran(account, name, node, event);
-    if (type === "execution.started" && !isByHand(sequence)) {
-      const isBeside = [...account.running].some(([other, on]) => other !== sequence && (on === node || on === PLAIN || node === PLAIN));
-      demand(!isBeside, "I25", `${name} starts beside another run`);
+    if (type === "execution.started" && !isRedrive(sequence)) {
+      const overlaps = [...account.running].some(([other, on]) => other !== sequence && (on === node || on === PLAIN || node === PLAIN));
+      demand(!overlaps, "I25", `${name} starts beside another run`);
       account.running.set(sequence, node);
     }
     if (ends.has(type) || type === "execution.retrying") account.running.delete(sequence);

@@ -20,7 +20,7 @@ import type { World } from "./world.ts";
 const TIMED = "everywhere";
 const BOOTED = "booted";
 const EVERY_MS = 3_000;
-const ASK_MS = 900;
+const REQUEST_GAP_MS = 900;
 /** Name tags for all members and workers, including those that join later. */
 const tags = Array.from({ length: 12 }, (_, at) => [nodeTag(`n${at + 1}`), nodeTag(`w${at + 1}`)]).flat();
 
@@ -72,7 +72,7 @@ export class EveryNode {
     const up = nodes.filter(({ up: isUp, assembled }) => isUp && assembled !== undefined);
     const change = this.state.version < 3 ? undefined : this.next(world);
     if (up.length > 0 && change !== undefined) world.pick(up).assembled?.replica.submit(change, undefined, 200, () => undefined);
-    world.at(ASK_MS, () => this.begin(world, nodes, isOver));
+    world.at(REQUEST_GAP_MS, () => this.begin(world, nodes, isOver));
   }
 
   private next(world: World): Change | undefined {
@@ -140,8 +140,8 @@ export class EveryNode {
     const { everyNode, jobs, nodes } = state;
     this.wasFull ||= jobs.pool.count >= state.jobsMax - 2;
     for (const [copy, { parent, node }] of this.hasChanged ? everyNode.copies : []) {
-      const [own, its] = [specOf(definitionOf(state, copy)), specOf(definitionOf(state, parent))];
-      const isLike = own.description === its.description && jobs.has(copy, jobFlags.paused) === jobs.has(parent, jobFlags.paused);
+      const [own, parentSpec] = [specOf(definitionOf(state, copy)), specOf(definitionOf(state, parent))];
+      const isLike = own.description === parentSpec.description && jobs.has(copy, jobFlags.paused) === jobs.has(parent, jobFlags.paused);
       demand(isLike, "I23", `the copy for ${node} is not like its parent`);
     }
     this.hasChanged = false;

@@ -13,7 +13,7 @@ import { Simulation } from "./run.ts";
 import type { Exit } from "./sockets.ts";
 
 const KILLS = sized(12, 100);
-const AIM_MS = 500;
+const TARGET_MS = 500;
 /** Together with the time since the last heartbeat, this is shorter than an election timeout. */
 const BRIEF_MS = 750;
 
@@ -95,13 +95,15 @@ for (const how of ["killed behind a proxy", "vanished"] satisfies Exit[]) {
 
 test("a leader that restarts behind a proxy is replaced as soon as its new process connects", async () => {
   const cluster = await Cluster.calm(3);
-  assert.ok((await cluster.firstStartAfter((leader) => cluster.crash(leader, 100, "killed behind a proxy"))) <= AIM_MS);
+  assert.ok((await cluster.firstStartAfter((leader) => cluster.crash(leader, 100, "killed behind a proxy"))) <= TARGET_MS);
 });
 
 test("a forwarder that ends while the leader lives costs one election, and the old leader follows afterwards", async () => {
   const cluster = await Cluster.calm(3);
   const { term, head } = cluster;
-  assert.ok((await cluster.firstStartAfter((leader) => reject(cluster, leader, cluster.nodes, "both", "ECONNREFUSED", 1_500))) <= AIM_MS);
+  assert.ok(
+    (await cluster.firstStartAfter((leader) => reject(cluster, leader, cluster.nodes, "both", "ECONNREFUSED", 1_500))) <= TARGET_MS,
+  );
   assert.equal(head.assembled?.replica.leads, true);
   await cluster.wait(3_000);
   assert.equal(head.assembled.replica.raft.status().role, "follower");
@@ -153,12 +155,12 @@ for (const nodes of [3, 5]) {
     const { term } = cluster;
     const tookMs: number[] = [];
     while (tookMs.length < KILLS) {
-      tookMs.push(Math.round(await cluster.firstStartAfter((leader) => cluster.crash(leader, AIM_MS, "killed"))));
+      tookMs.push(Math.round(await cluster.firstStartAfter((leader) => cluster.crash(leader, TARGET_MS, "killed"))));
       await cluster.wait(limits.linkProbeRestMs);
     }
     t.diagnostic(`the slowest took ${Math.max(...tookMs)} ms`);
     assert.deepEqual(
-      tookMs.filter((ms) => ms > AIM_MS),
+      tookMs.filter((ms) => ms > TARGET_MS),
       [],
     );
     assert.equal(cluster.term, term + KILLS);

@@ -4,7 +4,7 @@
 // - A job is a dead letter exactly while its latest run has failed and hasn't been handled.
 // - Each failure is in exactly one place: a delivered alert message, a live one, or waiting for one that is due.
 
-import { countOf, KEPT, type News } from "../../src/jobs/about.ts";
+import { countEvents, KEPT, type News } from "../../src/jobs/about.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import { decodeDefinition, specOf } from "../../src/jobs/definition.ts";
 import type { JobSpec, UpstreamSpec } from "../../src/definition/spec.ts";
@@ -15,7 +15,7 @@ import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import { findEnded } from "../../src/jobs/tables/endedrows.ts";
 import type { StoredEvent } from "../../src/jobs/tables/eventlog.ts";
 import { jobFlags } from "../../src/jobs/tables/jobtable.ts";
-import { aboutOf } from "../../src/jobs/views/abouts.ts";
+import { extrasOf } from "../../src/jobs/views/abouts.ts";
 import { demand } from "./oracle.ts";
 
 export const ALERT = "watch";
@@ -26,20 +26,20 @@ type Follower = { readonly upstreams: readonly UpstreamSpec[]; readonly named: S
 
 const failures = new Set(["failed", "unknown"]);
 /** The outcomes that satisfy each dependency condition. */
-export const counting: Readonly<Record<UpstreamSpec["on"], ReadonlySet<string>>> = {
+export const matchingOutcomes: Readonly<Record<UpstreamSpec["on"], ReadonlySet<string>>> = {
   success: new Set(["completed"]),
   failure: failures,
   completion: new Set(["completed", "failed", "unknown", "cancelled"]),
 };
 
-const endsOne = new Set<string>(endings.map((name) => `execution.${name}`));
+const terminalEvents = new Set<string>(endings.map((name) => `execution.${name}`));
 
 /** Pairs one entry's terminal execution events with their history records, and returns a lookup function. */
 export function recordsByEvent(
   events: readonly StoredEvent[],
   records: readonly HistoryRow[],
 ): (event: StoredEvent) => HistoryRow | undefined {
-  const byEvent = new Map(events.filter(({ type }) => endsOne.has(type)).map((event, at) => [event, records[at]]));
+  const byEvent = new Map(events.filter(({ type }) => terminalEvents.has(type)).map((event, at) => [event, records[at]]));
   return (event) => byEvent.get(event);
 }
 
@@ -68,18 +68,18 @@ export class Followers {
 
   /** Called for each event of an applied entry, in order. Terminal execution events come with their `record`. */
   event(event: StoredEvent, record: HistoryRow | undefined): void {
-    const who = `${event.job}:${event.generation}`;
-    if (event.type === "job.submitted") this.made(who, event);
+    const jobKey = `${event.job}:${event.generation}`;
+    if (event.type === "job.submitted") this.made(jobKey, event);
     if (event.type === "job.cancelled") {
-      this.deleted.add(this.nameOf(who, event));
-      this.deletedRows.add(who);
+      this.deleted.add(this.nameOf(jobKey, event));
+      this.deletedRows.add(jobKey);
     }
-    if (event.type === "execution.queued") this.queued(this.nameOf(who, event), event.sequence);
-    if (record !== undefined) this.ended(this.nameOf(who, event), this.deletedRows.has(who), record);
+    if (event.type === "execution.queued") this.queued(this.nameOf(jobKey, event), event.sequence);
+    if (record !== undefined) this.ended(this.nameOf(jobKey, event), this.deletedRows.has(jobKey), record);
   }
 
-  private made(who: string, event: StoredEvent): void {
-    const jobId = this.nameOf(who, event);
+  private made(jobKey: string, event: StoredEvent): void {
+    const jobId = this.nameOf(jobKey, event);
     // A new job under the id of a deleted one has no runs yet.
     if (this.deleted.delete(jobId)) this.newest.delete(jobId);
     const { schedule } = this.specOf(jobId) ?? {};
@@ -89,13 +89,13 @@ export class Followers {
     this.followers.set(jobId, { upstreams, named: new Set(), usedUpTo: this.state.lastOrdinal, isJoin: false });
   }
 
-  private nameOf(who: string, { job, generation }: StoredEvent): string {
-    const known = this.names.get(who);
+  private nameOf(jobKey: string, { job, generation }: StoredEvent): string {
+    const known = this.names.get(jobKey);
     if (known !== undefined) return known;
     const { state } = this;
     const isHere = state.jobs.pool.has(job) && state.jobs.generation[job] === generation;
     const jobId = isHere ? definitionOf(state, job).jobId : (state.departed.get(job, generation) ?? "");
-    this.names.set(who, jobId);
+    this.names.set(jobKey, jobId);
     return jobId;
   }
 
@@ -107,7 +107,7 @@ export class Followers {
 
   private queued(jobId: string, sequence: number): void {
     this.jobOf.set(sequence, jobId);
-    const { after, spans, news, redriveOf } = aboutOf(this.state, sequence) ?? {};
+    const { after, spans, news, redriveOf } = extrasOf(this.state, sequence) ?? {};
     if (jobId === ALERT && news !== undefined) this.messages.set(sequence, news);
     const follower = this.followers.get(jobId);
     if (after === undefined || follower === undefined || redriveOf !== undefined) return;
@@ -120,7 +120,7 @@ export class Followers {
       const how = endings[ending % KEPT] ?? "";
       const known = `${end?.how} of ${end?.jobId}`;
       demand(known === `${how} of ${before}`, "I13", `${jobId} names ${ordinal} as ${how} of ${before}, it is ${known}`);
-      demand(counting[on].has(how), "I13", `${jobId} runs for ${before} on ${on}, which ended as ${how}`);
+      demand(matchingOutcomes[on].has(how), "I13", `${jobId} runs for ${before} on ${on}, which ended as ${how}`);
       demand(follower.isJoin || !follower.named.has(ordinal), "I13", `${jobId} names end ${ordinal} of ${before} again`);
       follower.named.add(ordinal);
     }
@@ -145,7 +145,7 @@ export class Followers {
     const news = this.messages.get(sequence);
     this.messages.delete(sequence);
     if (news === undefined || how !== "completed") return;
-    this.delivered += countOf(news);
+    this.delivered += countEvents(news);
     for (const id of news.events.flatMap(({ executionId }) => executionId ?? [])) {
       demand(!this.named.has(id), "I13", `the failure of ${id} was delivered by two messages`);
       this.named.add(id);
@@ -165,8 +165,8 @@ export class Followers {
     const job = findJob(state, ALERT);
     const alert = state.alerts.rows.get(job);
     if (alert === undefined) return;
-    const live = [...this.messages.values()].reduce((sum, news) => sum + countOf(news), 0);
-    const waiting = countOf(alert);
+    const live = [...this.messages.values()].reduce((sum, news) => sum + countEvents(news), 0);
+    const waiting = countEvents(alert);
     const places = `${delivered} were delivered, ${live} are in live messages, ${waiting} wait`;
     demand(delivered + live + waiting === failed, "I13", `${failed} executions failed: ${places}`);
     demand(waiting === 0 || state.jobs.dueAtMs[job] !== 0, "I13", `${waiting} events wait, and no message is due`);
@@ -179,7 +179,7 @@ export class Followers {
     if (this.state.links.isJoin(job)) return;
     const isReleased = upstreams.every((each) => {
       const end = this.newest.get(each.jobId);
-      return end !== undefined && end.ordinal > usedUpTo && counting[each.on].has(end.how);
+      return end !== undefined && end.ordinal > usedUpTo && matchingOutcomes[each.on].has(end.how);
     });
     demand(!isReleased, "I13", `${jobId} has all that it waits for, and is idle`);
   }
@@ -189,7 +189,7 @@ export class Followers {
     const job = findJob(state, jobId);
     const ended = job === 0 ? findEnded(state, jobId) : undefined;
     if (this.deleted.has(jobId) || (job === 0 && (ended === undefined || ended.status === "cancelled"))) return;
-    const isOpen = failures.has(how) && aboutOf(state, sequence)?.aside === undefined;
+    const isOpen = failures.has(how) && extrasOf(state, sequence)?.aside === undefined;
     const isLetter = findDeadLetter(state, jobId) !== undefined;
     demand(isLetter === isOpen, "I13", `${jobId} ended as ${how}, and is ${isLetter ? "a" : "no"} dead letter`);
     demand(job === 0 || state.jobs.has(job, jobFlags.dead) === isOpen, "I13", `${jobId} ended as ${how}, and its flag says otherwise`);

@@ -17,17 +17,17 @@ const TOO_LITTLE = ROOM_MIN - 1;
 const stops = { code: "config", message: /Set storage\.job_capacity to at least 80/ };
 
 /** Starts three nodes without faults or clients, with n1 as the leader. */
-async function begun(prepare: (nodes: [SimNode, SimNode, SimNode]) => void = () => undefined): Promise<Simulation> {
+async function startCluster(prepare: (nodes: [SimNode, SimNode, SimNode]) => void = () => undefined): Promise<Simulation> {
   const simulation = new Simulation({ seed: 7, nodes: 3, faults: [] });
   simulation.callers.stop();
   prepare(simulation.nodes as [SimNode, SimNode, SimNode]);
   await simulation.begin();
   await simulation.until(4_000);
-  await ask(simulation, "n1", { kind: "transfer", to: "n1" });
+  await submit(simulation, "n1", { kind: "transfer", to: "n1" });
   return simulation;
 }
 
-function pass(simulation: Simulation, ms: number): Promise<void> {
+function advance(simulation: Simulation, ms: number): Promise<void> {
   return simulation.until(simulation.world.nowMs + ms);
 }
 
@@ -36,13 +36,13 @@ function nodeOf({ nodes }: Simulation, id: string): SimNode {
 }
 
 /** Submits a change at a node. Returns the reply's status or the error message. */
-async function ask(simulation: Simulation, id: string, change: Change | Order): Promise<string> {
-  let answer = "nothing";
+async function submit(simulation: Simulation, id: string, change: Change | Order): Promise<string> {
+  let result = "nothing";
   nodeOf(simulation, id).assembled?.replica.submit(change, undefined, 0, (outcome) => {
-    answer = outcome instanceof PawlError ? outcome.message : outcome.status;
+    result = outcome instanceof PawlError ? outcome.message : outcome.status;
   });
-  await pass(simulation, 800);
-  return answer;
+  await advance(simulation, 800);
+  return result;
 }
 
 function limitsOf({ nodes }: Simulation): (number | undefined)[] {
@@ -53,7 +53,7 @@ function limitsOf({ nodes }: Simulation): (number | undefined)[] {
 async function join(simulation: Simulation, jobRoom: number, as: "voter" | "learner"): Promise<SimNode> {
   const node = simulation.newcomer();
   node.jobRoom = jobRoom;
-  await pass(simulation, 1_000);
+  await advance(simulation, 1_000);
   const request = { kind: "add", member: { id: node.id, peer: `${node.id}:1`, api: `${node.id}:2` }, as } as const;
   simulation.judge.memberships.ask({ request, beganMs: simulation.world.nowMs, outcome: "waiting", index: 0 });
   nodeOf(simulation, "n1").assembled?.replica.submit({ kind: "membership", request }, undefined, 0, () => undefined);
@@ -61,69 +61,69 @@ async function join(simulation: Simulation, jobRoom: number, as: "voter" | "lear
 }
 
 test("H2c: a cluster grows only if every member is up and has the capacity", async () => {
-  const simulation = await begun(([, , n3]) => (n3.jobRoom = TOO_LITTLE));
-  assert.match(await ask(simulation, "n2", grow), /but n3 has room for 79\. Set storage\.job_capacity to at least 80/);
+  const simulation = await startCluster(([, , n3]) => (n3.jobRoom = TOO_LITTLE));
+  assert.match(await submit(simulation, "n2", grow), /but n3 has room for 79\. Set storage\.job_capacity to at least 80/);
   const n3 = nodeOf(simulation, "n3");
   simulation.crash(n3, 1_000);
   n3.jobRoom = ROOM_MIN;
-  assert.match(await ask(simulation, "n2", grow), /but n3 is unreachable\./);
+  assert.match(await submit(simulation, "n2", grow), /but n3 is unreachable\./);
   assert.deepEqual(limitsOf(simulation), [capacity.jobsMax, capacity.jobsMax, undefined]);
-  await pass(simulation, 1_000);
-  assert.equal(await ask(simulation, "n2", grow), "changed");
+  await advance(simulation, 1_000);
+  assert.equal(await submit(simulation, "n2", grow), "changed");
   assert.deepEqual(limitsOf(simulation), [ROOM_MIN, ROOM_MIN, ROOM_MIN]);
 });
 
 test("H2c: a learner without the room holds it back too", async () => {
-  const simulation = await begun();
+  const simulation = await startCluster();
   await join(simulation, TOO_LITTLE, "learner");
-  await pass(simulation, 1_000);
-  assert.match(await ask(simulation, "n1", grow), /but n4 has room for 79\./);
+  await advance(simulation, 1_000);
+  assert.match(await submit(simulation, "n1", grow), /but n4 has room for 79\./);
 });
 
 test("H14: a member that is too old to grow is named, and is never asked to while it leads", async () => {
-  const simulation = await begun(([n1]) => (n1.versions = { ...ownVersions, max: 2 }));
+  const simulation = await startCluster(([n1]) => (n1.versions = { ...ownVersions, max: 2 }));
   const sent: string[] = [];
   const send = simulation.network.send.bind(simulation.network);
   simulation.network.send = (from, to, lane, message) => {
     if (to === "n1" && String(message[3]).includes('"grow"')) sent.push(from);
     return send(from, to, lane, message);
   };
-  assert.match(await ask(simulation, "n2", grow), /but n1 needs a newer Pawl\./);
-  await ask(simulation, "n2", { kind: "transfer", to: "n2" });
-  assert.match(await ask(simulation, "n3", grow), /but n1 needs a newer Pawl\./);
+  assert.match(await submit(simulation, "n2", grow), /but n1 needs a newer Pawl\./);
+  await submit(simulation, "n2", { kind: "transfer", to: "n2" });
+  assert.match(await submit(simulation, "n3", grow), /but n1 needs a newer Pawl\./);
   assert.deepEqual(sent, []);
 });
 
 test("H2c: a member that restarts with too little room stops, and goes on once it has enough", async () => {
-  const simulation = await begun();
-  await ask(simulation, "n1", grow);
+  const simulation = await startCluster();
+  await submit(simulation, "n1", grow);
   const n2 = nodeOf(simulation, "n2");
   const ends: Error[] = [];
   simulation.mayEnd = (error) => ends.push(error) > 0;
   simulation.crash(n2, 100);
   n2.jobRoom = TOO_LITTLE;
-  await pass(simulation, 2_000);
+  await advance(simulation, 2_000);
   assert.throws(() => assert.fail(ends[0]), stops);
   n2.jobRoom = ROOM_MIN;
-  await pass(simulation, 5_000);
+  await advance(simulation, 5_000);
   assert.deepEqual(limitsOf(simulation), [ROOM_MIN, ROOM_MIN, ROOM_MIN]);
 });
 
 test("H2c: a node that joins with too little room gets no vote until it has enough", async () => {
-  const simulation = await begun();
-  await ask(simulation, "n1", grow);
+  const simulation = await startCluster();
+  await submit(simulation, "n1", grow);
   const ends: Error[] = [];
   simulation.mayEnd = (error) => ends.push(error) > 0;
   const n4 = await join(simulation, TOO_LITTLE, "voter");
   // A loading node already acknowledges entries, so it looks caught up before it learns the limit.
   n4.disk.loadMs = 3_000;
   simulation.crash(n4, 10);
-  await pass(simulation, 8_000);
+  await advance(simulation, 8_000);
   assert.throws(() => assert.fail(ends[0]), stops);
   assert.deepEqual(simulation.members.voters, ["n1", "n2", "n3"]);
   n4.jobRoom = ROOM_MIN;
   n4.disk.loadMs = 0;
-  await pass(simulation, 10_000);
+  await advance(simulation, 10_000);
   assert.deepEqual([simulation.members.voters.at(-1), limitsOf(simulation).at(-1)], ["n4", ROOM_MIN]);
 });
 

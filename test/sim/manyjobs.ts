@@ -18,7 +18,7 @@ const PREFIX = "mass-";
 const JOBS = 8;
 /** Slow enough for the leader to change during an operation. */
 const PER_SECOND = 10;
-const ASK_MS = 700;
+const REQUEST_GAP_MS = 700;
 /** Chosen so that some scheduled times fall within a pause. */
 const DUE_MS = 5_000;
 /** Bulk pause and resume don't rewrite the definition, so the revision stays at 1. */
@@ -54,7 +54,7 @@ export class ManyJobs {
     const change = this.next();
     const key = { scope: `mass${this.asked}`, bodyHash: "b" };
     if (up.length > 0 && change !== undefined) world.pick(up).assembled?.replica.submit(change, key, 200, () => undefined);
-    world.at(ASK_MS, () => this.begin(world, nodes, isOver));
+    world.at(REQUEST_GAP_MS, () => this.begin(world, nodes, isOver));
   }
 
   private next(): Change | undefined {
@@ -95,8 +95,8 @@ export class ManyJobs {
   private whole({ number, action, done, refused }: OperationRow): void {
     const { jobs } = this.state;
     const changed = this.changed.get(number)?.size ?? 0;
-    const told = `operation ${number} tells of ${done} jobs and ${refused} refused, and changed ${changed}`;
-    demand(done === changed && refused === 0, "I16", told);
+    const message = `operation ${number} tells of ${done} jobs and ${refused} refused, and changed ${changed}`;
+    demand(done === changed && refused === 0, "I16", message);
     for (let at = 0; at < JOBS; at++) {
       const job = findJob(this.state, `${PREFIX}${at}`);
       const isRight = job === 0 || jobs.has(job, jobFlags.paused) === (action === "pause");

@@ -97,9 +97,9 @@ export class OneRun {
 
   /** Skips are always for future times, so a skip or its undo never shares an entry with that time's record. */
   private checkRecord({ scheduledAtMs: fromMs, rangeToMs: toMs, ending, note }: HistoryRow): void {
-    const isAsked = this.standing.some((atMs) => atMs >= fromMs && atMs <= toMs);
+    const isRequested = this.standing.some((atMs) => atMs >= fromMs && atMs <= toMs);
     const isSkip = ending === SKIPPED && isSkipNote(note) && fromMs === toMs;
-    demand(isAsked === isSkip, "I25", `${FIXED} has "${note}" for ${fromMs} to ${toMs}, and skips for ${this.standing.join(", ")}`);
+    demand(isRequested === isSkip, "I25", `${FIXED} has "${note}" for ${fromMs} to ${toMs}, and skips for ${this.standing.join(", ")}`);
     if (isSkip) this.skipped++;
   }
 
@@ -108,14 +108,14 @@ export class OneRun {
     if (job === 0) return;
     const [dueMs, before] = [jobs.dueAtMs[job] as number, this.dueMs];
     this.dueMs = dueMs;
-    const told = `${AFTER_END} is due at ${dueMs}, at ${clockMs} with ${jobs.liveCount[job]} live; before it was ${before}`;
+    const message = `${AFTER_END} is due at ${dueMs}, at ${clockMs} with ${jobs.liveCount[job]} live; before it was ${before}`;
     // A redrive keeps an overdue scheduled time, because that time still needs a history record.
     const isOwed = dueMs === before && dueMs !== 0 && dueMs <= clockMs;
-    if (!jobs.enabled(job) || jobs.liveCount[job] !== 0) return demand(dueMs === 0 || isOwed, "I26", told);
+    if (!jobs.enabled(job) || jobs.liveCount[job] !== 0) return demand(dueMs === 0 || isOwed, "I26", message);
     const hasRecord = records.some((record) => record.job === job);
     const isBegun = events.some((event) => event.job === job && (event.type === "job.submitted" || event.type === "job.resumed"));
     const isFresh = dueMs === clockMs + EVERY_MS;
     const isRight = hasRecord ? isFresh || isOwed : (isBegun && isFresh) || (dueMs !== 0 && dueMs <= before);
-    demand(isRight, "I26", told);
+    demand(isRight, "I26", message);
   }
 }

@@ -20,9 +20,9 @@ export class Places {
 
   /** Checks every start that is applied to this state. */
   static watch(state: State, turns: Turns): void {
-    const places = new Places(state);
+    const checker = new Places(state);
     const started = (slot: number): void => {
-      places.started(slot);
+      checker.started(slot);
       turns.started(slot);
     };
     state.watcher = { ...ignoring, started };
@@ -42,9 +42,9 @@ export class Places {
     demand(!isStrict || own <= ownMax(spec), "I12", `${own} of ${of} run`);
     const keyed = key === undefined ? 0 : running((other) => state.classOf(other).spec.concurrencyKey === key.name);
     demand(keyed <= (spec.maxConcurrent ?? 1), "I12", `${keyed} run with ${key?.name}, ${spec.maxConcurrent} may`);
-    const most = queue.settings?.maxConcurrent ?? Number.POSITIVE_INFINITY;
+    const max = queue.settings?.maxConcurrent ?? Number.POSITIVE_INFINITY;
     const inQueue = running((other) => (state.classOf(other).spec.queue ?? "default") === queue.name);
-    demand(inQueue <= most, "I12", `${inQueue} of ${queue.name} run, ${most} may`);
+    demand(inQueue <= max, "I12", `${inQueue} of ${queue.name} run, ${max} may`);
     demand(jobs.pool.has(job) && groups.queues.get(queue.name) === queue, "I12", `${of} is in a queue that nobody knows`);
     const node = nodes.withSession(live.session[slot] as number);
     const here = slots.filter((other) => live.session[other] === live.session[slot]);
@@ -62,8 +62,8 @@ export class Places {
     const { clockMs } = this.state;
     starts.atMs.push(clockMs);
     const recent = starts.atMs.filter((atMs) => atMs > clockMs - rate.perMs && atMs <= clockMs).length;
-    const most = rate.count + rate.burst;
-    demand(recent <= most, "I12", `${recent} of ${name} started in ${rate.perMs} ms, ${most} may`);
+    const max = rate.count + rate.burst;
+    demand(recent <= max, "I12", `${recent} of ${name} started in ${rate.perMs} ms, ${max} may`);
   }
 }
 

@@ -1,13 +1,13 @@
-// Simulated remote workers: the real `Attachment` and `MemberLine` on a fake process, clock and connection. They are randomly killed,
+// Simulated remote workers: the real `Attachment` and `MemberConnection` on a fake process, clock and connection. They are randomly killed,
 // paused, cut off, stopped cleanly and restarted, sometimes while another process still has their name. Every start is reported to the
 // invariant checker.
 
 import { limits } from "../../src/limits.ts";
 import { Attachment } from "../../src/worker/remote/attachment.ts";
-import { MemberLine, type Socket } from "../../src/worker/remote/connection.ts";
+import { MemberConnection, type Socket } from "../../src/worker/remote/connection.ts";
 import { decodeMemberFrame } from "../../src/worker/remote/wire.ts";
 import type { ToWorker } from "../../src/worker/remote/messages.ts";
-import { CallingWorkers } from "./calling.ts";
+import { SimHttpWorkers } from "./calling.ts";
 import { Connection } from "./connections.ts";
 import { SimFace, type FaceWeather, type StartSeen } from "./face.ts";
 import { SLOTS, type SimNode } from "./node.ts";
@@ -18,13 +18,13 @@ import { seeded } from "../../src/testing/eventqueue.ts";
 import { Process, type World } from "./world.ts";
 
 const GRACE_MS = 2_000;
-const LOOK_MS = 50;
+const POLL_MS = 50;
 /** All workers are reachable again this long after the faults stop. */
 const AWAY_MS = 25_000;
 const offer = { types: ["noop"], namespaces: [], version: "sim", cpuMilli: 1_000, memoryMib: 1_000 };
 
 /** The parts of the simulation that workers use. */
-export type Around = {
+export type WorkerSimContext = {
   readonly world: World;
   readonly nodes: readonly SimNode[];
   readonly face: FaceWeather;
@@ -49,11 +49,11 @@ class SimWorker {
   /** During this period, the worker's machine is silently cut off from the network. */
   awayFromMs = 0;
   awayUntilMs = 0;
-  private readonly line: MemberLine;
-  private readonly around: Around;
+  private readonly line: MemberConnection;
+  private readonly around: WorkerSimContext;
   private readonly dialled: Dialled;
 
-  constructor(id: string, bootId: string, around: Around, dialled: Dialled) {
+  constructor(id: string, bootId: string, around: WorkerSimContext, dialled: Dialled) {
     const { world, face, nodes } = around;
     this.id = id;
     this.around = around;
@@ -62,7 +62,7 @@ class SimWorker {
     this.process = process;
     const system = world.systemOf(process, () => 0, seeded(Math.floor(world.random() * 2 ** 32)));
     const servers = nodes.slice(0, 2).map((node) => `http://${node.id}:2`);
-    this.line = new MemberLine(
+    this.line = new MemberConnection(
       { servers, token: () => "", ca: undefined, system, dial: (url) => this.dial(url) },
       {
         connected: () => this.attachment.connected(),
@@ -152,13 +152,13 @@ class SimWorker {
     const { world } = this.around;
     this.attachment.leave();
     const untilMs = world.nowMs + GRACE_MS;
-    const look = (): void => {
+    const poll = (): void => {
       const { runningCount, unsettled } = this.attachment;
-      if (runningCount + unsettled > 0 && world.nowMs < untilMs) return void world.at(LOOK_MS, look, this.process);
+      if (runningCount + unsettled > 0 && world.nowMs < untilMs) return void world.at(POLL_MS, poll, this.process);
       this.line.send({ kind: "bye" });
       gone();
     };
-    look();
+    poll();
   }
 }
 
@@ -167,13 +167,13 @@ export class Remotes {
   /** All live worker processes. Several may share a name. */
   private workers: SimWorker[] = [];
   private readonly connections = new Map<number, Connection>();
-  private readonly around: Around;
+  private readonly around: WorkerSimContext;
   private readonly silences: Silences;
   private readonly boots = new Map<string, number>();
-  private readonly calling: CallingWorkers;
+  private readonly calling: SimHttpWorkers;
 
-  constructor(around: Around, count: number, callingCount: number) {
-    this.calling = new CallingWorkers(around, callingCount);
+  constructor(around: WorkerSimContext, count: number, callingCount: number) {
+    this.calling = new SimHttpWorkers(around, callingCount);
     this.around = around;
     this.silences = new Silences(around, () => this.workers.filter(({ isAway }) => isAway));
     this.names = Array.from({ length: count }, (_, i) => `w${i + 1}`);

@@ -1,6 +1,6 @@
 // I30: each stored revision matches the job as it was then, and exactly the right number of revisions is kept (H23e).
 
-import { keptRevisions, specOfRevision } from "../../src/api/revisions/history.ts";
+import { storedRevisions, specOfRevision } from "../../src/api/revisions/history.ts";
 import { specText } from "../../src/definition/stored.ts";
 import type { JobSpec } from "../../src/definition/spec.ts";
 import type { State } from "../../src/jobs/state.ts";
@@ -9,7 +9,7 @@ import { showJob } from "../../src/jobs/views/show.ts";
 import { limits } from "../../src/limits.ts";
 import { demand } from "./oracle.ts";
 
-const textOf = (spec: JobSpec): string => specText({ ...spec, paused: false });
+const comparableText = (spec: JobSpec): string => specText({ ...spec, paused: false });
 
 export class Revisions {
   private readonly state: State;
@@ -27,8 +27,8 @@ export class Revisions {
     const view = showJob(state, job, undefined);
     const { jobId, uid, revision } = view;
     const seen = this.seen.get(`${uid} ${jobId}`) ?? new Map<number, string>();
-    this.seen.set(`${uid} ${jobId}`, seen.set(revision, textOf(view.spec)));
-    const kept = keptRevisions(view);
+    this.seen.set(`${uid} ${jobId}`, seen.set(revision, comparableText(view.spec)));
+    const kept = storedRevisions(view);
     demand(kept.length <= limits.revisionsKeptMax + 1, "I30", `${jobId} keeps ${kept.length} revisions`);
     for (const [number, text] of seen) {
       if (number < (kept.at(-1)?.revision ?? 0)) {
@@ -36,7 +36,7 @@ export class Revisions {
         seen.delete(number);
         continue;
       }
-      const rebuilt = textOf(specOfRevision(view, number, "revision"));
+      const rebuilt = comparableText(specOfRevision(view, number, "revision"));
       demand(rebuilt === text, "I30", `revision ${number} of ${jobId} was ${text}, and is shown as ${rebuilt}`);
     }
   }

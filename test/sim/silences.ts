@@ -7,14 +7,14 @@ import type { SimNode } from "./node.ts";
 import type { Judge } from "./judge.ts";
 import type { World } from "./world.ts";
 
-const LOOK_MS = 500;
+const POLL_MS = 500;
 /** Time for a new leader's first entry to be applied everywhere. */
 const SETTLED_MS = 1_000;
 /** Allows for messages still in flight, and for the entry that revokes the starts. */
 const SLACK_MS = 5_000;
 
-type Around = { readonly world: World; readonly judge: Judge; leader(): SimNode | undefined };
-export type Away = {
+type Context = { readonly world: World; readonly judge: Judge; leader(): SimNode | undefined };
+export type UnreachableWorker = {
   readonly id: string;
   readonly birth: number;
   readonly awayFromMs: number;
@@ -24,21 +24,21 @@ export type Away = {
 export class Silences {
   /** The tokens of starts that never reached their worker. */
   readonly seen = new Set<number>();
-  private readonly around: Around;
-  private readonly away: () => readonly Away[];
+  private readonly around: Context;
+  private readonly away: () => readonly UnreachableWorker[];
   private leader = "";
   private sinceMs = 0;
   /** The latest token once the current leader had settled. All later tokens were issued by this leader. */
   private firstToken = Number.POSITIVE_INFINITY;
 
-  constructor(around: Around, away: () => readonly Away[]) {
+  constructor(around: Context, away: () => readonly UnreachableWorker[]) {
     this.around = around;
     this.away = away;
   }
 
   look(check: (run: () => void) => void): void {
     const { world, judge } = this.around;
-    world.at(LOOK_MS, () => this.look(check));
+    world.at(POLL_MS, () => this.look(check));
     const node = this.around.leader();
     const leader = node === undefined ? "" : `${node.id} ${node.assembled?.replica.raft.status().term}`;
     if (leader !== this.leader) [this.leader, this.sinceMs, this.firstToken] = [leader, world.nowMs, Number.POSITIVE_INFINITY];
@@ -46,7 +46,7 @@ export class Silences {
     if (leader !== "") for (const worker of this.away()) check(() => this.judge(worker));
   }
 
-  private judge(worker: Away): void {
+  private judge(worker: UnreachableWorker): void {
     const { world, judge } = this.around;
     const { id, birth, awayFromMs } = worker;
     const { state } = judge.reference;

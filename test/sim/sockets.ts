@@ -16,7 +16,7 @@ export type DialFailure = "ECONNREFUSED" | "ECONNRESET" | "ETIMEDOUT" | "EHOSTUN
 
 type Connection = { readonly from: Endpoint; readonly to: Endpoint };
 /** The last frame received from a leader, and whether there has been evidence of its exit since. */
-type Word = { readonly raft: Raft; readonly leader: string; readonly term: number; readonly atMs: number; isDoubted: boolean };
+type LeaderContact = { readonly raft: Raft; readonly leader: string; readonly term: number; readonly atMs: number; isDoubted: boolean };
 
 /** One process, and what it knows of its peers, by their ids. */
 type Endpoint = {
@@ -27,7 +27,7 @@ type Endpoint = {
   readonly inbound: Map<string, Connection>;
   readonly met: Map<string, Endpoint>;
   readonly dialing: Set<string>;
-  word?: Word;
+  word?: LeaderContact;
   exit?: { readonly how: Exit; readonly listensUntilMs: number };
 };
 

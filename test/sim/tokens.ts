@@ -2,7 +2,7 @@
 
 import { utf8Text } from "../../src/base/bytes.ts";
 import type { State } from "../../src/jobs/state.ts";
-import { hashOf } from "../../src/jobs/tables/audit.ts";
+import { hashRecord } from "../../src/jobs/tables/audit.ts";
 import type { Book, StoredAuditRecord } from "../../src/jobs/auditrecord.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { demand } from "./oracle.ts";
@@ -37,7 +37,7 @@ export class Tokens {
       const stored = this.state.cold.get(coldKeys.audit(book, ++this.seen[book]));
       demand(stored !== undefined, "I14", `record ${this.seen[book]} of ${book} is missing`);
       const record = JSON.parse(utf8Text(stored as Uint8Array)) as StoredAuditRecord;
-      const isWhole = record.previous === this.last[book] && hashOf(record) === record.hash;
+      const isWhole = record.previous === this.last[book] && hashRecord(record) === record.hash;
       demand(isWhole, "I14", `record ${record.number} of ${book} breaks the chain`);
       this.last[book] = record.hash;
       found.push(record);

@@ -6,7 +6,7 @@ import type { State } from "../../src/jobs/state.ts";
 import type { ShardClass } from "../../src/jobs/tables/classes.ts";
 import { liveState } from "../../src/jobs/tables/livetable.ts";
 import type { NodeRow } from "../../src/jobs/tables/nodes.ts";
-import { rightNodes } from "../../src/jobs/views/waiting.ts";
+import { eligibleNodes } from "../../src/jobs/views/waiting.ts";
 import { limits } from "../../src/limits.ts";
 import { demand } from "./oracle.ts";
 
@@ -15,7 +15,7 @@ export type Waiter = { readonly name: string; readonly sinceMs: number; readonly
 type Oldest = Waiter & { readonly firstAtMs: number; overtakes: number };
 
 /** The leader checks claims ten times a second, and runs that it has already proposed still start. */
-const LOOK_MS = 1_500;
+const SLACK_MS = 1_500;
 const IN_FLIGHT_MAX = 4;
 
 /** Returns the due runs that could start if nothing else were running, oldest first. */
@@ -35,7 +35,7 @@ export function waitersIn(state: State): Waiter[] {
     const name = live.originOf(slot) === 0 ? `job ${job} due at ${sinceMs}` : `execution ${live.sequence[slot]} due at ${sinceMs}`;
     waiters.push({ name, sinceMs, shared: state.classOf(job) });
   }
-  const canStart = ({ shared }: Waiter): boolean => shared.queue.halt === undefined && rightNodes(state, shared.spec).length > 0;
+  const canStart = ({ shared }: Waiter): boolean => shared.queue.halt === undefined && eligibleNodes(state, shared.spec).length > 0;
   return state.settings.halt === undefined ? waiters.filter(canStart).sort((one, other) => one.sinceMs - other.sinceMs) : [];
 }
 
@@ -63,7 +63,7 @@ export class Turns {
     this.oldest = new Map();
     for (const waiter of waitersIn(state)) {
       const { key, spec } = waiter.shared;
-      const nodes = rightNodes(state, spec);
+      const nodes = eligibleNodes(state, spec);
       const [only] = nodes.length === 1 && spec.resources !== undefined ? nodes : [];
       const hasQueue = sharedObstacle(state, waiter.shared, state.clockMs, { queue: 0, key: Number.NEGATIVE_INFINITY }) === undefined;
       const hasKey = sharedObstacle(state, waiter.shared, state.clockMs) !== "key";
@@ -77,7 +77,7 @@ export class Turns {
         this.oldest.set(place, known?.name === waiter.name ? known : { ...waiter, firstAtMs: state.clockMs, overtakes: 0 });
       }
       if (key !== undefined) seen.add(key);
-      if (state.clockMs - waiter.sinceMs >= LOOK_MS) for (const node of nodes) seen.add(node);
+      if (state.clockMs - waiter.sinceMs >= SLACK_MS) for (const node of nodes) seen.add(node);
     }
   }
 
@@ -95,7 +95,7 @@ export class Turns {
   }
 
   private overtaken(oldest: Oldest, sinceMs: number, what: string): void {
-    if (sinceMs <= oldest.sinceMs || this.state.clockMs - oldest.firstAtMs < limits.claimAfterMs + LOOK_MS) return;
+    if (sinceMs <= oldest.sinceMs || this.state.clockMs - oldest.firstAtMs < limits.claimAfterMs + SLACK_MS) return;
     this.counted++;
     const isWithin = ++oldest.overtakes <= limits.overtakesMax + IN_FLIGHT_MAX;
     demand(isWithin, "I18", `${oldest.overtakes} later runs took the ${what} of ${oldest.name}, after it was the oldest for ten seconds`);

@@ -9,15 +9,15 @@ import type { StoredEvent } from "../../src/jobs/tables/eventlog.ts";
 import { warnedText } from "../../src/jobs/warnings.ts";
 import { demand } from "./oracle.ts";
 
-const WARNS_OF = 7;
-const GIVES_UP_OF = 5;
+const WARN_ONE_IN = 7;
+const GIVE_UP_ONE_IN = 5;
 const GAVE_UP = "it gave up";
 
-const warningOf = (token: number): string => (token % WARNS_OF === 0 ? `warning of ${token}` : "");
+const warningOf = (token: number): string => (token % WARN_ONE_IN === 0 ? `warning of ${token}` : "");
 
 /** Turns some failures into give-ups and some successes into warnings, depending on the token. */
 export function judged(token: number, outcome: number, text: string): readonly [outcome: number, text: string] {
-  if (outcome === resultOutcome.failed && token % GIVES_UP_OF === 0) return [resultOutcome.gaveUp, GAVE_UP];
+  if (outcome === resultOutcome.failed && token % GIVE_UP_ONE_IN === 0) return [resultOutcome.gaveUp, GAVE_UP];
   const isWarned = outcome === resultOutcome.completed && warningOf(token) !== "";
   return isWarned ? [resultOutcome.warned, warnedText(warningOf(token))] : [outcome, text];
 }

@@ -11,7 +11,7 @@ import { test } from "node:test";
 const root = join(import.meta.dirname, "..", "..");
 const LIST = "test/tidy/before-the-linter.txt";
 /** Hash of the paths that existed when the linter was introduced, sorted, one per line. */
-const STOOD_SHA256 = "51ed4a6c18cd5816ef3aabc3ec3ffc329d603d36e032b9d76ed95dc87ef844d5";
+const ORIGINAL_SHA256 = "51ed4a6c18cd5816ef3aabc3ec3ffc329d603d36e032b9d76ed95dc87ef844d5";
 
 type Entry = { readonly from: string; readonly now: string | undefined };
 
@@ -63,11 +63,15 @@ test("the exempt list has only the original files, at their current paths", () =
     assert.equal(basename(now), basename(from), `${now} is a new file, with a name of its own: "# gone: ${from}"`);
   }
   assert.equal(new Set(entries.map(({ now }) => now ?? {})).size, entries.length, "a file is named twice");
-  const stood = entries
+  const original = entries
     .map(({ from }) => from)
     .sort()
     .join("\n");
-  assert.equal(createHash("sha256").update(stood).digest("hex"), STOOD_SHA256, `${LIST} names other files than stood: new ones are linted`);
+  assert.equal(
+    createHash("sha256").update(original).digest("hex"),
+    ORIGINAL_SHA256,
+    `${LIST} names other files than stood: new ones are linted`,
+  );
 });
 
 test("a finding names file, line and rule; tests are linted without type checks, and older files are exempt", (t) => {

@@ -82,7 +82,7 @@ const services = {
 type Service = keyof typeof services;
 const KEY = "0123456789abcdef0123456789ABCDEF";
 
-const taken: unknown[] = [];
+const received: unknown[] = [];
 const server = http.createServer((request, response) => {
   const [schema, status] = services[(request.url ?? "").slice(1) as Service];
   let sent = "";
@@ -92,7 +92,7 @@ const server = http.createServer((request, response) => {
     .on("end", () => {
       const body = JSON.parse(sent) as unknown;
       const isRight = request.method === "POST" && request.headers["content-type"] === "application/json" && Value.Check(schema, body);
-      taken.push(body);
+      received.push(body);
       response.writeHead(isRight ? status : 400).end(isRight ? undefined : JSON.stringify([...Value.Errors(schema, body)]));
     });
 });
@@ -129,10 +129,10 @@ for (const [name, { job_type: type, payload }] of Object.entries(forms)) {
 }
 
 test("services get the text verbatim, without active mentions", () => {
-  const sent = JSON.stringify(taken);
+  const sent = JSON.stringify(received);
   assert.ok(sent.includes("<!channel> @everyone") && !sent.includes("{{title}}"));
-  for (const each of taken) if (Value.Check(slack, each)) assert.doesNotMatch(each.text, /[<>&]/);
-  const incidents = taken.filter((each) => Value.Check(pagerduty, each)).map(({ dedup_key: key, payload }) => [key, payload?.severity]);
+  for (const each of received) if (Value.Check(slack, each)) assert.doesNotMatch(each.text, /[<>&]/);
+  const incidents = received.filter((each) => Value.Check(pagerduty, each)).map(({ dedup_key: key, payload }) => [key, payload?.severity]);
   assert.deepEqual(incidents, [
     ["pawl/space/failed/load", undefined],
     ["space-1z", "error"],

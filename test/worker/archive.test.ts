@@ -6,13 +6,13 @@ import { mkdtempSync, readFileSync, rmSync, statSync, truncateSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { archiveOf, firstFileIn } from "../../src/worker/container/archive.ts";
+import { createTar, firstFileIn } from "../../src/worker/container/archive.ts";
 
 test("tar reads our archives, and we read tar's", (t) => {
   const folder = mkdtempSync(join(tmpdir(), "archive-"));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
   for (const text of ["", "é7\n", "x".repeat(512)]) {
-    const input = archiveOf([
+    const input = createTar([
       { name: "own", mode: 0o777 },
       { name: "own/file", mode: 0o640, text },
     ]);
@@ -33,8 +33,8 @@ test("oversized, truncated and non-file entries are refused", (t) => {
   truncateSync(join(folder, "huge"), 9 * 2 ** 30);
   const begin = execFileSync("sh", ["-c", 'tar -cf - --format=pax -C "$1" huge 2>&- | head -c 4096', "sh", folder]);
   assert.deepEqual(firstFileIn(begin)?.written, { problem: "is too large (9663676416 bytes)" });
-  const whole = archiveOf([{ name: "a", mode: 0o600, text: "x".repeat(600) }]);
+  const whole = createTar([{ name: "a", mode: 0o600, text: "x".repeat(600) }]);
   assert.deepEqual(firstFileIn(whole.subarray(0, 1_024))?.written, { problem: "is truncated" });
-  assert.deepEqual(firstFileIn(archiveOf([{ name: "a", mode: 0o700 }]))?.written, { problem: "is not a regular file" });
-  assert.equal(firstFileIn(archiveOf([])), undefined);
+  assert.deepEqual(firstFileIn(createTar([{ name: "a", mode: 0o700 }]))?.written, { problem: "is not a regular file" });
+  assert.equal(firstFileIn(createTar([])), undefined);
 });

@@ -42,26 +42,26 @@ test("only the newest is sent, at most once a second, and a failure waits for it
 
 test("a temporary save error is retried, and a permanent one isn't", async () => {
   const system = new TestSystem();
-  const answers = [new PawlError("no_quorum", "no majority"), undefined, new PawlError("stale_token", "not the newest")];
-  const [sent, told]: string[][] = [[], []];
+  const errors = [new PawlError("no_quorum", "no majority"), undefined, new PawlError("stale_token", "not the newest")];
+  const [sent, warnings]: string[][] = [[], []];
   const send = async ({ text, serial }: SavedProgress): Promise<void> => {
     sent.push(text);
     assert.equal(serial, sent.length);
-    const answer = answers.shift();
-    if (answer !== undefined) throw answer;
+    const failure = errors.shift();
+    if (failure !== undefined) throw failure;
   };
-  const checkpoints = new Checkpoints(system, send, (text) => told.push(text));
+  const checkpoints = new Checkpoints(system, send, (text) => warnings.push(text));
   checkpoints.save("1");
   await settled();
   system.advance(1_000);
   await settled();
-  assert.deepEqual([sent, told], [["1", "1"], ["no majority"]]);
+  assert.deepEqual([sent, warnings], [["1", "1"], ["no majority"]]);
   for (const text of ["2", "3"]) {
     checkpoints.save(text);
     system.advance(1_000);
     await settled();
   }
-  assert.deepEqual([sent, told, system.timersCount], [["1", "1", "2"], ["no majority"], 0]);
+  assert.deepEqual([sent, warnings, system.timersCount], [["1", "1", "2"], ["no majority"], 0]);
 });
 
 test("a handler resumes from the last checkpoint, and saving 5 KiB throws at once", async () => {

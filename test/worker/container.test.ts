@@ -13,25 +13,25 @@ import type { RunContext } from "../../src/worker/executor.ts";
 import { limits } from "../../src/limits.ts";
 import { realSystem } from "../../src/system.ts";
 import { EngineError } from "../../src/worker/container/engine.ts";
-import { openEngine, removeAllOf, usualSocket } from "../../src/worker/container/discovery.ts";
+import { openEngine, removeContainersOf, usualSocket } from "../../src/worker/container/discovery.ts";
 import { pullReasonOf, reasonOf } from "../../src/worker/container/failures.ts";
-import { makerOf, ownerIn } from "../../src/worker/container/owner.ts";
-import { partsOf } from "../../src/worker/container/pull.ts";
+import { processIdentity, ownerIn } from "../../src/worker/container/owner.ts";
+import { splitImage } from "../../src/worker/container/pull.ts";
 import { handingBack } from "../../src/worker/remote/hand-back.ts";
 import { FakeEngine, type FakeContainer } from "./engine.ts";
 import { ProcessSystem, contextOf, settled, silent } from "./fixtures.ts";
 
-const closings: (() => void)[] = [];
-after(() => closings.forEach((close) => close()));
+const cleanups: (() => void)[] = [];
+after(() => cleanups.forEach((close) => close()));
 
-function folderOf(): string {
+function tempFolder(): string {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), "container-")));
-  closings.push(() => rmSync(folder, { recursive: true, force: true }));
+  cleanups.push(() => rmSync(folder, { recursive: true, force: true }));
   return folder;
 }
 
 /** Real randomness gives each data directory its own owner id. The fake clock makes engine calls take no time, even under load. */
-class DrawingSystem extends ProcessSystem {
+class RandomSystem extends ProcessSystem {
   override monotonicMs(): number {
     return this.now;
   }
@@ -41,10 +41,10 @@ class DrawingSystem extends ProcessSystem {
   }
 }
 
-async function started(mounts: readonly string[] = [], dataDir = folderOf(), engine?: FakeEngine) {
+async function setUp(mounts: readonly string[] = [], dataDir = tempFolder(), engine?: FakeEngine) {
   const own = engine ?? (await new FakeEngine().open());
-  if (engine === undefined) closings.push(() => own.close());
-  const system = new DrawingSystem();
+  if (engine === undefined) cleanups.push(() => own.close());
+  const system = new RandomSystem();
   const executor = await openEngine({ socket: own.socket, mounts }, dataDir, system, silent);
   if (typeof executor === "string") throw new Error(executor);
   const run = async (payload: object, overrides: Partial<RunContext> = {}) => {
@@ -60,7 +60,7 @@ async function started(mounts: readonly string[] = [], dataDir = folderOf(), eng
 }
 
 test("a container runs with exactly its job's settings, and is removed", async () => {
-  const { engine, run } = await started();
+  const { engine, run } = await setUp();
   let body: unknown;
   const words = { entrypoint: ["/bin/tool"], command: ["say", "out", "err"] };
   const { answer, text } = await run({ ...words, cwd: "/app", env: { MODE: "fast" }, memory_mb: 512, cpu: 0.5 });
@@ -90,7 +90,7 @@ test("a container runs with exactly its job's settings, and is removed", async (
 });
 
 test("exit code and memory limit decide the outcome", async () => {
-  const { engine, errorOf } = await started();
+  const { engine, errorOf } = await setUp();
   assert.equal(await errorOf({ command: ["exit", "3"] }), "exit code 3");
   assert.equal(await errorOf({ command: ["hog"], memory_mb: 512 }), "used more than 512 MB");
   assert.equal(await errorOf({ command: ["hog"], memory_mb: 512 }, { memoryMib: 1_024 }), "used more than 1024 MB", "resources come first");
@@ -103,7 +103,7 @@ test("exit code and memory limit decide the outcome", async () => {
 });
 
 test("at the timeout or a cancellation it gets a TERM, and five seconds later a KILL", async () => {
-  const { engine, system, run } = await started();
+  const { engine, system, run } = await setUp();
   for (const [command, signals] of [
     ["wait", ["SIGTERM"]],
     ["stay", ["SIGTERM", "SIGKILL"]],
@@ -119,7 +119,7 @@ test("at the timeout or a cancellation it gets a TERM, and five seconds later a 
 });
 
 test("a container's result file is kept, like a command's", async () => {
-  const { engine, executor } = await started();
+  const { engine, executor } = await setUp();
   const doneWith = async (write: (container: FakeContainer) => void, overrides: Partial<RunContext> = {}) => {
     const { context, text } = contextOf({ image: "tool:1", command: ["wait"] }, overrides);
     engine.begun = (container) => {
@@ -144,7 +144,7 @@ test("a container's result file is kept, like a command's", async () => {
 });
 
 test("an attempt resumes from the previous attempt's checkpoint", async () => {
-  const { engine, system, run } = await started();
+  const { engine, system, run } = await setUp();
   const begin = async () => {
     const saved: string[] = [];
     const begun = new Promise<FakeContainer>((resolve) => (engine.begun = resolve));
@@ -177,20 +177,20 @@ test("an attempt resumes from the previous attempt's checkpoint", async () => {
 });
 
 test("a container's resource usage is reported once it has run for a while", async () => {
-  const { engine, executor, system, run } = await started();
+  const { engine, executor, system, run } = await setUp();
   const { answer } = await run({ command: ["wait"] });
   const container = await new Promise<FakeContainer>((resolve) => (engine.begun = resolve));
   while (!engine.asked.some((each) => each.endsWith("/wait"))) await settled();
   system.advance(limits.containerUsageAfterMs);
   while (container.stats === undefined) await settled();
-  const tell = (cpu: number, usage: number) => {
-    const told = { cpu_stats: { cpu_usage: { total_usage: cpu * 1e6 } }, memory_stats: { usage, stats: { inactive_file: 2 ** 20 } } };
-    return container.stats?.write(`${JSON.stringify(told)}\n`);
+  const sendStats = (cpu: number, usage: number) => {
+    const sample = { cpu_stats: { cpu_usage: { total_usage: cpu * 1e6 } }, memory_stats: { usage, stats: { inactive_file: 2 ** 20 } } };
+    return container.stats?.write(`${JSON.stringify(sample)}\n`);
   };
-  tell(900, 5 * 2 ** 20);
-  tell(1_500, 3 * 2 ** 20);
+  sendStats(900, 5 * 2 ** 20);
+  sendStats(1_500, 3 * 2 ** 20);
   // The engine reports zeros for a container that has exited.
-  tell(0, 0);
+  sendStats(0, 0);
   await new Promise<void>((resolve) => void container.stats?.write("\n", () => resolve()));
   await settled();
   container.end(0);
@@ -200,7 +200,7 @@ test("a container's resource usage is reported once it has run for a while", asy
 });
 
 test("an image that is missing is pulled with the login of its job, and a failure says why", async () => {
-  const { engine, run, errorOf } = await started();
+  const { engine, run, errorOf } = await setUp();
   const image = "ghcr.io/acme/resize:3";
   const secretOf = () => "ann:right:one";
   const registry = { $secret: "ghcr" };
@@ -223,7 +223,7 @@ test("an image that is missing is pulled with the login of its job, and a failur
 test("an image is asked for by name and tag, never all of its tags", () => {
   const digest = `sha256:${"a".repeat(64)}`;
   assert.deepEqual(
-    ["tool", "host:5000/a/tool", "host:5000/tool:2", `tool:2@${digest}`].map((image) => Object.values(partsOf(image))),
+    ["tool", "host:5000/a/tool", "host:5000/tool:2", `tool:2@${digest}`].map((image) => Object.values(splitImage(image))),
     [
       ["tool", "latest"],
       ["host:5000/a/tool", "latest"],
@@ -234,10 +234,10 @@ test("an image is asked for by name and tag, never all of its tags", () => {
 });
 
 test("volumes are mounted by name, and folders only where allowed, even through symlinks", async () => {
-  const folder = folderOf();
+  const folder = tempFolder();
   for (const name of ["open/in", "closed"]) mkdirSync(join(folder, name), { recursive: true });
   symlinkSync(join(folder, "closed"), join(folder, "open/way"));
-  const { engine, run, errorOf } = await started([join(folder, "open")]);
+  const { engine, run, errorOf } = await setUp([join(folder, "open")]);
   const mountsOf = (source: string) => ({ mounts: [{ source, target: "/work", read_only: true }] });
   for (const [source, type] of [
     ["cache", "volume"],
@@ -256,15 +256,15 @@ test("volumes are mounted by name, and folders only where allowed, even through 
 });
 
 test("a worker hands back a run whose folder it may not mount", async () => {
-  const { executor, system } = await started();
-  const { context } = contextOf({ image: "tool:1", mounts: [{ source: folderOf(), target: "/work" }] }, { mayGiveBack: true });
+  const { executor, system } = await setUp();
+  const { context } = contextOf({ image: "tool:1", mounts: [{ source: tempFolder(), target: "/work" }] }, { mayGiveBack: true });
   const outcome = await handingBack(executor, "w1", system).run(context);
   assert.ok(!outcome.ok && outcome.isGivenBack);
   assert.match(outcome.error, /^on the worker w1: .*--container-mounts/);
 });
 
 test("a container finds all upstream results in its file, even if they don't fit a variable", async () => {
-  const { engine, errorOf } = await started();
+  const { engine, errorOf } = await setUp();
   const result = "x".repeat(3_000);
   const ids = Array.from({ length: 500 }, (_, at) => `item-${at}`);
   let found: unknown;
@@ -278,9 +278,9 @@ test("a container finds all upstream results in its file, even if they don't fit
 });
 
 test("containers left by the node's previous process are removed at startup, but no others", async () => {
-  const dataDir = folderOf();
-  const { engine, run } = await started([], dataDir);
-  const other = await started([], folderOf(), engine);
+  const dataDir = tempFolder();
+  const { engine, run } = await setUp([], dataDir);
+  const other = await setUp([], tempFolder(), engine);
   const begun = () => new Promise((resolve) => (engine.begun = resolve));
   await run({ command: ["wait"] }, { token: "1" });
   await begun();
@@ -291,7 +291,7 @@ test("containers left by the node's previous process are removed at startup, but
   // Left by a worker that was killed along with its guardian, and whose pid has been reused.
   engine.add("pawl-2", { ...labels, "pawl.owner": "gone", "pawl.process": `${labels["pawl.process"]}0` });
   engine.add("pawl-3", { ...labels, "pawl.owner": "elsewhere", "pawl.process": `another-boot ${labels["pawl.process"]}` });
-  await removeAllOf(dataDir, engine.socket, realSystem);
+  await removeContainersOf(dataDir, engine.socket, realSystem);
   const [first = "", ...others] = engine.containers.keys();
   assert.match(first, /^pawl-1-[0-9a-f]{12}$/);
   assert.deepEqual(others, ["pawl-3"]);
@@ -300,7 +300,7 @@ test("containers left by the node's previous process are removed at startup, but
 });
 
 test("after a failed create, a container of that name is removed only if its labels are ours", async () => {
-  const { engine, errorOf } = await started();
+  const { engine, errorOf } = await setUp();
   engine.creating = (name, labels) => engine.add(name, labels);
   assert.match(await errorOf({}), /already in use/);
   assert.equal(engine.containers.size, 0);
@@ -310,13 +310,13 @@ test("after a failed create, a container of that name is removed only if its lab
 });
 
 test("a node on a copy of a data directory leaves the containers of the running original alone", async () => {
-  const dataDir = folderOf();
-  const { engine } = await started([], dataDir);
+  const dataDir = tempFolder();
+  const { engine } = await setUp([], dataDir);
   const { id } = ownerIn(dataDir, realSystem);
-  const parent = makerOf(process.ppid) ?? "";
+  const parent = processIdentity(process.ppid) ?? "";
   engine.add("of-the-original", { "pawl.owner": id, "pawl.process": parent });
   engine.add("left-behind", { "pawl.owner": id, "pawl.process": `${parent}0` });
-  await started([], dataDir, engine);
+  await setUp([], dataDir, engine);
   assert.deepEqual([...engine.containers.keys()], ["of-the-original"]);
 });
 
@@ -331,21 +331,21 @@ test("without /proc, only the containers of ended processes are removed, whateve
     readlink.mock.restore();
     syncBuiltinESMExports();
   });
-  const dataDir = folderOf();
-  const { engine } = await started([], dataDir);
+  const dataDir = tempFolder();
+  const { engine } = await setUp([], dataDir);
   const worker = spawn("cat");
-  engine.add("of-the-original", { "pawl.owner": ownerIn(dataDir, realSystem).id, "pawl.process": makerOf(process.ppid) ?? "" });
-  engine.add("of-a-dead-worker", { "pawl.owner": "gone", "pawl.process": makerOf(Number(worker.pid)) ?? "" });
+  engine.add("of-the-original", { "pawl.owner": ownerIn(dataDir, realSystem).id, "pawl.process": processIdentity(process.ppid) ?? "" });
+  engine.add("of-a-dead-worker", { "pawl.owner": "gone", "pawl.process": processIdentity(Number(worker.pid)) ?? "" });
   worker.stdin.end();
   await once(worker, "exit");
   process.env = { ...env, TZ: "NPT-5:45" };
-  await started([], dataDir, engine);
+  await setUp([], dataDir, engine);
   assert.deepEqual([...engine.containers.keys()], ["of-the-original"]);
 });
 
 test("the guardian removes a worker's containers once it exits", async () => {
-  const dataDir = folderOf();
-  const { engine, run } = await started([], dataDir);
+  const dataDir = tempFolder();
+  const { engine, run } = await setUp([], dataDir);
   await run({ command: ["wait"] });
   await new Promise((resolve) => (engine.begun = resolve));
   const file = fileURLToPath(new URL("../../src/worker/remote/guardian.ts", import.meta.url));
@@ -367,7 +367,7 @@ test("only what a registry can have caused is blamed on it", () => {
 });
 
 test("a payload that can never run is refused by field", async () => {
-  const { executor } = await started();
+  const { executor } = await setUp();
   const wrong: readonly (readonly [object, string])[] = [
     [{}, "image"],
     [{ image: "a b" }, "image"],
@@ -390,8 +390,8 @@ test("a payload that can never run is refused by field", async () => {
 });
 
 test("an unreachable engine is reported, and the socket is found in the usual places", async () => {
-  const socket = join(folderOf(), "none.sock");
-  const answer = await openEngine({ socket, mounts: [] }, folderOf(), new ProcessSystem(), silent);
+  const socket = join(tempFolder(), "none.sock");
+  const answer = await openEngine({ socket, mounts: [] }, tempFolder(), new ProcessSystem(), silent);
   assert.equal(answer, `can't reach Docker or Podman at ${socket}`);
   const own = "/run/user/7/podman/podman.sock";
   assert.equal(
@@ -406,15 +406,15 @@ test("an unreachable engine is reported, and the socket is found in the usual pl
 
 test("an engine without the default API version gets its oldest", async () => {
   const engine = await new FakeEngine().open();
-  closings.push(() => engine.close());
+  cleanups.push(() => engine.close());
   engine.oldestApi = "1.47";
-  const { errorOf } = await started([], folderOf(), engine);
+  const { errorOf } = await setUp([], tempFolder(), engine);
   assert.equal(await errorOf({ command: ["say", "out", "err"] }), "done");
   assert.deepEqual(new Set(engine.asked.map((asked) => asked.split(" ")[0])), new Set(["v1.47"]));
 });
 
 test("less than a hundredth of a processor is rounded up to what an engine accepts", async () => {
-  const { engine, errorOf } = await started();
+  const { engine, errorOf } = await setUp();
   let body: unknown;
   engine.begun = (container) => (body = container.body);
   assert.equal(await errorOf({ command: ["say", "out", "err"], cpu: 0.001 }), "done");

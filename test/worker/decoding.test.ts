@@ -13,7 +13,7 @@ vault.take(["k".repeat(43)]);
 const secrets = { db: vault.encrypt("default", "db", SECRET, new Uint8Array(12)) };
 
 /** Returns the stored output of a command that writes these bytes one at a time. */
-async function storedOf(outputEncoding: string, bytes: Uint8Array): Promise<string> {
+async function storedOutput(outputEncoding: string, bytes: Uint8Array): Promise<string> {
   let id = "";
   const executor: Executor = {
     type: "shell",
@@ -34,8 +34,8 @@ async function storedOf(outputEncoding: string, bytes: Uint8Array): Promise<stri
 }
 
 test("output is decoded, also when a character is split or cut off", async () => {
-  assert.equal(await storedOf("latin1", Buffer.from("stra\xdfe \x80", "latin1")), "straße €");
-  assert.equal(await storedOf("shift_jis", Uint8Array.of(0x93, 0xfa, 0x96, 0x7b, 0x93)), "日本\ufffd");
+  assert.equal(await storedOutput("latin1", Buffer.from("stra\xdfe \x80", "latin1")), "straße €");
+  assert.equal(await storedOutput("shift_jis", Uint8Array.of(0x93, 0xfa, 0x96, 0x7b, 0x93)), "日本\ufffd");
 });
 
 test("a secret is masked whether the command prints it as it got it or in its own encoding", async () => {
@@ -44,21 +44,21 @@ test("a secret is masked whether the command prints it as it got it or in its ow
     ["latin1", "utf8"],
     ["utf-16le", "utf16le"],
   ] as const) {
-    assert.equal(await storedOf(encoding, Buffer.from(`<${SECRET}>`, written)), "<[secret db]>", `${encoding} ${written}`);
+    assert.equal(await storedOutput(encoding, Buffer.from(`<${SECRET}>`, written)), "<[secret db]>", `${encoding} ${written}`);
   }
 });
 
 test("an unknown encoding is refused when a job is created or updated", async () => {
   const { api } = await face();
   const job = { job_id: "a", job_type: "noop", schedule: { every: "PT1H" } };
-  const answers = [
+  const responses = [
     await ask(api, "POST", "/api/v1/jobs", { ...job, output_encoding: "klingon" }),
     await ask(api, "POST", "/api/v1/jobs", { ...job, output_encoding: "ISO-8859-15" }),
     await ask(api, "PUT", "/api/v1/jobs/a", { output_encoding: "klingon" }),
     await ask(api, "PUT", "/api/v1/jobs/a", { output_encoding: null }),
   ];
   assert.deepEqual(
-    answers.map(({ statusCode }) => statusCode),
+    responses.map(({ statusCode }) => statusCode),
     [422, 201, 422, 200],
   );
 });

@@ -11,7 +11,7 @@ import { investigator } from "../../src/threads/alertcontext.ts";
 import type { OutputSources } from "../../src/threads/outputsearch.ts";
 import { latenessOf, type Briefing, type FailedRun } from "../../src/worker/alerts/context.ts";
 import { detailedText, discordStyle, plainStyle, slackStyle } from "../../src/worker/alerts/details.ts";
-import { toldPayload } from "../../src/worker/alerts/webhook.ts";
+import { alertPayload } from "../../src/worker/alerts/webhook.ts";
 import { tailOf } from "../../src/worker/alerts/output-tail.ts";
 import { HandMade, TestSystem, runnerWith, settled, startBatch, stopBatch } from "./fixtures.ts";
 
@@ -51,7 +51,7 @@ test("a failure is described with its time, node, output and next step", () => {
 });
 
 test("services get the details, a webhook gets them as new fields, and a user's {{text}} stays short", () => {
-  const sent = (payload: object): string => JSON.stringify(toldPayload(payload, briefing, "x-9"));
+  const sent = (payload: object): string => JSON.stringify(alertPayload(payload, briefing, "x-9"));
   const url = "https://example.com/hook";
   const forms = [alertForms.slack(url), alertForms.teams(url), alertForms.discord(url), alertForms.pagerduty("k".repeat(32))];
   for (const { payload } of [...forms, { payload: { url, body: "{{details}}" } }]) assert.match(sent(payload), /disk full/);
@@ -140,9 +140,9 @@ type Cluster = {
 };
 
 /** Has member a fetch the details of run x-1 for alert run x-9. Returns them, followed by the members that it queried. */
-async function investigated({ ranOn = "b", job = {}, kept = {}, includesOutput = true }: Cluster): Promise<[FailedRun?, ...string[]]> {
+async function fetchDetails({ ranOn = "b", job = {}, kept = {}, includesOutput = true }: Cluster): Promise<[FailedRun?, ...string[]]> {
   const { namespace = "ops", createdAtMs = 0 } = job;
-  const asked: string[] = [];
+  const queried: string[] = [];
   const sources: OutputSources = {
     self: "a",
     query: async (query) =>
@@ -154,7 +154,7 @@ async function investigated({ ranOn = "b", job = {}, kept = {}, includesOutput =
     own: async () => undefined,
     ask: (node) =>
       new Promise((resolve) => {
-        asked.push(node);
+        queried.push(node);
         const parts = kept[node];
         if (parts !== undefined) resolve(parts === "away" ? { parts: undefined, isAway: true } : { parts });
       }),
@@ -163,30 +163,30 @@ async function investigated({ ranOn = "b", job = {}, kept = {}, includesOutput =
   const found = investigator(sources, { includesOutput }, system)("x-9", limits.alertFetchMs);
   await settled();
   system.advance(limits.alertFetchMs);
-  return [(await found)?.runs?.[0] as FailedRun, ...asked];
+  return [(await found)?.runs?.[0] as FailedRun, ...queried];
 }
 
 const written = [1, 2].map((attempt): OutputPart => ({ attempt, stream: "stdout", text: `attempt ${attempt}\n`, truncated: false }));
 
 test("the last attempt's output comes from the member that ran it, or from any member for a worker", async () => {
   const run = { executionId: "x-1", output: "attempt 2" };
-  assert.deepEqual(await investigated({ kept: { b: written } }), [{ ...run, nodeId: "b" }, "b"]);
-  assert.deepEqual(await investigated({ ranOn: "w1", kept: { c: written } }), [{ ...run, nodeId: "w1" }, "b", "c"]);
-  assert.deepEqual(await investigated({ kept: { b: [] } }), [{ ...run, nodeId: "b", output: "" }, "b"]);
+  assert.deepEqual(await fetchDetails({ kept: { b: written } }), [{ ...run, nodeId: "b" }, "b"]);
+  assert.deepEqual(await fetchDetails({ ranOn: "w1", kept: { c: written } }), [{ ...run, nodeId: "w1" }, "b", "c"]);
+  assert.deepEqual(await fetchDetails({ kept: { b: [] } }), [{ ...run, nodeId: "b", output: "" }, "b"]);
 });
 
 test("a member that is dead or silent doesn't hold up the message", async () => {
   const run = { executionId: "x-1", nodeId: "b", outputError: "couldn't be fetched: no answer from b" };
-  assert.deepEqual(await investigated({ kept: { b: "away" } }), [run, "b"]);
-  assert.deepEqual(await investigated({}), [run, "b"]);
+  assert.deepEqual(await fetchDetails({ kept: { b: "away" } }), [run, "b"]);
+  assert.deepEqual(await fetchDetails({}), [run, "b"]);
   assert.match(detailedText({ ...news, runs: [run] }), /\nThe output couldn't be fetched: no answer from b\.\nFull output: pawl /);
 });
 
 test("no output is fetched of another namespace, of an earlier job with the same id, or with the setting off", async () => {
   const kept = { b: written };
   for (const cluster of [{ job: { namespace: "billing" } }, { job: { createdAtMs: atMs + 1 } }, { includesOutput: false }]) {
-    const [run, ...asked] = await investigated({ ...cluster, kept });
-    assert.deepEqual([run?.nodeId, run?.output, asked], ["b", undefined, []]);
+    const [run, ...queried] = await fetchDetails({ ...cluster, kept });
+    assert.deepEqual([run?.nodeId, run?.output, queried], ["b", undefined, []]);
   }
 });
 

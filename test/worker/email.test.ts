@@ -17,12 +17,12 @@ import { AccessTokens } from "../../src/worker/email/oauth.ts";
 import { greetingName, requiresTls } from "../../src/worker/email/session.ts";
 import { TestSystem, contextOf } from "./fixtures.ts";
 
-type Arrived = { readonly from: string; readonly to: readonly string[]; readonly lines: readonly string[] };
+type ReceivedEmail = { readonly from: string; readonly to: readonly string[]; readonly lines: readonly string[] };
 
 const host = "127.0.0.1";
 const from = { name: "Pawl", address: "pawl@example.com" };
-const closings: (() => void)[] = [];
-after(() => closings.forEach((close) => close()));
+const cleanups: (() => void)[] = [];
+after(() => cleanups.forEach((close) => close()));
 
 const { private: key, cert } = await generate([{ name: "commonName", value: "localhost" }], {
   extensions: [{ name: "subjectAltName", altNames: [{ type: 7, ip: host }] }],
@@ -32,7 +32,7 @@ const nobody = Object.assign(new Error("nobody here"), { responseCode: 550 });
 
 /** Starts a server that supports TLS, accepts the password "right", and rejects gone@example.com. */
 async function mailServer(options: SMTPServerOptions = {}) {
-  const arrived: Arrived[] = [];
+  const arrived: ReceivedEmail[] = [];
   const server = new SMTPServer({
     key,
     cert,
@@ -57,7 +57,7 @@ async function mailServer(options: SMTPServerOptions = {}) {
   });
   server.on("error", () => undefined);
   await new Promise<void>((resolve) => void server.listen(0, host, resolve));
-  closings.push(() => server.close());
+  cleanups.push(() => server.close());
   return { arrived, port: (server.server.address() as AddressInfo).port };
 }
 
@@ -71,7 +71,7 @@ async function send(executor: ReturnType<typeof mailer>, payload: unknown, overr
   return { error: outcome.ok ? undefined : outcome.error, response: text("response") };
 }
 
-function headerOf({ lines }: Arrived, name: string): string | undefined {
+function headerOf({ lines }: ReceivedEmail, name: string): string | undefined {
   return lines.find((line) => line.startsWith(`${name}: `))?.slice(name.length + 2);
 }
 
@@ -79,7 +79,7 @@ test("a message arrives with sender, recipients, subject and text, each attempt 
   const { arrived, port } = await mailServer();
   const payload = { to: ["Ops <ops@example.com>", "dba@example.com"], subject: "Nightly <b>", text: "done\n.\nFrom here\n" };
   for (const attempt of [1, 2]) assert.equal((await send(mailer(port), payload, { attempt })).error, undefined);
-  const [first, second] = arrived as [Arrived, Arrived];
+  const [first, second] = arrived as [ReceivedEmail, ReceivedEmail];
   assert.deepEqual([first.from, first.to], ["pawl@example.com", ["ops@example.com", "dba@example.com"]]);
   assert.deepEqual(
     ["From", "To", "Subject", "Auto-Submitted"].map((name) => headerOf(first, name)),
@@ -192,7 +192,7 @@ test("the greeting has a real domain, or the name that the URL gives", async () 
       socket.on("data", () => socket.end("421 4.7.0 Try again later, closing connection. (EHLO)\r\n")).write("220 ready\r\n");
     })
     .listen(0, host);
-  closings.push(() => relay.close());
+  cleanups.push(() => relay.close());
   await once(relay, "listening");
   const { error = "" } = await send(mailer((relay.address() as AddressInfo).port), { to: "ops@example.com" });
   assert.match(error, /rejected this node's greeting: .*\?name=/);
@@ -239,7 +239,7 @@ async function tokenEndpoint() {
         }),
     )
     .listen(0, host);
-  closings.push(() => server.close());
+  cleanups.push(() => server.close());
   await once(server, "listening");
   const tokenUrl = `http://${host}:${(server.address() as AddressInfo).port}/token`;
   return Object.assign(endpoint, { oauth: { user: from.address, tokenUrl, clientId: "pawl", clientSecret: "s3cret~of+pawl" } });
@@ -315,7 +315,7 @@ test("each recipient gets a message once, however often others are refused", asy
     [2, 1],
   );
   assert.deepEqual(arrived[1]?.to, ["slow@example.com"]);
-  assert.equal(headerOf(arrived[1] as Arrived, "To"), headerOf(arrived[0] as Arrived, "To"));
+  assert.equal(headerOf(arrived[1] as ReceivedEmail, "To"), headerOf(arrived[0] as ReceivedEmail, "To"));
 });
 
 test("an alert counts as delivered despite a permanently bad address, but its test fails", async () => {
@@ -332,7 +332,7 @@ test("an alert counts as delivered despite a permanently bad address, but its te
 test("a silent server can't hold an attempt beyond its timeout", async () => {
   const silent = net.createServer((socket) => void socket.on("error", () => undefined)).listen(0, host);
   await new Promise((resolve) => silent.once("listening", resolve));
-  closings.push(() => silent.close());
+  cleanups.push(() => silent.close());
   const { context, controller } = contextOf({ to: "ops@example.com" });
   const outcome = mailer((silent.address() as AddressInfo).port).run(context);
   silent.once("connection", () => controller.abort(new Error("timed out after 5 ms")));

@@ -19,7 +19,7 @@ type Body = {
   readonly HostConfig: Readonly<Record<string, unknown>>;
 };
 
-type Say = (status: number, body?: unknown) => void;
+type Respond = (status: number, body?: unknown) => void;
 
 export class FakeContainer {
   readonly body: Body;
@@ -60,7 +60,7 @@ export class FakeContainer {
   end(code: number): void {
     this.code ??= code;
     this.output?.end();
-    for (const tell of this.waiting) tell();
+    for (const notify of this.waiting) notify();
   }
 
   /** Writes a frame in two chunks, split inside its header. */
@@ -121,32 +121,32 @@ export class FakeEngine {
     for await (const piece of request) pieces.push(piece as Uint8Array);
     const { pathname, searchParams: query } = new URL(request.url ?? "", "http://engine");
     const [, version = "", ...path] = pathname.split("/");
-    const say = (status: number, body?: unknown): void => {
+    const respond = (status: number, body?: unknown): void => {
       response.writeHead(status, { "content-type": "application/json", "api-version": "1.51" });
       response.end(body === undefined ? undefined : JSON.stringify(body));
     };
     const what = `${request.method} ${path.join("/")}`;
-    if (version === "_ping") return say(200, "OK");
-    if (version === "version") return say(200, { ApiVersion: "1.51", MinAPIVersion: this.oldestApi });
-    if (version < `v${this.oldestApi}`) return say(400, { message: `client version ${version} is too old` });
+    if (version === "_ping") return respond(200, "OK");
+    if (version === "version") return respond(200, { ApiVersion: "1.51", MinAPIVersion: this.oldestApi });
+    if (version < `v${this.oldestApi}`) return respond(400, { message: `client version ${version} is too old` });
     this.asked.push(`${version} ${what}`);
-    if (what === "POST images/create") return this.pull(query, request, response, say);
-    if (what === "GET containers/json") return say(200, this.listed());
+    if (what === "POST images/create") return this.pull(query, request, response, respond);
+    if (what === "GET containers/json") return respond(200, this.listed());
     if (what === "POST containers/create") {
       const body = JSON.parse(Buffer.concat(pieces).toString()) as Body;
       const name = query.get("name") ?? "";
-      if (!this.images.has(body.Image)) return say(404, { message: `No such image: ${body.Image}` });
+      if (!this.images.has(body.Image)) return respond(404, { message: `No such image: ${body.Image}` });
       this.creating(name, body.Labels);
       // Podman up to version 5 responds with 500 here, and Docker with 409.
-      if (this.containers.has(name)) return say(500, { message: "The container name is already in use" });
+      if (this.containers.has(name)) return respond(500, { message: "The container name is already in use" });
       this.containers.set(name, this.containerOf(body));
-      return say(201, { Id: name });
+      return respond(201, { Id: name });
     }
     const [, name = "", act] = path;
     const container = this.containers.get(name);
-    if (container === undefined) return say(404, { message: `No such container: ${name}` });
-    if (act === "archive") return this.ofArchive(container, query.get("path") ?? "", Buffer.concat(pieces), request, response, say);
-    this.ofContainer(name, container, `${request.method} ${act ?? ""}`, query, response, say);
+    if (container === undefined) return respond(404, { message: `No such container: ${name}` });
+    if (act === "archive") return this.ofArchive(container, query.get("path") ?? "", Buffer.concat(pieces), request, response, respond);
+    this.ofContainer(name, container, `${request.method} ${act ?? ""}`, query, response, respond);
   }
 
   private ofArchive(
@@ -155,14 +155,14 @@ export class FakeEngine {
     body: Buffer,
     { method }: IncomingMessage,
     response: ServerResponse,
-    say: Say,
+    respond: Respond,
   ): void {
     if (method === "PUT") {
       execFileSync("tar", ["-xpf", "-", "-C", join(folder, path)], { input: body });
-      return say(200);
+      return respond(200);
     }
     const file = join(folder, path);
-    if (!existsSync(file)) return say(404, { message: `Could not find the file ${path} in container` });
+    if (!existsSync(file)) return respond(404, { message: `Could not find the file ${path} in container` });
     response.end(execFileSync("tar", ["-cf", "-", "--format=pax", "-C", dirname(file), basename(file)], { maxBuffer: 2 ** 30 }));
   }
 
@@ -172,7 +172,7 @@ export class FakeEngine {
     what: string,
     query: URLSearchParams,
     response: ServerResponse,
-    say: Say,
+    respond: Respond,
   ): void {
     switch (what) {
       case "POST attach":
@@ -181,8 +181,8 @@ export class FakeEngine {
         container.output?.write("HTTP/1.1 200 OK\r\nContent-Type: application/vnd.docker.raw-stream\r\n\r\n");
         return;
       case "POST start":
-        if (container.body.Cmd?.[0] === "lacking") return say(400, { message: 'exec: "lacking": executable file not found in $PATH' });
-        say(204);
+        if (container.body.Cmd?.[0] === "lacking") return respond(400, { message: 'exec: "lacking": executable file not found in $PATH' });
+        respond(204);
         container.start();
         return this.begun(container);
       case "POST wait":
@@ -196,9 +196,9 @@ export class FakeEngine {
         return;
       case "POST kill":
         container.kill(query.get("signal") ?? "");
-        return say(204);
+        return respond(204);
       case "GET json":
-        return say(200, {
+        return respond(200, {
           State: { ExitCode: container.code ?? 0, OOMKilled: container.wasShort },
           HostConfig: { NetworkMode: this.network },
           Config: { Labels: container.body.Labels },
@@ -206,9 +206,9 @@ export class FakeEngine {
       case "DELETE ":
         container.end(137);
         this.containers.delete(name);
-        return say(204);
+        return respond(204);
       default:
-        return say(404, { message: "page not found" });
+        return respond(404, { message: "page not found" });
     }
   }
 
@@ -217,13 +217,14 @@ export class FakeEngine {
   }
 
   /** tool:9 doesn't exist, ghcr.io needs ann's password, and slow:1 never finishes. */
-  private pull(query: URLSearchParams, request: IncomingMessage, response: ServerResponse, say: Say): void {
+  private pull(query: URLSearchParams, request: IncomingMessage, response: ServerResponse, respond: Respond): void {
     const image = `${query.get("fromImage")}:${query.get("tag")}`;
     const header = request.headers["x-registry-auth"];
     const text = Buffer.from(String(header ?? ""), "base64url").toString();
     const login = text === "" ? undefined : (JSON.parse(text) as Record<string, string>);
     this.pulls.push({ image, login });
-    if (image.startsWith("ghcr.io/") && login?.["password"] !== "right:one") return say(500, { message: "Head https://ghcr.io: denied" });
+    if (image.startsWith("ghcr.io/") && login?.["password"] !== "right:one")
+      return respond(500, { message: "Head https://ghcr.io: denied" });
     response.writeHead(200, { "content-type": "application/json" });
     response.write('{"status":"Pulling from tool"}\r\n{"sta');
     if (image === "slow:1") return;

@@ -23,12 +23,12 @@ const upstream: UpstreamRun[] = [
   { jobId: "extract", executionId: "x-1", status: "completed", result: '{"rows":7}' },
   { jobId: "cleanup", status: "failed" },
 ];
-const shown = [
+const upstreamJson = [
   { job_id: "extract", execution_id: "x-1", status: "completed", result: { rows: 7 } },
   { job_id: "cleanup", execution_id: null, status: "failed" },
 ];
 const news = { events: [{ event: "failed", atMs: 0, jobId: "load", text: "$(touch x); `id` \"'" } as const], more: 2 };
-const told = "load failed at 1970-01-01T00:00:00.000Z: $(touch x); `id` \"'\nand 2 more";
+const alertText = "load failed at 1970-01-01T00:00:00.000Z: $(touch x); `id` \"'\nand 2 more";
 
 const omitted = (why: string) => [{ ok: true, warning: `result omitted: ${why}` }, `warn result omitted: ${why}\n`];
 
@@ -41,7 +41,7 @@ test("a command reads its upstream runs and writes its result", async () => {
   const shell = shellIn(folder, new ProcessSystem());
   const run = (command: string, overrides: Partial<RunContext> = {}) => outcomeOf(shell, { command }, { keepsResult: true, ...overrides });
   const followed = await run('printf %s "$PAWL_UPSTREAM"; echo "{\\"a\\": 1}" > "$PAWL_RESULT"', { upstream });
-  assert.deepEqual([JSON.parse(followed.stdout), followed.outcome], [shown, { ok: true, result: '{"a":1}' }]);
+  assert.deepEqual([JSON.parse(followed.stdout), followed.outcome], [upstreamJson, { ok: true, result: '{"a":1}' }]);
   assert.deepEqual((await run('echo done > "$PAWL_RESULT"')).outcome, { ok: true, result: '"done\\n"' });
   assert.deepEqual(await run("true"), { outcome: { ok: true }, log: "", stdout: "" });
   assert.deepEqual((await run('echo 1 > "$PAWL_RESULT"; exit 3')).outcome, { ok: false, error: "exit code 3" });
@@ -60,7 +60,7 @@ test("an alert's text reaches a command through variables and input alone", asyn
   const shell = shellIn(folder, new ProcessSystem());
   const payload = { command: 'printf "%s\\n" "$PAWL_TEXT" "$PAWL_TITLE" "$MINE"; cat', env: { MINE: "<{{title}}>" }, stdin: "{{text}}" };
   const { stdout } = await outcomeOf(shell, payload, { news });
-  assert.equal(stdout, `${told}\nload failed, and 2 more\n<load failed, and 2 more>\n${told}`);
+  assert.equal(stdout, `${alertText}\nload failed, and 2 more\n<load failed, and 2 more>\n${alertText}`);
   const events = await outcomeOf(shell, { argv: ["printenv", "PAWL_EVENTS"] }, { news });
   assert.deepEqual(JSON.parse(events.stdout), {
     events: [{ event: "failed", at: "1970-01-01T00:00:00.000Z", job_id: "load", text: news.events[0]?.text }],
@@ -83,8 +83,8 @@ test("a handler gets upstream results, and its result is kept", async () => {
     { jobId: "cleanup", status: "failed" },
   ]);
   const title = "load failed, and 2 more";
-  const details = told.replace("1970-01-01T00:00:00.000Z", "00:00:00 UTC on Thu 1 Jan 1970");
-  assert.deepEqual([seen[0]?.payload, seen[0]?.news], [{ say: title }, { title, text: told, details, runs: [], ...news }]);
+  const details = alertText.replace("1970-01-01T00:00:00.000Z", "00:00:00 UTC on Thu 1 Jan 1970");
+  assert.deepEqual([seen[0]?.payload, seen[0]?.news], [{ say: title }, { title, text: alertText, details, runs: [], ...news }]);
   assert.deepEqual((await outcomeOf(returning(5), null, {})).outcome, { ok: true });
   const circular: unknown[] = [];
   circular.push(circular);
@@ -94,9 +94,9 @@ test("a handler gets upstream results, and its result is kept", async () => {
 
 test("HTTP: sends upstream ids, keeps the response", async (t) => {
   const executor = httpExecutor({ system: new TestSystem(), allowAddresses: ["127.0.0.0/8"] });
-  const asked: http.IncomingMessage[] = [];
+  const requests: http.IncomingMessage[] = [];
   const server = http.createServer((request, response) => {
-    asked.push(request);
+    requests.push(request);
     const large = request.url === "/large" ? `[${" ".repeat(limits.responseMaxBytes)}]` : undefined;
     response.end(large ?? { "/json": '{ "rows": 7 }', "/text": "fine ☃" }[request.url ?? ""]);
   });
@@ -111,12 +111,12 @@ test("HTTP: sends upstream ids, keeps the response", async (t) => {
     return [await executor.run(context), text("log")];
   };
   assert.deepEqual(await run("/json", { upstream }), [{ ok: true, result: '{"rows":7}' }, ""]);
-  assert.equal(asked[0]?.headers["pawl-upstream"], "x-1");
+  assert.equal(requests[0]?.headers["pawl-upstream"], "x-1");
   assert.deepEqual(await run("/text"), [{ ok: true, result: '"fine ☃"' }, ""]);
   assert.deepEqual(await run("/empty"), [{ ok: true }, ""]);
   assert.deepEqual(await run("/large"), omitted(`the response is too large (${limits.responseMaxBytes + 2} bytes)`));
   assert.deepEqual(await run("/json", { keepsResult: false }), [{ ok: true }, ""]);
-  assert.equal(asked.at(-1)?.headers["pawl-upstream"], undefined);
+  assert.equal(requests.at(-1)?.headers["pawl-upstream"], undefined);
 });
 
 test("a truncated fan-in is always marked as such", async () => {

@@ -6,12 +6,12 @@ import { passBeat, takeBeat } from "../../src/cluster/answers/remotework.ts";
 import type { CoreToFace } from "../../src/cluster/port.ts";
 import { HandMade, runnerWith, startBatch } from "./fixtures.ts";
 
-const asked = { sequence: 5, token: 7, type: "hand", timeoutMs: 600_000 };
+const baseStart = { sequence: 5, token: 7, type: "hand", timeoutMs: 600_000 };
 
 test("a silent attempt fails, whatever it reports afterwards; any activity resets the timer", async () => {
   const hand = new HandMade();
   const { runner, rows, system } = runnerWith([hand]);
-  runner.start(startBatch([{ ...asked, details: { heartbeatMs: 60_000 } }]));
+  runner.start(startBatch([{ ...baseStart, details: { heartbeatMs: 60_000 } }]));
   const [context] = hand.contexts;
   const signs = [
     () => context?.heartbeat?.(),
@@ -42,8 +42,8 @@ test("silence is fine without a heartbeat timeout, and the job timeout applies",
   const { runner, rows, system } = runnerWith([hand]);
   runner.start(
     startBatch([
-      { ...asked, details: {} },
-      { ...asked, sequence: 6, token: 8, details: { heartbeatMs: 60_000 } },
+      { ...baseStart, details: {} },
+      { ...baseStart, sequence: 6, token: 8, details: { heartbeatMs: 60_000 } },
     ]),
   );
   for (let second = 0; second < 599; second++) {
@@ -73,7 +73,7 @@ test("another node passes a heartbeat on, or says that it cannot", () => {
   );
   const [, ...message] = sent[0] ?? [];
   const posted: CoreToFace[] = [];
-  assert.deepEqual([takeBeat(message, (told) => posted.push(told)), takeBeat(["r"], () => assert.fail())], [true, false]);
+  assert.deepEqual([takeBeat(message, (forwarded) => posted.push(forwarded)), takeBeat(["r"], () => assert.fail())], [true, false]);
   assert.deepEqual(posted, [{ kind: "beat", executionId: "x-5", token: 7 }]);
   const refused = passBeat(beat, () => false);
   const why = refused.kind === "cluster_changed" ? String(refused.error?.message) : "";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { limits } from "../../src/limits.ts";
-import { BodyText, askedWaitMs, statusError } from "../../src/worker/http/response.ts";
+import { BodyText, parseRetryAfter, statusError } from "../../src/worker/http/response.ts";
 import { parseRequest } from "../../src/worker/request.ts";
 import { contextOf } from "./fixtures.ts";
 
@@ -25,7 +25,7 @@ test("Retry-After: seconds, or any of the three date formats, relative to the Da
     [{ "retry-after": "Sat, 21 Nov 2026 11:59:00 GMT" }, 0],
     [{ "retry-after": "Sat, 21 Nov 2026 15:00:30 GMT", date: "Sat, 21 Nov 2026 15:00:00 GMT" }, 30_000],
   ];
-  for (const [headers, waitMs] of cases) assert.equal(askedWaitMs(headers, NOON), waitMs, JSON.stringify(headers));
+  for (const [headers, waitMs] of cases) assert.equal(parseRetryAfter(headers, NOON), waitMs, JSON.stringify(headers));
 });
 
 test("an unexpected status is explained, and URL parts that may be tokens are masked", () => {
@@ -54,23 +54,23 @@ test("an unexpected status is explained, and URL parts that may be tokens are ma
 });
 
 test("a body is converted from its charset to UTF-8, across any chunk boundaries", () => {
-  const shown = (type: string | undefined, bytes: readonly number[], more: Record<string, string> = {}): string => {
+  const decode = (type: string | undefined, bytes: readonly number[], more: Record<string, string> = {}): string => {
     const { context, text } = contextOf(null);
     const body = new BodyText({ ...(type === undefined ? {} : { "content-type": type }), ...more }, context.output);
     for (const byte of bytes) body.write(Uint8Array.of(byte));
     return text("response");
   };
-  assert.equal(shown("text/plain; charset=iso-8859-1", [0x67, 0x72, 0xfc, 0xdf, 0x65]), "grüße");
-  assert.equal(shown('text/html;Charset="windows-1252"; x=y', [0x80]), "€");
-  assert.equal(shown("text/plain; charset=Shift_JIS", [0x93, 0xfa]), "日");
-  assert.equal(shown("text/plain; charset=utf-16le", [0x41, 0, 0xe4, 0]), "Aä");
+  assert.equal(decode("text/plain; charset=iso-8859-1", [0x67, 0x72, 0xfc, 0xdf, 0x65]), "grüße");
+  assert.equal(decode('text/html;Charset="windows-1252"; x=y', [0x80]), "€");
+  assert.equal(decode("text/plain; charset=Shift_JIS", [0x93, 0xfa]), "日");
+  assert.equal(decode("text/plain; charset=utf-16le", [0x41, 0, 0xe4, 0]), "Aä");
   const plain = [...Buffer.from("abc")];
   const asItIs = [undefined, "text/plain", "text/plain; charset=utf-8", "text/plain; charset=klingon"];
   assert.deepEqual(
-    asItIs.map((type) => shown(type, plain)),
+    asItIs.map((type) => decode(type, plain)),
     asItIs.map(() => "abc"),
   );
-  assert.equal(shown("text/plain; charset=utf-16le", plain, { "content-encoding": "br" }), "abc", "it is packed: no text yet");
+  assert.equal(decode("text/plain; charset=utf-16le", plain, { "content-encoding": "br" }), "abc", "it is packed: no text yet");
 });
 
 test("a body is cut at limits.responseMaxBytes", () => {

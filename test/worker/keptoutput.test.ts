@@ -6,7 +6,7 @@ import { test, type TestContext } from "node:test";
 import { OutputFiles } from "../../src/worker/output/files.ts";
 import { OutputStore } from "../../src/worker/outputs.ts";
 import { expiryOf } from "../../src/worker/output/segments.ts";
-import { OutgoingOutputs } from "../../src/worker/remote/output-upload.ts";
+import { OutputUploader } from "../../src/worker/remote/output-upload.ts";
 import { decodeWorkerFrame, encodeWorkerFrame } from "../../src/worker/remote/wire.ts";
 import fc from "../support/fc.ts";
 import { temporaryFolder } from "../support/processes.ts";
@@ -115,7 +115,7 @@ test("it leaves room for other output", async (t) => {
 test("a worker sends the retention time with such output, and other frames are unchanged", () => {
   const system = new TestSystem();
   const sent: Uint8Array[] = [];
-  const outgoing = new OutgoingOutputs(system, (frames) => sent.push(...frames.map(encodeWorkerFrame)));
+  const outgoing = new OutputUploader(system, (frames) => sent.push(...frames.map(encodeWorkerFrame)));
   outgoing.open("x-1", 1, HOUR).write("stdout", "a");
   outgoing.open("x-2", 1).write("stdout", "b");
   system.turn();

@@ -48,11 +48,11 @@ function join(machine: Machine, system: TestSystem, node: string, run: Handler):
   machine.entry([{ kind: "put", key: undefined, name: settingNames.offer(node), text: JSON.stringify(offer) }]);
   session.beatReply(opened, system.monotonicMs(), true);
   state.watcher = { ...state.watcher, settled: (sequence, token) => session.settled(sequence, token) };
-  tellApplied = () => session.entryApplied(system.monotonicMs());
+  notifyApplied = () => session.entryApplied(system.monotonicMs());
   return opened;
 }
 
-let tellApplied = (): void => undefined;
+let notifyApplied = (): void => undefined;
 
 test("a job of an hour that is killed three times loses seconds, not the hour", async () => {
   const system = new TestSystem();
@@ -74,7 +74,7 @@ test("a job of an hour that is killed three times loses seconds, not the hour", 
   machine.create("copy", spec(at(machine.clockMs), { jobType: "copy", timeoutMs: 6 * HOUR }), machine.clockMs);
   let session = join(machine, system, "node-0", run);
   machine.fire("copy", 0, session);
-  tellApplied();
+  notifyApplied();
   const slot = machine.only("copy");
   let seconds = 0;
   for (; machine.history.length === 0 && seconds < 2 * ROWS; seconds++) {
@@ -83,7 +83,7 @@ test("a job of an hour that is killed three times loses seconds, not the hour", 
       machine.entry([{ kind: "nodeLost", session }]);
       session = join(machine, system, `node-${life}`, run);
       machine.start(slot, session);
-      tellApplied();
+      notifyApplied();
     }
     machine.clockMs += SECOND;
     system.advance(SECOND);

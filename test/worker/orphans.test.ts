@@ -29,7 +29,7 @@ const recordOf = (group: number, executionId: string, token = "64"): CommandReco
 };
 
 /** Starts `command` in a new session with the environment variables `marks`, and waits until it has printed `count` pids. */
-async function begun(command: string, marks: Readonly<Record<string, string>> = {}, count = 1) {
+async function spawnSession(command: string, marks: Readonly<Record<string, string>> = {}, count = 1) {
   const env = { PATH: process.env["PATH"] ?? "", ...marks };
   const leader = spawn("sh", ["-c", command], { detached: true, stdio: ["ignore", "pipe", "ignore"], env });
   const group = leader.pid ?? assert.fail("not started");
@@ -48,7 +48,7 @@ async function begun(command: string, marks: Readonly<Record<string, string>> = 
 
 test("a pid reused by another process is left alone (L1)", async (t) => {
   if (!requires(t, linux)) return;
-  const { group, exit } = await begun("echo $$; exec sleep 600");
+  const { group, exit } = await spawnSession("echo $$; exec sleep 600");
   const file = path.join(folder, String(group));
   journal.add(recordOf(group, `${ownId}-7`));
   const record = JSON.parse(fs.readFileSync(file, "utf8")) as CommandRecord;
@@ -72,7 +72,7 @@ test("once a session's leader is gone, its processes are killed only if they hav
   const carried = [[`${ownId}-8`, "64"], [`${ownId}-88`, "64"], [`${ownId}-8`, "65"], undefined] as const;
   for (const marks of carried) {
     const env = marks && { PAWL_EXECUTION_ID: marks[0], PAWL_FENCING_TOKEN: marks[1] };
-    const { group, pids, exit } = await begun("sleep 600 & echo $!", env);
+    const { group, pids, exit } = await spawnSession("sleep 600 & echo $!", env);
     await exit;
     journal.add(recordOf(group, `${ownId}-8`));
     assert.deepEqual(kill(), marks === carried[0] ? [`${ownId}-8`] : []);
@@ -84,8 +84,8 @@ test("version 1 records without a token work, even for processes that left the s
   if (!requires(t, linux)) return;
   const marks = { PAWL_EXECUTION_ID: `${ownId}-9`, PAWL_FENCING_TOKEN: "128" };
   const stay = "sh -c 'echo $$; exec sleep 600'";
-  const { group, pids } = await begun(`setsid ${stay} & timeout 600 ${stay} & wait`, marks, 2);
-  const { pids: newer } = await begun("echo $$; exec sleep 600", { ...marks, PAWL_FENCING_TOKEN: "192" });
+  const { group, pids } = await spawnSession(`setsid ${stay} & timeout 600 ${stay} & wait`, marks, 2);
+  const { pids: newer } = await spawnSession("echo $$; exec sleep 600", { ...marks, PAWL_FENCING_TOKEN: "192" });
   const { startedAt } = recordOf(group, `${ownId}-9`);
   const bootId = fs.readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim();
   fs.writeFileSync(path.join(folder, String(group)), JSON.stringify({ group, executionId: `${ownId}-9`, startedAt, bootId }));

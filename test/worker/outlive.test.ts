@@ -39,7 +39,7 @@ const cgroups = Cgroups.tried();
 after(() => cgroups?.close());
 
 /** Collects `count` pids from the output. Any that are still alive after the test are killed. */
-function numbersOf(count: number) {
+function collectPids(count: number) {
   let text = "";
   let done: (pids: number[]) => void = () => undefined;
   const pids = new Promise<number[]>((resolve) => (done = resolve));
@@ -56,19 +56,19 @@ function numbersOf(count: number) {
   return { pids, take };
 }
 
-type Way = { readonly name: string; readonly groups: Cgroups | undefined; readonly command: string; readonly count: number };
+type Tracking = { readonly name: string; readonly groups: Cgroups | undefined; readonly command: string; readonly count: number };
 
-const wayOf = (name: string, groups: Cgroups | undefined, left: readonly string[]): Way => {
+const tracking = (name: string, groups: Cgroups | undefined, left: readonly string[]): Tracking => {
   const command = ["trap '' TERM HUP PIPE", "echo $$", ...left, "while :; do sleep 600; done"].join("\n");
   return { name, groups, command, count: 1 + left.length };
 };
-const ways = [wayOf("marks", undefined, escapes), ...(cgroups ? [wayOf("control group", cgroups, [...escapes, unmarked])] : [])];
+const ways = [tracking("marks", undefined, escapes), ...(cgroups ? [tracking("control group", cgroups, [...escapes, unmarked])] : [])];
 
 for (const { name, groups, command, count } of ways) {
   const own = path.join(folder, name);
 
-  const begun = async (shell: ReturnType<typeof shellIn>) => {
-    const { pids, take } = numbersOf(count);
+  const startCommand = async (shell: ReturnType<typeof shellIn>) => {
+    const { pids, take } = collectPids(count);
     const { context, controller } = commandContext({ command });
     const stopped = Promise.resolve(shell.run({ ...context, output: { write: (_, data) => take(data) } }));
     const early = stopped.then((outcome) => assert.fail(JSON.stringify(outcome)));
@@ -78,17 +78,17 @@ for (const { name, groups, command, count } of ways) {
   test(`a command's processes end when it ends, is stopped, or its node stops: they are known by their ${name} (S2, S3)`, async (t) => {
     if (!requires(t, linux)) return;
     const shell = shellIn(own, system, groups);
-    const ending = await begun(shell);
+    const ending = await startCommand(shell);
     process.kill(ending.pids[0] as number, "SIGKILL");
     assert.deepEqual([await ending.stopped, ending.pids.filter(isAlive)], [{ ok: false, error: "killed by SIGKILL" }, []]);
 
-    const aborted = await begun(shell);
+    const aborted = await startCommand(shell);
     assert.equal(aborted.pids.filter(isAlive).length, count);
     aborted.controller.abort(new Error("timed out"));
     system.advance(limits.killGraceMs);
     assert.deepEqual([await aborted.stopped, aborted.pids.filter(isAlive)], [{ ok: false, error: "killed by SIGKILL" }, []]);
 
-    const closed = await begun(shell);
+    const closed = await startCommand(shell);
     shell.close?.();
     assert.deepEqual(closed.pids.filter(isAlive), []);
     assert.deepEqual([await closed.stopped, fs.readdirSync(path.join(own, "shell"))], [{ ok: false, error: "killed by SIGKILL" }, []]);
@@ -110,7 +110,7 @@ test("without /proc a stopped command takes its group and its children's childre
   const own = path.join(folder, "ps");
   const options = { system, journal: journalIn(own), pipes: new Pipes(path.join(own, "pipes")), cgroups: undefined };
   const shell = shellExecutor({ ...options, table: processTable("darwin") });
-  const { pids, take } = numbersOf(3);
+  const { pids, take } = collectPids(3);
   const { context, controller } = commandContext({ command: `${STAY} & timeout 600 ${STAY} & setsid ${STAY} & wait` });
   const stopped = shell.run({ ...context, output: { write: (_, data) => take(data) } });
   const numbers = await pids;
@@ -131,7 +131,7 @@ test("a killed node's commands are killed on restart (H6h)", async (t) => {
       )
       .join(""),
   );
-  const { pids, take } = numbersOf(ways.reduce((sum, { count }) => sum + count, 0));
+  const { pids, take } = collectPids(ways.reduce((sum, { count }) => sum + count, 0));
   child.stdout.on("data", take);
   const numbers = await pids;
   child.kill("SIGKILL");

@@ -3,15 +3,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { limits } from "../../src/limits.ts";
-import { OutgoingOutputs } from "../../src/worker/remote/output-upload.ts";
+import { OutputUploader } from "../../src/worker/remote/output-upload.ts";
 import type { OutputFrame } from "../../src/worker/remote/messages.ts";
 import { TestSystem } from "./fixtures.ts";
 
-function outgoing(): { readonly system: TestSystem; readonly sent: (readonly [string, boolean])[]; readonly outputs: OutgoingOutputs } {
+function outgoing(): { readonly system: TestSystem; readonly sent: (readonly [string, boolean])[]; readonly outputs: OutputUploader } {
   const system = new TestSystem();
   const sent: (readonly [string, boolean])[] = [];
   const text = (all: readonly OutputFrame[]): string => all.map(({ data }) => Buffer.from(data).toString()).join("|");
-  return { system, sent, outputs: new OutgoingOutputs(system, (all, isAnswered) => sent.push([text(all), isAnswered])) };
+  return { system, sent, outputs: new OutputUploader(system, (all, isAnswered) => sent.push([text(all), isAnswered])) };
 }
 
 test("output that outpaces the connection loses its middle, and doesn't pile up (O1)", () => {

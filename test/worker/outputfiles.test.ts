@@ -19,7 +19,7 @@ const plenty = async () => ({ bytes: 1e12, inodes: 1e6 });
 const open = (folder: string, given: Partial<OutputFilesOptions> = {}): OutputFiles =>
   new OutputFiles({ folder, maxBytes: 10_000, system: new ProcessSystem(), logger: silent, freeSpace: plenty, ...given });
 
-async function textOf(files: OutputFiles, executionId: string): Promise<string> {
+async function readOutput(files: OutputFiles, executionId: string): Promise<string> {
   const found: string[] = [];
   await files.read(executionId, ({ attempt, stream, data }) => found.push(`${attempt} ${stream} ${Buffer.from(data).toString()}`));
   return found.join("|");
@@ -39,15 +39,15 @@ test("output survives a restart, up to a torn frame", async () => {
   await files.settle();
   const [name = ""] = fs.readdirSync(folder);
   const file = path.join(folder, name);
-  assert.equal(await textOf(open(folder), "x-1"), "1 stdout one|2 stdout two|2 stdout three");
+  assert.equal(await readOutput(open(folder), "x-1"), "1 stdout one|2 stdout two|2 stdout three");
   fs.truncateSync(file, fs.statSync(file).size - 1);
   const again = open(folder);
   write(again, "x-1", "four", 3);
-  assert.equal(await textOf(again, "x-1"), "1 stdout one|2 stdout two|3 stdout four");
+  assert.equal(await readOutput(again, "x-1"), "1 stdout one|2 stdout two|3 stdout four");
   const bytes = fs.readFileSync(file);
   bytes[bytes.indexOf("other")] = 0;
   fs.writeFileSync(file, bytes);
-  assert.equal(await textOf(open(folder), "x-1"), "1 stdout one");
+  assert.equal(await readOutput(open(folder), "x-1"), "1 stdout one");
 });
 
 test("the total stays within the limit by dropping the oldest segment (F2)", async () => {
@@ -58,7 +58,7 @@ test("the total stays within the limit by dropping the oldest segment (F2)", asy
     await files.settle();
     assert.ok(files.size <= 10_000);
   }
-  assert.deepEqual([await textOf(files, "x-0"), (await textOf(files, "x-99")).length], ["", 509]);
+  assert.deepEqual([await readOutput(files, "x-0"), (await readOutput(files, "x-99")).length], ["", 509]);
   await new Promise((resolve) => setImmediate(resolve));
   assert.ok(files.size > 4_000);
 });
@@ -75,7 +75,7 @@ test("a disk that is nearly full, too slow or gone loses output, not work (F3)",
   write(files, "x-1", "kept");
   await files.settle();
   files.append({ executionId: "x-1", attempt: 1, stream: "log", data: new Uint8Array(limits.outputWaitingMaxBytes + 1) });
-  assert.equal(await textOf(files, "x-1"), "1 stdout kept");
+  assert.equal(await readOutput(files, "x-1"), "1 stdout kept");
   assert.equal(files.droppedBytes, 4 + limits.outputWaitingMaxBytes + 1);
   fs.rmSync(folder, { recursive: true });
   write(files, "x-1", "gone");
@@ -95,9 +95,9 @@ test("output missing from memory is read from disk only once", async () => {
   const next = open(folder, { maxBytes: 1_000_000 });
   let reads = 0;
   const read = next.read.bind(next);
-  next.read = (...asked) => {
+  next.read = (...args) => {
     reads++;
-    return read(...asked);
+    return read(...args);
   };
   const store = new OutputStore(20_000, 8_000, next);
   store.open("x-1", 2).write("stderr", "second\n");
@@ -124,8 +124,8 @@ test("readers beyond the limit are refused, and another run's damaged frame hide
   const bytes = fs.readFileSync(file);
   bytes[bytes.indexOf("broken")] = 0;
   fs.writeFileSync(file, bytes);
-  const waiting = Array.from({ length: limits.outputReadersMax }, () => textOf(files, "x-2"));
-  await assert.rejects(textOf(files, "x-2"), { code: "overloaded" });
+  const waiting = Array.from({ length: limits.outputReadersMax }, () => readOutput(files, "x-2"));
+  await assert.rejects(readOutput(files, "x-2"), { code: "overloaded" });
   assert.deepEqual(new Set(await Promise.all(waiting)), new Set(["1 stdout whole"]));
-  assert.deepEqual([await textOf(files, "x-2"), await textOf(files, "x-1")], ["1 stdout whole", ""]);
+  assert.deepEqual([await readOutput(files, "x-2"), await readOutput(files, "x-1")], ["1 stdout whole", ""]);
 });

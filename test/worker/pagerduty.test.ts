@@ -12,7 +12,7 @@ import type { Briefing } from "../../src/worker/alerts/context.ts";
 import type { RunContext } from "../../src/worker/executor.ts";
 import { httpExecutor } from "../../src/worker/http.ts";
 import { incidentEvents } from "../../src/worker/alerts/pagerduty.ts";
-import { toldPayload } from "../../src/worker/alerts/webhook.ts";
+import { alertPayload } from "../../src/worker/alerts/webhook.ts";
 import { severityOf } from "../../src/worker/alerts/message.ts";
 import { parseRequest } from "../../src/worker/request.ts";
 import { TestSystem, contextOf } from "./fixtures.ts";
@@ -147,7 +147,7 @@ test("a refusal quotes the receiver's reason, without secrets or output, even wi
 
 test("Discord gets the User-Agent that it asks for, and is asked to confirm the message", () => {
   const { payload } = alertForms.discord("https://discord.com/api/webhooks/1/t?thread_id=2");
-  const request = parseRequest(toldPayload(payload, newsOf(), "x-1"));
+  const request = parseRequest(alertPayload(payload, newsOf(), "x-1"));
   assert.match(request.headers["user-agent"] ?? "", /^DiscordBot \(pawl, \d+\.\d+\.\d+.*\)$/);
   assert.equal(request.url.search, "?thread_id=2&wait=true");
 });

@@ -3,21 +3,21 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { limits } from "../../src/limits.ts";
-import { Rounds } from "../../src/worker/container/poll-timer.ts";
+import { PollTimer } from "../../src/worker/container/poll-timer.ts";
 import { TestSystem, settled } from "./fixtures.ts";
 
 test("containers are polled in turn, and a slow engine is polled less often", async () => {
   const system = new TestSystem();
-  const rounds = new Rounds(system);
-  const begun = system.now;
-  const looks: string[] = [];
-  const lookAt = (name: string, tookMs: number) => {
+  const rounds = new PollTimer(system);
+  const startMs = system.now;
+  const polls: string[] = [];
+  const pollFor = (name: string, tookMs: number) => {
     return async (): Promise<void> => {
-      looks.push(`${name} ${system.now - begun}`);
+      polls.push(`${name} ${system.now - startMs}`);
       if (tookMs > 0) await new Promise<void>((resolve) => void system.after(tookMs, resolve));
     };
   };
-  const [a, b] = [lookAt("a", 0), lookAt("b", 1_000)];
+  const [a, b] = [pollFor("a", 0), pollFor("b", 1_000)];
   rounds.add(a);
   system.advance(limits.containerLookMs);
   await settled();
@@ -27,7 +27,7 @@ test("containers are polled in turn, and a slow engine is polled less often", as
     await settled();
   }
   // The first round was scheduled with only one container. The one-second poll is followed by a ten-second pause.
-  assert.deepEqual(looks, ["a 5000", "a 10000", "b 12500", "a 23500"]);
+  assert.deepEqual(polls, ["a 5000", "a 10000", "b 12500", "a 23500"]);
   rounds.remove(a);
   rounds.remove(b);
   assert.equal(system.timersCount, 0);

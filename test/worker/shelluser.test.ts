@@ -15,10 +15,10 @@ import { linux, requires, rootUser } from "../support/requires.ts";
 import { ProcessSystem } from "./fixtures.ts";
 import { commandContext, journalIn } from "./shellparts.ts";
 
-type Ran = { readonly outcome: RunOutcome; readonly stdout: string; readonly stderr: string };
+type CommandResult = { readonly outcome: RunOutcome; readonly stdout: string; readonly stderr: string };
 
 /** Returns a function that runs commands as the user `nobody`, with a fake data directory. Undefined unless root on Linux. */
-function asNobody(t: TestContext): ((payload: object, more?: Partial<RunContext>) => Promise<Ran>) | undefined {
+function asNobody(t: TestContext): ((payload: object, more?: Partial<RunContext>) => Promise<CommandResult>) | undefined {
   if (!requires(t, linux, rootUser)) return undefined;
   const data = fs.mkdtempSync(path.join(os.tmpdir(), "pawl-shelluser-"));
   t.after(() => fs.rmSync(data, { recursive: true, force: true }));

@@ -3,14 +3,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { limits } from "../../src/limits.ts";
-import { UnheardOutputs } from "../../src/worker/remote/unacked-output.ts";
+import { UnackedOutputs } from "../../src/worker/remote/unacked-output.ts";
 
-class Line {
+class FakeConnection {
   isOpen = true;
   /** Frames sent since `sent` was last read. "?" stands for a ping. */
   private said: string[] = [];
   left = 0;
-  readonly outputs = new UnheardOutputs({
+  readonly outputs = new UnackedOutputs({
     isOpen: () => this.isOpen,
     send: ({ data }) => void this.said.push(Buffer.from(data.subarray(0, 9)).toString()),
     ping: () => void this.said.push("?"),
@@ -27,7 +27,7 @@ class Line {
 }
 
 test("only unacknowledged output is resent to the next member, in order (U1)", () => {
-  const line = new Line();
+  const line = new FakeConnection();
   line.write("a");
   line.write("b", false);
   assert.deepEqual([line.sent, line.left], ["a ? b", 0]);
@@ -46,7 +46,7 @@ test("only unacknowledged output is resent to the next member, in order (U1)", (
 });
 
 test("while disconnected, the oldest output is dropped and its writer continues (U2)", () => {
-  const line = new Line();
+  const line = new FakeConnection();
   line.isOpen = false;
   for (const name of ["1", "2", "3"]) {
     const half = Buffer.alloc(1 + limits.outputsKeptMaxBytes / 2);

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { toldPayload } from "../../src/worker/alerts/webhook.ts";
+import { alertPayload } from "../../src/worker/alerts/webhook.ts";
 import { parseRequest } from "../../src/worker/request.ts";
 import { commandOf } from "../../src/worker/shell/command.ts";
 import { checkReferences } from "../../src/worker/secrets/references.ts";
@@ -15,9 +15,9 @@ const vault = new Vault();
 vault.take(["k".repeat(43)]);
 const sealed = vault.encrypt("default", "stripe", VALUE, new Uint8Array(12));
 
-/** An executor that resolves its environment like a shell job, and passes the secret's value to `tell`. */
-function telling(tell: (value: string) => RunOutcome | Promise<RunOutcome>): Executor {
-  return { type: "shell", validate: () => undefined, run: (context) => tell(commandOf(context).env["KEY"] ?? "") };
+/** An executor that resolves its environment like a shell job, and passes the secret's value to `leak`. */
+function leakingExecutor(leak: (value: string) => RunOutcome | Promise<RunOutcome>): Executor {
+  return { type: "shell", validate: () => undefined, run: (context) => leak(commandOf(context).env["KEY"] ?? "") };
 }
 
 async function outcomeOf(executor: Executor, name: string, secrets: Record<string, string> | undefined, own = vault) {
@@ -30,7 +30,7 @@ async function outcomeOf(executor: Executor, name: string, secrets: Record<strin
 }
 
 test("errors and results show the name in place of the value, whether they come at once, later or are thrown", async () => {
-  const told = "used Bearer [secret stripe]";
+  const masked = "used Bearer [secret stripe]";
   const ways: readonly ((value: string) => RunOutcome | Promise<RunOutcome>)[] = [
     (value) => ({ ok: false, error: `used ${value}` }),
     async (value) => ({ ok: false, error: `used ${value}` }),
@@ -39,9 +39,9 @@ test("errors and results show the name in place of the value, whether they come 
     },
     (value) => Promise.reject(new Error(`used ${value}`)),
   ];
-  for (const way of ways) assert.deepEqual(await outcomeOf(telling(way), "stripe", { stripe: sealed }), ["failed", told]);
+  for (const way of ways) assert.deepEqual(await outcomeOf(leakingExecutor(way), "stripe", { stripe: sealed }), ["failed", masked]);
   const kept = await outcomeOf(
-    telling(async (value) => ({ ok: true, result: JSON.stringify({ value }) })),
+    leakingExecutor(async (value) => ({ ok: true, result: JSON.stringify({ value }) })),
     "stripe",
     { stripe: sealed },
   );
@@ -49,7 +49,7 @@ test("errors and results show the name in place of the value, whether they come 
 });
 
 test("a missing secret fails the attempt before it starts, and is named", async () => {
-  const never = telling(() => assert.fail("it ran"));
+  const never = leakingExecutor(() => assert.fail("it ran"));
   const other = new Vault();
   other.take(["o".repeat(43)]);
   const table = [
@@ -65,7 +65,7 @@ test("a missing secret fails the attempt before it starts, and is named", async 
 });
 
 test("a node that does not have the cluster's key yet gives the attempt back", async () => {
-  const never = telling(() => assert.fail("it ran"));
+  const never = leakingExecutor(() => assert.fail("it ran"));
   assert.equal((await outcomeOf(never, "stripe", { stripe: sealed }, new Vault()))[0], "not_started");
 });
 
@@ -90,6 +90,6 @@ test("the request of an alert has its secrets, too", () => {
   const news = { events: [], more: 1 };
   const headers = { authorization: { $secret: "chat", prefix: "Bearer " } };
   const payload = { url: "https://example.com/", headers, sign: { $secret: "hook" } };
-  const request = parseRequest(toldPayload(payload, news, "a-1"), (name) => `value of ${name}`);
+  const request = parseRequest(alertPayload(payload, news, "a-1"), (name) => `value of ${name}`);
   assert.deepEqual([request.headers["authorization"], request.signers], ["Bearer value of chat", ["value of hook"]]);
 });

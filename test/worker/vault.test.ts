@@ -31,7 +31,7 @@ test("a secret decrypts only with its own name and key, even after a key rotatio
 
 const VALUE = 'p4ss/wörd+"x" 1';
 
-function shown(pieces: readonly Uint8Array[], secrets: ReadonlyMap<string, string>): string {
+function maskChunks(pieces: readonly Uint8Array[], secrets: ReadonlyMap<string, string>): string {
   const written: Uint8Array[] = [];
   const output = new MaskedOutput(new Mask(secrets), { write: (_, data) => void written.push(Buffer.from(data as Uint8Array)) });
   for (const piece of pieces) output.write("stdout", piece);
@@ -65,8 +65,8 @@ test("writes that split a secret do not show it, and nothing else is lost", () =
       const bytes = Buffer.from(parts.join(""));
       const places = [0, ...cuts.map((cut) => Math.min(cut, bytes.length)).sort((x, y) => x - y), bytes.length];
       const pieces = places.slice(1).map((end, at) => bytes.subarray(places[at], end));
-      const text = shown(pieces, secrets);
-      assert.equal(text, shown([bytes], secrets));
+      const text = maskChunks(pieces, secrets);
+      assert.equal(text, maskChunks([bytes], secrets));
       for (const value of secrets.values()) assert.ok(!text.includes(value), text);
       if (![...secrets.values()].some((value) => bytes.includes(value))) assert.ok(text.startsWith(bytes.toString().slice(0, -12)), text);
     }),
@@ -75,6 +75,6 @@ test("writes that split a secret do not show it, and nothing else is lost", () =
 
 test("a truncated secret is masked too, unless only a few characters remain", () => {
   const secrets = new Map([["db", "secretvalue"]]);
-  assert.equal(shown([Buffer.from("x secretva")], secrets), "x [secret db]");
-  assert.equal(shown([Buffer.from("x sec")], secrets), "x sec");
+  assert.equal(maskChunks([Buffer.from("x secretva")], secrets), "x [secret db]");
+  assert.equal(maskChunks([Buffer.from("x sec")], secrets), "x sec");
 });

@@ -65,7 +65,7 @@ const hello = fc.record({
 const reason = fc.constantFrom("void" as const, "cancelled" as const);
 const stop = fc.record({ sequences: fc.array(sequence), tokens: fc.array(token), reason });
 
-const ofWorker: fc.Arbitrary<WorkerFrame> = fc.oneof(
+const workerFrames: fc.Arbitrary<WorkerFrame> = fc.oneof(
   fc.record({ kind: fc.constant("hello" as const), hello }),
   fc.record({ kind: fc.constant("beat" as const), atMs: timeMs, wallMs: timeMs, newest: token, leaving: fc.boolean() }),
   fc.record({ kind: fc.constant("results" as const), batch: results }),
@@ -79,7 +79,7 @@ const ofWorker: fc.Arbitrary<WorkerFrame> = fc.oneof(
   fc.record({ kind: fc.constant("save" as const), id: token, executionId: text, token, text }),
   fc.constant({ kind: "bye" } as const),
 );
-const ofMember: fc.Arbitrary<MemberFrame> = fc.oneof(
+const memberFrames: fc.Arbitrary<MemberFrame> = fc.oneof(
   fc.record({ kind: fc.constant("welcome" as const), clusterId: text, servers: fc.array(text) }),
   fc.record({ kind: fc.constant("lease" as const), atMs: timeMs }),
   fc.record({ kind: fc.constant("start" as const), batch: starts }),
@@ -89,8 +89,10 @@ const ofMember: fc.Arbitrary<MemberFrame> = fc.oneof(
 );
 
 test("frames round-trip in both directions", () => {
-  fc.assert(fc.property(ofWorker, (frame) => assert.deepEqual(decodeWorkerFrame(encodeWorkerFrame(frame)), structuredClone(frame))));
-  fc.assert(fc.property(ofMember, (frame) => assert.deepEqual(encodeMemberFrame(frame).map(decodeMemberFrame), [structuredClone(frame)])));
+  fc.assert(fc.property(workerFrames, (frame) => assert.deepEqual(decodeWorkerFrame(encodeWorkerFrame(frame)), structuredClone(frame))));
+  fc.assert(
+    fc.property(memberFrames, (frame) => assert.deepEqual(encodeMemberFrame(frame).map(decodeMemberFrame), [structuredClone(frame)])),
+  );
 });
 
 test("many starts are cut into frames, in their order", () => {
@@ -120,9 +122,9 @@ test("malformed frames throw only invalid errors", () => {
       for (const read of [decodeWorkerFrame, decodeMemberFrame]) isRefused(() => read(data));
     }),
   );
-  fc.assert(fc.property(ofWorker, fc.nat(), (frame, at) => isRefused(() => decodeWorkerFrame(cut(encodeWorkerFrame(frame), at)))));
+  fc.assert(fc.property(workerFrames, fc.nat(), (frame, at) => isRefused(() => decodeWorkerFrame(cut(encodeWorkerFrame(frame), at)))));
   fc.assert(
-    fc.property(ofMember, fc.nat(), (frame, at) => {
+    fc.property(memberFrames, fc.nat(), (frame, at) => {
       isRefused(() => decodeMemberFrame(cut(encodeMemberFrame(frame)[0] as Uint8Array, at)));
     }),
   );

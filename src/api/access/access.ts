@@ -13,16 +13,16 @@ import { PawlError } from "../../base/errors.ts";
 import type { System } from "../../system.ts";
 import { refuseCrossSite } from "../auth.ts";
 import { groupRoutes } from "../oidc/group-routes.ts";
-import { companyLogin } from "../oidc/routes.ts";
+import { createOidc } from "../oidc/routes.ts";
 import type { Asker, Route } from "../registry.ts";
 import { signInRoutes } from "../routes/sign-in.ts";
 import { auditRoutes } from "./audit-routes.ts";
 import { BackOff } from "./login-backoff.ts";
 import { Callers, need, nobody, type CallersOptions, type Requester } from "./authentication.ts";
-import { HeldAnswers } from "./open-streams.ts";
+import { OpenStreams } from "./open-streams.ts";
 import { LogIn } from "./login-route.ts";
 import { Passwords } from "./passwords.ts";
-import { Rates } from "./rate-limit.ts";
+import { RateLimiter } from "./rate-limit.ts";
 import { Refusals } from "./auth-failures.ts";
 import { SignInCodes } from "./sign-in-codes.ts";
 import { tokenRoutes } from "./token-routes.ts";
@@ -57,41 +57,41 @@ export function accessTo(options: AccessOptions): Access {
   const passwords = new Passwords(system);
   const codes = new SignInCodes(system);
   const logIn = new LogIn({ rows, callers, codes, passwords, backOff: new BackOff(system), refusals, system });
-  const doors = new Doors(callers, system, options.isRotating);
-  const company = companyLogin(options.login, { rows, callers, system, warn });
-  backend.watchPrincipals(() => doors.held.look());
+  const guard = new RequestGuard(callers, system, options.isRotating);
+  const oidc = createOidc(options.login, { rows, callers, system, warn });
+  backend.watchPrincipals(() => guard.held.look());
   return {
     routes: [
       ...signInRoutes({ rows, callers, codes, logIn, system, warn }),
-      ...company.routes,
+      ...oidc.routes,
       ...groupRoutes(rows),
       ...userRoutes(rows, system),
       ...tokenRoutes(rows, system),
       ...auditRoutes(backend),
     ],
-    metrics: () => refusals.text() + company.metrics(),
+    metrics: () => refusals.text() + oidc.metrics(),
     identify: (request) => callers.of(request.headers, request.ip),
     ofHeaders: (headers, address) => callers.of(headers, address),
-    holdOpen: (connection, headers, caller, end) => doors.holdOpen(connection, headers, caller, end),
-    admit: (request, caller, route, isChange) => doors.admit(request, caller, route, isChange),
-    of: (request) => doors.of(request),
-    hold: (request, stream) => doors.hold(request, stream),
+    holdOpen: (connection, headers, caller, end) => guard.holdOpen(connection, headers, caller, end),
+    admit: (request, caller, route, isChange) => guard.admit(request, caller, route, isChange),
+    of: (request) => guard.of(request),
+    hold: (request, stream) => guard.hold(request, stream),
     close: () => void passwords.close(),
   };
 }
 
-class Doors {
-  readonly held: HeldAnswers;
+class RequestGuard {
+  readonly held: OpenStreams;
   private readonly callers: Callers;
   private readonly isRotating: boolean;
-  private readonly rates: Rates;
+  private readonly rates: RateLimiter;
   private readonly known = new WeakMap<FastifyRequest, Requester>();
 
   constructor(callers: Callers, system: System, isRotating: boolean) {
     this.callers = callers;
     this.isRotating = isRotating;
-    this.rates = new Rates(system);
-    this.held = new HeldAnswers(system);
+    this.rates = new RateLimiter(system);
+    this.held = new OpenStreams(system);
   }
 
   admit(request: FastifyRequest, caller: Requester, route: Route | undefined, isChange: boolean): void {

@@ -15,8 +15,8 @@ export function auditRoutes(backend: Backend): readonly Route[] {
       answers: { 200: forms.auditRecords },
       handle: async ({ query, url, origin }) => {
         const { book = "access", principal, cursor } = query;
-        const asked = { kind: "audit", book, principal, cursor, limit: pageLimit(query.limit), ...span(query.from, query.to) } as const;
-        const { answer, headers } = await read(backend, origin, asked, query.consistency);
+        const request = { kind: "audit", book, principal, cursor, limit: pageLimit(query.limit), ...span(query.from, query.to) } as const;
+        const { answer, headers } = await read(backend, origin, request, query.consistency);
         return { body: answer.page.items, headers: { ...headers, ...nextLink(url, answer.page.cursor) } };
       },
     }),

@@ -16,12 +16,14 @@ export function recorded(row: Route, backend: Backend, system: System, warn: War
   const write = async (call: Call<unknown, unknown>): Promise<void> => {
     const { origin } = call;
     const key = origin.key && `${origin.key}#record`;
-    await backend.change({ kind: "record", action: audit, target: targetOf(row, call), permission }, { ...origin, key }).catch(ifNeeded);
+    await backend
+      .change({ kind: "record", action: audit, target: targetOf(row, call), permission }, { ...origin, key })
+      .catch(ignoreUpgradePending);
   };
   return {
     ...row,
     handle: async (call) => {
-      if (audit === "cluster.backup" && call.caller.number === 0) await unlessLate(write(call), { action: audit }, system, warn);
+      if (audit === "cluster.backup" && call.caller.number === 0) await waitForAudit(write(call), { action: audit }, system, warn);
       else await write(call);
       return row.handle(call);
     },
@@ -29,12 +31,12 @@ export function recorded(row: Route, backend: Backend, system: System, warn: War
 }
 
 /** Rethrows the error unless it means that an older member doesn't support the change yet (R1). */
-export function ifNeeded(error: unknown): void {
+export function ignoreUpgradePending(error: unknown): void {
   if (!(error instanceof PawlError) || error.code !== "upgrade_pending") throw error;
 }
 
 /** Waits a limited time for an audit write, and logs a warning if the write fails (R2). */
-export async function unlessLate(writing: Promise<unknown>, record: object, system: System, warn: Warn): Promise<void> {
+export async function waitForAudit(writing: Promise<unknown>, record: object, system: System, warn: Warn): Promise<void> {
   const failed = (error: unknown): void => warn({ err: error, ...record }, "this succeeded, but couldn't be written to the audit log");
   await new Promise<void>((resolve) => {
     const timer = system.after(limits.recordPatienceMs, resolve);

@@ -4,13 +4,13 @@ import { Exposition } from "../../base/exposition.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 
-const whys = ["token", "password", "code", "too_many"] as const;
-export type LoginRefusal = (typeof whys)[number];
+const reasons = ["token", "password", "code", "too_many"] as const;
+export type LoginRefusal = (typeof reasons)[number];
 
 const MINUTE_MS = 60_000;
 
 export class Refusals {
-  private readonly counts = new Map<LoginRefusal, number>(whys.map((why) => [why, 0]));
+  private readonly counts = new Map<LoginRefusal, number>(reasons.map((why) => [why, 0]));
   private readonly system: Pick<System, "monotonicMs">;
   private readonly warn: (fields: object, message: string) => void;
   private minute = 0;
@@ -32,7 +32,7 @@ export class Refusals {
   }
 
   text(): string {
-    const about = "Credentials that this node refused.";
-    return new Exposition().labelled("pawl_refused_credentials_total", "counter", about, "why", [...this.counts]).text;
+    const help = "Credentials that this node refused.";
+    return new Exposition().labelled("pawl_refused_credentials_total", "counter", help, "why", [...this.counts]).text;
   }
 }

@@ -11,9 +11,9 @@ import { adminTokens, bearerOf } from "../auth.ts";
 import type { Backend } from "../backend.ts";
 import { HttpRefusal } from "../problem.ts";
 import { Sessions, type Session } from "../http/session-cookie.ts";
-import { fits, tokenIdIn } from "./credentials.ts";
-import { Logins, adminLogoutsIn, countsFor, type Login } from "./login-tokens.ts";
-import { People, type KnownPrincipal } from "./principals.ts";
+import { matchesHash, parseTokenId } from "./credentials.ts";
+import { Logins, adminLogoutsIn, isLoginValid, type Login } from "./login-tokens.ts";
+import { PrincipalCache, type KnownPrincipal } from "./principals.ts";
 import type { Refusals } from "./auth-failures.ts";
 import { Signers } from "./signers.ts";
 
@@ -50,7 +50,7 @@ export type CallersOptions = {
 };
 
 export class Callers {
-  readonly people: People;
+  readonly people: PrincipalCache;
   readonly sessions: Sessions;
   readonly signers: Signers;
   private readonly adminSigners: Signers;
@@ -59,7 +59,7 @@ export class Callers {
 
   constructor(options: CallersOptions) {
     this.options = options;
-    this.people = new People(options.backend);
+    this.people = new PrincipalCache(options.backend);
     const { backend, hasTls, system, tokens } = options;
     const signersOf = (keys: () => readonly string[]): Signers => new Signers(() => keys().map((key) => key + backend.loginState().epoch));
     // A cluster that was just created has no key yet.
@@ -82,12 +82,12 @@ export class Callers {
     if (caller !== undefined) return caller;
     const { authorization, cookie } = headers;
     const token = bearerOf(authorization);
-    if (authorization === undefined && cookie === undefined) throw unknown("send the header Authorization: Bearer <token>");
-    const isOfSomebody = token?.startsWith("pawl_") ?? authorization === undefined;
-    if (isOfSomebody) this.needCaughtUp();
+    if (authorization === undefined && cookie === undefined) throw unauthorized("send the header Authorization: Bearer <token>");
+    const mayBeNew = token?.startsWith("pawl_") ?? authorization === undefined;
+    if (mayBeNew) this.needCaughtUp();
     if (authorization !== undefined) this.options.refusals.count("token", address);
-    if (authorization === undefined) throw unknown("send the header Authorization: Bearer <token>");
-    throw unknown("this token is unknown, expired or revoked");
+    if (authorization === undefined) throw unauthorized("send the header Authorization: Bearer <token>");
+    throw unauthorized("this token is unknown, expired or revoked");
   }
 
   /** Throws "unavailable" until the node has caught up for the first time (W3). */
@@ -116,9 +116,10 @@ export class Callers {
     if (this.isAdmin(token)) return admin;
     const login = this.sessions.logins.read("terminal", token);
     if (login !== undefined) return this.ofLogin(login, false);
-    const id = tokenIdIn(token);
+    const id = parseTokenId(token);
     const row = id === undefined ? undefined : this.people.withId(id);
-    if (!fits(token, row?.hash) || row === undefined || (row.expiresAtMs ?? Infinity) <= this.options.system.wallMs()) return undefined;
+    if (!matchesHash(token, row?.hash) || row === undefined || (row.expiresAtMs ?? Infinity) <= this.options.system.wallMs())
+      return undefined;
     const known = this.people.of(row.number);
     return known && { ...callerOf(known), expiresAtMs: row.expiresAtMs, isBrowser: false };
   }
@@ -134,10 +135,10 @@ export class Callers {
     const own = { expiresAtMs: login.expiresAtMs, isBrowser, login };
     const known = this.people.of(login.number);
     if (known?.row.kind !== "user" && !isBrowser) return undefined;
-    if (known !== undefined) return countsFor(known.row, login) ? { ...callerOf(known), ...own } : undefined;
+    if (known !== undefined) return isLoginValid(known.row, login) ? { ...callerOf(known), ...own } : undefined;
     // An admin session must be signed with an admin token, never with the cluster key.
     const isAdmin = login.number === 0 && this.adminSigners.withKeyId(login.keyId) !== undefined;
-    return isAdmin && countsFor(adminLogoutsIn(this.options.backend.loginState()), login) ? { ...admin, ...own } : undefined;
+    return isAdmin && isLoginValid(adminLogoutsIn(this.options.backend.loginState()), login) ? { ...admin, ...own } : undefined;
   }
 }
 
@@ -146,7 +147,7 @@ function callerOf({ row, owner, rights, scope }: KnownPrincipal): Pick<Requester
   return { name: (owner ?? row).name, number: row.number, via, rights, scope, rate: row.rate };
 }
 
-function unknown(why: string): HttpRefusal {
+function unauthorized(why: string): HttpRefusal {
   return new HttpRefusal(401, "unauthorized", "Authentication required", why, { "www-authenticate": 'Bearer realm="pawl"' });
 }
 

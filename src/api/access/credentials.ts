@@ -15,7 +15,7 @@ const CODE = new RegExp(`^[0-9A-Za-z]{${CODE_CHARS}}$`);
 export type NewToken = { readonly id: string; readonly token: string; readonly hash: string };
 
 /** Returns random base-62 characters, using rejection sampling to avoid bias. */
-function letters(count: number): string {
+function randomBase62(count: number): string {
   let text = "";
   while (text.length < count) {
     for (const byte of randomBytes(count)) text += DIGITS[byte % 64] ?? "";
@@ -23,7 +23,7 @@ function letters(count: number): string {
   return text.slice(0, count);
 }
 
-function sumOf(text: string): string {
+function encodeChecksum(text: string): string {
   let left = checksum(text);
   let sum = "";
   for (let at = 0; at < SUM_CHARS; at++) {
@@ -34,34 +34,36 @@ function sumOf(text: string): string {
 }
 
 export function newToken(): NewToken {
-  const id = letters(ID_CHARS);
-  const body = `${PREFIX}${id}_${letters(SECRET_CHARS)}`;
-  const token = body + sumOf(body);
-  return { id, token, hash: hashOf(token) };
+  const id = randomBase62(ID_CHARS);
+  const body = `${PREFIX}${id}_${randomBase62(SECRET_CHARS)}`;
+  const token = body + encodeChecksum(body);
+  return { id, token, hash: hashSecret(token) };
 }
 
 /** Returns the token's lookup id, or undefined if its format or checksum is wrong (K2). */
-export function tokenIdIn(text: string): string | undefined {
+export function parseTokenId(text: string): string | undefined {
   const [, body = "", id, sum] = TOKEN.exec(text) ?? [];
-  return sum !== undefined && sum === sumOf(body) ? id : undefined;
+  return sum !== undefined && sum === encodeChecksum(body) ? id : undefined;
 }
 
 /** The hash includes the login epoch (jobs/loginstate.ts), because a backup may contain codes that have since been used. */
 export function newCode(epoch: string): { readonly code: string; readonly hash: string } {
-  const code = letters(CODE_CHARS);
-  return { code, hash: hashOf(code + epoch) };
+  const code = randomBase62(CODE_CHARS);
+  return { code, hash: hashSecret(code + epoch) };
 }
 
 export function isCode(text: string): boolean {
   return CODE.test(text);
 }
 
-export function hashOf(text: string): string {
+export function hashSecret(text: string): string {
   return hash("sha256", text);
 }
 
 /** Compares `text` with a stored hash in constant time (K3). An undefined hash never matches. */
-export function fits(text: string, kept: string | undefined): boolean {
-  const given = hashOf(text);
-  return timingSafeEqual(Buffer.from(given), Buffer.from(kept?.length === given.length ? kept : hashOf(""))) && kept !== undefined;
+export function matchesHash(text: string, stored: string | undefined): boolean {
+  const given = hashSecret(text);
+  return (
+    timingSafeEqual(Buffer.from(given), Buffer.from(stored?.length === given.length ? stored : hashSecret(""))) && stored !== undefined
+  );
 }

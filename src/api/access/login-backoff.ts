@@ -9,7 +9,7 @@ import { HttpRefusal, problems } from "../problem.ts";
 
 type Source = { readonly wrong: number; readonly lastMs: number; readonly untilMs: number };
 
-const nothing: Source = { wrong: 0, lastMs: 0, untilMs: 0 };
+const noFailures: Source = { wrong: 0, lastMs: 0, untilMs: 0 };
 
 export class BackOff {
   private readonly system: Pick<System, "monotonicMs">;
@@ -23,18 +23,18 @@ export class BackOff {
   /** Counts an attempt and returns its success callback. Throws during backoff. Codes can't be guessed, so they have no `name`. */
   begin(name: string | undefined, address: string): () => void {
     const from = networkOf(address);
-    const own = name === undefined ? undefined : `${from} ${name}`;
-    const waitMs = Math.max(own === undefined ? 0 : this.waitOf(own), this.waitOf(from));
+    const nameKey = name === undefined ? undefined : `${from} ${name}`;
+    const waitMs = Math.max(nameKey === undefined ? 0 : this.waitOf(nameKey), this.waitOf(from));
     if (waitMs > 0) {
       const seconds = Math.ceil(waitMs / 1_000);
       const why = `too many failed logins from this address; try again in ${seconds} s`;
       throw new HttpRefusal(429, "overloaded", problems.overloaded.title, why, { "retry-after": String(seconds) });
     }
-    if (own !== undefined) this.count(own, limits.wrongPerNameMax);
+    if (nameKey !== undefined) this.count(nameKey, limits.wrongPerNameMax);
     this.count(from, limits.wrongPerAddressMax);
     return () => {
-      if (own !== undefined) this.sources.delete(own);
-      const { wrong, lastMs, untilMs } = this.sources.get(from) ?? nothing;
+      if (nameKey !== undefined) this.sources.delete(nameKey);
+      const { wrong, lastMs, untilMs } = this.sources.get(from) ?? noFailures;
       this.sources.set(from, { wrong: Math.max(0, wrong - 1), lastMs, untilMs: wrong > limits.wrongPerAddressMax ? untilMs : 0 });
     };
   }
@@ -43,12 +43,12 @@ export class BackOff {
     return (this.sources.get(source)?.untilMs ?? 0) - this.system.monotonicMs();
   }
 
-  private count(source: string, most: number): void {
+  private count(source: string, max: number): void {
     const nowMs = this.system.monotonicMs();
-    const known = this.sources.get(source) ?? nothing;
-    const isForgotten = nowMs - Math.max(known.lastMs, known.untilMs) > limits.wrongForgottenMs;
-    const wrong = isForgotten ? 1 : known.wrong + 1;
-    const waitMs = wrong < most ? 0 : Math.min(limits.backOffMaxMs, limits.backOffMinMs * 2 ** (wrong - most));
+    const known = this.sources.get(source) ?? noFailures;
+    const isExpired = nowMs - Math.max(known.lastMs, known.untilMs) > limits.wrongForgottenMs;
+    const wrong = isExpired ? 1 : known.wrong + 1;
+    const waitMs = wrong < max ? 0 : Math.min(limits.backOffMaxMs, limits.backOffMinMs * 2 ** (wrong - max));
     this.sources.delete(source);
     this.sources.set(source, { wrong, lastMs: nowMs, untilMs: nowMs + waitMs });
     const oldest = this.sources.keys().next().value;

@@ -9,11 +9,11 @@ import type { System } from "../../system.ts";
 import { HttpRefusal } from "../problem.ts";
 import type { BackOff } from "./login-backoff.ts";
 import type { Callers, NamedSession } from "./authentication.ts";
-import { fits, isCode } from "./credentials.ts";
+import { matchesHash, isCode } from "./credentials.ts";
 import type { LoginBody } from "./schemas.ts";
 import type { Passwords } from "./passwords.ts";
 import type { LoginRefusal, Refusals } from "./auth-failures.ts";
-import { change, fieldsOf, fresh, vouched, type PrincipalRows } from "./principal-changes.ts";
+import { updatePrincipal, editableFields, awaitFresh, trustedOrigin, type PrincipalRows } from "./principal-changes.ts";
 import type { SignInCodes } from "./sign-in-codes.ts";
 
 export type LoginParts = {
@@ -26,7 +26,7 @@ export type LoginParts = {
   readonly system: System;
 };
 
-const WRONG: Readonly<Record<Exclude<LoginRefusal, "too_many"> | "link", string>> = {
+const FAILURE_MESSAGES: Readonly<Record<Exclude<LoginRefusal, "too_many"> | "link", string>> = {
   token: "this isn't the admin token",
   code: "this code was already used or has expired; an admin can create a new one with `pawl user code`",
   link: "this link was already used or has expired; run `pawl dashboard` for a new one",
@@ -59,37 +59,37 @@ export class LogIn {
   }
 
   /** Changes the password, ends all of the user's logins, and returns the updated user. */
-  async changePassword(name: string, present: string, next: string, origin: ChangeOrigin): Promise<Principal> {
-    await this.byPassword(name, present, origin.from ?? "");
+  async changePassword(name: string, current: string, next: string, origin: ChangeOrigin): Promise<Principal> {
+    await this.byPassword(name, current, origin.from ?? "");
     return this.setPassword(name, next, origin, "new_password", () => undefined);
   }
 
   private async byPassword(name: string, password: string, address: string): Promise<Principal> {
     const { passwords } = this.parts;
     const { people } = this.parts.rows;
-    const right = this.begin(name, address);
+    const onSuccess = this.begin(name, address);
     const row = people.named(name);
     // Look the user up again after hashing: they may have been deleted or changed their password in the meantime.
     const isRight = await passwords.isRight(password, row?.password);
-    const present = people.named(name);
-    if (!isRight || present?.kind !== "user" || present.password !== row?.password) return this.wrong("password", address);
-    right();
-    return present;
+    const current = people.named(name);
+    if (!isRight || current?.kind !== "user" || current.password !== row?.password) return this.wrong("password", address);
+    onSuccess();
+    return current;
   }
 
   private async byCode(code: string, password: string | undefined, origin: ChangeOrigin, address: string): Promise<Principal> {
-    const right = this.begin(undefined, address);
-    if (!isCode(code)) return this.wrong("code", address, WRONG.link);
+    const onSuccess = this.begin(undefined, address);
+    if (!isCode(code)) return this.wrong("code", address, FAILURE_MESSAGES.link);
     // The code may have just been created on another node.
-    await fresh(this.parts.rows.backend);
+    await awaitFresh(this.parts.rows.backend);
     const row = this.withCode(code);
     if (row === undefined) return this.wrong("code", address);
-    right();
+    onSuccess();
     if (password === undefined) {
       throw new PawlError("unprocessable", `password: choose one for ${row.name}`, { field: "password" });
     }
-    return this.setPassword(row.name, password, origin, "password", (present) => {
-      if (this.withCode(code)?.number !== present.number) this.wrong("code", address);
+    return this.setPassword(row.name, password, origin, "password", (current) => {
+      if (this.withCode(code)?.number !== current.number) this.wrong("code", address);
     });
   }
 
@@ -98,7 +98,8 @@ export class LogIn {
     const { epoch } = this.parts.rows.backend.loginState();
     let found: Principal | undefined;
     for (const row of this.parts.rows.people.all()) {
-      if (row.kind === "user" && row.code !== undefined && row.code.expiresAtMs > nowMs && fits(code + epoch, row.code.hash)) found = row;
+      if (row.kind === "user" && row.code !== undefined && row.code.expiresAtMs > nowMs && matchesHash(code + epoch, row.code.hash))
+        found = row;
     }
     return found;
   }
@@ -112,12 +113,12 @@ export class LogIn {
     check: (row: Principal) => void,
   ): Promise<Principal> {
     const { rows, passwords } = this.parts;
-    const kept = await passwords.keep(password, name, field);
+    const hashed = await passwords.keep(password, name, field);
     const next = (row: Principal): PrincipalFields => {
       check(row);
-      return { ...fieldsOf(row), code: undefined, endedLogins: undefined, password: kept, loginsFrom: (row.loginsFrom ?? 0) + 1 };
+      return { ...editableFields(row), code: undefined, endedLogins: undefined, password: hashed, loginsFrom: (row.loginsFrom ?? 0) + 1 };
     };
-    await change(rows, name, next, vouched(name, origin, field === "password" ? "code" : "login"));
+    await updatePrincipal(rows, name, next, trustedOrigin(name, origin, field === "password" ? "code" : "login"));
     return rows.people.named(name) ?? this.wrong("code", origin.from ?? "");
   }
 
@@ -130,8 +131,8 @@ export class LogIn {
     }
   }
 
-  private wrong(why: Exclude<LoginRefusal, "too_many">, address: string, told = WRONG[why]): never {
+  private wrong(why: Exclude<LoginRefusal, "too_many">, address: string, message = FAILURE_MESSAGES[why]): never {
     this.parts.refusals.count(why, address);
-    throw new HttpRefusal(401, "unauthorized", "Not logged in", told);
+    throw new HttpRefusal(401, "unauthorized", "Not logged in", message);
   }
 }

@@ -50,12 +50,12 @@ export class Logins {
     return { text: kind === "terminal" ? PREFIX + text : text, expiresAtMs: seconds * SECOND_MS };
   }
 
-  /** Returns undefined if the token is invalid, expired or of the wrong kind (L2). `countsFor` checks for revocation. */
+  /** Returns undefined if the token is invalid, expired or of the wrong kind (L2). `isLoginValid` checks for revocation. */
   read(kind: LoginKind, given: string): Login | undefined {
     if (kind === "terminal" && !given.startsWith(PREFIX)) return undefined;
-    const [, content = "", of, number, serial, seconds, id = "", parentId, signature = ""] =
+    const [, content = "", tokenKind, number, serial, seconds, id = "", parentId, signature = ""] =
       LOGIN.exec(kind === "terminal" ? given.slice(PREFIX.length) : given) ?? [];
-    const signer = of === kind ? this.signers.signerOf(content, signature) : undefined;
+    const signer = tokenKind === kind ? this.signers.signerOf(content, signature) : undefined;
     const expiresAtMs = Number(seconds) * SECOND_MS;
     if (signer === undefined || expiresAtMs <= this.system.wallMs()) return undefined;
     return { number: Number(number), serial: Number(serial), id, parentId, keyId: signer.keyId, expiresAtMs };
@@ -63,7 +63,7 @@ export class Logins {
 }
 
 /** True if neither the login nor its parent has been revoked (L1, L3). */
-export function countsFor({ loginsFrom = 0, endedLogins = [] }: Logouts, { serial, id, parentId }: Login): boolean {
+export function isLoginValid({ loginsFrom = 0, endedLogins = [] }: Logouts, { serial, id, parentId }: Login): boolean {
   return serial === loginsFrom && !endedLogins.some((ended) => ended.id === id || ended.id === parentId);
 }
 

@@ -5,19 +5,19 @@ import { runsPrograms, type Permission } from "../../jobs/access.ts";
 import type { JobPatch, JobSpec } from "../../definition/spec.ts";
 import { need, type Requester } from "./authentication.ts";
 
-type Entitled = Pick<Requester, "rights">;
+type RightsHolder = Pick<Requester, "rights">;
 
 const DEFAULT = "default";
 
 /** Fills in the caller's default namespace if the job has none. Throws "unprocessable" if the choice is ambiguous. */
-export function placed<Body extends { readonly namespace?: string | undefined }>(body: Body, caller: Entitled): Body {
+export function placed<Body extends { readonly namespace?: string | undefined }>(body: Body, caller: RightsHolder): Body {
   if (body.namespace !== undefined) return body;
-  const namespace = usualNamespace(caller, "jobs:write");
+  const namespace = defaultNamespace(caller, "jobs:write");
   return namespace === DEFAULT ? body : { ...body, namespace };
 }
 
 /** Returns the only namespace where the caller has this permission, or `default`. Throws "unprocessable" if ambiguous. */
-export function usualNamespace({ rights }: Entitled, permission: Permission): string {
+export function defaultNamespace({ rights }: RightsHolder, permission: Permission): string {
   const where = rights.where(permission);
   if (where === undefined || where.has(DEFAULT)) return DEFAULT;
   const [only = DEFAULT, ...others] = [...where].sort();
@@ -27,7 +27,7 @@ export function usualNamespace({ rights }: Entitled, permission: Permission): st
 }
 
 /** An alert without a namespace filter covers all namespaces, or only its own if the caller can't read them all. */
-export function scoped<Spec extends Pick<JobPatch, "schedule">>(spec: Spec, namespace: string, { rights }: Entitled): Spec {
+export function scoped<Spec extends Pick<JobPatch, "schedule">>(spec: Spec, namespace: string, { rights }: RightsHolder): Spec {
   const { schedule } = spec;
   if (schedule?.kind !== "alert" || schedule.match.namespace !== undefined || rights.may("jobs:read", "*")) return spec;
   return { ...spec, schedule: { ...schedule, match: { ...schedule.match, namespace } } };
@@ -37,8 +37,8 @@ export function scoped<Spec extends Pick<JobPatch, "schedule">>(spec: Spec, name
 export function checkNotWidened(own: string, covered: string | undefined, wanted: string | undefined): void {
   if (covered !== own || wanted !== undefined) return;
   const field = "alert.match.namespace";
-  const ways = `add \`namespace: ${own}\` to keep it that way. For an alert on all namespaces, use another job_id`;
-  throw new PawlError("unprocessable", `${field}: the alert covers only ${own}, but the file doesn't say so; ${ways}`, { field });
+  const hint = `add \`namespace: ${own}\` to keep it that way. For an alert on all namespaces, use another job_id`;
+  throw new PawlError("unprocessable", `${field}: the alert covers only ${own}, but the file doesn't say so; ${hint}`, { field });
 }
 
 export function checkMayMake(caller: Requester, { namespace, class: { jobType }, schedule }: JobSpec): void {

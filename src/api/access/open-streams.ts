@@ -5,11 +5,11 @@ import type { EventEmitter } from "node:events";
 import { limits } from "../../limits.ts";
 import type { System, Timer } from "../../system.ts";
 
-type Held = { readonly scope: string; readonly scopeNow: () => string | undefined; readonly end: () => void };
+type WatchedStream = { readonly scope: string; readonly scopeNow: () => string | undefined; readonly end: () => void };
 
-export class HeldAnswers {
+export class OpenStreams {
   private readonly system: System;
-  private readonly open = new Map<EventEmitter, Held>();
+  private readonly open = new Map<EventEmitter, WatchedStream>();
   private timer: Timer | undefined;
 
   constructor(system: System) {

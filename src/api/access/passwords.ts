@@ -10,15 +10,15 @@ import { PawlError } from "../../base/errors.ts";
 import { startThread } from "../../base/packed.ts";
 import { limits } from "../../limits.ts";
 import type { System, Timer } from "../../system.ts";
-import type { HashAnswer, HashPriority, HashRequest } from "./passwordthread.ts";
+import type { HashResponse, HashPriority, HashRequest } from "./passwordthread.ts";
 
 const COST = [32_768, 8, 3] as const;
 const SALT_BYTES = 16;
-const KEPT = /^scrypt\.(\d{1,8})\.(\d{1,2})\.(\d{1,2})\.([\w-]{22})\.([\w-]{43})$/;
+const STORED_HASH = /^scrypt\.(\d{1,8})\.(\d{1,2})\.(\d{1,2})\.([\w-]{22})\.([\w-]{43})$/;
 /** Stands in for an unknown user's hash. No password matches it. */
-const NOBODY = `scrypt.${COST.join(".")}.${"A".repeat(22)}.${"A".repeat(43)}`;
+const DUMMY_HASH = `scrypt.${COST.join(".")}.${"A".repeat(22)}.${"A".repeat(43)}`;
 
-type Waiting = {
+type PendingHash = {
   readonly by: Worker;
   readonly resolve: (hash: string | undefined) => void;
   readonly reject: (error: Error) => void;
@@ -27,7 +27,7 @@ type Waiting = {
 
 export class Passwords {
   private readonly workers = new Map<HashPriority, Worker>();
-  private readonly waiting = new Map<number, Waiting>();
+  private readonly waiting = new Map<number, PendingHash>();
   private lastId = 0;
   /** Requests promoted for lack of idle CPU time. Each stays here until the idle-priority thread gets to it. */
   private readonly starved = new Set<number>();
@@ -39,18 +39,18 @@ export class Passwords {
 
   /** Hashes a new password for storage. Throws "unprocessable" if it is too weak. */
   async keep(password: string, name: string, field: string): Promise<string> {
-    const text = checked(password, name, field);
+    const text = validate(password, name, field);
     const salt = randomBytes(SALT_BYTES).toString("base64url");
     const hash = await this.hash(text, salt, COST, [name, "pawl"]);
-    if (hash === undefined) throw refused(field, "is too easy to guess; try a few unrelated words");
+    if (hash === undefined) throw fieldError(field, "is too easy to guess; try a few unrelated words");
     return `scrypt.${COST.join(".")}.${salt}.${hash}`;
   }
 
-  /** `kept` is undefined if the user doesn't exist or has no password (S2). */
-  async isRight(password: string, kept: string | undefined): Promise<boolean> {
-    const [, N, r, p, salt = "", hash = ""] = KEPT.exec(kept ?? NOBODY) ?? [];
-    const found = await this.hash(normal(password), salt, [Number(N), Number(r), Number(p)]);
-    return found !== undefined && timingSafeEqual(Buffer.from(found), Buffer.from(hash)) && kept !== undefined;
+  /** `stored` is undefined if the user doesn't exist or has no password (S2). */
+  async isRight(password: string, stored: string | undefined): Promise<boolean> {
+    const [, N, r, p, salt = "", hash = ""] = STORED_HASH.exec(stored ?? DUMMY_HASH) ?? [];
+    const found = await this.hash(normalize(password), salt, [Number(N), Number(r), Number(p)]);
+    return found !== undefined && timingSafeEqual(Buffer.from(found), Buffer.from(hash)) && stored !== undefined;
   }
 
   /** If `known` is given, also checks the password's strength, and resolves to undefined if it is too weak. */
@@ -61,7 +61,7 @@ export class Passwords {
     const id = ++this.lastId;
     const priority = this.waiting.size === 0 || known !== undefined || this.starved.size > 0 ? "soon" : "left_over";
     return new Promise((resolve, reject) => {
-      const ask = (at: HashPriority): Waiting => {
+      const submit = (at: HashPriority): PendingHash => {
         const by = this.workers.get(at) ?? this.start(at);
         const waiting = { by, resolve, reject };
         this.waiting.set(id, waiting);
@@ -69,11 +69,11 @@ export class Passwords {
         by.postMessage({ id, password, salt, cost, known } satisfies HashRequest);
         return waiting;
       };
-      const asked = ask(priority);
+      const pending = submit(priority);
       if (priority === "soon") return;
-      asked.patience = this.system.after(limits.passwordPatienceMs, () => {
+      pending.patience = this.system.after(limits.passwordPatienceMs, () => {
         this.starved.add(id);
-        ask("soon");
+        submit("soon");
       });
     });
   }
@@ -82,10 +82,10 @@ export class Passwords {
   private start(priority: HashPriority): Worker {
     const worker = startThread("api/access/passwordthread", priority);
     this.workers.set(priority, worker);
-    worker.on("message", ({ id, hash }: HashAnswer) => {
-      const asked = this.waiting.get(id);
-      asked?.patience?.cancel();
-      asked?.resolve(hash);
+    worker.on("message", ({ id, hash }: HashResponse) => {
+      const pending = this.waiting.get(id);
+      pending?.patience?.cancel();
+      pending?.resolve(hash);
       this.waiting.delete(id);
       if (priority === "left_over") this.starved.delete(id);
       if (this.waitingFor(worker).length === 0) worker.unref();
@@ -95,7 +95,7 @@ export class Passwords {
     return worker;
   }
 
-  private waitingFor(worker: Worker): [number, Waiting][] {
+  private waitingFor(worker: Worker): [number, PendingHash][] {
     return [...this.waiting].filter(([, { by }]) => by === worker);
   }
 
@@ -115,12 +115,12 @@ export class Passwords {
 }
 
 /** Normalizes Unicode, so different ways of typing the same characters match. */
-function normal(password: string): string {
+function normalize(password: string): string {
   return password.normalize("NFKC");
 }
 
-function checked(password: string, name: string, field: string): string {
-  const text = normal(password);
+function validate(password: string, name: string, field: string): string {
+  const text = normalize(password);
   const chars = Array.from(text).length;
   const why =
     chars < limits.passwordMinChars
@@ -131,9 +131,9 @@ function checked(password: string, name: string, field: string): string {
           ? "is too similar to the user name"
           : undefined;
   if (why === undefined) return text;
-  throw refused(field, why);
+  throw fieldError(field, why);
 }
 
-function refused(field: string, why: string): PawlError {
+function fieldError(field: string, why: string): PawlError {
   return new PawlError("unprocessable", `${field}: ${why}`, { field });
 }

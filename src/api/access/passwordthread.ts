@@ -18,7 +18,7 @@ export type HashRequest = {
 /** "left_over" uses only idle CPU time. */
 export type HashPriority = "soon" | "left_over";
 /** `hash` is undefined if the password is too weak (P1). */
-export type HashAnswer = { readonly id: number; readonly hash: string | undefined };
+export type HashResponse = { readonly id: number; readonly hash: string | undefined };
 
 const HASH_BYTES = 32;
 const SPARE_BYTES = 1_048_576;
@@ -29,10 +29,10 @@ const GUESSES_MIN = 1e6;
 
 // On Linux this affects only the current thread, and lowering a priority needs no privileges.
 if (process.platform === "linux") setPriority(0, NICE);
-if (process.platform === "linux" && (workerData as HashPriority) === "left_over") giveWay();
+if (process.platform === "linux" && (workerData as HashPriority) === "left_over") setIdlePriority();
 
 /** With SCHED_IDLE, unlike a high nice value, other threads preempt this one at once. Node.js has no API for it, so use chrt. */
-function giveWay(): void {
+function setIdlePriority(): void {
   const thread = readlinkSync("/proc/thread-self").split("/").at(-1) ?? "";
   try {
     execFileSync("chrt", ["-i", "-p", "0", thread], { stdio: "ignore" });
@@ -41,10 +41,10 @@ function giveWay(): void {
   }
 }
 
-let judge: Promise<(password: string, known: readonly string[]) => number> | undefined;
+let estimator: Promise<(password: string, known: readonly string[]) => number> | undefined;
 
 /** Loads the strength estimator on demand, because its dictionaries take several megabytes. */
-async function guesses(): Promise<(password: string, known: readonly string[]) => number> {
+async function loadEstimator(): Promise<(password: string, known: readonly string[]) => number> {
   const [{ ZxcvbnFactory }, { adjacencyGraphs, dictionary }] = await Promise.all([
     import("@zxcvbn-ts/core"),
     import("@zxcvbn-ts/language-common"),
@@ -54,10 +54,10 @@ async function guesses(): Promise<(password: string, known: readonly string[]) =
 }
 
 parentPort?.on("message", async ({ id, password, salt, cost: [N, r, p], known }: HashRequest) => {
-  if (known !== undefined && (await (judge ??= guesses()))(password, known) < GUESSES_MIN) {
-    return parentPort?.postMessage({ id, hash: undefined } satisfies HashAnswer);
+  if (known !== undefined && (await (estimator ??= loadEstimator()))(password, known) < GUESSES_MIN) {
+    return parentPort?.postMessage({ id, hash: undefined } satisfies HashResponse);
   }
   const maxmem = BLOCK_BYTES * r * (N + p) + SPARE_BYTES;
   const hash = scryptSync(password, Buffer.from(salt, "base64url"), HASH_BYTES, { N, r, p, maxmem }).toString("base64url");
-  parentPort?.postMessage({ id, hash } satisfies HashAnswer);
+  parentPort?.postMessage({ id, hash } satisfies HashResponse);
 });

@@ -9,33 +9,33 @@ import type { Change, ChangeOrigin, Consistency } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { Backend } from "../backend.ts";
 import { read } from "../reading.ts";
-import type { People } from "./principals.ts";
+import type { PrincipalCache } from "./principals.ts";
 
 /** Waits for this node to catch up (R1), and returns the response headers that report freshness. */
-export async function fresh(backend: Backend, consistency?: Consistency): Promise<Readonly<Record<string, string>>> {
+export async function awaitFresh(backend: Backend, consistency?: Consistency): Promise<Readonly<Record<string, string>>> {
   return (await read(backend, "itself", { kind: "cluster" }, consistency)).headers;
 }
 
 /** Returns the origin for a self-service change that the main thread has already authorized (R2). */
-export function vouched(name: string, { from, route }: ChangeOrigin, via: string | undefined): ChangeOrigin {
+export function trustedOrigin(name: string, { from, route }: ChangeOrigin, via: string | undefined): ChangeOrigin {
   return { principal: name, from, route, via };
 }
 
-export type PrincipalRows = { readonly backend: Backend; readonly people: People };
+export type PrincipalRows = { readonly backend: Backend; readonly people: PrincipalCache };
 
-export async function make({ backend }: PrincipalRows, value: PrincipalFields, origin: ChangeOrigin): Promise<void> {
+export async function createPrincipal({ backend }: PrincipalRows, value: PrincipalFields, origin: ChangeOrigin): Promise<void> {
   await backend.change({ kind: "principal", name: value.name, number: 0, from: 0, value }, origin);
-  await fresh(backend);
+  await awaitFresh(backend);
 }
 
 /** Updates a row, retrying on conflict. `next` returns the new fields, returns undefined to delete the row, or throws to abort. */
-export async function change(
+export async function updatePrincipal(
   { backend, people }: PrincipalRows,
   name: string,
   next: (row: Principal) => PrincipalFields | undefined,
   origin: ChangeOrigin,
 ): Promise<void> {
-  await merged(backend, origin, () => {
+  await changeWithRetry(backend, origin, () => {
     const row = people.named(name);
     if (row === undefined) throw unknownName(name);
     return { kind: "principal", name, number: row.number, from: row.index, value: next(row) };
@@ -43,12 +43,12 @@ export async function change(
 }
 
 /** Builds a change from the latest state and submits it, retrying on conflict (R1). */
-export async function merged(backend: Backend, origin: ChangeOrigin, next: () => Change): Promise<void> {
+export async function changeWithRetry(backend: Backend, origin: ChangeOrigin, next: () => Change): Promise<void> {
   for (let left: number = limits.changeMergesMax; ; left--) {
-    await fresh(backend);
+    await awaitFresh(backend);
     try {
       await backend.change(next(), origin);
-      await fresh(backend);
+      await awaitFresh(backend);
       return;
     } catch (error) {
       if (left === 0 || !(error instanceof PawlError) || error.code !== "conflict") throw error;
@@ -57,7 +57,7 @@ export async function merged(backend: Backend, origin: ChangeOrigin, next: () =>
 }
 
 /** Returns the row without the fields that the core assigns. */
-export function fieldsOf(row: Principal): PrincipalFields {
+export function editableFields(row: Principal): PrincipalFields {
   const { kind, name, grants, rate, id, hash, expiresAtMs, owner, password, code, loginsFrom, endedLogins, company } = row;
   return { kind, name, grants, rate, id, hash, expiresAtMs, owner, password, code, loginsFrom, endedLogins, ...(company && { company }) };
 }

@@ -13,13 +13,13 @@ export type KnownPrincipal = {
 };
 
 /** Grants for a personal token with all of its owner's rights. A token's grants are always intersected with its owner's. */
-export const ALL_OF_HIS: readonly string[] = ["admin@*"];
+export const INHERIT_ALL: readonly string[] = ["admin@*"];
 
 export function grantsOf({ row, owner }: Pick<KnownPrincipal, "row" | "owner">): readonly string[] {
-  return owner !== undefined && row.grants.join() === ALL_OF_HIS.join() ? owner.grants : row.grants;
+  return owner !== undefined && row.grants.join() === INHERIT_ALL.join() ? owner.grants : row.grants;
 }
 
-export class People {
+export class PrincipalCache {
   /** Incremented whenever a user or token changes. */
   changes = 0;
   private rows = new Map<number, Principal>();
@@ -51,14 +51,14 @@ export class People {
 
   /** Returns undefined if the principal, or the token's owner, no longer exists. */
   of(number: number): KnownPrincipal | undefined {
-    const present = this.known.get(number);
-    if (present !== undefined) return present;
+    const cached = this.known.get(number);
+    if (cached !== undefined) return cached;
     const row = this.rows.get(number);
     const owner = row?.owner === undefined ? undefined : this.rows.get(row.owner);
     if (row === undefined || (row.owner !== undefined && owner === undefined)) return undefined;
     const holders = [row.grants, ...(owner === undefined ? [] : [owner.grants])];
-    const made = { row, owner, rights: new Rights(...holders), scope: JSON.stringify(holders) };
-    this.known.set(number, made);
-    return made;
+    const principal = { row, owner, rights: new Rights(...holders), scope: JSON.stringify(holders) };
+    this.known.set(number, principal);
+    return principal;
   }
 }

@@ -7,7 +7,7 @@ import type { Requester } from "./authentication.ts";
 
 const SECOND_MS = 1_000;
 
-export class Rates {
+export class RateLimiter {
   private readonly system: Pick<System, "monotonicMs">;
   /** When each token bucket will be full again, keyed by principal number or address. */
   private readonly fullAtMs = new Map<number | string, number>();

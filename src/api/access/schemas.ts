@@ -54,15 +54,15 @@ export const userCode = Type.Object({
 });
 export const deleted = Type.Object({ status: Type.Literal("deleted"), name: text });
 
-export const newOwnOrService = input({
+export const tokenRequest = input({
   name,
   grants: Type.Optional(grants),
   expires: Type.Optional(Type.String({ maxLength: 64, description: "Its lifetime, like 90d or P90D. Default: 365d" })),
   rate: Type.Optional(rate),
   own: Type.Optional(Type.Boolean({ description: "Create a personal token, which never has more permissions than its user" })),
 });
-export type NewTokenBody = Static<typeof newOwnOrService>;
-export const madeToken = Type.Object({
+export type NewTokenBody = Static<typeof tokenRequest>;
+export const createdToken = Type.Object({
   id: text,
   name: text,
   expires_at: instant,

@@ -15,9 +15,9 @@ import { need, type Requester } from "./authentication.ts";
 import { newToken } from "./credentials.ts";
 import * as forms from "./schemas.ts";
 import type { NewTokenBody } from "./schemas.ts";
-import { ALL_OF_HIS, grantsOf } from "./principals.ts";
-import { change, fresh, make, unknownName, vouched, type PrincipalRows } from "./principal-changes.ts";
-import { byName, changeable, checkGrants, grantsSeen, sees } from "./user-routes.ts";
+import { INHERIT_ALL, grantsOf } from "./principals.ts";
+import { updatePrincipal, awaitFresh, createPrincipal, unknownName, trustedOrigin, type PrincipalRows } from "./principal-changes.ts";
+import { byName, requireEditable, checkGrants, visibleGrants, canSee } from "./user-routes.ts";
 
 export function tokenRoutes(rows: PrincipalRows, system: System): readonly Route[] {
   const path = `${PREFIX}/tokens`;
@@ -29,29 +29,35 @@ export function tokenRoutes(rows: PrincipalRows, system: System): readonly Route
       query: readQuery,
       answers: { 200: forms.tokens },
       handle: async ({ caller, query }) => {
-        const headers = await fresh(rows.backend, query.consistency);
-        const tokens = [...people.all()].filter((row) => row.kind === "token" && (isOf(row, caller) || sees(caller, row)));
+        const headers = await awaitFresh(rows.backend, query.consistency);
+        const tokens = [...people.all()].filter((row) => row.kind === "token" && (isOwnedBy(row, caller) || canSee(caller, row)));
         return { body: tokens.sort(byName).map((row) => presentToken(rows, row, caller)), headers };
       },
     }),
     route({
       ...changes("POST", path, "signed-in", "list"),
-      body: forms.newOwnOrService,
-      answers: { 201: forms.madeToken },
+      body: forms.tokenRequest,
+      answers: { 201: forms.createdToken },
       summary: "Creates a token for a program, or with `own` a personal one. Only this response contains it",
       handle: async ({ body, caller, origin }) => {
         checkGrants(body.grants ?? []);
         if (body.own === true && people.of(caller.number)?.row.company !== undefined) throw outlivesAccount();
         const { id, token, hash } = newToken();
-        const expiresAtMs = system.wallMs() + validFor(body.expires);
+        const expiresAtMs = system.wallMs() + parseLifetime(body.expires);
         const rate = body.rate === undefined ? {} : { rate: body.rate };
-        const value = { kind: "token", id, hash, expiresAtMs, ...rate, ...placeOf(body, caller) } as const;
-        const by = body.own === true ? { ...vouched(caller.name, origin, "login"), key: origin.key, bodyHash: origin.bodyHash } : origin;
-        await make(rows, value, by);
-        const kept = people.named(value.name);
-        const told = kept?.hash === hash ? token : null;
-        const body_ = { id: kept?.id ?? id, name: value.name, expires_at: formatInstant(kept?.expiresAtMs ?? expiresAtMs), token: told };
-        return { status: 201, body: body_ };
+        const value = { kind: "token", id, hash, expiresAtMs, ...rate, ...tokenFields(body, caller) } as const;
+        const by =
+          body.own === true ? { ...trustedOrigin(caller.name, origin, "login"), key: origin.key, bodyHash: origin.bodyHash } : origin;
+        await createPrincipal(rows, value, by);
+        const stored = people.named(value.name);
+        const secret = stored?.hash === hash ? token : null;
+        const response = {
+          id: stored?.id ?? id,
+          name: value.name,
+          expires_at: formatInstant(stored?.expiresAtMs ?? expiresAtMs),
+          token: secret,
+        };
+        return { status: 201, body: response };
       },
     }),
     route({
@@ -59,13 +65,13 @@ export function tokenRoutes(rows: PrincipalRows, system: System): readonly Route
       answers: { 200: forms.deleted },
       summary: "Revokes a token. For a personal token of yours, you can omit the user name",
       handle: async ({ param, caller, origin }) => {
-        await fresh(rows.backend);
+        await awaitFresh(rows.backend);
         const given = param("token");
         const row = people.named(`${caller.name}:${given}`) ?? people.named(given);
         if (row?.kind !== "token") throw unknownName(given);
-        const isOwn = isOf(row, caller);
-        const check = (present: Principal): undefined => void (isOwn || changeable(present, caller));
-        await change(rows, row.name, check, isOwn ? vouched(caller.name, origin, "login") : origin);
+        const isOwn = isOwnedBy(row, caller);
+        const check = (current: Principal): undefined => void (isOwn || requireEditable(current, caller));
+        await updatePrincipal(rows, row.name, check, isOwn ? trustedOrigin(caller.name, origin, "login") : origin);
         return { body: { status: "deleted", name: row.name } };
       },
     }),
@@ -77,11 +83,11 @@ function outlivesAccount(): PawlError {
   return new PawlError("forbidden", `own: a token of your own would outlive your company account. ${how}`, { field: "own" });
 }
 
-function isOf({ owner }: Principal, { number }: Requester): boolean {
+function isOwnedBy({ owner }: Principal, { number }: Requester): boolean {
   return owner !== undefined && owner === number;
 }
 
-function placeOf({ own, name, grants }: NewTokenBody, caller: Requester): Pick<Principal, "name" | "grants" | "owner"> {
+function tokenFields({ own, name, grants }: NewTokenBody, caller: Requester): Pick<Principal, "name" | "grants" | "owner"> {
   if (own !== true) {
     need(caller, "access:admin", undefined);
     if (grants !== undefined && grants.length > 0) return { name, grants };
@@ -90,10 +96,10 @@ function placeOf({ own, name, grants }: NewTokenBody, caller: Requester): Pick<P
   if (caller.via !== "login") {
     throw new PawlError("forbidden", "own: a personal token requires a user's login; other tokens need grants", { field: "own" });
   }
-  return { name: `${caller.name}:${name}`, grants: grants ?? ALL_OF_HIS, owner: caller.number };
+  return { name: `${caller.name}:${name}`, grants: grants ?? INHERIT_ALL, owner: caller.number };
 }
 
-function validFor(text: string | undefined): number {
+function parseLifetime(text: string | undefined): number {
   const ms = text === undefined ? limits.tokenDefaultMs : parseDuration(text, "expires");
   if (ms > 0 && ms <= limits.tokenMaxMs) return ms;
   throw new PawlError("unprocessable", `expires: must be at most ${formatDuration(limits.tokenMaxMs)}`, { field: "expires" });
@@ -106,7 +112,7 @@ function presentToken({ people }: PrincipalRows, row: Principal, caller: Request
     id: row.id,
     name: row.name,
     owner: owner?.name ?? null,
-    grants: isOf(row, caller) ? grants : grantsSeen(caller, { grants }),
+    grants: isOwnedBy(row, caller) ? grants : visibleGrants(caller, { grants }),
     rate: row.rate ?? null,
     made_at: formatInstant(row.madeAtMs),
     made_by: row.madeBy,

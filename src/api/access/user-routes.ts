@@ -4,7 +4,7 @@
 
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
-import { grantIn } from "../../jobs/access.ts";
+import { parseGrant } from "../../jobs/access.ts";
 import type { Principal, PrincipalFields } from "../../jobs/tables/principals.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
@@ -15,11 +15,11 @@ import { readQuery } from "../schemas.ts";
 import type { Requester } from "./authentication.ts";
 import { newCode } from "./credentials.ts";
 import * as forms from "./schemas.ts";
-import { change, fieldsOf, fresh, make, unknownName, type PrincipalRows } from "./principal-changes.ts";
+import { updatePrincipal, editableFields, awaitFresh, createPrincipal, unknownName, type PrincipalRows } from "./principal-changes.ts";
 
 export function userRoutes(rows: PrincipalRows, system: System): readonly Route[] {
   const path = `${PREFIX}/users`;
-  const one = `${path}/{user}`;
+  const userPath = `${path}/{user}`;
   return [
     route({
       ...reads("GET", path, "access:admin", "list"),
@@ -27,19 +27,19 @@ export function userRoutes(rows: PrincipalRows, system: System): readonly Route[
       answers: { 200: forms.users },
       query: readQuery,
       handle: async ({ caller, query }) => {
-        const headers = await fresh(rows.backend, query.consistency);
-        const users = [...rows.people.all()].filter((row) => row.kind === "user" && sees(caller, row));
+        const headers = await awaitFresh(rows.backend, query.consistency);
+        const users = [...rows.people.all()].filter((row) => row.kind === "user" && canSee(caller, row));
         return { body: users.sort(byName).map((row) => presentUser(row, caller)), headers };
       },
     }),
     route({
-      ...reads("GET", one, "access:admin", "list"),
+      ...reads("GET", userPath, "access:admin", "list"),
       summary: "Returns a user",
       answers: { 200: forms.user },
       query: readQuery,
       handle: async ({ caller, param, query }) => {
-        const headers = await fresh(rows.backend, query.consistency);
-        return { body: presentUser(seen(rows, caller, param("user")), caller), headers };
+        const headers = await awaitFresh(rows.backend, query.consistency);
+        return { body: presentUser(visibleUser(rows, caller, param("user")), caller), headers };
       },
     }),
     route({
@@ -51,12 +51,12 @@ export function userRoutes(rows: PrincipalRows, system: System): readonly Route[
         checkGrants(grants);
         const { code, hash } = newCode(rows.backend.loginState().epoch);
         const expiresAtMs = system.wallMs() + limits.userCodeMs;
-        await make(rows, { kind: "user", name, grants, ...(rate && { rate }), code: { hash, expiresAtMs } }, origin);
-        return { status: 201, body: toldCode(rows, name, code, hash) };
+        await createPrincipal(rows, { kind: "user", name, grants, ...(rate && { rate }), code: { hash, expiresAtMs } }, origin);
+        return { status: 201, body: presentCode(rows, name, code, hash) };
       },
     }),
     route({
-      ...changes("PUT", one, "access:admin", "list"),
+      ...changes("PUT", userPath, "access:admin", "list"),
       body: forms.userChange,
       answers: { 200: forms.user },
       summary: "Updates a user. The given grants replace all existing ones",
@@ -64,62 +64,71 @@ export function userRoutes(rows: PrincipalRows, system: System): readonly Route[
         checkGrants(grants ?? []);
         const name = param("user");
         const granted = (row: Principal): PrincipalFields => {
-          const fields = fieldsOf(changeable(user(row), caller));
-          return grants === undefined ? fields : { ...local(fields, "their grants come from their groups (`pawl access map`)"), grants };
+          const fields = editableFields(requireEditable(requireUser(row), caller));
+          return grants === undefined
+            ? fields
+            : { ...requireLocal(fields, "their grants come from their groups (`pawl access map`)"), grants };
         };
-        await change(rows, name, (row) => withRate(granted(row), rate), origin);
-        return { body: presentUser(seen(rows, caller, name), caller) };
+        await updatePrincipal(rows, name, (row) => withRate(granted(row), rate), origin);
+        return { body: presentUser(visibleUser(rows, caller, name), caller) };
       },
     }),
     route({
-      ...changes("DELETE", one, "access:admin", "list"),
+      ...changes("DELETE", userPath, "access:admin", "list"),
       summary: "Deletes a user and revokes their tokens and logins",
       answers: { 200: forms.deleted },
       handle: async ({ param, origin, caller }) => {
         const name = param("user");
-        await change(rows, name, (row) => void changeable(user(row), caller), origin);
+        await updatePrincipal(rows, name, (row) => void requireEditable(requireUser(row), caller), origin);
         return { body: { status: "deleted", name } };
       },
     }),
-    ...loginsOf(rows, system, one),
+    ...loginRoutes(rows, system, userPath),
   ];
 }
 
-function loginsOf(rows: PrincipalRows, system: System, one: string): readonly Route[] {
+function loginRoutes(rows: PrincipalRows, system: System, userPath: string): readonly Route[] {
   return [
     route({
-      ...changes("POST", `${one}/code`, "access:admin", "list"),
+      ...changes("POST", `${userPath}/code`, "access:admin", "list"),
       answers: { 201: forms.userCode },
       summary: "Creates a one-time code with which the user sets a new password",
       handle: async ({ param, origin, caller }) => {
         const name = param("user");
         const { code, hash } = newCode(rows.backend.loginState().epoch);
         const made = { hash, expiresAtMs: system.wallMs() + limits.userCodeMs };
-        const coded = (row: Principal): PrincipalFields => {
-          return { ...local(fieldsOf(changeable(user(row), caller)), "they can't have a password in Pawl"), code: made };
+        const withCode = (row: Principal): PrincipalFields => {
+          return {
+            ...requireLocal(editableFields(requireEditable(requireUser(row), caller)), "they can't have a password in Pawl"),
+            code: made,
+          };
         };
-        await change(rows, name, coded, origin);
-        return { status: 201, body: toldCode(rows, name, code, hash) };
+        await updatePrincipal(rows, name, withCode, origin);
+        return { status: 201, body: presentCode(rows, name, code, hash) };
       },
     }),
     route({
-      ...changes("POST", `${one}/logout`, "access:admin", "list"),
+      ...changes("POST", `${userPath}/logout`, "access:admin", "list"),
       answers: { 200: forms.user },
       summary: "Logs a user out everywhere, such as after a lost laptop. The password stays",
       handle: async ({ param, origin, caller }) => {
         const name = param("user");
         const loggedOut = (row: Principal): PrincipalFields => {
-          return { ...fieldsOf(changeable(user(row), caller)), loginsFrom: (row.loginsFrom ?? 0) + 1, endedLogins: undefined };
+          return {
+            ...editableFields(requireEditable(requireUser(row), caller)),
+            loginsFrom: (row.loginsFrom ?? 0) + 1,
+            endedLogins: undefined,
+          };
         };
-        await change(rows, name, loggedOut, origin);
-        return { body: presentUser(seen(rows, caller, name), caller) };
+        await updatePrincipal(rows, name, loggedOut, origin);
+        return { body: presentUser(visibleUser(rows, caller, name), caller) };
       },
     }),
   ];
 }
 
 /** Rejects OIDC users, because a local password or grant would outlive their company account. */
-function local(fields: PrincipalFields, why: string): PrincipalFields {
+function requireLocal(fields: PrincipalFields, why: string): PrincipalFields {
   if (fields.company === undefined) return fields;
   throw new PawlError("unprocessable", `${fields.name} logs in with a company account, so ${why}`);
 }
@@ -130,13 +139,13 @@ function withRate(fields: PrincipalFields, rate: number | null | undefined): Pri
 }
 
 /** If the Idempotency-Key was used before, the original code still applies and can't be shown again, so `code` is null. */
-function toldCode({ people }: PrincipalRows, name: string, code: string, hash: string): Json {
-  const kept = people.named(name)?.code;
-  return { name, code: kept?.hash === hash ? code : null, expires_at: formatInstant(kept?.expiresAtMs ?? 0) };
+function presentCode({ people }: PrincipalRows, name: string, code: string, hash: string): Json {
+  const stored = people.named(name)?.code;
+  return { name, code: stored?.hash === hash ? code : null, expires_at: formatInstant(stored?.expiresAtMs ?? 0) };
 }
 
 export function checkGrants(grants: readonly string[]): void {
-  const wrong = grants.findIndex((text) => grantIn(text) === undefined);
+  const wrong = grants.findIndex((text) => parseGrant(text) === undefined);
   if (wrong < 0) return;
   const field = `grants.${wrong}`;
   const how = "write role@namespace, like submitter@reports or viewer@*; roles are viewer, submitter, operator and admin";
@@ -148,29 +157,29 @@ export function byName(a: Principal, b: Principal): number {
 }
 
 /** Returns only the grants in namespaces that the caller administers (U1). */
-export function grantsSeen({ rights }: Requester, { grants }: Pick<Principal, "grants">): readonly string[] {
-  return grants.filter((text) => rights.may("access:admin", grantIn(text)?.namespace ?? "*"));
+export function visibleGrants({ rights }: Requester, { grants }: Pick<Principal, "grants">): readonly string[] {
+  return grants.filter((text) => rights.may("access:admin", parseGrant(text)?.namespace ?? "*"));
 }
 
-export function sees(caller: Requester, row: Principal): boolean {
-  return caller.rights.may("access:admin", "*") || grantsSeen(caller, row).length > 0;
+export function canSee(caller: Requester, row: Principal): boolean {
+  return caller.rights.may("access:admin", "*") || visibleGrants(caller, row).length > 0;
 }
 
 /** Rejects tokens, which are looked up by the same names as users but have no password. */
-function user(row: Principal): Principal {
+function requireUser(row: Principal): Principal {
   if (row.kind === "user") return row;
   throw unknownName(row.name);
 }
 
-function seen({ people }: PrincipalRows, caller: Requester, name: string): Principal {
+function visibleUser({ people }: PrincipalRows, caller: Requester, name: string): Principal {
   const row = people.named(name);
-  if (row?.kind === "user" && sees(caller, row)) return row;
+  if (row?.kind === "user" && canSee(caller, row)) return row;
   throw unknownName(name);
 }
 
 /** Throws unless the caller is allowed to give every grant that this row has (U1). */
-export function changeable(row: Principal, caller: Requester): Principal {
-  if (!sees(caller, row)) throw unknownName(row.name);
+export function requireEditable(row: Principal, caller: Requester): Principal {
+  if (!canSee(caller, row)) throw unknownName(row.name);
   if (row.grants.every((grant) => caller.rights.mayGrant(grant))) return row;
   throw new PawlError("forbidden", `${row.name} has grants that ${caller.name} can't give; ask an admin of all namespaces`);
 }
@@ -178,7 +187,7 @@ export function changeable(row: Principal, caller: Requester): Principal {
 function presentUser(row: Principal, caller: Requester): Json {
   return {
     name: row.name,
-    grants: grantsSeen(caller, row),
+    grants: visibleGrants(caller, row),
     rate: row.rate ?? null,
     made_at: formatInstant(row.madeAtMs),
     made_by: row.madeBy,

@@ -6,7 +6,7 @@ import { PawlError } from "../../base/errors.ts";
 import type { ApplyItem, ApplyStepItem, FieldChange, PlannedItem } from "../../client/apply.ts";
 import { isTimed, keyIn, type JobPatch, type JobSpec, type WhenSpec } from "../../definition/spec.ts";
 import { allFields, policyFields, propertyFields, type Field, type FieldValues } from "../../definition/table.ts";
-import { EVERYWHERE, type ApplyStep, type ItemStanding, type JobStanding } from "../../jobs/managed.ts";
+import { EVERYWHERE, type ApplyStep, type ManagedItemState, type ManagedJobState } from "../../jobs/managed.ts";
 import type { CalendarFields } from "../../jobs/tables/calendars.ts";
 import { settingNames } from "../../jobs/tables/settings.ts";
 import type { StepChange } from "../../jobs/views.ts";
@@ -14,14 +14,14 @@ import { checkNotWidened } from "../access/new-jobs.ts";
 import { checkFuture } from "../job-input/schedule.ts";
 import { fieldChanges } from "./field-diff.ts";
 import { checkStorable, freedBy, lossesOf } from "./replacement.ts";
-import { jobFields, settingFields, specIn, type WantedItem } from "./desired-state.ts";
+import { jobFields, settingFields, parseSpec, type WantedItem } from "./desired-state.ts";
 
 export type ItemCase = {
   readonly set: string;
   readonly item: ApplyItem & Pick<ApplyStepItem, "atomic">;
   /** Undefined if the item is to be removed. */
   readonly wanted: WantedItem | undefined;
-  readonly standing: ItemStanding;
+  readonly standing: ManagedItemState;
   readonly mayAdopt: boolean;
   readonly nowMs: number;
 };
@@ -38,22 +38,22 @@ export const DUE_FIELD = /^(?:schedule|schedule_time|depends_on|alert)(?:\.|$)/;
 const fixedNames: readonly string[] = allFields.filter(({ fixed, name }) => fixed && name !== "paused").map(({ name }) => name);
 
 /** Returns undefined if there is nothing to do or report. Throws if the item can't be applied. */
-export function decide(given: ItemCase): ItemDecision | undefined {
-  const { set, item, wanted, mayAdopt } = given;
-  const { row, text, isManaged } = given.standing;
-  if (wanted === undefined) return row?.set === set ? removal(given, row.namespace) : undefined;
+export function decide(input: ItemCase): ItemDecision | undefined {
+  const { set, item, wanted, mayAdopt } = input;
+  const { row, text, isManaged } = input.standing;
+  if (wanted === undefined) return row?.set === set ? removal(input, row.namespace) : undefined;
   if (row !== undefined && row.set !== set) {
     throw new PawlError("exists", `it is managed by \`pawl apply --name ${row.set}\`; prune it there first, or rename it here`);
   }
   const isForeign = text !== undefined && !isManaged;
   if (isForeign && !mayAdopt) throw new PawlError("exists", `this ${item.kind} exists, but no apply manages it; adopt it, or rename it`);
-  const decision = wanted.spec === undefined ? ofSetting(given, wanted) : ofJob(given, wanted, wanted.spec);
+  const decision = wanted.spec === undefined ? decideSetting(input, wanted) : decideJob(input, wanted, wanted.spec);
   if (!isForeign) return decision;
-  const { plan, ...rest } = decision ?? recorded(wanted);
+  const { plan, ...rest } = decision ?? recordOnly(wanted);
   return { ...rest, plan: { ...plan, action: rest.changes.length === 0 ? "adopt" : plan.action, adopted: true } };
 }
 
-function recorded({ spec }: WantedItem): ItemDecision {
+function recordOnly({ spec }: WantedItem): ItemDecision {
   return { plan: { action: "record" }, namespace: spec?.namespace ?? EVERYWHERE, changes: [], row: "write" };
 }
 
@@ -64,16 +64,16 @@ function removal({ item, standing }: ItemCase, namespace: string): ItemDecision 
     const note = text === undefined ? "it was already deleted" : `another ${item.kind} now has its name, and is kept`;
     return { ...gone, plan: { action: "remove", note }, changes: [] };
   }
-  const fields = (stored: string): FieldValues => (job === undefined ? settingFields(item.kind, stored) : jobFields(specIn(stored)));
+  const fields = (stored: string): FieldValues => (job === undefined ? settingFields(item.kind, stored) : jobFields(parseSpec(stored)));
   const hasDrift = row !== undefined && row.text !== text && fieldChanges(fields(text), fields(row.text), undefined).length > 0;
-  const plan = { action: "remove", ...(hasDrift && { drift: "changed" as const }), ...(job && tiesOf(specIn(text), job)) } as const;
+  const plan = { action: "remove", ...(hasDrift && { drift: "changed" as const }), ...(job && tiesOf(parseSpec(text), job)) } as const;
   return { ...gone, plan, changes: fingerprint === "" ? [] : [changeTo(item, undefined)] };
 }
 
-function tiesOf(present: JobSpec, job: JobStanding): Partial<PlannedItem> {
-  const [{ schedule }, { followers, isFollower }] = [present, job];
+function tiesOf(current: JobSpec, job: ManagedJobState): Partial<PlannedItem> {
+  const [{ schedule }, { followers, isFollower }] = [current, job];
   const after = schedule.kind === "after" && { after: schedule.upstreams.map(({ jobId }) => jobId), is_follower: isFollower };
-  return { ...after, ...(followers > 0 && { followers }), ...freedBy(present, job) };
+  return { ...after, ...(followers > 0 && { followers }), ...freedBy(current, job) };
 }
 
 /** Builds the change that deletes an item, or sets a non-job item. A deleted job's active runs are left to finish. */
@@ -88,32 +88,32 @@ function driftIn(changes: readonly FieldChange[]): Partial<PlannedItem> {
   return changes.some(({ drift }) => drift) ? { drift: "changed" } : {};
 }
 
-function ofSetting({ item, standing: { row, text } }: ItemCase, wanted: WantedItem): ItemDecision | undefined {
+function decideSetting({ item, standing: { row, text } }: ItemCase, wanted: WantedItem): ItemDecision | undefined {
   const set = { namespace: EVERYWHERE, changes: [changeTo(item, wanted.text)], row: "write" } as const;
   if (text === undefined) return { ...set, plan: { action: "create", ...(row && { drift: "deleted" }) } };
   const applied = row && settingFields(item.kind, row.text);
   const changes = fieldChanges(settingFields(item.kind, text), settingFields(item.kind, wanted.text), applied);
   if (changes.length > 0) return { ...set, plan: { action: "update", changes, ...driftIn(changes) } };
-  return row?.text === wanted.text ? undefined : recorded(wanted);
+  return row?.text === wanted.text ? undefined : recordOnly(wanted);
 }
 
-function ofJob(given: ItemCase, wanted: WantedItem, spec: JobSpec): ItemDecision | undefined {
-  const { item, nowMs } = given;
-  const { row, text, isManaged, job } = given.standing;
-  if (text === undefined || job === undefined) return creation(given, wanted, spec);
-  const present = specIn(text);
-  checkNamespace(item, present, spec);
-  if (present.schedule.kind === "alert" && spec.schedule.kind === "alert") {
-    checkNotWidened(present.namespace, present.schedule.match.namespace, spec.schedule.match.namespace);
+function decideJob(input: ItemCase, wanted: WantedItem, spec: JobSpec): ItemDecision | undefined {
+  const { item, nowMs } = input;
+  const { row, text, isManaged, job } = input.standing;
+  if (text === undefined || job === undefined) return creation(input, wanted, spec);
+  const current = parseSpec(text);
+  checkNamespace(item, current, spec);
+  if (current.schedule.kind === "alert" && spec.schedule.kind === "alert") {
+    checkNotWidened(current.namespace, current.schedule.match.namespace, spec.schedule.match.namespace);
   }
-  const applied = !isManaged || row === undefined ? undefined : row.text === text ? present : specIn(row.text);
-  const drifted = applied === undefined || applied === present ? undefined : jobFields(applied);
-  const changes = text === wanted.text ? [] : fieldChanges(jobFields(present), jobFields(spec), drifted);
+  const applied = !isManaged || row === undefined ? undefined : row.text === text ? current : parseSpec(row.text);
+  const drifted = applied === undefined || applied === current ? undefined : jobFields(applied);
+  const changes = text === wanted.text ? [] : fieldChanges(jobFields(current), jobFields(spec), drifted);
   const isRetimed = changes.some(({ field }) => DUE_FIELD.test(field));
   // A one-shot that was rescheduled manually and then ran counts as done.
   const hasRun = job.hasEnded && (!isRetimed || (spec.schedule.kind === "at" && isDeepStrictEqual(applied?.schedule, spec.schedule)));
-  if (hasRun && item.replace !== true) return ofEnded(row?.text === wanted.text, wanted, changes);
-  const reason = job.hasEnded && !hasRun ? "it has finished, and its schedule changed" : whyReplaced(present, spec, changes, job);
+  if (hasRun && item.replace !== true) return decideEnded(row?.text === wanted.text, wanted, changes);
+  const reason = job.hasEnded && !hasRun ? "it has finished, and its schedule changed" : whyReplaced(current, spec, changes, job);
   const isReplaced = reason !== undefined || item.replace === true;
   if ((isRetimed || isReplaced) && isTimed(spec.schedule)) checkFuture(spec.schedule, item.name, nowMs);
   // An every-node job counts runs per node, and a copy that has reached the limit simply finishes.
@@ -122,16 +122,16 @@ function ofJob(given: ItemCase, wanted: WantedItem, spec: JobSpec): ItemDecision
   const paused = wanted.paused ?? (applied?.paused === true ? false : job.isPaused);
   if (isReplaced) {
     const note = [reason, pastNote(spec, nowMs)].filter((part) => part !== undefined).join("; ");
-    const facts = { ...driftIn(changes), ...(note !== "" && { note }), ...tiesOf(present, job), ...lossesOf(present, spec, job) };
+    const facts = { ...driftIn(changes), ...(note !== "" && { note }), ...tiesOf(current, job), ...lossesOf(current, spec, job) };
     const replaced = { plan: { action: "replace", changes, ...facts }, namespace: spec.namespace } as const;
     if (item.atomic) return { ...replaced, changes: [{ kind: "replace", jobId: item.name, spec: { ...spec, paused } }], row: "renew" };
-    return { ...replaced, changes: given.standing.fingerprint === "" ? [] : [changeTo(item, undefined)], row: "reserve" };
+    return { ...replaced, changes: input.standing.fingerprint === "" ? [] : [changeTo(item, undefined)], row: "reserve" };
   }
-  const update = changes.length === 0 ? [] : [{ kind: "update", jobId: item.name, patch: patchOf(present, spec, isRetimed) } as const];
+  const update = changes.length === 0 ? [] : [{ kind: "update", jobId: item.name, patch: patchOf(current, spec, isRetimed) } as const];
   if (paused !== job.isPaused) {
     changes.push({ field: "paused", from: job.isPaused, to: paused, ...(applied?.paused === paused && { drift: true }) });
   }
-  if (changes.length === 0) return row?.text === wanted.text ? undefined : recorded(wanted);
+  if (changes.length === 0) return row?.text === wanted.text ? undefined : recordOnly(wanted);
   const toggle = paused === job.isPaused ? [] : [{ kind: paused ? "pause" : "resume", jobId: item.name } as const];
   const note = isRetimed && !paused ? pastNote(spec, nowMs) : undefined;
   // A job can switch to running on every node only after its dependents are gone.
@@ -144,15 +144,15 @@ function ofJob(given: ItemCase, wanted: WantedItem, spec: JobSpec): ItemDecision
 /** The default namespace depends on the caller. Without this check, an admin's apply would move a team's jobs out of its namespace. */
 function checkNamespace({ definition }: ApplyItem, { namespace }: JobSpec, wanted: JobSpec): void {
   if (namespace === wanted.namespace || (definition as FieldValues)["namespace"] !== undefined) return;
-  const ways = `write \`namespace: ${namespace}\` to keep it there, or \`namespace: ${wanted.namespace}\` to move it`;
-  throw new PawlError("unprocessable", `namespace: the job is in ${namespace}, but its entry names none; ${ways}`, { field: "namespace" });
+  const hint = `write \`namespace: ${namespace}\` to keep it there, or \`namespace: ${wanted.namespace}\` to move it`;
+  throw new PawlError("unprocessable", `namespace: the job is in ${namespace}, but its entry names none; ${hint}`, { field: "namespace" });
 }
 
-function ofEnded(isRecorded: boolean, wanted: WantedItem, changes: FieldChange[]): ItemDecision | undefined {
+function decideEnded(isRecorded: boolean, wanted: WantedItem, changes: FieldChange[]): ItemDecision | undefined {
   if (changes.every(({ drift }) => drift) && isRecorded) return undefined;
-  if (changes.length === 0) return recorded(wanted);
+  if (changes.length === 0) return recordOnly(wanted);
   const note = "it has finished, so these changes wait until you give it a new time";
-  return { ...recorded(wanted), plan: { action: "none", note, changes } };
+  return { ...recordOnly(wanted), plan: { action: "none", note, changes } };
 }
 
 function creation({ item, standing: { row }, nowMs }: ItemCase, wanted: WantedItem, spec: JobSpec): ItemDecision {
@@ -169,9 +169,9 @@ function pastNote({ schedule }: JobSpec, nowMs: number): string | undefined {
   return schedule.kind === "at" && schedule.atMs <= nowMs ? "its time has passed, so it runs immediately" : undefined;
 }
 
-function whyReplaced(present: JobSpec, { schedule }: JobSpec, changes: readonly FieldChange[], job: JobStanding): string | undefined {
+function whyReplaced(current: JobSpec, { schedule }: JobSpec, changes: readonly FieldChange[], job: ManagedJobState): string | undefined {
   const sortOf = (when: WhenSpec): string => (when.kind === "after" ? "depends_on" : when.kind === "alert" ? "an alert" : "a schedule");
-  if (sortOf(present.schedule) !== sortOf(schedule)) return `${sortOf(schedule)} can't replace ${sortOf(present.schedule)}`;
+  if (sortOf(current.schedule) !== sortOf(schedule)) return `${sortOf(schedule)} can't replace ${sortOf(current.schedule)}`;
   const names = changes.map(({ field }) => field.split(".", 1)[0] ?? "");
   const fixed = names.find((name) => name === "depends_on" || fixedNames.includes(name));
   if (fixed !== undefined) return `${fixed} can't change in place`;
@@ -180,18 +180,18 @@ function whyReplaced(present: JobSpec, { schedule }: JobSpec, changes: readonly 
 }
 
 /** Includes only changed fields, because setting a schedule moves the next due time and setting a command needs `shell:write`. */
-export function patchOf(present: JobSpec, wanted: JobSpec, isRetimed: boolean): JobPatch {
+export function patchOf(current: JobSpec, wanted: JobSpec, isRetimed: boolean): JobPatch {
   const differing = (fields: readonly Field[], from: FieldValues, to: FieldValues): FieldValues => {
     const changed = fields.filter(({ key, fixed }) => !fixed && !isDeepStrictEqual(from[key], to[key]));
     return Object.fromEntries(changed.map(({ key, omitted }) => [key, to[key] ?? omitted]));
   };
-  const policies = differing(policyFields, present.class, wanted.class);
+  const policies = differing(policyFields, current.class, wanted.class);
   const { jobType, concurrencyKey } = wanted.class;
   const key = policies["concurrencyKey"] ? { concurrencyKey: concurrencyKey?.slice(keyIn(wanted.namespace, "").length) } : {};
   return {
-    ...differing(propertyFields, present, wanted),
-    class: { ...policies, ...key, ...(jobType !== present.class.jobType && { jobType }) },
+    ...differing(propertyFields, current, wanted),
+    class: { ...policies, ...key, ...(jobType !== current.class.jobType && { jobType }) },
     ...(isRetimed && { schedule: wanted.schedule }),
-    ...(!isDeepStrictEqual(present.payload, wanted.payload) && { payload: wanted.payload }),
+    ...(!isDeepStrictEqual(current.payload, wanted.payload) && { payload: wanted.payload }),
   };
 }

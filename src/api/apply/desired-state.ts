@@ -12,13 +12,13 @@ import type { CalendarFields } from "../../jobs/tables/calendars.ts";
 import type { QueueSettings } from "../../jobs/tables/groups.ts";
 import type { Requester } from "../access/authentication.ts";
 import { placed, scoped } from "../access/new-jobs.ts";
-import { fieldsOf } from "../routes/calendars.ts";
+import { parseCalendarBody } from "../routes/calendars.ts";
 import { presentFollowing } from "../job-input/dependencies.ts";
 import { submissionOf } from "../job-input/round-trip.ts";
 import { checkedJobBody, jobSpecOf, type Known } from "../parse.ts";
 import { withoutPhrase } from "../job-input/phrases.ts";
 import { presentMergeable } from "../present.ts";
-import { changedSettings } from "../routes/queues.ts";
+import { mergeQueueSettings } from "../routes/queues.ts";
 import { isJobId, isNamespace, isQueueName, namespaceChange, newCalendar, newJob, queueChange } from "../schemas.ts";
 import { bodyCheck } from "../validation.ts";
 
@@ -29,28 +29,28 @@ export type WantedItem = {
   readonly paused?: boolean | undefined;
 };
 
-const asItIs = (): undefined => undefined;
+const noRewrite = (): undefined => undefined;
 const checkedJob = bodyCheck(newJob, "the job", submissionOf);
-const checkedQueue = bodyCheck(queueChange, "the queue", asItIs);
-const checkedCalendar = bodyCheck(newCalendar, "the calendar", asItIs);
-const checkedNamespace = bodyCheck(namespaceChange, "the namespace", asItIs);
+const checkedQueue = bodyCheck(queueChange, "the queue", noRewrite);
+const checkedCalendar = bodyCheck(newCalendar, "the calendar", noRewrite);
+const checkedNamespace = bodyCheck(namespaceChange, "the namespace", noRewrite);
 
 /** Used as "now" when parsing, so a schedule that has already ended is still accepted. */
 const LONG_AGO_MS = Date.UTC(2000, 0, 1);
 const RELATIVE = /^\s*(?:[+-]?P|[+-]\d|\d+\s*[a-z]+\s*$|(?:now|in|today|tonight|tomorrow|next)\b)/i;
 
 export function checkName({ kind, name }: ApplyItem): void {
-  const fits = kind === "job" ? isJobId(name) && !name.includes("@") : kind === "namespace" ? isNamespace(name) : isQueueName(name);
-  if (fits) return;
+  const isValid = kind === "job" ? isJobId(name) && !name.includes("@") : kind === "namespace" ? isNamespace(name) : isQueueName(name);
+  if (isValid) return;
   const form = { job: "1 to 128 letters, digits, . _ : or -", namespace: "1 to 63 lowercase letters, digits or inner -" }[kind as "job"];
   const field = kind === "job" ? "job_id" : kind;
   throw new PawlError("invalid", `${field}: expected ${form ?? "1 to 63 letters, digits, . _ or -"}`, { field });
 }
 
-export function wantedOf({ kind, name, definition }: ApplyItem, known: Known, caller: Requester): WantedItem {
+export function parseItem({ kind, name, definition }: ApplyItem, known: Known, caller: Requester): WantedItem {
   if (kind === "job") return wantedJob(name, definition, known, caller);
-  if (kind === "queue") return { text: JSON.stringify(changedSettings(undefined, checkedQueue(definition))) };
-  if (kind === "calendar") return { text: JSON.stringify(fieldsOf(checkedCalendar(definition))) };
+  if (kind === "queue") return { text: JSON.stringify(mergeQueueSettings(undefined, checkedQueue(definition))) };
+  if (kind === "calendar") return { text: JSON.stringify(parseCalendarBody(checkedCalendar(definition))) };
   const jobs = (definition as FieldValues | null)?.["jobs_max"] === undefined ? null : checkedNamespace(definition).jobs_max;
   if (jobs !== null) return { text: JSON.stringify({ jobs }) };
   const why = "give a number, or leave the entry out: a namespace exists as soon as a job names it";
@@ -60,20 +60,20 @@ export function wantedOf({ kind, name, definition }: ApplyItem, known: Known, ca
 function wantedJob(jobId: string, definition: unknown, known: Known, caller: Requester): WantedItem {
   const body = placed(checkedJobBody(definition, checkedJob, known, LONG_AGO_MS), caller);
   if ((body.job_id ?? jobId) !== jobId) throw new PawlError("invalid", "job_id: differs from the item's name", { field: "job_id" });
-  if (RELATIVE.test(body.schedule_time ?? "")) throw relative("schedule_time");
+  if (RELATIVE.test(body.schedule_time ?? "")) throw relativeTimeError("schedule_time");
   // Parse without a clock, so relative phrases like "in 2 hours" are rejected.
   const timeless = body.schedule?.when === undefined ? body : { ...body, schedule: withoutPhrase(body.schedule, {}) };
-  const asked = jobSpecOf(timeless, known, LONG_AGO_MS, jobId);
-  const spec = scoped(asked, asked.namespace, caller);
+  const parsed = jobSpecOf(timeless, known, LONG_AGO_MS, jobId);
+  const spec = scoped(parsed, parsed.namespace, caller);
   return { text: specText(spec), spec, paused: body.paused };
 }
 
-function relative(field: string): PawlError {
+function relativeTimeError(field: string): PawlError {
   const why = "a relative time would change with every apply; use a date and time, like 2027-01-31T09:00:00Z";
   return new PawlError("unprocessable", `${field}: ${why}`, { field });
 }
 
-export function specIn(text: string): JobSpec {
+export function parseSpec(text: string): JobSpec {
   return specFrom(utf8Bytes(text));
 }
 

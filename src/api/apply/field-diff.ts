@@ -6,7 +6,7 @@ import type { FieldValues } from "../../definition/table.ts";
 import { limits } from "../../limits.ts";
 
 /** Pass undefined for `applied` to skip drift detection. */
-export function fieldChanges(present: FieldValues, wanted: FieldValues, applied: FieldValues | undefined): FieldChange[] {
+export function fieldChanges(current: FieldValues, wanted: FieldValues, applied: FieldValues | undefined): FieldChange[] {
   const changes: FieldChange[] = [];
   const walk = (field: string, from: unknown, to: unknown, last: unknown): void => {
     const [before, after] = [from ?? {}, to ?? {}];
@@ -21,9 +21,9 @@ export function fieldChanges(present: FieldValues, wanted: FieldValues, applied:
       if (changes.length > found || (isObject(from) && isObject(to))) return;
     } else if (isDeepStrictEqual(from, to)) return;
     const isDrift = applied !== undefined && !isDeepStrictEqual(from, last);
-    changes.push({ field, ...shortened(from, to), ...(isDrift && { drift: true }) });
+    changes.push({ field, ...excerpts(from, to), ...(isDrift && { drift: true }) });
   };
-  walk("", present, wanted, applied);
+  walk("", current, wanted, applied);
   return changes;
 }
 
@@ -36,14 +36,14 @@ function partOf(value: unknown, name: string): unknown {
 }
 
 /** Long values become excerpts that start shortly before the first difference. */
-function shortened(from: unknown, to: unknown): Pick<FieldChange, "from" | "to"> {
-  const most = limits.applyValueMaxChars;
+function excerpts(from: unknown, to: unknown): Pick<FieldChange, "from" | "to"> {
+  const max = limits.applyValueMaxChars;
   const [before = "", after = ""] = [from, to].map((value) => (typeof value === "string" ? value : JSON.stringify(value)));
-  if (before.length <= most && after.length <= most) return { from, to };
+  if (before.length <= max && after.length <= max) return { from, to };
   let same = 0;
   while (same < before.length && before[same] === after[same]) same++;
-  const start = Math.max(0, same - most / 4);
+  const start = Math.max(0, same - max / 4);
   const excerpt = (text: string): string =>
-    `${start > 0 ? "..." : ""}${text.slice(start, start + most).toWellFormed()}${text.length > start + most ? "..." : ""}`;
+    `${start > 0 ? "..." : ""}${text.slice(start, start + max).toWellFormed()}${text.length > start + max ? "..." : ""}`;
   return { from: from === undefined ? from : excerpt(before), to: to === undefined ? to : excerpt(after) };
 }

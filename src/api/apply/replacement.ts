@@ -5,7 +5,7 @@ import { PawlError } from "../../base/errors.ts";
 import type { PlannedItem, RoomUse } from "../../client/apply.ts";
 import { isTimed, type JobSpec } from "../../definition/spec.ts";
 import { whyTooLargeToCopy } from "../../jobs/everynode.ts";
-import type { JobStanding } from "../../jobs/managed.ts";
+import type { ManagedJobState } from "../../jobs/managed.ts";
 
 /** `text` is `spec` in stored form. `runCount` is the run count of the job being updated or replaced. */
 export function checkStorable(spec: JobSpec, text: string, runCount: number): void {
@@ -13,7 +13,7 @@ export function checkStorable(spec: JobSpec, text: string, runCount: number): vo
   if (tooLarge !== undefined) throw new PawlError("unprocessable", tooLarge, { field: "every_node" });
   if (runCount < (runsMaxOf(spec) ?? Number.POSITIVE_INFINITY)) return;
   const field = "schedule.max_executions";
-  const had = `the job has already had ${counted(runCount, "run")}`;
+  const had = `the job has already had ${pluralize(runCount, "run")}`;
   throw new PawlError("unprocessable", `${field}: ${had}; raise it, or remove the job`, { field });
 }
 
@@ -21,33 +21,33 @@ function runsMaxOf({ schedule }: JobSpec): number | undefined {
   return schedule.kind === "any" ? schedule.runsMax : undefined;
 }
 
-function counted(count: number, noun: string): string {
+function pluralize(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }
 
 /** Lists what a replacement loses and keeps. It always mentions runs, because one may start after planning. */
-export function lossesOf(present: JobSpec, wanted: JobSpec, { arranged }: JobStanding): Pick<PlannedItem, "loses" | "keeps"> {
+export function lossesOf(current: JobSpec, wanted: JobSpec, { arranged }: ManagedJobState): Pick<PlannedItem, "loses" | "keeps"> {
   if (arranged === undefined) return {};
   const { skipCount, ownSkipsCopyCount, isMuted, runCount, hasDeadLetter, pausedCopyCount } = arranged;
   const kept: readonly (readonly [what: string | false, canKeep: boolean])[] = [
-    [skipCount > 0 && counted(skipCount, "planned skip"), isTimed(wanted.schedule)],
+    [skipCount > 0 && pluralize(skipCount, "planned skip"), isTimed(wanted.schedule)],
     [isMuted && "its mute", wanted.schedule.kind === "alert"],
-    [runCount > 0 && runsMaxOf(wanted) !== undefined && `its count of ${counted(runCount, "run")}`, true],
+    [runCount > 0 && runsMaxOf(wanted) !== undefined && `its count of ${pluralize(runCount, "run")}`, true],
   ];
   const named = (wants: boolean): string[] => kept.flatMap(([what, canKeep]) => (what !== false && canKeep === wants ? what : []));
   const loses = [
     ...named(false),
-    ownSkipsCopyCount > 0 && `skips set or undone on ${counted(ownSkipsCopyCount, "node")}`,
+    ownSkipsCopyCount > 0 && `skips set or undone on ${pluralize(ownSkipsCopyCount, "node")}`,
     hasDeadLetter && "its dead letter",
-    pausedCopyCount > 0 && `the pause on ${counted(pausedCopyCount, "node")}`,
-    present.schedule.kind === "alert" ? "unsent events" : "any waiting run",
+    pausedCopyCount > 0 && `the pause on ${pluralize(pausedCopyCount, "node")}`,
+    current.schedule.kind === "alert" ? "unsent events" : "any waiting run",
     wanted.class.overlap !== "allow" && "overlap protection from a run in progress",
   ].filter((each) => each !== false);
   return { loses, ...(named(true).length > 0 && { keeps: named(true) }) };
 }
 
 /** `jobs` is the number of rows the job uses, including its copies. */
-export function roomUse({ namespace, class: shared, schedule }: JobSpec, jobs: number): RoomUse {
+export function capacityUse({ namespace, class: shared, schedule }: JobSpec, jobs: number): RoomUse {
   return {
     namespace,
     jobs,
@@ -58,8 +58,8 @@ export function roomUse({ namespace, class: shared, schedule }: JobSpec, jobs: n
 }
 
 /** Returns the capacity that removing the job frees. A finished job uses none. */
-export function freedBy(present: JobSpec, { arranged }: JobStanding): Pick<PlannedItem, "frees"> {
-  return arranged === undefined ? {} : { frees: roomUse(present, arranged.rowCount) };
+export function freedBy(current: JobSpec, { arranged }: ManagedJobState): Pick<PlannedItem, "frees"> {
+  return arranged === undefined ? {} : { frees: capacityUse(current, arranged.rowCount) };
 }
 
 /** If the job eventually finishes, its copies can take turns using a single row. */

@@ -4,7 +4,7 @@ import { PawlError } from "../../base/errors.ts";
 import { formatInstant, parseInstant } from "../../base/time.ts";
 import type { AppliedName, ApplyItem, ApplyStepItem, ItemError, PlannedItem, PlanResult } from "../../client/apply.ts";
 import { runsPrograms } from "../../jobs/access.ts";
-import { EVERYWHERE, sourceDigest, type ClassRoom, type ItemLook, type ItemStanding, type SetRow } from "../../jobs/managed.ts";
+import { EVERYWHERE, sourceDigest, type ClassHeadroom, type ItemLookup, type ManagedItemState, type SetRow } from "../../jobs/managed.ts";
 import type { ChangeOrigin } from "../../jobs/views.ts";
 import { secretNamesIn } from "../../jobs/views/abouts.ts";
 import { limits } from "../../limits.ts";
@@ -17,9 +17,9 @@ import { changes, reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
 import { checkSecrets } from "../routes/secrets.ts";
 import { decide, type ItemDecision } from "./decide.ts";
-import { roomUse, rowsNeeded } from "./replacement.ts";
+import { capacityUse, rowsNeeded } from "./replacement.ts";
 import * as schemas from "./schemas.ts";
-import { checkName, wantedOf, type WantedItem } from "./desired-state.ts";
+import { checkName, parseItem, type WantedItem } from "./desired-state.ts";
 import { asRefusal, refusalOf } from "../responses/change-result.ts";
 import { shownRefusal } from "../responses/stored-errors.ts";
 
@@ -30,11 +30,11 @@ export function applyRoutes(backend: Backend, system: System): readonly Route[] 
       ...reads("GET", path, "jobs:read", "list"),
       summary: "Returns the last apply under a name, and a page of what it manages. A name that was never applied has version 0",
       query: schemas.appliedQuery,
-      answers: { 200: schemas.appliedAnswer },
+      answers: { 200: schemas.appliedResponse },
       handle: async ({ param, query, origin, caller }) => {
         const name = param("apply_name");
-        const asked = { kind: "managed_set", set: name, limit: limits.applyPageMax, cursor: query.cursor } as const;
-        const { answer, headers } = await read(backend, origin, asked, query.consistency);
+        const request = { kind: "managed_set", set: name, limit: limits.applyPageMax, cursor: query.cursor } as const;
+        const { answer, headers } = await read(backend, origin, request, query.consistency);
         const { row, stateVersion, items, cursor = null } = answer;
         const listed = items.map(({ kind, id, source }) => ({ kind, name: id, digest: source }));
         const features = stateVersion < 4 ? [] : [...schemas.applyFeatures];
@@ -46,17 +46,17 @@ export function applyRoutes(backend: Backend, system: System): readonly Route[] 
       ...reads("POST", `${path}/plan`, "jobs:read", "list"),
       summary: "Compares items with the cluster, and lists those that differ or can't be applied. Changes nothing",
       body: schemas.planBody,
-      answers: { 200: schemas.planAnswer },
+      answers: { 200: schemas.planResponse },
       handle: async ({ param, body: { items, adopt = false }, caller }) => {
-        const asking = { backend, caller, set: param("apply_name"), mayAdopt: adopt, nowMs: system.wallMs() };
-        return { body: { results: await resultsOf(asking, await examine(asking, items)) } };
+        const context = { backend, caller, set: param("apply_name"), mayAdopt: adopt, nowMs: system.wallMs() };
+        return { body: { results: await resultsOf(context, await examine(context, items)) } };
       },
     }),
     route({
       ...changes("POST", `${path}/begin`, "jobs:write", "any"),
       summary: "Begins an apply and stops the one before it. Refused as superseded if the name has changed since `planned_on`",
       body: schemas.beginBody,
-      answers: { 200: schemas.beginAnswer },
+      answers: { 200: schemas.beginResponse },
       handle: async ({ param, body: { planned_on: plannedOn, commit: given }, origin }) => {
         const details = { ...(given?.dirty === true && { isDirty: true as const }), repository: given?.repository };
         const commit = given && { id: given.id, atMs: parseInstant(given.committed_at, "commit.committed_at"), ...details };
@@ -68,16 +68,16 @@ export function applyRoutes(backend: Backend, system: System): readonly Route[] 
       ...changes("POST", `${path}/steps`, "jobs:write", "any"),
       summary: "Carries out planned items, in any order, and lists those that failed",
       body: schemas.stepsBody,
-      answers: { 200: schemas.stepsAnswer },
+      answers: { 200: schemas.stepsResponse },
       handle: async ({ param, body: { apply_id: apply, items, adopt = false }, origin, caller }) => {
         // Requests with an Idempotency-Key skip the early permission check, so check here.
         need(caller, "jobs:write", undefined);
-        const asking = { backend, caller, set: param("apply_name"), mayAdopt: adopt, nowMs: system.wallMs() };
+        const context = { backend, caller, set: param("apply_name"), mayAdopt: adopt, nowMs: system.wallMs() };
         const keyless = { ...origin, key: undefined, bodyHash: undefined };
         const errors = await Promise.all(
-          (await examine(asking, items)).map(async (each) => {
-            const error = "error" in each ? each.error : await refusalOf(carryOut(asking, each, apply, keyless));
-            return error === undefined ? [] : [{ at: each.at, error: shown(error) }];
+          (await examine(context, items)).map(async (each) => {
+            const error = "error" in each ? each.error : await refusalOf(applyItem(context, each, apply, keyless));
+            return error === undefined ? [] : [{ at: each.at, error: presentError(error) }];
           }),
         );
         return { body: { failed: errors.flat() } };
@@ -97,7 +97,7 @@ function lastApply(row: SetRow | undefined, { rights, name }: Requester): Applie
   return { id: row.apply, at: formatInstant(row.atMs), by: seesName ? row.by : "", commit };
 }
 
-type Asking = {
+type ApplyContext = {
   readonly backend: Backend;
   readonly caller: Requester;
   readonly set: string;
@@ -105,66 +105,66 @@ type Asking = {
   readonly nowMs: number;
 };
 type ReadItem<Item> = { readonly at: number; readonly item: Item; readonly wanted: WantedItem | undefined };
-type Decided<Item> = ReadItem<Item> & { readonly standing: ItemStanding; readonly decision: ItemDecision };
+type Decided<Item> = ReadItem<Item> & { readonly standing: ManagedItemState; readonly decision: ItemDecision };
 type Examined<Item> = Decided<Item> | { readonly at: number; readonly error: PawlError };
 
 /** Returns the items that need a change or can't be applied. */
-async function examine<Item extends ApplyItem>(asking: Asking, items: readonly Item[]): Promise<Examined<Item>[]> {
-  const { backend, caller, set, mayAdopt, nowMs } = asking;
+async function examine<Item extends ApplyItem>(context: ApplyContext, items: readonly Item[]): Promise<Examined<Item>[]> {
+  const { backend, caller, set, mayAdopt, nowMs } = context;
   const examined: Examined<Item>[] = [];
   const readable: ReadItem<Item>[] = [];
   for (const [at, item] of items.entries()) {
     try {
       checkName(item);
-      readable.push({ at, item, wanted: item.definition === undefined ? undefined : wantedOf(item, backend, caller) });
+      readable.push({ at, item, wanted: item.definition === undefined ? undefined : parseItem(item, backend, caller) });
     } catch (error) {
       examined.push({ at, error: asRefusal(error) });
     }
   }
-  const looks = await looksOf(asking, readable);
+  const looks = await lookUpItems(context, readable);
   const secrets = new Map<string, Promise<void>>();
   for (const [place, { at, item, wanted }] of readable.entries()) {
-    const standing = looks[place] as ItemLook;
+    const standing = looks[place] as ItemLookup;
     if (standing === "same") continue;
     try {
-      if (standing === "hidden") throw hidden(item);
+      if (standing === "hidden") throw hiddenError(item);
       const decision = decide({ set, item, wanted, standing, mayAdopt, nowMs });
       if (decision === undefined) continue;
-      const check = decision.changes.length > 0 ? secretCheck(asking, wanted, secrets) : undefined;
+      const check = decision.changes.length > 0 ? secretCheck(context, wanted, secrets) : undefined;
       if (check !== undefined) await check;
       examined.push({ at, item, wanted, standing, decision });
     } catch (error) {
-      if (!(error instanceof PawlError) || !aboutOneItem.includes(error.code)) throw error;
+      if (!(error instanceof PawlError) || !itemErrorCodes.includes(error.code)) throw error;
       examined.push({ at, error });
     }
   }
   return examined;
 }
 
-const aboutOneItem: readonly string[] = ["exists", "forbidden", "invalid", "unprocessable"];
+const itemErrorCodes: readonly string[] = ["exists", "forbidden", "invalid", "unprocessable"];
 
-function hidden({ kind }: ApplyItem): PawlError {
+function hiddenError({ kind }: ApplyItem): PawlError {
   const job = "a job with this id exists; to compare it, you need jobs:read and jobs:payload in its namespace";
   return new PawlError("forbidden", kind === "job" ? job : `to manage a ${kind}, you need jobs:read in all namespaces`);
 }
 
 /** Only the first read must be linearizable, because later reads on this node are at least as fresh. */
-async function looksOf({ backend, caller, set }: Asking, readable: readonly ReadItem<ApplyItem>[]): Promise<ItemLook[]> {
+async function lookUpItems({ backend, caller, set }: ApplyContext, readable: readonly ReadItem<ApplyItem>[]): Promise<ItemLookup[]> {
   // A matching definition doesn't prove that a job is still paused, because bulk resume doesn't rewrite definitions.
   const items = readable.map(({ item: { kind, name, replace }, wanted }) => {
     return { kind, id: name, text: replace === true || wanted === undefined || wanted.paused === true ? "" : wanted.text };
   });
-  const looks: ItemLook[] = [];
+  const looks: ItemLookup[] = [];
   while (looks.length < items.length) {
-    const asked = { kind: "managed_items", set, items: items.slice(looks.length) } as const;
-    looks.push(...(await read(backend, caller, asked, looks.length === 0 ? "linearizable" : "stale")).answer.looks);
+    const request = { kind: "managed_items", set, items: items.slice(looks.length) } as const;
+    looks.push(...(await read(backend, caller, request, looks.length === 0 ? "linearizable" : "stale")).answer.looks);
   }
   return looks;
 }
 
 /** Jobs mostly refer to the same few secrets, so each combination is looked up once. */
 function secretCheck(
-  { backend, caller }: Asking,
+  { backend, caller }: ApplyContext,
   wanted: WantedItem | undefined,
   known: Map<string, Promise<void>>,
 ): Promise<void> | undefined {
@@ -176,7 +176,7 @@ function secretCheck(
 }
 
 /** Adds the capacity that each new job needs. Only callers who may create the job see how full its namespace is. */
-async function resultsOf({ backend, caller, set }: Asking, examined: readonly Examined<ApplyItem>[]): Promise<PlanResult[]> {
+async function resultsOf({ backend, caller, set }: ApplyContext, examined: readonly Examined<ApplyItem>[]): Promise<PlanResult[]> {
   const results = examined.map((each) => resultOf(each, caller));
   const growing = examined.flatMap((each, at) => {
     const [plan, spec] = [results[at]?.plan, "error" in each ? undefined : each.wanted?.spec];
@@ -188,17 +188,17 @@ async function resultsOf({ backend, caller, set }: Asking, examined: readonly Ex
   const classes = [...new Set(growing.map(({ spec }) => spec.class))];
   const { answer } = await read(backend, caller, { kind: "managed_room", set, classes }, "stale");
   const { everyNodeJobs, ...cluster } = answer.cluster;
-  const rooms = new Map(classes.map((each, at) => [each, answer.classes[at] as ClassRoom]));
+  const rooms = new Map(classes.map((each, at) => [each, answer.classes[at] as ClassHeadroom]));
   for (const { plan, spec } of growing) {
-    const { jobs, jobsMax, copies } = rooms.get(spec.class) as ClassRoom;
+    const { jobs, jobsMax, copies } = rooms.get(spec.class) as ClassHeadroom;
     const room = { namespace_jobs: jobs, namespace_jobs_max: jobsMax, ...cluster, every_node_jobs: everyNodeJobs };
-    plan.needs = { ...roomUse(spec, rowsNeeded(spec, copies) - Number(plan.action === "update")), room };
+    plan.needs = { ...capacityUse(spec, rowsNeeded(spec, copies) - Number(plan.action === "update")), room };
   }
   return results;
 }
 
 function resultOf(examined: Examined<ApplyItem>, caller: Requester): PlanResult {
-  if ("error" in examined) return { at: examined.at, error: shown(examined.error) };
+  if ("error" in examined) return { at: examined.at, error: presentError(examined.error) };
   const { at, wanted, decision } = examined;
   const { fingerprint } = examined.standing;
   const plan: PlannedItem = { ...decision.plan, fingerprint };
@@ -221,7 +221,7 @@ function checkAllowed({ item: { kind }, wanted, decision: { plan, namespace, cha
   if (isNewCommand && runsPrograms(wanted.spec.class.jobType)) need(caller, "shell:write", namespace);
 }
 
-async function carryOut(asking: Asking, decided: Decided<ApplyStepItem>, apply: number, origin: ChangeOrigin): Promise<void> {
+async function applyItem(context: ApplyContext, decided: Decided<ApplyStepItem>, apply: number, origin: ChangeOrigin): Promise<void> {
   const { item, wanted, standing } = decided;
   const { plan, namespace, changes, row } = decided.decision;
   // Skip if there is nothing to do, or if the delete half of a replacement is already done.
@@ -229,16 +229,16 @@ async function carryOut(asking: Asking, decided: Decided<ApplyStepItem>, apply: 
   if (item.fingerprint !== standing.fingerprint || (item.replace === true) !== (plan.action === "replace")) {
     throw new PawlError("conflict", `${item.kind} ${item.name} changed after the plan; plan again`);
   }
-  const step = { set: asking.set, apply, kind: item.kind, id: item.name, namespace, adopts: plan.adopted === true };
+  const step = { set: context.set, apply, kind: item.kind, id: item.name, namespace, adopts: plan.adopted === true };
   const source = sourceDigest(JSON.stringify(item.definition ?? null));
   const [uid, revision] = standing.fingerprint.split(".");
   for (let at = 0; at < Math.max(1, changes.length); at++) {
     const from = at === 0 ? standing.fingerprint : `${uid}.${Number(revision) + at}`;
     const own = { ...step, from, source, text: wanted?.text ?? "", row: at < changes.length - 1 ? "keep" : row } as const;
-    await asking.backend.change({ kind: "manage_step", step: own, change: changes[at] }, origin);
+    await context.backend.change({ kind: "manage_step", step: own, change: changes[at] }, origin);
   }
 }
 
-function shown({ code, message, outcome }: PawlError): ItemError {
+function presentError({ code, message, outcome }: PawlError): ItemError {
   return { code, message: shownRefusal(message), outcome };
 }

@@ -28,21 +28,21 @@ const item = {
   definition: Type.Optional(Type.Unknown({ description: "The body that would create it. Without one, the item is removed" })),
   replace: Type.Optional(Type.Boolean({ description: "In a plan: replace it even if unchanged. In a step: delete it to replace it" })),
 };
-const some = { maxItems: limits.applyRequestItemsMax };
+const itemLimit = { maxItems: limits.applyRequestItemsMax };
 
 export const appliedQuery = input({ consistency, cursor: Type.Optional(Type.String({ minLength: 1, maxLength: 256 })) });
-export const planBody = input({ items: Type.Array(input(item), some), adopt });
+export const planBody = input({ items: Type.Array(input(item), itemLimit), adopt });
 export const beginBody = input({
   planned_on: Type.Integer({ minimum: 0, description: "The name's version before the plan began" }),
   commit: Type.Optional(commit),
 });
 const atomic = Type.Optional(Type.Boolean({ description: "With replace: delete the job and create the new one in this step" }));
 const step = input({ ...item, fingerprint: Type.String({ maxLength: 64, description: "From the item's plan" }), atomic });
-export const stepsBody = input({ apply_id: Type.Integer({ minimum: 1 }), items: Type.Array(step, some), adopt });
+export const stepsBody = input({ apply_id: Type.Integer({ minimum: 1 }), items: Type.Array(step, itemLimit), adopt });
 
 const DIGEST = "For a job unchanged since it was applied: the first 24 hex digits of the SHA-256 of that definition as compact JSON";
 const last = Type.Object({ id: count, at: text, by: text, commit: Type.Union([commit, Type.Null()]) });
-export const appliedAnswer = Type.Object({
+export const appliedResponse = Type.Object({
   name: text,
   version: count,
   features: Type.Optional(Type.Array(Type.Enum([...applyFeatures]))),
@@ -53,28 +53,28 @@ export const appliedAnswer = Type.Object({
 
 const error = Type.Object({ code: text, message: text, outcome: Type.Optional(Type.Enum(["rejected", "unknown"])) });
 const anything = Type.Optional(Type.Unknown());
-const yes = Type.Optional(Type.Boolean());
+const flag = Type.Optional(Type.Boolean());
 const amounts = { jobs: Type.Integer(), every_node_jobs: Type.Integer(), alerts: Type.Integer(), dependencies: Type.Integer() };
 const room = Type.Object({ namespace_jobs: count, namespace_jobs_max: Type.Union([count, Type.Null()]), ...amounts });
 const planned = Type.Object({
   action: Type.Enum([...planActions]),
   fingerprint: text,
-  changes: Type.Optional(Type.Array(Type.Object({ field: text, from: anything, to: anything, drift: yes }))),
+  changes: Type.Optional(Type.Array(Type.Object({ field: text, from: anything, to: anything, drift: flag }))),
   drift: Type.Optional(Type.Enum(["changed", "deleted"])),
-  adopted: yes,
+  adopted: flag,
   note: Type.Optional(text),
   denied: Type.Optional(Type.String({ description: "Why the caller may not carry it out" })),
   after: Type.Optional(Type.Array(text)),
-  is_follower: yes,
+  is_follower: flag,
   followers: Type.Optional(count),
-  every_node: yes,
+  every_node: flag,
   loses: Type.Optional(Type.Array(text, { description: "What a replacement loses" })),
   keeps: Type.Optional(Type.Array(text, { description: "What only an atomic replacement keeps" })),
   frees: Type.Optional(Type.Object({ namespace: text, ...amounts })),
   needs: Type.Optional(Type.Object({ namespace: text, ...amounts, room })),
 });
-export const planAnswer = Type.Object({
+export const planResponse = Type.Object({
   results: Type.Array(Type.Object({ at: count, plan: Type.Optional(planned), error: Type.Optional(error) })),
 });
-export const beginAnswer = Type.Object({ apply_id: count });
-export const stepsAnswer = Type.Object({ failed: Type.Array(Type.Object({ at: count, error })) });
+export const beginResponse = Type.Object({ apply_id: count });
+export const stepsResponse = Type.Object({ failed: Type.Array(Type.Object({ at: count, error })) });

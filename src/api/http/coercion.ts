@@ -2,40 +2,40 @@
 
 import type { TSchema } from "typebox";
 
-type Form = {
-  readonly properties?: Readonly<Record<string, Form>>;
+type SchemaNode = {
+  readonly properties?: Readonly<Record<string, SchemaNode>>;
   readonly required?: readonly string[];
-  readonly items?: Form;
+  readonly items?: SchemaNode;
   readonly enum?: readonly unknown[];
   readonly type?: string | readonly string[];
 };
 
 /** Coerces the value to match the schema where the intent is clear. Doesn't modify the original. */
 export function respelled(schema: TSchema, value: unknown): unknown {
-  return spelledBy(schema as Form, value);
+  return coerceNode(schema as SchemaNode, value);
 }
 
-function spelledBy(form: Form, value: unknown): unknown {
-  if (typeof value === "string") return wordIn(form.enum, value);
-  if (Array.isArray(value)) return form.items === undefined ? value : value.map((item) => spelledBy(form.items as Form, item));
-  const { properties, required = [] } = form;
+function coerceNode(node: SchemaNode, value: unknown): unknown {
+  if (typeof value === "string") return matchEnum(node.enum, value);
+  if (Array.isArray(value)) return node.items === undefined ? value : value.map((item) => coerceNode(node.items as SchemaNode, item));
+  const { properties, required = [] } = node;
   if (typeof value !== "object" || value === null || properties === undefined) return value;
   // In an update, null resets a field, so it must be preserved.
-  const hasMeaning = Object.values(properties).some(takesNull);
+  const hasMeaning = Object.values(properties).some(isNullable);
   const fields = Object.entries(value).flatMap(([name, field]: [string, unknown]) => {
     const own = Object.hasOwn(properties, name) ? properties[name] : undefined;
     if (own === undefined) return [[name, field] as const];
     const isLeftOut = field === null && !hasMeaning && !required.includes(name) && (own.type ?? own.enum) !== undefined;
-    return isLeftOut ? [] : [[name, spelledBy(own, field)] as const];
+    return isLeftOut ? [] : [[name, coerceNode(own, field)] as const];
   });
   return Object.fromEntries(fields);
 }
 
-function takesNull({ type }: Form): boolean {
+function isNullable({ type }: SchemaNode): boolean {
   return type !== undefined && [type].flat().includes("null");
 }
 
-function wordIn(words: readonly unknown[] | undefined, value: string): string {
+function matchEnum(words: readonly unknown[] | undefined, value: string): string {
   if (words === undefined || words.includes(value)) return value;
   const plain = value.trim().toLowerCase().replaceAll("-", "_");
   return words.includes(plain) ? plain : value;

@@ -6,7 +6,7 @@ const NUMBER = String.raw`-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?(?![\w.])`;
 const TOKEN = new RegExp(String.raw`${STRING}|${NUMBER}|(?:true|false|null)(?!\w)|[{}[\],:]`, "uy");
 
 /** Common invalid tokens, each with a hint. */
-const usual: readonly (readonly [RegExp, string])[] = [
+const hints: readonly (readonly [RegExp, string])[] = [
   [/^'/, 'strings need double quotes: "..."'],
   [/^[\u201c\u201d\u201e\u2018\u2019]/, 'use a straight " instead of a curly quote'],
   [/^"/, "this string has no closing quote, or an unescaped line break or backslash"],
@@ -37,7 +37,7 @@ function firstMistake(text: string): Mistake | undefined {
     if (at >= text.length) return grammar.isWhole ? undefined : { at };
     TOKEN.lastIndex = at;
     const token = TOKEN.exec(text)?.[0];
-    if (token === undefined) return { at, why: usual.find(([form]) => form.test(text.slice(at, at + SHOWN_CHARS)))?.[1] };
+    if (token === undefined) return { at, why: hints.find(([pattern]) => pattern.test(text.slice(at, at + SHOWN_CHARS)))?.[1] };
     const why = grammar.refuses(token);
     if (why !== undefined) return { at, why };
     at += token.length;

@@ -2,7 +2,7 @@
 
 import { fastify } from "fastify";
 import type { Member } from "../backend.ts";
-import { describedFor } from "./openapi.ts";
+import { refineDocument } from "./openapi.ts";
 import { mount, type Asker, type Route } from "../registry.ts";
 
 export class ApiDocument {
@@ -17,7 +17,7 @@ export class ApiDocument {
 
   /** `url` is the base URL that the caller used. */
   async for(routes: readonly Route[], url: string): Promise<object> {
-    return describedFor(await (this.described ??= this.describe(routes)), routes, url);
+    return refineDocument(await (this.described ??= this.describe(routes)), routes, url);
   }
 
   private async describe(routes: readonly Route[]): Promise<object> {

@@ -5,7 +5,7 @@ import { payloadForms } from "../../worker/payload-schemas.ts";
 import * as answers from "../answers.ts";
 import { PREFIX, type Route } from "../registry.ts";
 import * as schemas from "../schemas.ts";
-import { takeAnswer, takeRequest } from "../workers/take-schemas.ts";
+import { takeResponse, takeRequest } from "../workers/take-schemas.ts";
 
 type Json = { readonly [name: string]: unknown };
 
@@ -39,8 +39,8 @@ const named: Readonly<Record<string, TSchema>> = {
   AlertState: answers.alerts.items,
   JobGraph: answers.graph,
   TakeRequest: takeRequest,
-  TakeAnswer: takeAnswer,
-  TakenAttempt: takeAnswer.properties.attempts.items,
+  TakeAnswer: takeResponse,
+  TakenAttempt: takeResponse.properties.attempts.items,
 };
 
 const payloadName = (type: string): string => `${type.slice(0, 1).toUpperCase()}${type.slice(1)}Payload`;
@@ -50,23 +50,23 @@ const payload = {
   anyOf: [...Object.keys(payloads).map((name) => ({ $ref: `#/components/schemas/${name}` })), {}],
 };
 
-const instantly = { schema: { type: "integer" }, description: "With consistency=stale: the maximum age of the data" };
+const staleness = { schema: { type: "integer" }, description: "With consistency=stale: the maximum age of the data" };
 const next = { schema: { type: "string" }, description: 'The next page as <URL>; rel="next". Absent on the last page' };
 const key = "Makes a change safe to retry: it is applied once, and the first response is replayed for about a day";
 const age = "max-age=5 accepts a shared response up to five seconds old. Useful for polling";
-const seen = "The id of the last event received. The stream resumes after it";
+const lastEventId = "The id of the last event received. The stream resumes after it";
 
 /** `document` is the output of @fastify/swagger. `url` is the base URL that the caller used. */
-export function describedFor(document: object, routes: readonly Route[], url: string): object {
-  const names = new Map(Object.entries(named).map(([name, schema]) => [textOf(plain(schema)), name]));
-  const shared = Object.entries(named).map(([name, schema]) => [name, withPayload(inner(plain(schema), names) as Json)]);
-  const { paths, components, ...rest } = plain(document) as { paths: Record<string, Record<string, Json>>; components: Json };
+export function refineDocument(document: object, routes: readonly Route[], url: string): object {
+  const names = new Map(Object.entries(named).map(([name, schema]) => [canonicalJson(simplify(schema)), name]));
+  const shared = Object.entries(named).map(([name, schema]) => [name, withPayload(withInnerRefs(simplify(schema), names) as Json)]);
+  const { paths, components, ...rest } = simplify(document) as { paths: Record<string, Record<string, Json>>; components: Json };
   const described = Object.entries(paths).map(([path, methods]) => [
     path,
     Object.fromEntries(
       Object.entries(methods).map(([method, operation]) => {
         const route = routes.find((each) => each.path === path && each.method.toLowerCase() === method);
-        return [method, withHeaders(withNames(operation, names) as Json, route)];
+        return [method, withHeaders(withRefs(operation, names) as Json, route)];
       }),
     ),
   ]);
@@ -84,67 +84,70 @@ function withPayload(schema: Json): Json {
 }
 
 /** Converts a schema to plain JSON, using only keywords that client generators support. */
-function plain(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(plain);
+function simplify(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(simplify);
   if (typeof value !== "object" || value === null) return value;
   const { patternProperties, ...fields } = value as Json;
-  const out = Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, plain(field)]));
+  const out = Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, simplify(field)]));
   if ("const" in out) {
     out["enum"] = [out["const"]];
     delete out["const"];
   }
   // Generators expect maps to use additionalProperties.
   if (typeof patternProperties === "object" && patternProperties !== null) {
-    out["additionalProperties"] = plain(Object.values(patternProperties)[0]);
+    out["additionalProperties"] = simplify(Object.values(patternProperties)[0]);
   }
   return out;
 }
 
 /** Serializes with sorted keys, so equal schemas give equal strings. */
-function textOf(value: unknown): string {
+function canonicalJson(value: unknown): string {
   return JSON.stringify(value, (_, part: unknown) => {
     if (typeof part !== "object" || part === null || Array.isArray(part)) return part;
     return Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1)));
   });
 }
 
-function withNames(value: unknown, names: ReadonlyMap<string, string>): unknown {
+function withRefs(value: unknown, names: ReadonlyMap<string, string>): unknown {
   if (typeof value !== "object" || value === null) return value;
-  const name = names.get(textOf(value));
-  return name === undefined ? inner(value, names) : { $ref: `#/components/schemas/${name}` };
+  const name = names.get(canonicalJson(value));
+  return name === undefined ? withInnerRefs(value, names) : { $ref: `#/components/schemas/${name}` };
 }
 
-function inner(value: unknown, names: ReadonlyMap<string, string>): unknown {
-  if (Array.isArray(value)) return value.map((each) => withNames(each, names));
-  return Object.fromEntries(Object.entries(value as Json).map(([field, each]) => [field, withNames(each, names)]));
+function withInnerRefs(value: unknown, names: ReadonlyMap<string, string>): unknown {
+  if (Array.isArray(value)) return value.map((each) => withRefs(each, names));
+  return Object.fromEntries(Object.entries(value as Json).map(([field, each]) => [field, withRefs(each, names)]));
 }
 
 const JOB = `${PREFIX}/jobs/{job_id}`;
-const made = "The ETag or revision that the change is based on. Returns 412 if the job has changed since";
+const ifMatch = "The ETag or revision that the change is based on. Returns 412 if the job has changed since";
 const version = { description: "The version of the definition, for If-Match", schema: { type: "string" } };
 
 function withHeaders(operation: Json, route: Route | undefined): Json {
   if (route === undefined) return operation;
   const schema = { type: "string" };
   const header = (name: string, description: string): Json => ({ in: "header", name, required: false, schema, description });
-  const asked = [
+  const requestHeaders = [
     ...(route.change ? [header("Idempotency-Key", key)] : []),
-    ...(route.path === JOB && route.method === "PUT" ? [header("If-Match", made)] : []),
+    ...(route.path === JOB && route.method === "PUT" ? [header("If-Match", ifMatch)] : []),
     ...(route.isShared === true ? [header("Cache-Control", age)] : []),
-    ...(route.contentType === "text/event-stream" ? [header("Last-Event-ID", seen)] : []),
+    ...(route.contentType === "text/event-stream" ? [header("Last-Event-ID", lastEventId)] : []),
   ];
   const query = route.query.properties;
-  const told = {
+  const responseHeaders = {
     ...("cursor" in query && route.method === "GET" ? { Link: next } : {}),
     ...(route.path === JOB && route.method === "GET" ? { ETag: version } : {}),
-    ...("consistency" in query ? { "Pawl-Staleness-Ms": instantly } : {}),
+    ...("consistency" in query ? { "Pawl-Staleness-Ms": staleness } : {}),
   };
   const responses = operation["responses"] as Readonly<Record<string, Json>>;
-  const answered = Object.entries(responses).map(([status, answer]) => {
-    return [status, status.startsWith("2") && Object.keys(told).length > 0 ? { ...answer, headers: told } : answer];
+  const entries = Object.entries(responses).map(([status, response]) => {
+    return [
+      status,
+      status.startsWith("2") && Object.keys(responseHeaders).length > 0 ? { ...response, headers: responseHeaders } : response,
+    ];
   });
-  const parameters = [...((operation["parameters"] as unknown[] | undefined) ?? []), ...asked];
+  const parameters = [...((operation["parameters"] as unknown[] | undefined) ?? []), ...requestHeaders];
   const isOptional = route.revised?.(undefined) !== undefined;
   const body = isOptional ? { requestBody: { ...(operation["requestBody"] as Json), required: false } } : {};
-  return { ...operation, ...body, ...(parameters.length === 0 ? {} : { parameters }), responses: Object.fromEntries(answered) };
+  return { ...operation, ...body, ...(parameters.length === 0 ? {} : { parameters }), responses: Object.fromEntries(entries) };
 }

@@ -8,63 +8,63 @@ import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import type { Call, Result, Route } from "../registry.ts";
 
-type Shared = { readonly atMs: number; readonly result: Promise<Result>; readonly bytes: number };
+type CacheEntry = { readonly atMs: number; readonly result: Promise<Result>; readonly bytes: number };
 
 /** Size charged for a pending response, and as overhead for every entry. */
-const LEAST_BYTES = 4_096;
+const OVERHEAD_BYTES = 4_096;
 
 export class SharedAnswers {
   private readonly system: Pick<System, "monotonicMs">;
-  private readonly kept = new Kept<string, Shared>(limits.sharedAnswersMaxBytes, ({ bytes }) => bytes);
+  private readonly kept = new Kept<string, CacheEntry>(limits.sharedAnswersMaxBytes, ({ bytes }) => bytes);
 
   constructor(system: Pick<System, "monotonicMs">) {
     this.system = system;
   }
 
-  of(row: Route): Route {
-    if (row.isShared !== true) return row;
+  of(route: Route): Route {
+    if (route.isShared !== true) return route;
     return {
-      ...row,
+      ...route,
       handle: (call) => {
         const maxAgeMs = maxAgeOf(call.header("cache-control"));
-        return maxAgeMs === 0 ? row.handle(call) : this.answer(row, call, maxAgeMs);
+        return maxAgeMs === 0 ? route.handle(call) : this.answer(route, call, maxAgeMs);
       },
     };
   }
 
-  private async answer(row: Route, call: Call<unknown, unknown>, maxAgeMs: number): Promise<Result> {
+  private async answer(route: Route, call: Call<unknown, unknown>, maxAgeMs: number): Promise<Result> {
     const nowMs = this.system.monotonicMs();
-    const known = this.kept.get(nameOf(call));
-    const shared = known !== undefined && nowMs - known.atMs <= maxAgeMs ? known : this.make(row, call, nowMs);
-    const { headers, ...result } = await shared.result;
-    return { ...result, headers: { ...headers, age: String(Math.round((this.system.monotonicMs() - shared.atMs) / 1000)) } };
+    const cached = this.kept.get(cacheKey(call));
+    const entry = cached !== undefined && nowMs - cached.atMs <= maxAgeMs ? cached : this.make(route, call, nowMs);
+    const { headers, ...result } = await entry.result;
+    return { ...result, headers: { ...headers, age: String(Math.round((this.system.monotonicMs() - entry.atMs) / 1000)) } };
   }
 
-  private make(row: Route, call: Call<unknown, unknown>, atMs: number): Shared {
-    const name = nameOf(call);
-    const shared = { atMs, result: written(row, call), bytes: LEAST_BYTES };
+  private make(route: Route, call: Call<unknown, unknown>, atMs: number): CacheEntry {
+    const key = cacheKey(call);
+    const entry = { atMs, result: render(route, call), bytes: OVERHEAD_BYTES };
     const settle = (body?: unknown): void => {
-      if (this.kept.get(name) !== shared) return;
-      this.kept.forget(name);
-      if (body !== undefined) this.kept.add(name, { ...shared, bytes: LEAST_BYTES + (body as Buffer).length });
+      if (this.kept.get(key) !== entry) return;
+      this.kept.forget(key);
+      if (body !== undefined) this.kept.add(key, { ...entry, bytes: OVERHEAD_BYTES + (body as Buffer).length });
     };
-    this.kept.add(name, shared);
-    shared.result.then(
+    this.kept.add(key, entry);
+    entry.result.then(
       ({ body }) => settle(body),
       () => settle(),
     );
-    return shared;
+    return entry;
   }
 }
 
 /** The key includes the caller and their rights, so a response never reaches another caller (S2). */
-function nameOf({ url, caller: { number, scope } }: Call<unknown, unknown>): string {
+function cacheKey({ url, caller: { number, scope } }: Call<unknown, unknown>): string {
   return number === 0 ? url : `${url} ${number} ${scope}`;
 }
 
 /** Runs the handler and serializes the body once, so cache hits can reuse the bytes. */
-async function written(row: Route, call: Call<unknown, unknown>): Promise<Result> {
-  const result = await row.handle(call);
+async function render(route: Route, call: Call<unknown, unknown>): Promise<Result> {
+  const result = await route.handle(call);
   if (Buffer.isBuffer(result.body)) return result;
   return { ...result, body: Buffer.from(JSON.stringify(result.body)), contentType: "application/json; charset=utf-8" };
 }

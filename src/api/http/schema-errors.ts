@@ -8,32 +8,32 @@ import { limits } from "../../limits.ts";
 import type { FieldError } from "../problem.ts";
 
 /** The parts of JSON Schema that schemas.ts uses. */
-type Form = {
+type SchemaNode = {
   readonly type?: string | readonly string[];
   readonly description?: string;
-  readonly properties?: Readonly<Record<string, Form>>;
-  readonly patternProperties?: Readonly<Record<string, Form>>;
+  readonly properties?: Readonly<Record<string, SchemaNode>>;
+  readonly patternProperties?: Readonly<Record<string, SchemaNode>>;
   readonly required?: readonly string[];
   readonly additionalProperties?: unknown;
   readonly maxProperties?: number;
   readonly propertyNames?: { readonly maxLength?: number };
-  readonly items?: Form;
+  readonly items?: SchemaNode;
   readonly minItems?: number;
   readonly maxItems?: number;
   readonly enum?: readonly unknown[];
-  readonly anyOf?: readonly Form[];
+  readonly anyOf?: readonly SchemaNode[];
   readonly minLength?: number;
   readonly maxLength?: number;
   readonly minimum?: number;
   readonly maximum?: number;
 };
 type Fields = Readonly<Record<string, unknown>>;
-type Place = { readonly path: string; readonly root: Form };
-type Found = Generator<FieldError, void, undefined>;
+type Place = { readonly path: string; readonly root: SchemaNode };
+type Errors = Generator<FieldError, void, undefined>;
 
 // oxfmt-ignore
 /** Field names used by other tools, mapped to Pawl's. */
-const otherNames: Readonly<Record<string, string>> = {
+const aliases: Readonly<Record<string, string>> = {
   id: "job_id", name: "job_id", type: "job_type", kind: "job_type",
   tz: "timezone", time_zone: "timezone", interval: "every", run_at: "schedule_time",
   url: "payload.url", method: "payload.method", headers: "payload.headers", body: "payload.body",
@@ -45,7 +45,7 @@ const SHOWN_CHARS = 40;
 
 /** Returns the invalid fields, up to one more than the display limit (A14). `what` names the whole value in messages. */
 export function mismatches(schema: TSchema, value: unknown, what: string): FieldError[] {
-  const root = schema as Form;
+  const root = schema as SchemaNode;
   const errors: FieldError[] = [];
   for (const { field, detail } of mismatch(root, value, { path: "", root })) {
     errors.push({ field, detail: field === "" ? `${what}: ${detail}` : detail });
@@ -54,10 +54,10 @@ export function mismatches(schema: TSchema, value: unknown, what: string): Field
   return errors.length > 0 ? errors : [{ field: "", detail: `${what} doesn't match the schema in GET /openapi.json` }];
 }
 
-function* mismatch(form: Form, value: unknown, place: Place): Found {
+function* mismatch(form: SchemaNode, value: unknown, place: Place): Errors {
   const { path } = place;
-  if (form.anyOf !== undefined) yield* ofSeveral(form.anyOf, value, place);
-  else if (form.enum !== undefined) yield* wordMismatch(form.enum, value, path);
+  if (form.anyOf !== undefined) yield* unionMismatch(form.anyOf, value, place);
+  else if (form.enum !== undefined) yield* enumMismatch(form.enum, value, path);
   else if (form.type === undefined) return;
   else if (!isOfType(form.type, value)) yield wrongKind(form, value, path);
   else if (typeof value === "string") yield* textMismatch(form, value, path);
@@ -67,39 +67,40 @@ function* mismatch(form: Form, value: unknown, place: Place): Found {
 }
 
 /** Reports errors for the anyOf branch that matches the value's type, or else for the first branch. */
-function* ofSeveral(forms: readonly Form[], value: unknown, place: Place): Found {
+function* unionMismatch(forms: readonly SchemaNode[], value: unknown, place: Place): Errors {
   if (forms.some((form) => mismatch(form, value, place).next().done)) return;
   const own = forms.find(({ type }) => type !== undefined && isOfType(type, value)) ?? forms[0];
   if (own !== undefined) yield* mismatch(own, value, place);
 }
 
-function* objectMismatch(form: Form, value: Fields, place: Place): Found {
+function* objectMismatch(form: SchemaNode, value: Fields, place: Place): Errors {
   const { properties = {}, patternProperties = {}, required = [], maxProperties = Number.POSITIVE_INFINITY } = form;
   const patterns = Object.entries(patternProperties);
   const names = Object.keys(value);
-  for (const name of required) if (!Object.hasOwn(value, name)) yield told(joined(place.path, name), "is required");
-  if (names.length > maxProperties) yield told(place.path, `has ${names.length} entries; the limit is ${maxProperties}`);
+  for (const name of required) if (!Object.hasOwn(value, name)) yield fieldError(joinPath(place.path, name), "is required");
+  if (names.length > maxProperties) yield fieldError(place.path, `has ${names.length} entries; the limit is ${maxProperties}`);
   const { maxLength: nameMax = Number.POSITIVE_INFINITY } = form.propertyNames ?? {};
   for (const name of names) {
-    if (name.length > nameMax) yield told(place.path, `the name ${shown(name)} is longer than ${nameMax} characters`);
-    const path = joined(place.path, name);
+    if (name.length > nameMax) yield fieldError(place.path, `the name ${preview(name)} is longer than ${nameMax} characters`);
+    const path = joinPath(place.path, name);
     const ofPattern = patterns.find(([pattern]) => new RegExp(pattern, "u").test(name))?.[1];
     const own = Object.hasOwn(properties, name) ? properties[name] : ofPattern;
     if (own !== undefined) yield* mismatch(own, value[name], { path, root: place.root });
-    else if (patterns.length > 0) yield told(path, `is not a valid name; use 1 to ${limits.labelKeyMaxChars} letters, digits, . _ / or -`);
-    else if (form.additionalProperties === false) yield told(path, `unknown field${meant(name, form, place)}`);
+    else if (patterns.length > 0)
+      yield fieldError(path, `is not a valid name; use 1 to ${limits.labelKeyMaxChars} letters, digits, . _ / or -`);
+    else if (form.additionalProperties === false) yield fieldError(path, `unknown field${suggestField(name, form, place)}`);
   }
 }
 
 /** Returns a hint like "; did you mean priority?". Tries sibling fields, then aliases, then the rest of the schema. */
-function meant(name: string, { properties = {} }: Form, { path, root }: Place): string {
+function suggestField(name: string, { properties = {} }: SchemaNode, { path, root }: Place): string {
   const near = nearest(name, Object.keys(properties));
-  const known = near === undefined ? elsewhere(name, placesIn(root, "")) : joined(path, near);
+  const known = near === undefined ? elsewhere(name, fieldPaths(root, "")) : joinPath(path, near);
   return known === undefined ? "" : `; did you mean ${known}?`;
 }
 
 function elsewhere(name: string, places: readonly string[]): string | undefined {
-  const other = otherNames[name.toLowerCase()] ?? name;
+  const other = aliases[name.toLowerCase()] ?? name;
   if (other.startsWith("payload.") && places.includes("payload")) return other;
   const last = (place: string): string => place.slice(place.lastIndexOf(".") + 1);
   const near = nearest(other, places.map(last));
@@ -107,41 +108,41 @@ function elsewhere(name: string, places: readonly string[]): string | undefined 
 }
 
 /** Lists the paths of all named fields, such as "schedule.cron". */
-function placesIn({ properties = {} }: Form, path: string): string[] {
-  return Object.entries(properties).flatMap(([name, form]) => [joined(path, name), ...placesIn(form, joined(path, name))]);
+function fieldPaths({ properties = {} }: SchemaNode, path: string): string[] {
+  return Object.entries(properties).flatMap(([name, form]) => [joinPath(path, name), ...fieldPaths(form, joinPath(path, name))]);
 }
 
-function* listMismatch(form: Form, value: readonly unknown[], { path, root }: Place): Found {
+function* listMismatch(form: SchemaNode, value: readonly unknown[], { path, root }: Place): Errors {
   const { items = {}, minItems = 0, maxItems = Number.POSITIVE_INFINITY } = form;
-  if (value.length < minItems) yield told(path, `needs at least ${minItems} ${minItems === 1 ? "entry" : "entries"}`);
+  if (value.length < minItems) yield fieldError(path, `needs at least ${minItems} ${minItems === 1 ? "entry" : "entries"}`);
   if (value.length > maxItems) {
     const advice = path === "depends_on" ? ". Split them into groups, add a job after each group, and depend on those jobs" : "";
-    yield told(path, `has ${value.length} entries; the limit is ${maxItems}${advice}`);
+    yield fieldError(path, `has ${value.length} entries; the limit is ${maxItems}${advice}`);
   }
-  for (const [at, item] of value.entries()) yield* mismatch(items, item, { path: joined(path, String(at)), root });
+  for (const [at, item] of value.entries()) yield* mismatch(items, item, { path: joinPath(path, String(at)), root });
 }
 
-function* textMismatch(form: Form, value: string, path: string): Found {
+function* textMismatch(form: SchemaNode, value: string, path: string): Errors {
   // Use the library here, so characters are counted the same way as in validation.
   const fits: boolean = Value.Check(form as TSchema, value);
   if (fits) return;
   const { minLength = 0, maxLength = Number.POSITIVE_INFINITY, description = "another format" } = form;
-  if (value.length < minLength) yield told(path, "is empty");
-  else if (value.length > maxLength) yield told(path, `has ${value.length} characters; the limit is ${maxLength}`);
-  else yield told(path, `expected ${description}, got ${shown(value)}`);
+  if (value.length < minLength) yield fieldError(path, "is empty");
+  else if (value.length > maxLength) yield fieldError(path, `has ${value.length} characters; the limit is ${maxLength}`);
+  else yield fieldError(path, `expected ${description}, got ${preview(value)}`);
 }
 
-function* numberMismatch(form: Form, value: number, path: string): Found {
+function* numberMismatch(form: SchemaNode, value: number, path: string): Errors {
   const { minimum = Number.NEGATIVE_INFINITY, maximum = Number.POSITIVE_INFINITY } = form;
   if (value >= minimum && value <= maximum) return;
-  yield told(path, `expected ${Number.isFinite(maximum) ? `${minimum} to ${maximum}` : `${minimum} or more`}, got ${value}`);
+  yield fieldError(path, `expected ${Number.isFinite(maximum) ? `${minimum} to ${maximum}` : `${minimum} or more`}, got ${value}`);
 }
 
-function* wordMismatch(words: readonly unknown[], value: unknown, path: string): Found {
+function* enumMismatch(words: readonly unknown[], value: unknown, path: string): Errors {
   if (words.includes(value)) return;
   const texts = words.map(String);
   const near = typeof value === "string" ? nearest(value, texts) : undefined;
-  yield told(path, `must be one of ${texts.join(", ")}, not ${shown(value)}${near === undefined ? "" : `; did you mean ${near}?`}`);
+  yield fieldError(path, `must be one of ${texts.join(", ")}, not ${preview(value)}${near === undefined ? "" : `; did you mean ${near}?`}`);
 }
 
 const kinds: Readonly<Record<string, string>> = {
@@ -153,16 +154,16 @@ const kinds: Readonly<Record<string, string>> = {
   boolean: "true or false",
 };
 
-function wrongKind({ type = [], description, properties }: Form, value: unknown, path: string): FieldError {
+function wrongKind({ type = [], description, properties }: SchemaNode, value: unknown, path: string): FieldError {
   const [kind = "", ...others] = [type].flat();
   const first = Object.keys(properties ?? {})[0];
   const like = kind === "object" && first !== undefined ? ` like {${JSON.stringify(first)}: ...}` : "";
   const hint = kind === "string" && description !== undefined ? ` (${description})` : like;
   const also = others.map((other) => ` or ${kinds[other] ?? other}`).join("");
-  return told(path, `expected ${kinds[kind] ?? kind}${hint}${also}, got ${shown(value)}`);
+  return fieldError(path, `expected ${kinds[kind] ?? kind}${hint}${also}, got ${preview(value)}`);
 }
 
-function shown(value: unknown): string {
+function preview(value: unknown): string {
   if (Array.isArray(value)) return "a list";
   if (isRecord(value)) return "an object";
   const text = value === undefined ? "nothing" : JSON.stringify(value);
@@ -181,10 +182,10 @@ function isRecord(value: unknown): value is Fields {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-function joined(path: string, name: string): string {
+function joinPath(path: string, name: string): string {
   return path === "" ? name : `${path}.${name}`;
 }
 
-function told(field: string, detail: string): FieldError {
+function fieldError(field: string, detail: string): FieldError {
   return { field, detail: field === "" ? detail : `${field}: ${detail}` };
 }

@@ -14,14 +14,14 @@ export function starting(node: string): PawlError {
 }
 
 /** Plain HTTP only, because certificates are loaded later. */
-export async function openDoor(
+export async function serveStartup(
   node: string,
   listen: { readonly host: string; readonly port: number },
   refusal = starting(node),
 ): Promise<Door> {
   const server = createServer({ maxHeaderSize: limits.headersMaxBytes }, (request, response) => {
     linger(request, realSystem);
-    answer(refusal, request, response);
+    respond(refusal, request, response);
   });
   server.maxConnections = limits.connectionsMax;
   server.timeout = limits.doorSilentMs;
@@ -33,7 +33,7 @@ export async function openDoor(
   return { close: () => void server.close() };
 }
 
-function answer(refusal: PawlError, { method = "", url }: IncomingMessage, response: ServerResponse): void {
+function respond(refusal: PawlError, { method = "", url }: IncomingMessage, response: ServerResponse): void {
   const isAlive = ["GET", "HEAD"].includes(method) && url?.split("?", 1)[0] === "/livez";
   const { problem } = problemOf(refusal, !["GET", "HEAD"].includes(method));
   const type = isAlive ? "application/json" : "application/problem+json";

@@ -10,10 +10,10 @@ export class Throttle {
   /** When each action last ran, oldest first. */
   private readonly doneAtMs = new Map<string, number>();
 
-  constructor(system: System, everyMs: number, most: number) {
+  constructor(system: System, everyMs: number, maxEntries: number) {
     this.system = system;
     this.everyMs = everyMs;
-    this.most = most;
+    this.most = maxEntries;
   }
 
   /** Throws "overloaded" if the action ran too recently. `what` names it in the error message. */

@@ -10,15 +10,15 @@ export const afterEndNote = "these are the earliest times: each run delays the n
 
 export function checkAfterEnd(body: ScheduleBody): void {
   if (body.after_end !== true) return;
-  if (body.every === undefined) throw refused("after_end", "only an interval can count from the end of a run");
+  if (body.every === undefined) throw fieldError("after_end", "only an interval can count from the end of a run");
   const other = NEED_FIXED_TIMES.find((name) => body[name] !== undefined);
-  if (other !== undefined) throw refused(other, "needs fixed times, so it can't be combined with after_end");
+  if (other !== undefined) throw fieldError(other, "needs fixed times, so it can't be combined with after_end");
 }
 
-export function countedFromEnd(rule: RuleSpec, { after_end: isAfterEnd }: ScheduleBody): RuleSpec {
+export function withAfterEnd(rule: RuleSpec, { after_end: isAfterEnd }: ScheduleBody): RuleSpec {
   return isAfterEnd === true && rule.kind === "every" ? { ...rule, afterEnd: true } : rule;
 }
 
-function refused(name: string, why: string): PawlError {
+function fieldError(name: string, why: string): PawlError {
   return new PawlError("invalid", `schedule.${name}: ${why}`, { field: `schedule.${name}` });
 }

@@ -21,23 +21,23 @@ export async function daysOf(backend: Backend, names: Iterable<string>): Promise
 }
 
 export function withDaysOf<T extends WhenSpec>(schedule: T, days: DaysByName): T {
-  const use = useIn(schedule);
+  const use = calendarUse(schedule);
   return use === undefined ? schedule : { ...schedule, calendar: { ...use, days: days.get(use.name) } };
 }
 
 export async function calendared<T extends WhenSpec>(backend: Backend, schedule: T): Promise<T> {
-  const [withDays] = await calendaredAll(backend, [schedule]);
+  const [withDays] = await withCalendars(backend, [schedule]);
   return withDays ?? schedule;
 }
 
-export async function calendaredAll<T extends WhenSpec>(backend: Backend, schedules: readonly T[]): Promise<T[]> {
+export async function withCalendars<T extends WhenSpec>(backend: Backend, schedules: readonly T[]): Promise<T[]> {
   const days = await daysOf(
     backend,
-    schedules.flatMap((schedule) => useIn(schedule)?.name ?? []),
+    schedules.flatMap((schedule) => calendarUse(schedule)?.name ?? []),
   );
   return schedules.map((schedule) => withDaysOf(schedule, days));
 }
 
-function useIn(schedule: WhenSpec): CalendarUse | undefined {
+function calendarUse(schedule: WhenSpec): CalendarUse | undefined {
   return schedule.kind === "any" ? schedule.calendar : undefined;
 }

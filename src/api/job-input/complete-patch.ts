@@ -5,18 +5,18 @@ import { boundNames, type SchedulePart } from "./merge-patch.ts";
 import type { JobChangeBody } from "../schemas.ts";
 
 /** True if the update can be applied without reading the job (M1). */
-export function isWhole({ schedule, overlap, ...change }: JobChangeBody): boolean {
+export function isCompletePatch({ schedule, overlap, ...change }: JobChangeBody): boolean {
   // Immutable fields must be compared with the job. Alerts are rare enough to always read.
   if (change.depends_on !== undefined || change.alert !== undefined || change.every_node !== undefined) return false;
-  const areWhole = allFields.every(({ name, parts }) => {
+  const areComplete = allFields.every(({ name, parts }) => {
     const given = (change as FieldValues)[name];
     return !given || parts.every((part) => part.name in (given as object));
   });
   // The meaning of `overlap: null` depends on whether this is a one-off job.
-  return areWhole && (!schedule || isWholeSchedule(schedule)) && overlap !== null;
+  return areComplete && (!schedule || isCompleteSchedule(schedule)) && overlap !== null;
 }
 
-function isWholeSchedule({ at, cron, every, ...rest }: SchedulePart): boolean {
+function isCompleteSchedule({ at, cron, every, ...rest }: SchedulePart): boolean {
   if (at) return true;
   if (!boundNames.every((name) => name in rest)) return false;
   if (rest.any_of) return true;

@@ -11,30 +11,30 @@ const names = ["cpu", "memory_mb"] as const;
 /** Merges a container payload's numeric limits into `resources`, and throws if they conflict. Undefined if it sets none. */
 export function containerNeeds(jobType: string, payload: unknown, resources: ResourcesBody = {}): ResourcesBody | undefined {
   if (jobType !== "container") return undefined;
-  const said = saidIn(payload);
+  const fromPayload = payloadResources(payload);
   for (const name of names) {
-    const [own, other] = [said[name], resources[name]];
+    const [own, other] = [fromPayload[name], resources[name]];
     if (own === undefined || other === undefined || own === other) continue;
     const field = `resources.${name}`;
     const text = `${field}: is ${other}, but payload.${name} is ${own}; set only one, or use the same value for both`;
     throw new PawlError("unprocessable", text, { field });
   }
-  return Object.keys(said).length === 0 ? undefined : { ...resources, ...said };
+  return Object.keys(fromPayload).length === 0 ? undefined : { ...resources, ...fromPayload };
 }
 
-function saidIn(payload: unknown): ResourcesBody {
+function payloadResources(payload: unknown): ResourcesBody {
   if (typeof payload !== "object" || payload === null) return {};
   const fields = payload as Readonly<Record<string, unknown>>;
   return Object.fromEntries(names.flatMap((name) => (typeof fields[name] === "number" ? [[name, fields[name]]] : [])));
 }
 
 /** Returns an updated job's resources, or undefined if unchanged. Limits set by the old payload are dropped along with it. */
-export function changedNeeds(change: WholeChange, present: JobSpec | undefined): WholeChange["resources"] {
-  const { job_type: jobType = present?.class.jobType, payload, resources } = change;
+export function changedNeeds(change: WholeChange, current: JobSpec | undefined): WholeChange["resources"] {
+  const { job_type: jobType = current?.class.jobType, payload, resources } = change;
   if (jobType !== "container" || (payload === undefined && resources === undefined)) return resources;
-  if (resources !== undefined) return containerNeeds(jobType, payload ?? present?.payload, resources) ?? resources;
-  const { cpuMilli = 0, memoryMib = 0 } = present?.class.resources ?? {};
-  const before = present?.class.jobType === "container" ? saidIn(present.payload) : {};
+  if (resources !== undefined) return containerNeeds(jobType, payload ?? current?.payload, resources) ?? resources;
+  const { cpuMilli = 0, memoryMib = 0 } = current?.class.resources ?? {};
+  const before = current?.class.jobType === "container" ? payloadResources(current.payload) : {};
   const kept = {
     ...(cpuMilli > 0 && before.cpu === undefined && { cpu: cpuMilli / 1_000 }),
     ...(memoryMib > 0 && before.memory_mb === undefined && { memory_mb: memoryMib }),

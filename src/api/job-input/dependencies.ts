@@ -9,7 +9,7 @@ import type { AlertBody, DependsOnBody } from "../schemas.ts";
 export function afterOf(upstreams: DependsOnBody): AfterSpec {
   const seen = new Set<string>();
   for (const [at, { job_id: jobId }] of upstreams.entries()) {
-    if (seen.has(jobId)) throw refused(`depends_on.${at}.job_id`, `${jobId} is listed twice`);
+    if (seen.has(jobId)) throw fieldError(`depends_on.${at}.job_id`, `${jobId} is listed twice`);
     seen.add(jobId);
   }
   return { kind: "after", upstreams: upstreams.map(({ job_id: jobId, on = "success" }) => ({ jobId, on })) };
@@ -17,22 +17,22 @@ export function afterOf(upstreams: DependsOnBody): AfterSpec {
 
 export function alertOf({ on, after, match = {}, at_most_every: every }: AlertBody): AlertSpec {
   const isOverdue = on.includes("overdue");
-  if (isOverdue && after === undefined) throw refused("alert.after", "an overdue alert needs to know how late a run can be, like PT30M");
-  if (!isOverdue && after !== undefined) throw refused("alert.after", "only applies to an alert on overdue");
+  if (isOverdue && after === undefined) throw fieldError("alert.after", "an overdue alert needs to know how late a run can be, like PT30M");
+  if (!isOverdue && after !== undefined) throw fieldError("alert.after", "only applies to an alert on overdue");
   const { job_id: jobId, ...rest } = match;
   return {
     kind: "alert",
     on: [...new Set(on)],
-    ...(after === undefined ? {} : { overdueMs: spanOf(after, "alert.after", limits.overdueMinMs) }),
+    ...(after === undefined ? {} : { overdueMs: boundedDuration(after, "alert.after", limits.overdueMinMs) }),
     match: { ...rest, ...(jobId === undefined ? {} : { jobId }) },
-    everyMs: every === undefined ? limits.alertEveryDefaultMs : spanOf(every, "alert.at_most_every", limits.alertEveryMinMs),
+    everyMs: every === undefined ? limits.alertEveryDefaultMs : boundedDuration(every, "alert.at_most_every", limits.alertEveryMinMs),
   };
 }
 
-function spanOf(text: string, field: string, minMs: number): number {
+function boundedDuration(text: string, field: string, minMs: number): number {
   const ms = parseDuration(text, field);
   if (ms >= minMs && ms <= limits.timeoutMaxMs) return ms;
-  throw refused(field, `must be between ${formatDuration(minMs)} and ${formatDuration(limits.timeoutMaxMs)}`);
+  throw fieldError(field, `must be between ${formatDuration(minMs)} and ${formatDuration(limits.timeoutMaxMs)}`);
 }
 
 /** Returns the fields in request form, or an empty object for a time-based job. */
@@ -52,17 +52,17 @@ function presentAlert({ on, overdueMs, match: { jobId, namespace, labels }, ever
 }
 
 /** Rejects any change to `depends_on`, which rules out dependency cycles. */
-export function checkUnchanged(upstreams: DependsOnBody | null, present: WhenSpec | undefined): void {
-  const textOf = (each: AfterSpec): string =>
+export function checkUnchanged(upstreams: DependsOnBody | null, current: WhenSpec | undefined): void {
+  const canonical = (each: AfterSpec): string =>
     each.upstreams
       .map(({ jobId, on }) => `${jobId}:${on}`)
       .sort()
       .join(" ");
-  const was = present?.kind === "after" ? textOf(present) : "";
-  if ((upstreams === null ? "" : textOf(afterOf(upstreams))) === was) return;
-  throw refused("depends_on", "a job's upstream jobs can't be changed; delete the job and create it again");
+  const was = current?.kind === "after" ? canonical(current) : "";
+  if ((upstreams === null ? "" : canonical(afterOf(upstreams))) === was) return;
+  throw fieldError("depends_on", "a job's upstream jobs can't be changed; delete the job and create it again");
 }
 
-function refused(field: string, why: string): PawlError {
+function fieldError(field: string, why: string): PawlError {
   return new PawlError("unprocessable", `${field}: ${why}`, { field });
 }

@@ -13,17 +13,18 @@ export function bootSpecOf(body: ScheduleBody): BootSpec {
   throw new PawlError("invalid", `${field}: a job that runs at boot can't have other times; remove this`, { field });
 }
 
-/** Validates `every_node` against the schedule. `asked` is the request's value, and `present` is the job's. */
-export function everyNodeOf(when: WhenSpec | undefined, asked: boolean | null | undefined, present?: boolean): boolean | undefined {
-  const isAsked = asked === null ? false : asked;
+/** Validates `every_node` against the schedule. `requested` is the request's value, and `current` is the job's. */
+export function everyNodeOf(when: WhenSpec | undefined, requested: boolean | null | undefined, current?: boolean): boolean | undefined {
+  const isRequested = requested === null ? false : requested;
   if (when?.kind === "boot") {
-    if (isAsked === false) throw refusal("a job that runs at boot runs on every node that its placement allows; restrict the placement");
+    if (isRequested === false)
+      throw refusal("a job that runs at boot runs on every node that its placement allows; restrict the placement");
     return true;
   }
-  if ((isAsked ?? present) !== true) return isAsked;
+  if ((isRequested ?? current) !== true) return isRequested;
   if (when?.kind === "after") throw refusal("a job that runs after other jobs can't run on every node");
   if (when?.kind === "alert") throw refusal("an alert is sent once, so it can't run on every node");
-  return isAsked;
+  return isRequested;
 }
 
 function refusal(why: string): PawlError {
@@ -34,8 +35,8 @@ function refusal(why: string): PawlError {
 export function refuseCopy(jobId: string, verb: "change" | "delete"): void {
   const copy = splitCopyId(jobId);
   if (copy === undefined) return;
-  const way = `${verb} ${copy.parentId} instead, or pause this copy`;
-  throw new PawlError("unprocessable", `${jobId} is the copy of ${copy.parentId} for ${copy.node}; ${way}`, { field: "job_id" });
+  const hint = `${verb} ${copy.parentId} instead, or pause this copy`;
+  throw new PawlError("unprocessable", `${jobId} is the copy of ${copy.parentId} for ${copy.node}; ${hint}`, { field: "job_id" });
 }
 
 /** Returns the response fields of an every-node job or copy. They override the job's usual fields. */

@@ -6,14 +6,14 @@ import type { WhenSpec } from "../../definition/spec.ts";
 import { hasFields } from "../../worker/inputs.ts";
 
 /** The job's fields after the change, where known. */
-type Declaring = {
+type InputContext = {
   readonly inputs: InputValues | null | undefined;
   readonly jobType: string | undefined;
   readonly payload: unknown;
   readonly when: WhenSpec | undefined;
 };
 
-export function checkInputs({ inputs, jobType, payload, when }: Declaring): void {
+export function checkInputs({ inputs, jobType, payload, when }: InputContext): void {
   if (Object.keys(inputs ?? {}).length === 0) return;
   refuse(declarationProblem(inputs ?? {}));
   if (when?.kind === "alert") refuse("an alert can't have inputs");

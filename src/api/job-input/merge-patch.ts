@@ -41,47 +41,47 @@ function withoutNulls(part: object): object {
 
 /** Merges each nested object with the job's. Keeps nulls, which mark fields to reset. */
 export function completed(change: Pick<JobChangeBody, keyof Mergeable>, job: Partial<Mergeable>): typeof change {
-  const { schedule, retry: retried, alert: telling } = change;
+  const { schedule, retry: retryPart, alert: alertPart } = change;
   const groups = groupNames.flatMap((name) => {
     const part = (change as FieldValues)[name];
     return part === undefined ? [] : [[name, part && { ...((job as FieldValues)[name] as object), ...part }]];
   });
   return {
-    ...(schedule === undefined ? {} : { schedule: schedule && wholeSchedule(schedule, job.schedule ?? {}) }),
+    ...(schedule === undefined ? {} : { schedule: schedule && mergeSchedule(schedule, job.schedule ?? {}) }),
     ...Object.fromEntries(groups),
-    ...(retried ? { retry: wholeRetry(retried, job.retry ?? {}) } : {}),
-    ...(telling === undefined ? {} : { alert: telling && wholeAlert(telling, job.alert) }),
+    ...(retryPart ? { retry: mergeRetry(retryPart, job.retry ?? {}) } : {}),
+    ...(alertPart === undefined ? {} : { alert: alertPart && mergeAlert(alertPart, job.alert) }),
   };
 }
 
 /** Options shared by every kind of recurring schedule. */
 export const boundNames = ["start_at", "end_at", "jitter", "max_executions", "calendar"] as const;
 
-function wholeSchedule(part: SchedulePart, present: ScheduleBody): SchedulePart {
+function mergeSchedule(part: SchedulePart, current: ScheduleBody): SchedulePart {
   const kind = (["cron", "every", "at", "any_of"] as const).find((name) => part[name]);
   if (kind === "at" || part.when || part.at_boot) return part;
-  if (kind !== undefined && !(kind in present)) {
-    return { ...Object.fromEntries(boundNames.filter((name) => name in present).map((name) => [name, present[name]])), ...part };
+  if (kind !== undefined && !(kind in current)) {
+    return { ...Object.fromEntries(boundNames.filter((name) => name in current).map((name) => [name, current[name]])), ...part };
   }
   // A time zone inside the cron expression replaces the job's.
   const zone = part.cron && hasZone(part.cron) ? { timezone: null } : {};
   // Every fixed interval has an anchor. Clear it automatically when switching to after_end.
-  const anchor = part.after_end === true && "anchor" in present ? { anchor: null } : {};
-  return { ...present, ...zone, ...anchor, ...part, ...(part.dst ? { dst: { ...present.dst, ...part.dst } } : {}) };
+  const anchor = part.after_end === true && "anchor" in current ? { anchor: null } : {};
+  return { ...current, ...zone, ...anchor, ...part, ...(part.dst ? { dst: { ...current.dst, ...part.dst } } : {}) };
 }
 
 /** Keeps `after` only while the alert still includes the "overdue" event. */
-function wholeAlert(part: AlertPart, present: AlertBody | undefined): AlertPart {
-  const { after, ...rest }: Partial<AlertBody> = present ?? {};
+function mergeAlert(part: AlertPart, current: AlertBody | undefined): AlertPart {
+  const { after, ...rest }: Partial<AlertBody> = current ?? {};
   const isOverdue = (part.on ?? rest.on ?? []).includes("overdue");
   const match = part.match && { match: { ...rest.match, ...part.match } };
   return { ...rest, ...(isOverdue && after !== undefined ? { after } : {}), ...part, ...match };
 }
 
 /** Drops the inherited max_delay if the new initial_delay exceeds it, so it defaults as in a new job. */
-function wholeRetry(part: RetryPart, present: NonNullable<GroupFields["retry"]>): RetryPart {
-  const { max_delay: longest, ...rest } = present;
+function mergeRetry(part: RetryPart, current: NonNullable<GroupFields["retry"]>): RetryPart {
+  const { max_delay: longest, ...rest } = current;
   const first = part.initial_delay;
   const isLonger = first && longest && parseDuration(first, "retry.initial_delay") > parseDuration(longest, "retry.max_delay");
-  return { ...(isLonger ? rest : present), ...part };
+  return { ...(isLonger ? rest : current), ...part };
 }

@@ -4,32 +4,32 @@
 import { PawlError } from "../../base/errors.ts";
 import { definitionOf, stateFields, unusedFields } from "../../client/definition.ts";
 
-function isAnswer(value: unknown): value is Readonly<Record<string, unknown>> {
+function isResponse(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null && "revision" in value && "status" in value;
 }
 
 /** Response fields that an update can't set. */
-const unchanging: ReadonlySet<string> = new Set([...stateFields, "namespace", "paused"]);
+const readOnlyFields: ReadonlySet<string> = new Set([...stateFields, "namespace", "paused"]);
 
 /** Converts an edited response into an update based on its revision. Returns undefined for other values (A16). */
 export function changeIn(value: unknown): unknown {
-  if (!isAnswer(value)) return undefined;
-  const beside = unusedFields(value);
-  const named = Object.entries(value).filter(([name]) => name === "revision" || (!unchanging.has(name) && !beside.includes(name)));
+  if (!isResponse(value)) return undefined;
+  const unused = unusedFields(value);
+  const named = Object.entries(value).filter(([name]) => name === "revision" || (!readOnlyFields.has(name) && !unused.includes(name)));
   return Object.fromEntries(named);
 }
 
 /** State fields that an older CLI exports by mistake. Its exports are recognizable because they spell out every default. */
-const laterStates = ["managed_by", "awaited_run", "skips", "warning", "copies", "copy_of"];
+const newerStateFields = ["managed_by", "awaited_run", "skips", "warning", "copies", "copy_of"];
 
 function isOlderExport(value: unknown): value is Readonly<Record<string, unknown>> {
   const isWhole = typeof value === "object" && value !== null && "delivery" in value && "placement" in value && "labels" in value;
-  return isWhole && laterStates.some((name) => name in value);
+  return isWhole && newerStateFields.some((name) => name in value);
 }
 
 /** Converts a response into a new job. Returns undefined for other values (A16). */
 export function submissionOf(value: unknown): unknown {
-  if (!isAnswer(value) && !isOlderExport(value)) return undefined;
+  if (!isResponse(value) && !isOlderExport(value)) return undefined;
   const definition = definitionOf({ ...value });
   if (definition !== undefined) return definition;
   if (typeof value["copy_of"] === "string") {

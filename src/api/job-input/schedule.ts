@@ -11,7 +11,7 @@ import { instantInZone, instantOrAdvice } from "./local-times.ts";
 import { boundNames } from "./merge-patch.ts";
 import { withoutPhrase } from "./phrases.ts";
 import type { RuleBody, ScheduleBody } from "../schemas.ts";
-import { checkAfterEnd, countedFromEnd } from "./after-end.ts";
+import { checkAfterEnd, withAfterEnd } from "./after-end.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -19,12 +19,12 @@ const DAY_MS = 86_400_000;
 export function scheduleSpecOf(given: ScheduleBody, jobId?: string, nowMs?: number): ScheduleSpec {
   const body = withoutPhrase(given, { nowMs });
   const kinds = (["cron", "every", "at", "any_of"] as const).filter((name) => body[name] !== undefined);
-  if (kinds.length !== 1) throw refused("schedule", "needs exactly one of cron, every, at or any_of");
+  if (kinds.length !== 1) throw fieldError("schedule", "needs exactly one of cron, every, at or any_of");
   checkAfterEnd(body);
   const idHash = jobId === undefined ? undefined : hashText(jobId);
-  if (body.at !== undefined) return onceOf(body, body.at);
+  if (body.at !== undefined) return parseOnce(body, body.at);
   const { any_of: several } = body;
-  const of = several === undefined ? [countedFromEnd(ruleOf(anchored(body, body), idHash), body)] : severalOf(body, several, idHash);
+  const of = several === undefined ? [withAfterEnd(parseRule(withAnchor(body, body), idHash), body)] : parseAnyOf(body, several, idHash);
   const spec = withBounds(of, body);
   const schedule = compileSchedule(spec);
   if (spec.kind === "any") checkWindow(spec, schedule.nextAfter((spec.startMs ?? 0) - 1));
@@ -34,33 +34,33 @@ export function scheduleSpecOf(given: ScheduleBody, jobId?: string, nowMs?: numb
 export function checkFuture(spec: ScheduleSpec, jobId: string, nowMs: number): void {
   if (spec.kind === "at" || scheduleOfJob(spec, hashText(jobId)).nextAfter(nowMs) !== undefined) return;
   const endMs = spec.kind === "any" ? spec.endMs : undefined;
-  if (endMs === undefined) throw refused("schedule", "this schedule has no future runs", "unprocessable");
+  if (endMs === undefined) throw fieldError("schedule", "this schedule has no future runs", "unprocessable");
   const ended = `no runs are left, because the schedule ends at ${localText(endMs, timezoneOf(spec))}; set a later end, or remove it`;
-  throw refused("schedule.end_at", ended, "unprocessable");
+  throw fieldError("schedule.end_at", ended, "unprocessable");
 }
 
-function onceOf(body: ScheduleBody, at: string): ScheduleSpec {
+function parseOnce(body: ScheduleBody, at: string): ScheduleSpec {
   const names = ["dst", "anchor", ...boundNames] as const;
   const first = names.find((name) => body[name] !== undefined);
-  if (first === "anchor") throw refused("schedule.anchor", "only applies to an interval");
-  if (first === "dst") throw refused("schedule.dst", "only applies to a schedule that repeats at a local time");
-  if (first !== undefined) throw refused(`schedule.${first}`, "doesn't apply to a one-off job; set the time itself", "unprocessable");
+  if (first === "anchor") throw fieldError("schedule.anchor", "only applies to an interval");
+  if (first === "dst") throw fieldError("schedule.dst", "only applies to a schedule that repeats at a local time");
+  if (first !== undefined) throw fieldError(`schedule.${first}`, "doesn't apply to a one-off job; set the time itself", "unprocessable");
   return { kind: "at", atMs: instantInZone(at, "schedule.at", body.timezone) };
 }
 
-function severalOf(body: ScheduleBody, rules: readonly RuleBody[], idHash: number | undefined): RuleSpec[] {
-  const most = limits.schedulesPerJobMax;
-  if (rules.length > most) {
-    const way = "move the rest to a second job";
-    throw refused("schedule.any_of", `has ${rules.length} schedules, and the limit is ${most}; ${way}`, "unprocessable");
+function parseAnyOf(body: ScheduleBody, rules: readonly RuleBody[], idHash: number | undefined): RuleSpec[] {
+  const max = limits.schedulesPerJobMax;
+  if (rules.length > max) {
+    const hint = "move the rest to a second job";
+    throw fieldError("schedule.any_of", `has ${rules.length} schedules, and the limit is ${max}; ${hint}`, "unprocessable");
   }
   const outside = (["timezone", "dst", "anchor"] as const).find((name) => body[name] !== undefined);
-  if (outside !== undefined) throw refused(`schedule.${outside}`, "must be set on each schedule in any_of instead");
+  if (outside !== undefined) throw fieldError(`schedule.${outside}`, "must be set on each schedule in any_of instead");
   return rules.map((rule, at) => {
     try {
       const kinds = Number(rule.cron !== undefined) + Number(rule.every !== undefined);
-      if (kinds !== 1) throw refused("schedule", "needs either cron or every");
-      return ruleOf(anchored(rule, body), idHash);
+      if (kinds !== 1) throw fieldError("schedule", "needs either cron or every");
+      return parseRule(withAnchor(rule, body), idHash);
     } catch (error) {
       if (!(error instanceof PawlError) || error.field === undefined) throw error;
       const place = (text: string): string => text.replace(/^schedule\b/, `schedule.any_of.${at}`);
@@ -70,22 +70,22 @@ function severalOf(body: ScheduleBody, rules: readonly RuleBody[], idHash: numbe
 }
 
 /** An interval without an anchor is first due at its start. */
-function anchored(rule: RuleBody, { start_at: start, after_end: isAfterEnd }: ScheduleBody): RuleBody {
+function withAnchor(rule: RuleBody, { start_at: start, after_end: isAfterEnd }: ScheduleBody): RuleBody {
   if (start === undefined || rule.every === undefined || rule.anchor !== undefined || isAfterEnd === true) return rule;
   const startMs = instantInZone(start, "schedule.start_at", rule.timezone);
   const isOnTime = rule.timezone === undefined && startMs % parseDuration(rule.every, "schedule.every") === 0;
   return isOnTime ? rule : { ...rule, anchor: formatInstant(startMs) };
 }
 
-function ruleOf({ cron, every = "", timezone, dst, anchor }: RuleBody, idHash: number | undefined): RuleSpec {
+function parseRule({ cron, every = "", timezone, dst, anchor }: RuleBody, idHash: number | undefined): RuleSpec {
   const { gap = "run_at_gap_end", overlap = "first" } = dst ?? {};
   if (cron !== undefined) {
-    if (anchor !== undefined) throw refused("schedule.anchor", "only applies to an interval");
+    if (anchor !== undefined) throw fieldError("schedule.anchor", "only applies to an interval");
     return parseCron(cron, timezone, gap, overlap, idHash);
   }
   const everyMs = parseDuration(every, "schedule.every");
   if (timezone === undefined) {
-    if (dst !== undefined) throw refused("schedule.dst", "only applies to a schedule with a time zone");
+    if (dst !== undefined) throw fieldError("schedule.dst", "only applies to a schedule with a time zone");
     // Default to the epoch rather than now, so reapplying a definition doesn't shift its due times.
     const rule = { kind: "every", everyMs, anchorMs: anchor === undefined ? 0 : parseInstant(anchor, "schedule.anchor") } as const;
     compileSchedule(rule);
@@ -94,10 +94,10 @@ function ruleOf({ cron, every = "", timezone, dst, anchor }: RuleBody, idHash: n
   if (everyMs === 0 || everyMs % DAY_MS !== 0) {
     const why = `with a time zone, an interval must be whole days or weeks, like P2W, not ${every}; to count hours, remove timezone`;
     const from = anchor === undefined ? "" : ` and use the anchor ${formatInstant(instantInZone(anchor, "schedule.anchor", timezone))}`;
-    throw refused("schedule.timezone", why + from);
+    throw fieldError("schedule.timezone", why + from);
   }
   if (anchor === undefined) {
-    throw refused("schedule.anchor", "needs the first day and the local time to run at, like 2026-01-05T09:00");
+    throw fieldError("schedule.anchor", "needs the first day and the local time to run at, like 2026-01-05T09:00");
   }
   const anchorMs = parseLocalTime(anchor) ?? localOf(instantOrAdvice(anchor, "schedule.anchor"), timezone);
   const rule = { kind: "days", everyDays: everyMs / DAY_MS, anchorMs, timezone, gap, overlap } as const;
@@ -115,18 +115,18 @@ function withBounds(of: readonly RuleSpec[], body: ScheduleBody): ScheduleSpec {
     of,
     ...(start === undefined ? {} : { startMs: instantInZone(start, "schedule.start_at", timezone) }),
     ...(end === undefined ? {} : { endMs: instantInZone(end, "schedule.end_at", timezone) }),
-    ...(jitter === undefined ? {} : { jitterMs: jitterOf(jitter) }),
+    ...(jitter === undefined ? {} : { jitterMs: parseJitter(jitter) }),
     ...(runsMax === undefined ? {} : { runsMax }),
     ...(calendar === undefined ? {} : { calendar: { name: calendar.name, onHoliday: calendar.on_holiday ?? "skip" } }),
   };
 }
 
-function jitterOf(text: string): number {
+function parseJitter(text: string): number {
   const jitterMs = parseDuration(text, "schedule.jitter");
-  const { jitterMinMs: least, jitterMaxMs: most } = limits;
-  if (jitterMs >= least && jitterMs <= most) return jitterMs;
-  const range = `between ${formatDuration(least)} and ${formatDuration(most)}`;
-  throw refused("schedule.jitter", `must be ${range}, not ${text}; omit it for no jitter`, "unprocessable");
+  const { jitterMinMs: min, jitterMaxMs: max } = limits;
+  if (jitterMs >= min && jitterMs <= max) return jitterMs;
+  const range = `between ${formatDuration(min)} and ${formatDuration(max)}`;
+  throw fieldError("schedule.jitter", `must be ${range}, not ${text}; omit it for no jitter`, "unprocessable");
 }
 
 /** Throws if the window contains no run. `firstMs` is its first due time, if any. */
@@ -136,11 +136,11 @@ function checkWindow(spec: AnySpec, firstMs: number | undefined): void {
   const zone = timezoneOf(spec);
   const [from, to] = [localText(startMs ?? 0, zone), localText(endMs, zone)];
   if (startMs !== undefined && endMs < startMs) {
-    throw refused("schedule.end_at", `the schedule ends at ${to}, before it starts at ${from}; set a later end`, "unprocessable");
+    throw fieldError("schedule.end_at", `the schedule ends at ${to}, before it starts at ${from}; set a later end`, "unprocessable");
   }
   const nextMs = compileSchedule({ ...spec, endMs: undefined }).nextAfter(endMs);
   const next = nextMs === undefined ? "" : `; the first run after that would be ${localText(nextMs, zone)}`;
-  throw refused("schedule.end_at", `no run is scheduled between ${from} and ${to}${next}`, "unprocessable");
+  throw fieldError("schedule.end_at", `no run is scheduled between ${from} and ${to}${next}`, "unprocessable");
 }
 
 export function presentTimes(spec: Exclude<ScheduleSpec, { kind: "at" }>): ScheduleBody {
@@ -167,6 +167,6 @@ function presentRule(rule: RuleSpec): RuleBody & Pick<ScheduleBody, "after_end">
   return { every: formatDuration(rule.everyDays * DAY_MS), anchor, ...zoned };
 }
 
-function refused(field: string, why: string, code: "invalid" | "unprocessable" = "invalid"): PawlError {
+function fieldError(field: string, why: string, code: "invalid" | "unprocessable" = "invalid"): PawlError {
   return new PawlError(code, `${field}: ${why}`, { field });
 }

@@ -5,18 +5,18 @@ import { neededBy, upgradePending } from "../../jobs/versions.ts";
 import type { ReadChunk } from "../bulkchunk.ts";
 
 /** Removes the lines that need the highest version. Returns undefined if no line has a version requirement. */
-export function withoutNewest(read: ReadChunk): ReadChunk | undefined {
-  if (read.batch === undefined) return undefined;
-  const bulk = new Bulk(read.batch);
-  const changes = read.places.map((_, at) => ({ kind: "create", jobId: bulk.jobId(at), spec: bulk.spec(at) }) as const);
+export function withoutNewest(chunk: ReadChunk): ReadChunk | undefined {
+  if (chunk.batch === undefined) return undefined;
+  const bulk = new Bulk(chunk.batch);
+  const changes = chunk.places.map((_, at) => ({ kind: "create", jobId: bulk.jobId(at), spec: bulk.spec(at) }) as const);
   const versions = changes.map((change) => neededBy(change)?.version ?? 0);
-  const newest = versions.reduce((most, version) => Math.max(most, version), 0);
+  const newest = versions.reduce((max, version) => Math.max(max, version), 0);
   if (newest === 0) return undefined;
   const writer = new BulkWriter();
-  const refusals = new Map(read.refusals);
+  const refusals = new Map(chunk.refusals);
   const places: number[] = [];
   for (const [at, change] of changes.entries()) {
-    const place = read.places[at] as number;
+    const place = chunk.places[at] as number;
     const refusal = versions[at] === newest ? upgradePending(newest - 1, change) : undefined;
     if (refusal !== undefined) refusals.set(place, refusal);
     else {
@@ -24,5 +24,5 @@ export function withoutNewest(read: ReadChunk): ReadChunk | undefined {
       places.push(place);
     }
   }
-  return { ...read, refusals, places, batch: places.length === 0 ? undefined : writer.take() };
+  return { ...chunk, refusals, places, batch: places.length === 0 ? undefined : writer.take() };
 }

@@ -6,24 +6,24 @@ import { groupGrantsIn, rowNameOfGroup } from "../../jobs/companygroups.ts";
 import type { Principal } from "../../jobs/tables/principals.ts";
 import type { ChangeOrigin } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
-import { hashOf } from "../access/credentials.ts";
+import { hashSecret } from "../access/credentials.ts";
 import { isPrincipalName } from "../access/schemas.ts";
-import { fieldsOf, fresh, vouched, type PrincipalRows } from "../access/principal-changes.ts";
-import type { CompanyPerson } from "./provider.ts";
+import { editableFields, awaitFresh, trustedOrigin, type PrincipalRows } from "../access/principal-changes.ts";
+import type { OidcIdentity } from "./provider.ts";
 
 const GROUPS_SHOWN = 10;
 
 /** Throws "forbidden" if the person may not log in. If a user has left all mapped groups, their grants are removed first. */
-export async function userFor(rows: PrincipalRows, person: CompanyPerson, origin: ChangeOrigin, groupsClaim: string): Promise<Principal> {
+export async function userFor(rows: PrincipalRows, person: OidcIdentity, origin: ChangeOrigin, groupsClaim: string): Promise<Principal> {
   const { backend, people } = rows;
   // The provider omitted the groups, so leave the user's grants unchanged.
   if (person.hasTooManyGroups) {
     const how = "An admin should have it send only the groups that are assigned to Pawl's application";
     throw new PawlError("forbidden", `${person.name} is in too many groups, so the provider sent none. ${how}`);
   }
-  const subject = hashOf(JSON.stringify([person.issuer, person.subject]));
+  const subject = hashSecret(JSON.stringify([person.issuer, person.subject]));
   for (let left: number = limits.changeMergesMax; left > 0; left--) {
-    await fresh(backend);
+    await awaitFresh(backend);
     const row = [...people.all()].find(({ company }) => company?.subject === subject);
     const groups = [...new Set(person.groups)].filter((group) => people.named(rowNameOfGroup(group)) !== undefined).sort();
     if (JSON.stringify(groups) === JSON.stringify(row?.company?.groups ?? [])) {
@@ -33,11 +33,11 @@ export async function userFor(rows: PrincipalRows, person: CompanyPerson, origin
     if (groups.length > limits.companyGroupsMax) {
       throw new PawlError("forbidden", `${person.name} is in ${groups.length} mapped groups; the limit is ${limits.companyGroupsMax}`);
     }
-    if (row === undefined) needRoom(rows);
-    const present = row === undefined ? ({ kind: "user", name: freeName(rows, person) } as const) : fieldsOf(row);
-    const value = { ...present, grants: groupGrantsIn(people.all())(groups), company: { subject, groups } };
+    if (row === undefined) checkUserLimit(rows);
+    const current = row === undefined ? ({ kind: "user", name: freeName(rows, person) } as const) : editableFields(row);
+    const value = { ...current, grants: groupGrantsIn(people.all())(groups), company: { subject, groups } };
     const change = { kind: "principal", name: value.name, number: row?.number ?? 0, from: row?.index ?? 0, value } as const;
-    await backend.change(change, vouched(value.name, origin, "company login")).catch((error: unknown) => {
+    await backend.change(change, trustedOrigin(value.name, origin, "company login")).catch((error: unknown) => {
       // Retry if a concurrent login by the same person won the race.
       if (!(error instanceof PawlError) || (error.code !== "conflict" && error.code !== "exists")) throw error;
     });
@@ -45,13 +45,13 @@ export async function userFor(rows: PrincipalRows, person: CompanyPerson, origin
   throw new PawlError("conflict", `the user ${person.name} keeps changing; try again`);
 }
 
-function needRoom({ people }: PrincipalRows): void {
+function checkUserLimit({ people }: PrincipalRows): void {
   if ([...people.all()].filter(({ company }) => company !== undefined).length < limits.companyUsersMax) return;
   const how = "An admin can remove users who have left with `pawl user rm`";
   throw new PawlError("forbidden", `Pawl already has ${limits.companyUsersMax} company users, which is the limit. ${how}`);
 }
 
-function freeName({ people }: PrincipalRows, { name }: CompanyPerson): string {
+function freeName({ people }: PrincipalRows, { name }: OidcIdentity): string {
   const other = "set login.name_claim to another claim, such as email";
   if (!isPrincipalName(name)) throw new PawlError("forbidden", `"${name}" can't be a user's name in Pawl. An admin can ${other}`);
   const taken = people.named(name);
@@ -61,7 +61,7 @@ function freeName({ people }: PrincipalRows, { name }: CompanyPerson): string {
   throw new PawlError("forbidden", `the name ${name} already belongs to ${holder}. ${how}`);
 }
 
-function noAccess({ name, groups, hasDomain }: CompanyPerson, groupsClaim: string): PawlError {
+function noAccess({ name, groups, hasDomain }: OidcIdentity, groupsClaim: string): PawlError {
   if (groups === undefined) {
     const how = hasDomain
       ? 'Google sends no groups. An admin can set login.groups_claim to "hd" and map your domain, or to "email" and map each address'

@@ -23,7 +23,7 @@ export class NotLoggedIn extends HttpRefusal {
   }
 }
 
-const SAID_MAX_CHARS = 300;
+const LOGGED_MAX_CHARS = 300;
 const NOT_ASSIGNED = "your account isn't assigned to Pawl's application at the provider, so ask an admin";
 const NEEDS_DEVICE_CLIENT = "many providers need another kind of client for logins by code, so set login.device_client_id";
 
@@ -63,7 +63,7 @@ function causesOf(error: unknown): readonly Fields[] {
   return causes;
 }
 
-function awayIn(error: unknown): ProviderAway | undefined {
+function findOutage(error: unknown): ProviderAway | undefined {
   return causesOf(error).find((cause) => cause instanceof ProviderAway) as ProviderAway | undefined;
 }
 
@@ -73,13 +73,13 @@ export function discoveryFailure(error: unknown): ProviderAway {
   if (/^https?:\/\/[!#-~]{1,200}$/.test(stated)) return new ProviderAway(`it calls itself "${stated}"; login.issuer must match exactly`);
   const status = causesOf(error).find((cause) => cause instanceof Response)?.["status"];
   const seen = typeof status === "number" && status !== 200 ? ` (status ${status})` : "";
-  return awayIn(error) ?? new ProviderAway(`it has no OpenID configuration for this issuer${seen}; check login.issuer`);
+  return findOutage(error) ?? new ProviderAway(`it has no OpenID configuration for this issuer${seen}; check login.issuer`);
 }
 
-export function refusalOf(error: unknown, client: UsedClient): PawlError {
+export function toLoginError(error: unknown, client: UsedClient): PawlError {
   if (error instanceof PawlError) return error;
-  const away = awayIn(error);
-  if (away !== undefined) return new PawlError("unavailable", `this node can't use your company's provider: ${away.message}`);
+  const outage = findOutage(error);
+  if (outage !== undefined) return new PawlError("unavailable", `this node can't use your company's provider: ${outage.message}`);
   const causes = causesOf(error);
   const texts = (field: string): string[] => causes.map((cause) => cause[field]).filter((value) => typeof value === "string");
   const word = (field: string): string | undefined => texts(field).find((value) => /^\w{1,48}$/.test(value));
@@ -110,5 +110,5 @@ export function refusalOf(error: unknown, client: UsedClient): PawlError {
 /** Masks secrets, because some providers echo the code or token that they reject. */
 function forLog(description: string, { clientSecret }: UsedClient): string {
   const masked = clientSecret === undefined ? description : new Mask(new Map([["client_secret", clientSecret]])).text(description);
-  return masked.replaceAll(/[\w.~+/=-]{24,}/g, "***").slice(0, SAID_MAX_CHARS);
+  return masked.replaceAll(/[\w.~+/=-]{24,}/g, "***").slice(0, LOGGED_MAX_CHARS);
 }

@@ -9,8 +9,8 @@ import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import type { Callers } from "../access/authentication.ts";
 import type { Warn } from "../access/audited-actions.ts";
-import { Rates } from "../access/rate-limit.ts";
-import { fresh, type PrincipalRows } from "../access/principal-changes.ts";
+import { RateLimiter } from "../access/rate-limit.ts";
+import { awaitFresh, type PrincipalRows } from "../access/principal-changes.ts";
 import type { Call, Result } from "../registry.ts";
 import { securedFor } from "../http/session-cookie.ts";
 import { userFor } from "./accounts.ts";
@@ -19,8 +19,8 @@ import { PendingCookies, openPending, sealPending, type PendingLogin } from "./p
 import { Provider } from "./provider.ts";
 import { NotLoggedIn } from "./errors.ts";
 
-export type CompanyOutcome = "ok" | "refused" | "no_access" | "provider_error";
-export type CompanyParts = { readonly rows: PrincipalRows; readonly callers: Callers; readonly system: System; readonly warn: Warn };
+export type OidcOutcome = "ok" | "refused" | "no_access" | "provider_error";
+export type OidcParts = { readonly rows: PrincipalRows; readonly callers: Callers; readonly system: System; readonly warn: Warn };
 type Begin = Call<Static<typeof forms.begin>, unknown>;
 type Finish = Call<Static<typeof forms.finish>, unknown>;
 
@@ -33,19 +33,19 @@ const random = (): string => randomBytes(32).toString("base64url");
 
 export class Flows {
   private readonly settings: CompanySettings;
-  private readonly parts: CompanyParts;
-  private readonly counts: Record<CompanyOutcome, number>;
+  private readonly parts: OidcParts;
+  private readonly counts: Record<OidcOutcome, number>;
   private readonly provider: Provider;
   private readonly cookies: PendingCookies;
-  private readonly rates: Rates;
-  private readonly loggedAtMs = new Map<CompanyOutcome, number>();
+  private readonly rates: RateLimiter;
+  private readonly loggedAtMs = new Map<OidcOutcome, number>();
 
-  constructor(settings: CompanySettings, parts: CompanyParts, counts: Record<CompanyOutcome, number>) {
+  constructor(settings: CompanySettings, parts: OidcParts, counts: Record<OidcOutcome, number>) {
     this.settings = settings;
     this.parts = parts;
     this.counts = counts;
     this.provider = new Provider(settings, parts.system);
-    this.rates = new Rates(parts.system);
+    this.rates = new RateLimiter(parts.system);
     this.cookies = new PendingCookies(settings.dashboardUrl.startsWith("https:"));
   }
 
@@ -80,7 +80,7 @@ export class Flows {
     this.admit(call);
     const pending = await this.counted(call, async () => this.pendingOf(call));
     // The code works only once, so check for a quorum before redeeming it. That leaves it usable for a retry.
-    await fresh(rows.backend);
+    await awaitFresh(rows.backend);
     const person = await this.counted(call, () => {
       if (pending.flow === "device") return this.provider.pollDevice(pending.deviceCode, pending.verifier);
       return this.provider.redeem(call.body.answer ?? "", pending);
@@ -123,7 +123,7 @@ export class Flows {
     }
   }
 
-  private note(outcome: CompanyOutcome, error: PawlError, { origin }: Begin | Finish): void {
+  private note(outcome: OidcOutcome, error: PawlError, { origin }: Begin | Finish): void {
     this.counts[outcome]++;
     const nowMs = this.parts.system.monotonicMs();
     if (nowMs - (this.loggedAtMs.get(outcome) ?? -Infinity) < MINUTE_MS) return;

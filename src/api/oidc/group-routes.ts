@@ -6,8 +6,8 @@ import { groupOfRow, rowNameOfGroup } from "../../jobs/companygroups.ts";
 import type { Principal } from "../../jobs/tables/principals.ts";
 import type { Requester } from "../access/authentication.ts";
 import { deleted } from "../access/schemas.ts";
-import { fresh, merged, type PrincipalRows } from "../access/principal-changes.ts";
-import { byName, checkGrants, grantsSeen, sees } from "../access/user-routes.ts";
+import { awaitFresh, changeWithRetry, type PrincipalRows } from "../access/principal-changes.ts";
+import { byName, checkGrants, visibleGrants, canSee } from "../access/user-routes.ts";
 import type { Json } from "../present.ts";
 import { changes, reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
@@ -17,9 +17,9 @@ import * as forms from "./schemas.ts";
 export function groupRoutes(rows: PrincipalRows): readonly Route[] {
   const { backend, people } = rows;
   const path = `${PREFIX}/groups`;
-  const seen = (group: string, caller: Requester): Principal => {
+  const visibleGroup = (group: string, caller: Requester): Principal => {
     const row = people.named(rowNameOfGroup(group));
-    if (row !== undefined && sees(caller, row)) return row;
+    if (row !== undefined && canSee(caller, row)) return row;
     throw new PawlError("not_found", `the group ${group} isn't mapped`, { field: "group" });
   };
   return [
@@ -29,8 +29,8 @@ export function groupRoutes(rows: PrincipalRows): readonly Route[] {
       answers: { 200: forms.groups },
       summary: "Lists the groups of the company login that have grants",
       handle: async ({ caller, query }) => {
-        const headers = await fresh(backend, query.consistency);
-        const groups = [...people.all()].filter((row) => row.kind === "group" && sees(caller, row));
+        const headers = await awaitFresh(backend, query.consistency);
+        const groups = [...people.all()].filter((row) => row.kind === "group" && canSee(caller, row));
         return { body: groups.sort(byName).map(presenter(rows, caller)), headers };
       },
     }),
@@ -43,12 +43,12 @@ export function groupRoutes(rows: PrincipalRows): readonly Route[] {
         checkGrants(grants);
         const group = param("group");
         const value = { kind: "group", name: rowNameOfGroup(group), grants } as const;
-        await merged(backend, origin, () => {
+        await changeWithRetry(backend, origin, () => {
           const row = people.named(value.name);
           if (row !== undefined) checkChangeable(row, caller);
           return { kind: "principal", name: group, number: row?.number ?? 0, from: row?.index ?? 0, value };
         });
-        return { body: presenter(rows, caller)(seen(group, caller)) };
+        return { body: presenter(rows, caller)(visibleGroup(group, caller)) };
       },
     }),
     route({
@@ -57,8 +57,8 @@ export function groupRoutes(rows: PrincipalRows): readonly Route[] {
       summary: "Removes a group's grants, also from members who are logged in",
       handle: async ({ param, origin, caller }) => {
         const group = param("group");
-        await merged(backend, origin, () => {
-          const row = seen(group, caller);
+        await changeWithRetry(backend, origin, () => {
+          const row = visibleGroup(group, caller);
           checkChangeable(row, caller);
           return { kind: "principal", name: group, number: row.number, from: row.index, value: undefined };
         });
@@ -80,6 +80,6 @@ function presenter({ people }: PrincipalRows, caller: Requester): (row: Principa
   return (row) => {
     const group = groupOfRow(row);
     const made = { made_at: formatInstant(row.madeAtMs), made_by: row.madeBy };
-    return { group, grants: grantsSeen(caller, row), users: counts.get(group) ?? 0, ...made };
+    return { group, grants: visibleGrants(caller, row), users: counts.get(group) ?? 0, ...made };
   };
 }

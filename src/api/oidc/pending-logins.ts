@@ -13,13 +13,13 @@ export type PendingLogin = { readonly verifier: string; readonly expiresAtMs: nu
 const CIPHER = "aes-256-gcm";
 const [IV_BYTES, TAG_BYTES, NAME_CHARS] = [12, 16, 12] as const;
 
-function keyOf(signer: Signer): Buffer {
+function deriveKey(signer: Signer): Buffer {
   return Buffer.from(signer.sign("key of pending company logins"), "base64url");
 }
 
 export function sealPending(signers: Signers, pending: PendingLogin): string {
   const iv = randomBytes(IV_BYTES);
-  const cipher = createCipheriv(CIPHER, keyOf(signers.first()), iv);
+  const cipher = createCipheriv(CIPHER, deriveKey(signers.first()), iv);
   const content = Buffer.concat([cipher.update(JSON.stringify(pending)), cipher.final()]);
   return Buffer.concat([iv, cipher.getAuthTag(), content]).toString("base64url");
 }
@@ -29,12 +29,12 @@ export function openPending(signers: Signers, text: string, nowMs: number): Pend
   const bytes = Buffer.from(text, "base64url");
   const pending = signers
     .all()
-    .map((signer) => decrypted(keyOf(signer), bytes))
+    .map((signer) => decrypt(deriveKey(signer), bytes))
     .find((each) => each !== undefined);
   return pending !== undefined && pending.expiresAtMs > nowMs ? pending : undefined;
 }
 
-function decrypted(key: Buffer, bytes: Buffer): PendingLogin | undefined {
+function decrypt(key: Buffer, bytes: Buffer): PendingLogin | undefined {
   try {
     const decipher = createDecipheriv(CIPHER, key, bytes.subarray(0, IV_BYTES), { authTagLength: TAG_BYTES });
     decipher.setAuthTag(bytes.subarray(IV_BYTES, IV_BYTES + TAG_BYTES));

@@ -2,16 +2,16 @@
 // refetched for each step, so rotated keys work immediately and a browser is never sent to a provider that is down.
 
 import * as oidc from "openid-client";
-import { COMPANY_RETURN_PATH, type CompanySettings } from "../../base/oidc.ts";
+import { OIDC_REDIRECT_PATH, type CompanySettings } from "../../base/oidc.ts";
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import { groupsIn, hasTooManyGroups, nameIn, userNameOf } from "./claims.ts";
-import { NotLoggedIn, discoveryFailure, refusalOf, type UsedClient } from "./errors.ts";
+import { NotLoggedIn, discoveryFailure, toLoginError, type UsedClient } from "./errors.ts";
 import { ProviderBusy, transportTo } from "./transport.ts";
 
 /** `groups` is undefined if the provider sent no such claim. */
-export type CompanyPerson = {
+export type OidcIdentity = {
   readonly issuer: string;
   readonly subject: string;
   readonly name: string;
@@ -37,7 +37,7 @@ export class Provider {
     this.settings = settings;
     this.system = system;
     this.fetchUntil = transportTo(settings);
-    this.returnUrl = settings.dashboardUrl + COMPANY_RETURN_PATH;
+    this.returnUrl = settings.dashboardUrl + OIDC_REDIRECT_PATH;
     const { clientId, clientSecret, deviceClient } = settings;
     this.webClient = { kind: "web", clientId, clientSecret };
     this.deviceClient = deviceClient === undefined ? { ...this.webClient, kind: "device" } : { ...deviceClient, kind: "own_device" };
@@ -45,13 +45,13 @@ export class Provider {
 
   authorizationUrl({ verifier, state, nonce }: Secrets, isSilent: boolean): Promise<string> {
     return this.step(this.webClient, async (config) => {
-      const asked = { ...(await this.request(config, verifier)), redirect_uri: this.returnUrl, state, nonce };
-      return oidc.buildAuthorizationUrl(config, isSilent ? { ...asked, prompt: "none" } : asked).href;
+      const params = { ...(await this.request(config, verifier)), redirect_uri: this.returnUrl, state, nonce };
+      return oidc.buildAuthorizationUrl(config, isSilent ? { ...params, prompt: "none" } : params).href;
     });
   }
 
-  redeem(answer: string, { verifier, state, nonce }: Secrets): Promise<CompanyPerson> {
-    const url = Object.assign(new URL(this.returnUrl), { search: answer });
+  redeem(query: string, { verifier, state, nonce }: Secrets): Promise<OidcIdentity> {
+    const url = Object.assign(new URL(this.returnUrl), { search: query });
     const checks = { pkceCodeVerifier: verifier, expectedState: state, expectedNonce: nonce };
     return this.step(this.webClient, async (config) => this.personOf(config, await oidc.authorizationCodeGrant(config, url, checks)));
   }
@@ -65,12 +65,12 @@ export class Provider {
     });
   }
 
-  pollDevice(deviceCode: string, verifier: string): Promise<CompanyPerson | "pending" | "slow_down"> {
+  pollDevice(deviceCode: string, verifier: string): Promise<OidcIdentity | "pending" | "slow_down"> {
     return this.step(this.deviceClient, async (config) => {
       let tokens: Tokens;
       try {
-        const asked = { device_code: deviceCode, code_verifier: verifier };
-        tokens = await oidc.genericGrantRequest(config, "urn:ietf:params:oauth:grant-type:device_code", asked);
+        const params = { device_code: deviceCode, code_verifier: verifier };
+        tokens = await oidc.genericGrantRequest(config, "urn:ietf:params:oauth:grant-type:device_code", params);
       } catch (error) {
         const code = error instanceof oidc.ResponseBodyError ? error.error : undefined;
         if (code === "authorization_pending") return "pending";
@@ -89,22 +89,22 @@ export class Provider {
     return { scope, code_challenge: await oidc.calculatePKCECodeChallenge(verifier), code_challenge_method: "S256" };
   }
 
-  private async personOf(config: oidc.Configuration, tokens: Tokens): Promise<CompanyPerson> {
+  private async personOf(config: oidc.Configuration, tokens: Tokens): Promise<OidcIdentity> {
     const { settings } = this;
-    const own = tokens.claims();
-    if (own === undefined) throw new NotLoggedIn("your company's provider sent no ID token");
-    const isComplete = groupsIn(own, settings) !== undefined && nameIn(own, settings) !== undefined;
-    const asksMore = !isComplete && config.serverMetadata().userinfo_endpoint !== undefined;
-    const more = asksMore ? await oidc.fetchUserInfo(config, tokens.access_token, own.sub) : {};
-    const name = nameIn(own, settings) ?? nameIn(more, settings) ?? userNameOf(own.sub);
-    const groups = groupsIn(own, settings) ?? groupsIn(more, settings);
+    const claims = tokens.claims();
+    if (claims === undefined) throw new NotLoggedIn("your company's provider sent no ID token");
+    const isComplete = groupsIn(claims, settings) !== undefined && nameIn(claims, settings) !== undefined;
+    const needsUserInfo = !isComplete && config.serverMetadata().userinfo_endpoint !== undefined;
+    const userInfo = needsUserInfo ? await oidc.fetchUserInfo(config, tokens.access_token, claims.sub) : {};
+    const name = nameIn(claims, settings) ?? nameIn(userInfo, settings) ?? userNameOf(claims.sub);
+    const groups = groupsIn(claims, settings) ?? groupsIn(userInfo, settings);
     return {
-      issuer: own.iss,
-      subject: own.sub,
+      issuer: claims.iss,
+      subject: claims.sub,
       name,
       groups,
-      hasTooManyGroups: groups === undefined && hasTooManyGroups(own, settings),
-      hasDomain: typeof own["hd"] === "string",
+      hasTooManyGroups: groups === undefined && hasTooManyGroups(claims, settings),
+      hasDomain: typeof claims["hd"] === "string",
     };
   }
 
@@ -117,7 +117,7 @@ export class Provider {
     try {
       return await run(await this.discover(client, deadline.signal));
     } catch (error) {
-      throw refusalOf(error, client);
+      throw toLoginError(error, client);
     } finally {
       timer.cancel();
       this.running--;

@@ -6,18 +6,18 @@ import { Exposition } from "../../base/exposition.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
 import { noQuery } from "../schemas.ts";
 import { checkSite } from "../routes/sign-in.ts";
-import type { CompanyOutcome, CompanyParts, Flows } from "./flows.ts";
+import type { OidcOutcome, OidcParts, Flows } from "./flows.ts";
 import * as forms from "./schemas.ts";
 
-export type CompanyLogin = { readonly routes: readonly Route[]; metrics(): string };
+export type OidcService = { readonly routes: readonly Route[]; metrics(): string };
 
 export function companyMetrics(counts: Readonly<Record<string, number>>): string {
-  const about = "Company logins at this node, by outcome: ok, refused, no_access or provider_error.";
-  return new Exposition().labelled("pawl_company_logins_total", "counter", about, "outcome", Object.entries(counts)).text;
+  const help = "Company logins at this node, by outcome: ok, refused, no_access or provider_error.";
+  return new Exposition().labelled("pawl_company_logins_total", "counter", help, "outcome", Object.entries(counts)).text;
 }
 
-export function companyLogin(settings: CompanySettings | undefined, parts: CompanyParts): CompanyLogin {
-  const counts: Record<CompanyOutcome, number> = { ok: 0, refused: 0, no_access: 0, provider_error: 0 };
+export function createOidc(settings: CompanySettings | undefined, parts: OidcParts): OidcService {
+  const counts: Record<OidcOutcome, number> = { ok: 0, refused: 0, no_access: 0, provider_error: 0 };
   let loaded: Promise<Flows> | undefined;
   const flows = (): Promise<Flows> => {
     if (settings === undefined) throw new PawlError("not_found", "company login isn't set up on this node: it has no login.issuer setting");

@@ -22,20 +22,20 @@ export function transportTo({ proxy, ca }: Pick<CompanySettings, "proxy" | "ca">
     if (!isProtected(new URL(url))) throw new ProviderAway("it doesn't use https");
     const form = body instanceof URLSearchParams ? body.toString() : null;
     // Logins are rare, so no connection is kept open.
-    const answer = await request(url, { dispatcher, method, headers, body: form, signal, reset: true });
-    const content = await bounded(answer.body);
-    if (answer.statusCode === 429) throw new ProviderBusy("it answered with status 429");
-    if (answer.statusCode >= 500) throw new ProviderAway(`it answered with status ${answer.statusCode}`);
-    const pairs = Object.entries(answer.headers).map(([name, value]): [string, string] => [name, String(value)]);
-    return new Response(content.length === 0 ? null : withStandardNames(content), { status: answer.statusCode, headers: pairs });
+    const response = await request(url, { dispatcher, method, headers, body: form, signal, reset: true });
+    const content = await readBody(response.body);
+    if (response.statusCode === 429) throw new ProviderBusy("it answered with status 429");
+    if (response.statusCode >= 500) throw new ProviderAway(`it answered with status ${response.statusCode}`);
+    const pairs = Object.entries(response.headers).map(([name, value]): [string, string] => [name, String(value)]);
+    return new Response(content.length === 0 ? null : withStandardNames(content), { status: response.statusCode, headers: pairs });
   };
   return (signal) => (url, options) =>
     exchange(url, options, signal).catch((error: unknown) => {
       const why = signal.aborted ? `no answer within ${limits.companyProviderMs / 1_000} s` : reasonOf(error, proxy);
-      const away = error instanceof ProviderAway ? error : new ProviderAway(why);
+      const failure = error instanceof ProviderAway ? error : new ProviderAway(why);
       // Include the URL, because a provider's endpoints can be on different hosts.
       const { origin, pathname } = new URL(url);
-      throw Object.assign(away, { message: `${away.message} (at ${origin}${pathname})` });
+      throw Object.assign(failure, { message: `${failure.message} (at ${origin}${pathname})` });
     });
 }
 
@@ -50,7 +50,7 @@ function withStandardNames(content: Buffer<ArrayBuffer>): Buffer<ArrayBuffer> | 
   }
 }
 
-async function bounded(body: AsyncIterable<Buffer>): Promise<Buffer<ArrayBuffer>> {
+async function readBody(body: AsyncIterable<Buffer>): Promise<Buffer<ArrayBuffer>> {
   const pieces: Buffer[] = [];
   let bytes = 0;
   for await (const piece of body) {

@@ -15,12 +15,12 @@ export async function changed(backend: Backend, change: Change, origin: ChangeOr
 function replyBody(reply: ChangeReply, change: Change): Readonly<Record<string, string>> {
   if (change.kind === "save") return { status: reply.status, execution_id: change.executionId };
   if (change.kind === "cancel_execution") return { status: reply.status, execution_id: reply.executionId ?? change.executionId };
-  const hasMade = (change.kind === "trigger" || change.kind === "redrive") && reply.executionId !== undefined;
+  const hasNewRun = (change.kind === "trigger" || change.kind === "redrive") && reply.executionId !== undefined;
   const jobId = reply.jobId ?? ("jobId" in change ? change.jobId : undefined);
   return {
     status: reply.status,
     ...(jobId === undefined ? {} : { job_id: jobId }),
-    ...(hasMade ? { execution_id: reply.executionId } : {}),
+    ...(hasNewRun ? { execution_id: reply.executionId } : {}),
     ...(reply.managedBy === undefined ? {} : { managed_by: reply.managedBy }),
   };
 }

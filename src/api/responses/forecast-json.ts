@@ -3,7 +3,7 @@
 import { formatInstant } from "../../base/time.ts";
 import type { ForecastView } from "../../jobs/views.ts";
 import type { System } from "../../system.ts";
-import { spreadingOf } from "./jitter-advice.ts";
+import { suggestJitter } from "./jitter-advice.ts";
 
 const MINUTE_MS = 60_000;
 const TURN_STEPS = 1_440;
@@ -12,15 +12,15 @@ const ZERO = 48;
 
 const COUNT = ',"count":';
 const AT = ',{"at":"';
-const BEHIND_MINUTES = ":00.000Z";
+const AFTER_MINUTES = ":00.000Z";
 
 export async function writeForecast(forecast: ForecastView, toMs: number, system: Pick<System, "soon">): Promise<Buffer> {
   const { fromMs, counts, isWhole, asOfMs, busiest, slots } = forecast;
   const endMs = Math.min(toMs, fromMs + counts.length * MINUTE_MS);
   const head = { from: formatInstant(fromMs), to: formatInstant(endMs), as_of: formatInstant(asOfMs), whole: isWhole, slots };
-  const told = busiest.map((minute) => {
+  const peaks = busiest.map((minute) => {
     const { atMs, count, jobs } = minute;
-    const spread = spreadingOf(minute, counts, (atMs - fromMs) / MINUTE_MS);
+    const spread = suggestJitter(minute, counts, (atMs - fromMs) / MINUTE_MS);
     return {
       at: formatInstant(atMs),
       count: Math.round(count),
@@ -28,22 +28,22 @@ export async function writeForecast(forecast: ForecastView, toMs: number, system
       ...(spread && { spread }),
     };
   });
-  const steps = new Steps(counts.length);
+  const steps = new StepWriter(counts.length);
   for (let from = 0; from < counts.length; from += TURN_STEPS) {
     if (from > 0) await new Promise<void>((resolve) => void system.soon(resolve));
     const end = Math.min(from + TURN_STEPS, counts.length);
     for (let at = from; at < end; at++) steps.add(fromMs + at * MINUTE_MS, Math.round(counts[at] as number));
   }
   const before = Buffer.from(`${JSON.stringify(head).slice(0, -1)},"steps":[`);
-  return Buffer.concat([before, steps.bytes, Buffer.from(`],"busiest":${JSON.stringify(told)}}`)]);
+  return Buffer.concat([before, steps.bytes, Buffer.from(`],"busiest":${JSON.stringify(peaks)}}`)]);
 }
 
 /** Writes steps in ascending order, omitting those with a count of 0. */
-class Steps {
+class StepWriter {
   private readonly room: Buffer;
   /** A reusable template for a step's JSON up to its count. It holds the previous step's timestamp. */
   private readonly step = Buffer.from(`${AT}${formatInstant(0)}"${COUNT}`);
-  private readonly minuteAt = this.step.length - COUNT.length - 1 - BEHIND_MINUTES.length - 2;
+  private readonly minuteAt = this.step.length - COUNT.length - 1 - AFTER_MINUTES.length - 2;
   private hour = Number.NaN;
   private end = 0;
 

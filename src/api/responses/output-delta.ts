@@ -5,21 +5,21 @@ import type { OutputPart } from "../backend.ts";
 
 const LEFT_OUT = /\n\[\.\.\. (\d+) bytes left out \.\.\.\]\n/;
 
-/** `toldBytes` is how much of the stream was already sent. `isWhole` means that the stream has ended. */
+/** `sentBytes` is how much of the stream was already sent. `isFinal` means that the stream has ended. */
 export function outputSince(
   { text, truncated }: Pick<OutputPart, "text" | "truncated">,
-  toldBytes: number,
-  isWhole: boolean,
+  sentBytes: number,
+  isFinal: boolean,
 ): { readonly text: string; readonly writtenBytes: number } {
-  const whole = isWhole ? text : text.replace(/\uFFFD{1,3}$/, "");
+  const whole = isFinal ? text : text.replace(/\uFFFD{1,3}$/, "");
   const cut = truncated ? LEFT_OUT.exec(whole) : null;
   const head = Buffer.from(cut === null ? whole : whole.slice(0, cut.index));
   const tail = Buffer.from(cut === null ? "" : whole.slice(cut.index + cut[0].length));
   const writtenBytes = head.length + Number(cut?.[1] ?? 0) + tail.length;
-  const newBytes = writtenBytes - toldBytes;
-  if (newBytes <= 0) return { text: "", writtenBytes: toldBytes };
+  const newBytes = writtenBytes - sentBytes;
+  if (newBytes <= 0) return { text: "", writtenBytes: sentBytes };
   if (newBytes <= tail.length) return { text: tail.subarray(tail.length - newBytes).toString(), writtenBytes };
-  const begin = head.subarray(toldBytes);
+  const begin = head.subarray(sentBytes);
   const leftOut = newBytes - begin.length - tail.length;
   const gap = leftOut === 0 ? "" : `\n[... ${leftOut} bytes left out ...]\n`;
   return { text: begin.toString() + gap + tail.toString(), writtenBytes };

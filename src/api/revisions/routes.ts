@@ -13,7 +13,7 @@ import { scoped } from "../access/new-jobs.ts";
 import * as answers from "../answers.ts";
 import { DUE_FIELD, patchOf } from "../apply/decide.ts";
 import { fieldChanges } from "../apply/field-diff.ts";
-import { jobFields, specIn } from "../apply/desired-state.ts";
+import { jobFields, parseSpec } from "../apply/desired-state.ts";
 import type { Backend } from "../backend.ts";
 import { changed, isNotFound, notThere } from "../responses/change-result.ts";
 import { refuseCopy } from "../job-input/every-node.ts";
@@ -24,42 +24,42 @@ import { PREFIX, route, type Call, type Result, type Route } from "../registry.t
 import { readQuery } from "../schemas.ts";
 import { checkSecrets } from "../routes/secrets.ts";
 import { checkFuture } from "../job-input/schedule.ts";
-import { checkCondition, conditionOf, etagOf, firstAnswer } from "../routes/update-job.ts";
+import { checkCondition, parsePrecondition, etagOf, firstAnswer } from "../routes/update-job.ts";
 import { onlyCreator } from "./creators.ts";
-import { diffAnswer, diffQuery, revisionsAnswer, rollbackBody } from "./schemas.ts";
-import { changesBetween, specOfRevision, storyOf } from "./history.ts";
+import { diffResponse, diffQuery, revisionsResponse, rollbackBody } from "./schemas.ts";
+import { changesBetween, specOfRevision, revisionHistory } from "./history.ts";
 
 /** How many audit records with the same timestamp to search for a job's creation. */
 const RECORDS_SEARCHED = 128;
 
 export function revisionRoutes(backend: Backend, system: System): readonly Route[] {
-  const one = `${PREFIX}/jobs/{job_id}`;
+  const jobPath = `${PREFIX}/jobs/{job_id}`;
   return [
     route({
-      ...reads("GET", `${one}/revisions`, "jobs:read", "job"),
+      ...reads("GET", `${jobPath}/revisions`, "jobs:read", "job"),
       summary: `Lists who changed the job, when and how, newest first: the current revision and up to ${limits.revisionsKeptMax} before it`,
       query: readQuery,
-      answers: { 200: revisionsAnswer },
+      answers: { 200: revisionsResponse },
       handle: async ({ param, query, origin, caller: { rights } }) => {
         const { job, headers } = await readJob(backend, origin, param("job_id"), query.consistency);
         const { namespace } = job.spec;
-        const sight = { seesPayload: rights.may("jobs:payload", namespace), seesNames: rights.may("audit:read", namespace) };
+        const access = { seesPayload: rights.may("jobs:payload", namespace), seesNames: rights.may("audit:read", namespace) };
         const revisions = await Promise.all(
-          storyOf(job, sight).map(async (each) => {
+          revisionHistory(job, access).map(async (each) => {
             if (each.action !== "created") return each;
             const { by, apply } = await creatorOf(backend, job);
-            return { ...each, by: sight.seesNames ? by : null, ...(apply && { apply }) };
+            return { ...each, by: access.seesNames ? by : null, ...(apply && { apply }) };
           }),
         );
-        const managed = await driftOf(backend, job, sight.seesPayload);
+        const managed = await driftOf(backend, job, access.seesPayload);
         return { body: { job_id: job.jobId, revision: job.revision, revisions, ...(managed && { managed }) }, headers };
       },
     }),
     route({
-      ...reads("GET", `${one}/diff`, "jobs:read", "job"),
+      ...reads("GET", `${jobPath}/diff`, "jobs:read", "job"),
       summary: "Lists the fields that differ between two revisions of the job",
       query: diffQuery,
-      answers: { 200: diffAnswer },
+      answers: { 200: diffResponse },
       handle: async ({ param, query, origin, caller }) => {
         const { job, headers } = await readJob(backend, origin, param("job_id"), query.consistency);
         const { to = job.revision, from = Math.max(1, to - 1) } = query;
@@ -69,7 +69,7 @@ export function revisionRoutes(backend: Backend, system: System): readonly Route
       },
     }),
     route({
-      ...changes("POST", `${one}/rollback`, "jobs:write", "job"),
+      ...changes("POST", `${jobPath}/rollback`, "jobs:write", "job"),
       summary: "Creates a new revision from an earlier one, without pausing or resuming the job. Accepts If-Match, like PUT",
       body: rollbackBody,
       answers: { 200: answers.updated },
@@ -90,8 +90,8 @@ async function readJob(backend: Backend, reader: Reader, jobId: string, consiste
 /** Jobs don't store their creator, so this checks the audit log. Stale reads are fine, because the job was just read. */
 async function creatorOf(backend: Backend, job: JobView): Promise<Pick<JobRevision, "by" | "apply">> {
   const { jobId, uid, createdAtMs, managedBy } = job;
-  const asked = { kind: "audit", book: "work", atMs: createdAtMs, limit: RECORDS_SEARCHED } as const;
-  const { items } = (await read(backend, "itself", asked, "stale")).answer.page;
+  const request = { kind: "audit", book: "work", atMs: createdAtMs, limit: RECORDS_SEARCHED } as const;
+  const { items } = (await read(backend, "itself", request, "stale")).answer.page;
   const record = items.find(({ action, target }) => action === "job.create" && target === jobId);
   if (record !== undefined) {
     const [name, commit = null] = ["apply", "commit"].map((key) => record.change?.[key]?.[1] as string | undefined);
@@ -107,20 +107,20 @@ async function creatorOf(backend: Backend, job: JobView): Promise<Pick<JobRevisi
 async function batchCreatorOf(backend: Backend, { jobId, createdAtMs, spec }: JobView): Promise<string | null> {
   // Pawl itself creates copies, for example when a node joins.
   if (splitCopyId(jobId) !== undefined) return null;
-  const asked = { kind: "audit", book: "work", minuteOfMs: createdAtMs, limit: limits.pageMax } as const;
-  const { items } = (await read(backend, "itself", asked, "stale")).answer.page;
+  const request = { kind: "audit", book: "work", minuteOfMs: createdAtMs, limit: limits.pageMax } as const;
+  const { items } = (await read(backend, "itself", request, "stale")).answer.page;
   return onlyCreator(items, createdAtMs, spec.namespace) ?? null;
 }
 
 async function driftOf(backend: Backend, { jobId, managedBy: name }: JobView, seesPayload: boolean): Promise<JobRevisions["managed"]> {
   if (name === undefined) return undefined;
-  const asked = { kind: "managed_items", set: name, items: [{ kind: "job", id: jobId, text: "" }] } as const;
-  const [look] = (await read(backend, "itself", asked, "stale")).answer.looks;
-  if (typeof look !== "object" || look.row === undefined || look.text === undefined) return { name, changes: [] };
-  const applied = specIn(look.row.text);
-  const drift = changesBetween(applied, specIn(look.text), seesPayload);
+  const request = { kind: "managed_items", set: name, items: [{ kind: "job", id: jobId, text: "" }] } as const;
+  const [item] = (await read(backend, "itself", request, "stale")).answer.looks;
+  if (typeof item !== "object" || item.row === undefined || item.text === undefined) return { name, changes: [] };
+  const applied = parseSpec(item.row.text);
+  const drift = changesBetween(applied, parseSpec(item.text), seesPayload);
   // A manual pause isn't reported as drift, because an explicit `paused: false` in the file isn't stored.
-  const isResumed = applied.paused && look.job?.isPaused === false && !look.job.hasEnded;
+  const isResumed = applied.paused && item.job?.isPaused === false && !item.job.hasEnded;
   return { name, ...drift, changes: isResumed ? [...drift.changes, { field: "paused", from: true, to: false }] : drift.changes };
 }
 
@@ -129,14 +129,14 @@ async function rollBack(backend: Backend, system: System, call: Call<{ readonly 
   const { param, header, body, origin, caller } = call;
   const jobId = param("job_id");
   refuseCopy(jobId, "change");
-  const condition = conditionOf(header("if-match"), undefined);
+  const condition = parsePrecondition(header("if-match"), undefined);
   for (let tries = 0; tries < limits.changeMergesMax; tries++) {
     const { job } = (await read(backend, origin, { kind: "job", jobId })).answer;
     let patch: JobPatch;
     try {
       if (job === undefined || job.endedAtMs !== undefined) throw notThere(jobId, job);
       if (condition !== undefined) checkCondition(condition, job);
-      patch = await patchBack(backend, caller, job, body.to, system.wallMs());
+      patch = await rollbackPatch(backend, caller, job, body.to, system.wallMs());
     } catch (refusal) {
       return firstAnswer(backend, origin, refusal);
     }
@@ -150,7 +150,7 @@ async function rollBack(backend: Backend, system: System, call: Call<{ readonly 
 }
 
 /** Revalidates the old revision, because its job type may now be disabled, a secret deleted, or its schedule over. */
-async function patchBack(backend: Backend, caller: Requester, job: JobView, to: number, nowMs: number): Promise<JobPatch> {
+async function rollbackPatch(backend: Backend, caller: Requester, job: JobView, to: number, nowMs: number): Promise<JobPatch> {
   const wanted = specOfRevision(job, to, "to");
   const { schedule, payload } = wanted;
   const { jobType } = wanted.class;

@@ -35,11 +35,11 @@ const revision = Type.Object({
   truncated: Type.Optional(Type.Boolean({ description: "Earlier revisions aren't kept, so what this one changed is unknown" })),
 });
 
-export const revisionsAnswer = Type.Object({
+export const revisionsResponse = Type.Object({
   job_id: text,
   revision: number,
   revisions: Type.Array(revision),
   managed: Type.Optional(Type.Object({ name: text, ...differences }, { description: "How the job differs from what was last applied" })),
 });
 
-export const diffAnswer = Type.Object({ job_id: text, from: number, to: number, ...differences });
+export const diffResponse = Type.Object({ job_id: text, from: number, to: number, ...differences });

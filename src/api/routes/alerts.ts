@@ -36,7 +36,7 @@ export function alertRoutes(backend: Backend, system: System): readonly Route[] 
       answers: { 200: answers.muted },
       handle: async ({ param, body, origin }) => {
         const jobId = param("job_id");
-        const forMs = mutedFor(body.for);
+        const forMs = parseMuteMs(body.for);
         await changedJob(backend, { kind: "mute", jobId, untilMs: forMs === 0 ? 0 : system.wallMs() + forMs }, origin);
         const { answer } = await read(backend, origin, { kind: "alerts" });
         const untilMs = answer.alerts.find((each) => each.jobId === jobId)?.mutedUntilMs;
@@ -51,8 +51,8 @@ export function alertRoutes(backend: Backend, system: System): readonly Route[] 
         const jobId = param("job_id");
         const { answer } = await read(backend, origin, { kind: "job", jobId });
         if (answer.job !== undefined && answer.job.spec.schedule.kind !== "alert") {
-          const way = `run it with \`pawl job trigger ${jobId}\`, or list the alerts with \`pawl alert ls\``;
-          throw new PawlError("conflict", `${jobId} is not an alert; ${way}`, { field: "job_id" });
+          const hint = `run it with \`pawl job trigger ${jobId}\`, or list the alerts with \`pawl alert ls\``;
+          throw new PawlError("conflict", `${jobId} is not an alert; ${hint}`, { field: "job_id" });
         }
         return changedJob(backend, { kind: "trigger", jobId }, origin);
       },
@@ -60,11 +60,11 @@ export function alertRoutes(backend: Backend, system: System): readonly Route[] 
   ];
 }
 
-function mutedFor(text: string | null): number {
+function parseMuteMs(text: string | null): number {
   const ms = text === null ? 0 : parseDuration(text, "for");
   if (ms <= limits.timeoutMaxMs) return ms;
-  const most = formatDuration(limits.timeoutMaxMs);
-  throw new PawlError("unprocessable", `for: must be at most ${most}; to silence an alert for longer, pause it`, { field: "for" });
+  const max = formatDuration(limits.timeoutMaxMs);
+  throw new PawlError("unprocessable", `for: must be at most ${max}; to silence an alert for longer, pause it`, { field: "for" });
 }
 
 function presentAlert({ jobId, spec, pending, nextAtMs, toldAtMs, mutedUntilMs, error, undelivered, late, dropped }: AlertView): Json {

@@ -16,13 +16,13 @@ import { changes, reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
 import { newCalendar, readQuery, type NewCalendarBody } from "../schemas.ts";
 
-const LOOK_EVERY_MS = 50;
+const POLL_MS = 50;
 
 type CalendarView = Extract<Answer, { kind: "calendars" }>["calendars"][number];
 
 export function calendarRoutes(backend: Backend, system: System): readonly Route[] {
   const path = `${PREFIX}/calendars`;
-  const one = `${path}/{calendar}`;
+  const itemPath = `${path}/{calendar}`;
   return [
     route({
       ...reads("GET", path, "schedules:preview", "any"),
@@ -35,29 +35,29 @@ export function calendarRoutes(backend: Backend, system: System): readonly Route
       },
     }),
     route({
-      ...reads("GET", one, "schedules:preview", "any"),
+      ...reads("GET", itemPath, "schedules:preview", "any"),
       summary: "Returns a calendar and its dates",
       query: readQuery,
       answers: { 200: answers.calendar },
       handle: async ({ param, query, origin }) => {
         const name = param("calendar");
         const { answer, headers } = await read(backend, origin, { kind: "calendars", name }, query.consistency);
-        return { body: presentCalendar(answer.calendars[0] ?? (await unknown(backend, name, origin))), headers };
+        return { body: presentCalendar(answer.calendars[0] ?? (await throwNotFound(backend, name, origin))), headers };
       },
     }),
     route({
-      ...changes("PUT", one, "settings:write", "cluster"),
+      ...changes("PUT", itemPath, "settings:write", "cluster"),
       summary: "Creates a calendar or replaces its days off. Jobs that use it are rescheduled",
       body: newCalendar,
       answers: { 200: answers.calendar },
       handle: async ({ param, body, origin }) => {
         const name = param("calendar");
-        await change(backend, name, fieldsOf(body), origin);
-        return { body: presentCalendar(await refreshed(backend, name, origin, system)) };
+        await change(backend, name, parseCalendarBody(body), origin);
+        return { body: presentCalendar(await awaitRefresh(backend, name, origin, system)) };
       },
     }),
     route({
-      ...changes("DELETE", one, "settings:write", "cluster"),
+      ...changes("DELETE", itemPath, "settings:write", "cluster"),
       summary: "Deletes a calendar that no job uses",
       answers: { 200: answers.calendarDeleted },
       handle: async ({ param, origin }) => {
@@ -74,7 +74,7 @@ async function change(backend: Backend, name: string, value: CalendarFields | un
 }
 
 /** Sorts the dates and merges duplicates, joining their names. */
-export function fieldsOf({ dates = [], weekend = [] }: NewCalendarBody): CalendarFields {
+export function parseCalendarBody({ dates = [], weekend = [] }: NewCalendarBody): CalendarFields {
   const named = new Map<string, string[]>();
   for (const [at, { date, name = "" }] of dates.entries()) {
     checkDate(date, `dates[${at}].date`);
@@ -93,29 +93,29 @@ function checkDate(date: string, field: string): void {
   throw new PawlError("invalid", `${field}: ${date} is not a valid date; use a date like 2026-12-25`, { field });
 }
 
-async function known(backend: Backend, name: string, reader: Reader, consistency?: Consistency): Promise<CalendarView> {
+async function getCalendar(backend: Backend, name: string, reader: Reader, consistency?: Consistency): Promise<CalendarView> {
   const [calendar] = (await read(backend, reader, { kind: "calendars", name }, consistency)).answer.calendars;
-  return calendar ?? unknown(backend, name, reader);
+  return calendar ?? throwNotFound(backend, name, reader);
 }
 
-async function unknown(backend: Backend, name: string, reader: Reader): Promise<never> {
+async function throwNotFound(backend: Backend, name: string, reader: Reader): Promise<never> {
   const { answer } = await read(backend, reader, { kind: "calendars" }, "stale");
   const near = nearest(
     name,
     answer.calendars.map((each) => each.name),
   );
-  const way = near === undefined ? `create it with \`pawl calendar import ${name} FILE.ics\`` : `did you mean ${near}?`;
-  throw new PawlError("not_found", `there is no calendar ${name}; ${way}`, { field: "calendar" });
+  const hint = near === undefined ? `create it with \`pawl calendar import ${name} FILE.ics\`` : `did you mean ${near}?`;
+  throw new PawlError("not_found", `there is no calendar ${name}; ${hint}`, { field: "calendar" });
 }
 
 /** Waits briefly for the calendar's jobs to be rescheduled, so the response can list those left without a next run. */
-async function refreshed(backend: Backend, name: string, reader: Reader, system: System): Promise<CalendarView> {
+async function awaitRefresh(backend: Backend, name: string, reader: Reader, system: System): Promise<CalendarView> {
   const untilMs = system.monotonicMs() + limits.refreshToldMs;
-  let calendar = await known(backend, name, reader);
+  let calendar = await getCalendar(backend, name, reader);
   while (calendar.isRefreshing && system.monotonicMs() < untilMs) {
-    await new Promise<void>((resolve) => void system.after(LOOK_EVERY_MS, resolve));
+    await new Promise<void>((resolve) => void system.after(POLL_MS, resolve));
     // A stale read is enough, since this node has applied the change. It throws if the calendar was deleted meanwhile.
-    calendar = await known(backend, name, reader, "stale");
+    calendar = await getCalendar(backend, name, reader, "stale");
   }
   return calendar;
 }

@@ -2,7 +2,7 @@
 // (D1) A bulk redrive handles each job at most once, even if it is retried with the same Idempotency-Key. So if the cluster stops accepting
 //      changes, the whole request can fail early and be sent again safely.
 
-import { atOnce } from "../../base/concurrency.ts";
+import { forEachLimited } from "../../base/concurrency.ts";
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
 import type { Change, ChangeOrigin, DeadLetterQuery, DeadLetterView, FailureView } from "../../jobs/views.ts";
@@ -32,8 +32,8 @@ function listRoutes(backend: Backend): readonly Route[] {
       query: deadLettersQuery,
       answers: { 200: answers.deadLetters },
       handle: async ({ query, url, origin }) => {
-        const asked = { kind: "dead_letters", filter: filterOf(query), limit: pageLimit(query.limit), cursor: query.cursor } as const;
-        const { answer, headers } = await read(backend, origin, asked, query.consistency);
+        const request = { kind: "dead_letters", filter: filterOf(query), limit: pageLimit(query.limit), cursor: query.cursor } as const;
+        const { answer, headers } = await read(backend, origin, request, query.consistency);
         const { items, cursor } = answer.page;
         return { body: items.map(presentLetter), headers: { ...headers, "pawl-total": String(answer.count), ...nextLink(url, cursor) } };
       },
@@ -121,28 +121,28 @@ function presentError({ error, count, newestAtMs, jobs }: FailureView): Json {
   return { error, count, newest_at: formatInstant(newestAtMs), jobs };
 }
 
-type Refused = { readonly job_id: string; readonly code: string; readonly message: string };
+type RedriveError = { readonly job_id: string; readonly code: string; readonly message: string };
 
 /** Gives each job its own idempotency key, so the whole request is safe to retry (D1). */
 async function redriveAll(backend: Backend, { jobs }: RedrivesBody, origin: ChangeOrigin): Promise<Result> {
   const left = new Map(jobs.map((job) => [`${job.job_id}/${job.execution_id ?? ""}`, job]));
-  const refused: Refused[] = [];
+  const refused: RedriveError[] = [];
   let redriven = 0;
-  let broken: PawlError | undefined;
-  await atOnce(left, limits.redrivesAtOnce, async ([name, job]) => {
-    if (broken !== undefined) return;
+  let fatal: PawlError | undefined;
+  await forEachLimited(left, limits.redrivesAtOnce, async ([name, job]) => {
+    if (fatal !== undefined) return;
     const change: Change = { kind: "redrive", jobId: job.job_id, executionId: job.execution_id };
     const error = await refusalOf(backend.change(change, { ...origin, key: origin.key && `${origin.key}#${name}` }));
     if (error === undefined) redriven++;
-    else if (ofOne.has(error.code)) refused.push({ job_id: job.job_id, code: error.code, message: shownRefusal(error.message) });
-    else if (broken === undefined || error.outcome === "unknown") broken = error;
+    else if (perJobErrors.has(error.code)) refused.push({ job_id: job.job_id, code: error.code, message: shownRefusal(error.message) });
+    else if (fatal === undefined || error.outcome === "unknown") fatal = error;
   });
-  if (broken !== undefined) {
-    const { code, message, outcome } = broken;
-    throw new PawlError(code, message, { outcome: redriven > 0 ? "unknown" : outcome, cause: broken });
+  if (fatal !== undefined) {
+    const { code, message, outcome } = fatal;
+    throw new PawlError(code, message, { outcome: redriven > 0 ? "unknown" : outcome, cause: fatal });
   }
   return { body: { redriven, refused } };
 }
 
 /** Errors that affect only one job, and don't abort the request. */
-const ofOne: ReadonlySet<string> = new Set(["not_found", "conflict", "superseded", "gone", "unprocessable", "key_reused"]);
+const perJobErrors: ReadonlySet<string> = new Set(["not_found", "conflict", "superseded", "gone", "unprocessable", "key_reused"]);

@@ -15,7 +15,7 @@ import { outputSince } from "../responses/output-delta.ts";
 import { presentExecution } from "../present.ts";
 import { read } from "../reading.ts";
 
-const PIECE_CHARS = 8_192;
+const CHUNK_CHARS = 8_192;
 const SLOWER_EACH_CHARS = 65_536;
 
 export class FollowedOutputs {
@@ -55,7 +55,7 @@ export class FollowedOutputs {
 }
 
 /** Gives each part a unique key. A worker starts a new part whenever it switches members, even to one it has used before. */
-function keyed(parts: readonly OutputPart[]): Map<string, OutputPart> {
+function indexParts(parts: readonly OutputPart[]): Map<string, OutputPart> {
   const byKey = new Map<string, OutputPart>();
   for (const part of parts) {
     let key = `${part.attempt} ${part.stream} ${part.keptBy}`;
@@ -84,20 +84,20 @@ class Follower {
   async *frames(): AsyncGenerator<string, void, undefined> {
     // Send a comment to flush the headers, so the client sees that it is connected.
     yield ": following\n\n";
-    let toldAtMs = this.system.monotonicMs();
+    let sentAtMs = this.system.monotonicMs();
     while (!this.isStopped) {
       const hasEnded = (endings as readonly string[]).includes(this.execution.status);
       const parts = await this.parts();
-      for (const [key, part] of keyed(parts)) {
+      for (const [key, part] of indexParts(parts)) {
         for (const text of this.news(key, part, hasEnded)) {
           yield frame("output", { attempt: part.attempt, stream: part.stream, text });
-          toldAtMs = this.system.monotonicMs();
+          sentAtMs = this.system.monotonicMs();
         }
       }
       if (hasEnded) return yield frame("end", { status: presentExecution(this.execution)["status"] });
-      if (this.system.monotonicMs() - toldAtMs >= limits.streamHeartbeatMs) {
+      if (this.system.monotonicMs() - sentAtMs >= limits.streamHeartbeatMs) {
         yield ":\n\n";
-        toldAtMs = this.system.monotonicMs();
+        sentAtMs = this.system.monotonicMs();
       }
       const chars = parts.reduce((sum, { text }) => sum + text.length, 0);
       await this.pause(limits.followStepMs * (1 + Math.floor(chars / SLOWER_EACH_CHARS)));
@@ -113,12 +113,12 @@ class Follower {
     return parts?.filter(({ away }) => away === undefined) ?? [];
   }
 
-  private *news(key: string, part: OutputPart, isWhole: boolean): Generator<string, void, undefined> {
-    const { text, writtenBytes } = outputSince(part, this.told.get(key) ?? 0, isWhole);
+  private *news(key: string, part: OutputPart, isFinal: boolean): Generator<string, void, undefined> {
+    const { text, writtenBytes } = outputSince(part, this.told.get(key) ?? 0, isFinal);
     this.told.set(key, writtenBytes);
     for (let at = 0; at < text.length;) {
-      const isPair = /[\uD800-\uDBFF]/.test(text.charAt(at + PIECE_CHARS - 1));
-      const end = at + PIECE_CHARS - (isPair ? 1 : 0);
+      const isPair = /[\uD800-\uDBFF]/.test(text.charAt(at + CHUNK_CHARS - 1));
+      const end = at + CHUNK_CHARS - (isPair ? 1 : 0);
       yield text.slice(at, end);
       at = end;
     }
@@ -153,9 +153,9 @@ function frame(event: string, data: object): string {
   return `event: ${event}\ndata: ${JSON.stringify(data)}\n\n`;
 }
 
-async function unlessRefused<T>(asked: Promise<T>): Promise<T | undefined> {
+async function unlessRefused<T>(request: Promise<T>): Promise<T | undefined> {
   try {
-    return await asked;
+    return await request;
   } catch (error) {
     if (error instanceof PawlError) return undefined;
     throw error;

@@ -29,9 +29,9 @@ export function namespaceRoutes(backend: Backend): readonly Route[] {
       summary: "Sets a namespace's job limit; null removes it. Existing jobs are kept",
       body: namespaceChange,
       answers: { 200: answers.namespace },
-      handle: async ({ param, body: { jobs_max: most }, origin }) => {
+      handle: async ({ param, body: { jobs_max: max }, origin }) => {
         const name = param("namespace");
-        const value = most === null ? undefined : { jobs: most };
+        const value = max === null ? undefined : { jobs: max };
         await backend.change({ kind: "set", name: settingNames.namespace(name), value, what: "jobs" }, origin);
         const { answer } = await read(backend, "itself", { kind: "namespaces" });
         return { body: presentNamespace(answer.namespaces.find((each) => each.name === name) ?? { name, jobs: 0, jobsMax: undefined }) };

@@ -33,27 +33,27 @@ export function occurrenceRoutes(backend: Backend): readonly Route[] {
         const { answer, headers } = await read(backend, origin, { kind: "job", jobId }, query.consistency);
         if (answer.job === undefined) throw new PawlError("not_found", `there is no job ${jobId}`, { field: "job_id" });
         const within = span(query.from, query.to);
-        const most = query.limit ?? LIMIT_DEFAULT;
-        const past = await pastOf(backend, origin, jobId, within, most);
+        const max = query.limit ?? LIMIT_DEFAULT;
+        const past = await pastTimes(backend, origin, jobId, within, max);
         const schedule = await calendared(backend, answer.job.spec.schedule);
         const job = { ...answer.job, spec: { ...answer.job.spec, schedule } };
-        return { body: { occurrences: [...past, ...comingOf(job, within, most)] }, headers };
+        return { body: { occurrences: [...past, ...upcomingTimes(job, within, max)] }, headers };
       },
     }),
   ];
 }
 
-async function pastOf(backend: Backend, origin: Reader, jobId: string, within: Span, most: number): Promise<Json[]> {
+async function pastTimes(backend: Backend, origin: Reader, jobId: string, within: Span, max: number): Promise<Json[]> {
   const found: ExecutionView[] = [];
   let cursor: string | undefined;
-  for (let pages = 0; pages < PAGES_MAX && found.length < most; pages++) {
+  for (let pages = 0; pages < PAGES_MAX && found.length < max; pages++) {
     const filter = { jobId, ...within };
     const { answer } = await read(backend, origin, { kind: "executions", filter, limit: limits.pageDefault, cursor }, "stale");
     found.push(...answer.page.items.filter(({ kind }) => kind === "scheduled"));
     cursor = answer.page.cursor;
     if (cursor === undefined) break;
   }
-  const shown = found.slice(0, most).sort((a, b) => a.scheduledAtMs - b.scheduledAtMs);
+  const shown = found.slice(0, max).sort((a, b) => a.scheduledAtMs - b.scheduledAtMs);
   return shown.map((view) => {
     const { scheduled_at: at, status, execution_id, reason, error, lateness_ms, range_to, range_count } = presentExecution(view);
     const range = range_to === undefined ? {} : { range_to, range_count };
@@ -61,21 +61,21 @@ async function pastOf(backend: Backend, origin: Reader, jobId: string, within: S
   });
 }
 
-function comingOf(job: JobView, { fromMs = 0, toMs = Infinity }: Span, limit: number): Json[] {
+function upcomingTimes(job: JobView, { fromMs = 0, toMs = Infinity }: Span, limit: number): Json[] {
   const { jobId, nextDueAtMs, runsMade = 0 } = job;
   const { schedule } = job.spec;
   const runsMax = schedule.kind === "any" ? schedule.runsMax : undefined;
   let left = (runsMax ?? Infinity) - runsMade;
-  const coming: Json[] = [];
+  const upcoming: Json[] = [];
   const isFixed = schedule.kind !== "at" && isTimed(schedule) && afterEndOf(schedule) === undefined;
   const compiled = isFixed ? scheduleOfJob(schedule, hashText(jobId)) : undefined;
   let atMs = nextDueAtMs;
   if (atMs !== undefined && atMs < fromMs) atMs = compiled?.nextAfter(fromMs - 1);
-  for (; atMs !== undefined && atMs < toMs && coming.length < limit && left > 0; atMs = compiled?.nextAfter(atMs)) {
+  for (; atMs !== undefined && atMs < toMs && upcoming.length < limit && left > 0; atMs = compiled?.nextAfter(atMs)) {
     const skip = job.skipping?.skips.find((each) => each.atMs === atMs);
-    const fate = skip === undefined ? { status: "scheduled", reason: null } : { status: "skipped", reason: skipNote(skip) };
+    const outcome = skip === undefined ? { status: "scheduled", reason: null } : { status: "skipped", reason: skipNote(skip) };
     if (skip === undefined) left--;
-    coming.push({ at: formatInstant(atMs), status: fate.status, execution_id: null, reason: fate.reason, lateness_ms: null });
+    upcoming.push({ at: formatInstant(atMs), status: outcome.status, execution_id: null, reason: outcome.reason, lateness_ms: null });
   }
-  return coming;
+  return upcoming;
 }

@@ -2,7 +2,7 @@
 
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
-import type { BackfillOf, Selection } from "../../jobs/tables/operations.ts";
+import type { BackfillSpec, Selection } from "../../jobs/tables/operations.ts";
 import type { OperationView } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
@@ -17,7 +17,7 @@ import { shownRefusal } from "../responses/stored-errors.ts";
 
 export function operationRoutes(backend: Backend): readonly Route[] {
   const path = `${PREFIX}/operations`;
-  const one = `${path}/{operation_id}`;
+  const itemPath = `${path}/{operation_id}`;
   return [
     route({
       ...changes("POST", path, "jobs:trigger", "any"),
@@ -38,25 +38,25 @@ export function operationRoutes(backend: Backend): readonly Route[] {
       },
     }),
     route({
-      ...reads("GET", one, "jobs:read", "list"),
+      ...reads("GET", itemPath, "jobs:read", "list"),
       summary: "Returns an operation's progress",
       query: readQuery,
       answers: { 200: answers.operation },
       handle: async ({ param, query, origin }) => {
         const id = param("operation_id");
         const { answer, headers } = await read(backend, origin, { kind: "operations", number: Number(id) }, query.consistency);
-        return { body: presentOperation(answer.operations[0] ?? unknown(id)), headers };
+        return { body: presentOperation(answer.operations[0] ?? throwNotFound(id)), headers };
       },
     }),
     route({
-      ...changes("POST", `${one}/cancel`, "jobs:trigger", "any"),
+      ...changes("POST", `${itemPath}/cancel`, "jobs:trigger", "any"),
       summary: "Stops an operation. What it has already done is not undone",
       answers: { 200: answers.operation },
       handle: async ({ param, origin }) => {
         const id = param("operation_id");
-        await known(backend, id, origin);
+        await getOperation(backend, id, origin);
         await backend.change({ kind: "end_operation", number: Number(id) }, origin);
-        return { body: presentOperation(await known(backend, id, origin)) };
+        return { body: presentOperation(await getOperation(backend, id, origin)) };
       },
     }),
   ];
@@ -82,26 +82,30 @@ async function beginBackfill(backend: Backend, system: System, { body, param, or
   if (toMs > nowMs) {
     throw new PawlError("unprocessable", "to: can't be in the future; later runs start on schedule", { field: "to" });
   }
-  const asked = { kind: "due_times", jobId, fromMs, toMs, isAll: only === "all" } as const;
-  const { found } = (await read(backend, origin, asked)).answer;
+  const request = { kind: "due_times", jobId, fromMs, toMs, isAll: only === "all" } as const;
+  const { found } = (await read(backend, origin, request)).answer;
   if (found === undefined) throw new PawlError("not_found", `there is no job ${jobId} with a schedule`, { field: "job_id" });
   const { times, count, isMore, uid } = found;
   if (count > limits.backfillTimesMax) {
-    const there = `${isMore ? "more than " : ""}${count} runs are ${only === "all" ? "in this range" : "missing"}`;
-    const way = `but a backfill is limited to ${limits.backfillTimesMax}; choose a shorter range`;
-    throw new PawlError("unprocessable", `from: ${there}, ${way}`, { field: "from" });
+    const problem = `${isMore ? "more than " : ""}${count} runs are ${only === "all" ? "in this range" : "missing"}`;
+    const hint = `but a backfill is limited to ${limits.backfillTimesMax}; choose a shorter range`;
+    throw new PawlError("unprocessable", `from: ${problem}, ${hint}`, { field: "from" });
   }
   const change = { kind: "backfill", jobId, times, fromMs, toMs, most, isDry, uid } as const;
   const { jobId: id = "", index } = await backend.change(change, origin);
-  return { status: 202, headers: { "pawl-applied-index": String(index) }, body: presentOperation(await known(backend, id, "itself")) };
+  return {
+    status: 202,
+    headers: { "pawl-applied-index": String(index) },
+    body: presentOperation(await getOperation(backend, id, "itself")),
+  };
 }
 
-export async function known(backend: Backend, id: string, reader: Reader, namespaces?: readonly string[]): Promise<OperationView> {
+export async function getOperation(backend: Backend, id: string, reader: Reader, namespaces?: readonly string[]): Promise<OperationView> {
   const { answer } = await read(backend, reader, { kind: "operations", number: Number(id), ...(namespaces && { namespaces }) });
-  return answer.operations[0] ?? unknown(id);
+  return answer.operations[0] ?? throwNotFound(id);
 }
 
-function unknown(id: string): never {
+function throwNotFound(id: string): never {
   const kept = `the newest ${limits.operationsKeptMax} are kept for a day after they finish`;
   throw new PawlError("not_found", `there is no operation ${id}; ${kept}`, { field: "operation_id" });
 }
@@ -117,7 +121,7 @@ async function begin(backend: Backend, { body, origin, caller }: Call<NewOperati
     throw new PawlError("unprocessable", `${field}: a redrive selects dead letters, so it can't select by the last run`, { field });
   }
   const named: Selection = { ...others, jobType, lastStatus, due: start === undefined ? undefined : startTimeSpan(start) };
-  const select = Object.fromEntries(Object.entries(named).filter(([, value]) => isSaid(value)));
+  const select = Object.fromEntries(Object.entries(named).filter(([, value]) => isSet(value)));
   if (Object.keys(select).length === 0 && all !== true) {
     throw new PawlError("unprocessable", 'select: is empty; to select all jobs, set "all": true', { field: "select" });
   }
@@ -127,13 +131,13 @@ async function begin(backend: Backend, { body, origin, caller }: Call<NewOperati
   }
   const also = { ...(running === "cancel" ? { running } : {}), ...(dependants === undefined ? {} : { dependants }) };
   const { jobId: id = "", index } = await backend.change({ kind: "operate", action, select, rate, isDry, ...also }, origin);
-  const seen = caller.rights.where("jobs:read");
-  const operation = await known(backend, id, "itself", seen && [...seen]);
+  const visible = caller.rights.where("jobs:read");
+  const operation = await getOperation(backend, id, "itself", visible && [...visible]);
   return { status: 202, headers: { "pawl-applied-index": String(index) }, body: presentOperation(operation) };
 }
 
 /** An empty object, such as `labels: {}`, counts as unset. */
-function isSaid(value: unknown): boolean {
+function isSet(value: unknown): boolean {
   return value !== undefined && (typeof value !== "object" || Object.keys(value ?? {}).length > 0);
 }
 
@@ -141,7 +145,7 @@ export function presentOperation(operation: OperationView): Json {
   const { number, action, select, isDry = false, rate, endedAtMs, reason, by, beganAtMs, done, refused, left, refusals } = operation;
   const { jobType, lastStatus, due, ...named } = select;
   const start = due && [due.fromMs, due.toMs].map((ms) => (ms === undefined ? "" : formatInstant(ms))).join("/");
-  const renamed = Object.entries({ job_type: jobType, last_status: lastStatus, start_time: start }).filter(([, value]) => isSaid(value));
+  const renamed = Object.entries({ job_type: jobType, last_status: lastStatus, start_time: start }).filter(([, value]) => isSet(value));
   const { backfill: of } = operation;
   return {
     operation_id: String(number),
@@ -162,6 +166,6 @@ export function presentOperation(operation: OperationView): Json {
   };
 }
 
-function presentBackfill({ jobId, fromMs, toMs, count, most }: BackfillOf): Json {
+function presentBackfill({ jobId, fromMs, toMs, count, most }: BackfillSpec): Json {
   return { job_id: jobId, from: formatInstant(fromMs), to: formatInstant(toMs), due_times: count, max_concurrent: most };
 }

@@ -19,11 +19,11 @@ import { PREFIX, route, type Call, type Route } from "../registry.ts";
 import { beating, noQuery, saving } from "../schemas.ts";
 
 export function progressRoutes(backend: Backend, system: System): readonly Route[] {
-  const one = `${PREFIX}/executions/{execution_id}`;
+  const itemPath = `${PREFIX}/executions/{execution_id}`;
   const throttle = new Throttle(system, limits.progressEveryMs, limits.progressThrottledMax);
   return [
     route({
-      ...changes("POST", `${one}/checkpoint`, "executions:report", "execution"),
+      ...changes("POST", `${itemPath}/checkpoint`, "executions:report", "execution"),
       audit: "never",
       summary: `Saves a checkpoint for the next attempt to start from: up to ${limits.progressMaxBytes} bytes, at most once a second`,
       body: saving,
@@ -39,13 +39,13 @@ export function progressRoutes(backend: Backend, system: System): readonly Route
         throttle.take(executionId, "an execution's checkpoint");
         const result = await changed(backend, { kind: "save", executionId, token, text }, call.origin);
         // A checkpoint also counts as a heartbeat. Ignore a failure, since the next one makes up for it.
-        await beat(backend, await find(backend, executionId, "stale"), token).catch(ignoreRefusal);
+        await sendHeartbeat(backend, await find(backend, executionId, "stale"), token).catch(ignoreRefusal);
         return result;
       },
     }),
     route({
       method: "POST",
-      path: `${one}/heartbeat`,
+      path: `${itemPath}/heartbeat`,
       permission: "executions:report",
       reach: "execution",
       change: false,
@@ -61,7 +61,7 @@ export function progressRoutes(backend: Backend, system: System): readonly Route
         const isKnown = seen?.nodeId !== undefined && seen.fencingToken === text;
         const execution = isKnown ? seen : await find(backend, executionId, "linearizable");
         await checkMayReport(backend, executionId, execution, call.caller);
-        const status = await beat(backend, execution, tokenOf(call));
+        const status = await sendHeartbeat(backend, execution, tokenOf(call));
         return { body: { status, execution_id: executionId } };
       },
     }),
@@ -73,7 +73,7 @@ async function find(backend: Backend, executionId: string, consistency: Consiste
 }
 
 /** Forwards a heartbeat to the attempt's node, and returns the execution's status. */
-async function beat(backend: Backend, execution: ExecutionView | undefined, token: number): Promise<"running" | "cancelling"> {
+async function sendHeartbeat(backend: Backend, execution: ExecutionView | undefined, token: number): Promise<"running" | "cancelling"> {
   const { status, nodeId, executionId = "", fencingToken = "0" } = execution ?? {};
   if (parseToken(fencingToken).counter !== token) {
     throw new PawlError("stale_token", "this fencing token is no longer the execution's newest; stop the attempt");

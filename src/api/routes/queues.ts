@@ -17,81 +17,81 @@ import { changes, reads } from "../endpoint.ts";
 import { PREFIX, route, type Result, type Route } from "../registry.ts";
 import { halting, queueChange, queuesQuery, readQuery, type QueueChangeBody } from "../schemas.ts";
 
-const ofSome = "Callers limited to some namespaces see only the queues of their jobs, and counts of only those jobs";
+const scopeNote = "Callers limited to some namespaces see only the queues of their jobs, and counts of only those jobs";
 
 export function queueRoutes(backend: Backend, system: System): readonly Route[] {
   const path = `${PREFIX}/queues`;
-  const one = `${path}/{queue}`;
+  const itemPath = `${path}/{queue}`;
   return [
     route({
       ...reads("GET", path, "cluster:read", "list"),
       isShared: true,
-      summary: `Lists queues by name. ${ofSome}. ${pagesSummary}`,
+      summary: `Lists queues by name. ${scopeNote}. ${pagesSummary}`,
       query: queuesQuery,
       answers: { 200: answers.queues },
       handle: async ({ query, url, origin }) => {
-        const asked = { kind: "queues", limit: pageLimit(query.limit), cursor: query.cursor } as const;
-        const { answer, headers } = await read(backend, origin, asked, query.consistency);
+        const request = { kind: "queues", limit: pageLimit(query.limit), cursor: query.cursor } as const;
+        const { answer, headers } = await read(backend, origin, request, query.consistency);
         return { body: answer.page.items.map(presentQueue), headers: { ...headers, ...nextLink(url, answer.page.cursor) } };
       },
     }),
     route({
-      ...reads("GET", one, "cluster:read", "list"),
-      summary: `Returns a queue. ${ofSome}`,
+      ...reads("GET", itemPath, "cluster:read", "list"),
+      summary: `Returns a queue. ${scopeNote}`,
       query: readQuery,
       answers: { 200: answers.queue },
       handle: async ({ param, query, origin }) => {
         const name = param("queue");
         const { answer, headers } = await read(backend, origin, { kind: "queues", name, limit: 1 }, query.consistency);
-        return { body: presentQueue(answer.page.items[0] ?? (await unknown(backend, name, origin))), headers };
+        return { body: presentQueue(answer.page.items[0] ?? (await throwNotFound(backend, name, origin))), headers };
       },
     }),
     route({
-      ...changes("PUT", one, "settings:write", "cluster"),
+      ...changes("PUT", itemPath, "settings:write", "cluster"),
       summary: "Creates a queue or updates the given settings; null resets a setting",
       body: queueChange,
       answers: { 200: answers.queue },
       handle: async ({ param, body, origin }) => {
         const name = param("queue");
         await changeQueue(backend, name, body, origin);
-        return { body: presentQueue(await known(backend, name)) };
+        return { body: presentQueue(await getQueue(backend, name)) };
       },
     }),
     route({
-      ...changes("DELETE", one, "settings:write", "cluster"),
+      ...changes("DELETE", itemPath, "settings:write", "cluster"),
       summary: "Resets a queue's settings. Its jobs stay in it, and a paused queue stays paused",
       answers: { 200: answers.queueDeleted },
       handle: async ({ param, origin }) => {
-        const { name } = await known(backend, param("queue"));
+        const { name } = await getQueue(backend, param("queue"));
         await set(backend, { name: settingNames.queue(name), value: undefined, what: "queue" }, origin);
         return { body: { status: "deleted", queue: name } };
       },
     }),
-    ...pauseRoutes(backend, system, one),
+    ...pauseRoutes(backend, system, itemPath),
   ];
 }
 
-function pauseRoutes(backend: Backend, system: System, one: string): readonly Route[] {
+function pauseRoutes(backend: Backend, system: System, itemPath: string): readonly Route[] {
   return [
     route({
-      ...changes("POST", `${one}/pause`, "settings:write", "cluster"),
+      ...changes("POST", `${itemPath}/pause`, "settings:write", "cluster"),
       summary: "Pauses a queue. Running attempts continue, and due runs wait",
       body: halting,
       revised: (body) => body ?? {},
       answers: { 200: answers.queuePaused },
       handle: async ({ param, body: { reason = "" }, origin }) => {
-        const { name } = await known(backend, param("queue"));
+        const { name } = await getQueue(backend, param("queue"));
         const value = { reason, by: origin.principal, atMs: system.wallMs() };
         await set(backend, { name: settingNames.queueHalt(name), value, what: "queue" }, origin);
         return { body: { status: "paused", queue: name } };
       },
     }),
     route({
-      ...changes("POST", `${one}/resume`, "settings:write", "cluster"),
+      ...changes("POST", `${itemPath}/resume`, "settings:write", "cluster"),
       summary: "Resumes a queue",
       answers: { 200: answers.queueResumed },
       handle: async ({ param, origin }): Promise<Result> => {
-        const { name } = await known(backend, param("queue"));
+        const { name } = await getQueue(backend, param("queue"));
         await set(backend, { name: settingNames.queueHalt(name), value: undefined, what: "queue" }, origin);
         return { body: { status: "resumed", queue: name } };
       },
@@ -101,10 +101,10 @@ function pauseRoutes(backend: Backend, system: System, one: string): readonly Ro
 
 async function changeQueue(backend: Backend, name: string, body: QueueChangeBody, origin: ChangeOrigin): Promise<void> {
   for (let left: number = limits.changeMergesMax; ; left--) {
-    const present = (await found(backend, name, "itself"))?.settings;
-    const from = present === undefined ? "" : JSON.stringify(present);
+    const current = (await findQueue(backend, name, "itself"))?.settings;
+    const from = current === undefined ? "" : JSON.stringify(current);
     try {
-      return await set(backend, { name: settingNames.queue(name), value: changedSettings(present, body), what: "queue", from }, origin);
+      return await set(backend, { name: settingNames.queue(name), value: mergeQueueSettings(current, body), what: "queue", from }, origin);
     } catch (error) {
       if (left === 0 || !(error instanceof PawlError) || error.code !== "conflict") throw error;
     }
@@ -115,41 +115,41 @@ async function set(backend: Backend, change: Omit<Extract<Change, { kind: "set" 
   await backend.change({ kind: "set", ...change }, origin);
 }
 
-async function found(backend: Backend, name: string, reader: Reader): Promise<QueueView | undefined> {
+async function findQueue(backend: Backend, name: string, reader: Reader): Promise<QueueView | undefined> {
   return (await read(backend, reader, { kind: "queues", name, limit: 1 })).answer.page.items[0];
 }
 
 /** Throws "not_found" if the queue doesn't exist (Q1). */
-async function known(backend: Backend, name: string, reader: Reader = "itself"): Promise<QueueView> {
-  return (await found(backend, name, reader)) ?? unknown(backend, name, reader);
+async function getQueue(backend: Backend, name: string, reader: Reader = "itself"): Promise<QueueView> {
+  return (await findQueue(backend, name, reader)) ?? throwNotFound(backend, name, reader);
 }
 
-async function unknown(backend: Backend, name: string, reader: Reader): Promise<never> {
+async function throwNotFound(backend: Backend, name: string, reader: Reader): Promise<never> {
   const { answer } = await read(backend, reader, { kind: "queues", limit: limits.pageMax }, "stale");
   const near = nearest(
     name,
     answer.page.items.map((each) => each.name),
   );
-  const way = near === undefined ? "create it with `pawl queue set`, or by using it in a job" : `did you mean ${near}?`;
-  throw new PawlError("not_found", `there is no queue ${name}; ${way}`, { field: "queue" });
+  const hint = near === undefined ? "create it with `pawl queue set`, or by using it in a job" : `did you mean ${near}?`;
+  throw new PawlError("not_found", `there is no queue ${name}; ${hint}`, { field: "queue" });
 }
 
 const PER_DEFAULT_MS = 60_000;
 
-export function changedSettings(present: QueueSettings | undefined, body: QueueChangeBody): QueueSettings {
-  const { weight = present?.weight, max_concurrent: most = present?.maxConcurrent, rate_limit: rate } = body;
-  const changed = rate === undefined ? present?.rate : rate === null ? undefined : changedRate(present?.rate, rate);
-  return { weight: weight ?? 1, ...(most == null ? {} : { maxConcurrent: most }), ...(changed === undefined ? {} : { rate: changed }) };
+export function mergeQueueSettings(current: QueueSettings | undefined, body: QueueChangeBody): QueueSettings {
+  const { weight = current?.weight, max_concurrent: max = current?.maxConcurrent, rate_limit: rate } = body;
+  const changed = rate === undefined ? current?.rate : rate === null ? undefined : mergeRate(current?.rate, rate);
+  return { weight: weight ?? 1, ...(max == null ? {} : { maxConcurrent: max }), ...(changed === undefined ? {} : { rate: changed }) };
 }
 
-function changedRate(present: Rate | undefined, { count, per, burst }: NonNullable<QueueChangeBody["rate_limit"]>): Rate {
+function mergeRate(current: Rate | undefined, { count, per, burst }: NonNullable<QueueChangeBody["rate_limit"]>): Rate {
   const field = "rate_limit.count";
-  const starts = count === undefined ? present?.count : (count ?? undefined);
+  const starts = count === undefined ? current?.count : (count ?? undefined);
   if (starts === undefined) throw new PawlError("invalid", `${field}: is required, like {"count": 100, "per": "PT1M"}`, { field });
-  const usualMs = per === undefined ? (present?.perMs ?? PER_DEFAULT_MS) : PER_DEFAULT_MS;
-  const perMs = typeof per === "string" ? parseDuration(per, "rate_limit.per") : usualMs;
+  const defaultMs = per === undefined ? (current?.perMs ?? PER_DEFAULT_MS) : PER_DEFAULT_MS;
+  const perMs = typeof per === "string" ? parseDuration(per, "rate_limit.per") : defaultMs;
   if (perMs < 1_000 || perMs > limits.timeoutMaxMs) {
     throw new PawlError("unprocessable", "rate_limit.per: must be between 1 second and 30 days", { field: "rate_limit.per" });
   }
-  return { count: starts, perMs, burst: burst === undefined ? (present?.burst ?? 0) : (burst ?? 0) };
+  return { count: starts, perMs, burst: burst === undefined ? (current?.burst ?? 0) : (burst ?? 0) };
 }

@@ -10,8 +10,8 @@ import type { ChangeOrigin, SecretView } from "../../jobs/views.ts";
 import { secretNamesIn } from "../../jobs/views/abouts.ts";
 import type { JobSpec } from "../../definition/spec.ts";
 import { limits } from "../../limits.ts";
-import { mayRefer } from "../../worker/secrets/references.ts";
-import { usualNamespace } from "../access/new-jobs.ts";
+import { supportsSecrets } from "../../worker/secrets/references.ts";
+import { defaultNamespace } from "../access/new-jobs.ts";
 import * as answers from "../answers.ts";
 import type { Backend } from "../backend.ts";
 import type { ReadChunk } from "../bulkchunk.ts";
@@ -24,7 +24,7 @@ import { newSecret, secretQuery, secretsQuery } from "../schemas.ts";
 
 export function secretRoutes(backend: Backend): readonly Route[] {
   const path = `${PREFIX}/secrets`;
-  const one = `${path}/{secret}`;
+  const itemPath = `${path}/{secret}`;
   return [
     route({
       ...reads("GET", path, "secrets:write", "list"),
@@ -33,19 +33,19 @@ export function secretRoutes(backend: Backend): readonly Route[] {
       answers: { 200: answers.secrets },
       handle: async ({ query, url, origin }) => {
         const { namespace, cursor } = query;
-        const asked = { kind: "secrets", namespace, limit: pageLimit(query.limit), cursor } as const;
-        const { answer, headers } = await read(backend, origin, asked, query.consistency);
+        const request = { kind: "secrets", namespace, limit: pageLimit(query.limit), cursor } as const;
+        const { answer, headers } = await read(backend, origin, request, query.consistency);
         const body = answer.page.items.map((each) => presentSecret(backend, each));
         return { body, headers: { ...headers, ...nextLink(url, answer.page.cursor) } };
       },
     }),
     route({
-      ...reads("GET", one, "secrets:write", "list"),
+      ...reads("GET", itemPath, "secrets:write", "list"),
       summary: "Returns a secret, without its value",
       query: secretQuery,
       answers: { 200: answers.secret },
       handle: async ({ param, query, origin, caller }) => {
-        const [namespace, name] = [query.namespace ?? usualNamespace(caller, "secrets:write"), param("secret")];
+        const [namespace, name] = [query.namespace ?? defaultNamespace(caller, "secrets:write"), param("secret")];
         const { answer, headers } = await read(backend, origin, { kind: "secrets", namespace, name, limit: 1 }, query.consistency);
         const [secret] = answer.page.items;
         if (secret === undefined) throw missing(namespace, name);
@@ -53,29 +53,29 @@ export function secretRoutes(backend: Backend): readonly Route[] {
       },
     }),
     route({
-      ...changes("PUT", one, "secrets:write", "body"),
+      ...changes("PUT", itemPath, "secrets:write", "body"),
       isSecret: true,
       summary: "Sets a secret. Jobs in its namespace use it from their next start. The API never returns the value",
       body: newSecret,
       query: secretQuery,
       answers: { 200: answers.secretSet },
       handle: async ({ param, query, body, origin, caller }) => {
-        const { namespace = query.namespace ?? usualNamespace(caller, "secrets:write"), value } = body;
+        const { namespace = query.namespace ?? defaultNamespace(caller, "secrets:write"), value } = body;
         const name = param("secret");
         checkValue(value);
         const sealed = backend.encrypt(namespace, name, value);
-        const { index } = await backend.change({ kind: "secret", namespace, name, sealed }, keyed(backend, origin));
-        const revision = (await found(backend, origin, namespace, name))?.revision ?? 0;
+        const { index } = await backend.change({ kind: "secret", namespace, name, sealed }, withKeyedHash(backend, origin));
+        const revision = (await findSecret(backend, origin, namespace, name))?.revision ?? 0;
         return { body: { name, namespace, revision }, headers: { "pawl-applied-index": String(index) } };
       },
     }),
     route({
-      ...changes("DELETE", one, "secrets:write", "body"),
+      ...changes("DELETE", itemPath, "secrets:write", "body"),
       summary: "Deletes a secret; jobs that refer to it fail until it is set again",
       query: secretQuery,
       answers: { 200: answers.secretDeleted },
       handle: async ({ param, query, origin, caller }) => {
-        const { namespace = usualNamespace(caller, "secrets:write") } = query;
+        const { namespace = defaultNamespace(caller, "secrets:write") } = query;
         const name = param("secret");
         const { index } = await backend.change({ kind: "secret", namespace, name, sealed: undefined }, origin);
         return { body: { status: "deleted", name, namespace }, headers: { "pawl-applied-index": String(index) } };
@@ -92,12 +92,12 @@ function checkValue(value: string): void {
 }
 
 /** Mixes the cluster key into the body hash, so the hash can't be used to guess the value (S1). */
-function keyed(backend: Backend, origin: ChangeOrigin): ChangeOrigin {
+function withKeyedHash(backend: Backend, origin: ChangeOrigin): ChangeOrigin {
   if (origin.bodyHash === undefined) return origin;
   return { ...origin, bodyHash: hash("sha256", `${backend.clusterKeys()[0]} ${origin.bodyHash}`) };
 }
 
-async function found(backend: Backend, reader: Reader, namespace: string, name: string): Promise<SecretView | undefined> {
+async function findSecret(backend: Backend, reader: Reader, namespace: string, name: string): Promise<SecretView | undefined> {
   return (await read(backend, reader, { kind: "secrets", namespace, name, limit: 1 })).answer.page.items[0];
 }
 
@@ -117,9 +117,9 @@ export async function checkSecrets(
   { namespace, class: { jobType } }: Pick<JobSpec, "namespace" | "class">,
   payload: unknown,
 ): Promise<void> {
-  if (!mayRefer(jobType) || !rights.may("jobs:write", namespace)) return;
+  if (!supportsSecrets(jobType) || !rights.may("jobs:write", namespace)) return;
   for (const name of new Set(secretNamesIn(payload))) {
-    if ((await found(backend, "itself", namespace, name)) !== undefined) continue;
+    if ((await findSecret(backend, "itself", namespace, name)) !== undefined) continue;
     const why = `there is no secret ${name} in ${namespace}; create it with \`pawl secret set ${name} --namespace ${namespace}\``;
     throw new PawlError("unprocessable", `payload: ${why}`, { field: "payload" });
   }
@@ -132,12 +132,12 @@ export async function withKnownSecrets(backend: Backend, read: ReadChunk, lines:
   const writer = new BulkWriter();
   const refusals = new Map(read.refusals);
   const places: number[] = [];
-  const known = new Map<string, PawlError | undefined>();
+  const cache = new Map<string, PawlError | undefined>();
   for (const [at, place] of read.places.entries()) {
     const spec = bulk.spec(at);
     const names = JSON.stringify([spec.namespace, spec.class.jobType, ...secretNamesIn(spec.payload)]);
-    if (!known.has(names)) known.set(names, await refusalOf(checkSecrets(backend, everything, spec, spec.payload)));
-    const refusal = known.get(names);
+    if (!cache.has(names)) cache.set(names, await refusalOf(checkSecrets(backend, everything, spec, spec.payload)));
+    const refusal = cache.get(names);
     if (refusal !== undefined && refusal.code !== "unprocessable") throw refusal;
     if (refusal !== undefined) refusals.set(place, refusal);
     else {

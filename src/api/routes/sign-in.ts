@@ -8,9 +8,9 @@ import type { Credential, Requester } from "../access/authentication.ts";
 import * as forms from "../access/schemas.ts";
 import { adminLogoutsIn, withoutLogin } from "../access/login-tokens.ts";
 import type { LogIn, LoginParts } from "../access/login-route.ts";
-import { ifNeeded, unlessLate, type Warn } from "../access/audited-actions.ts";
+import { ignoreUpgradePending, waitForAudit, type Warn } from "../access/audited-actions.ts";
 import { grantsOf } from "../access/principals.ts";
-import { change, fieldsOf, merged, vouched } from "../access/principal-changes.ts";
+import { updatePrincipal, editableFields, changeWithRetry, trustedOrigin } from "../access/principal-changes.ts";
 import * as answers from "../answers.ts";
 import { refuseCrossSite } from "../auth.ts";
 import type { Backend } from "../backend.ts";
@@ -28,12 +28,12 @@ export function signInRoutes(parts: SignInParts): readonly Route[] {
   const { codes, system, warn } = parts;
   const { backend } = parts.rows;
   return [
-    ...comingAndGoing(parts),
+    ...sessionRoutes(parts),
     route({
       ...reads("GET", `${PREFIX}/auth/me`, "signed-in", "any"),
       summary: "Returns the caller, their permissions, and the cluster they are calling",
       answers: { 200: answers.me },
-      handle: async ({ caller }) => ({ body: { ...about(caller, parts), ...(await askedNode(backend)) } }),
+      handle: async ({ caller }) => ({ body: { ...describeCaller(caller, parts), ...(await describeNode(backend)) } }),
     }),
     route({
       method: "POST",
@@ -49,16 +49,16 @@ export function signInRoutes(parts: SignInParts): readonly Route[] {
         const { body, caller, origin } = call;
         const { code, expiresAtMs } = codes.make(caller, credentialOf(call), (body.valid_minutes ?? limits.signInCodeMinutes) * MINUTE_MS);
         const action = "dashboard.code";
-        const by = vouched(caller.name, origin, caller.via);
+        const by = trustedOrigin(caller.name, origin, caller.via);
         // Don't require the audit write to succeed: the dashboard matters most without a quorum, and a code grants no new rights.
-        await unlessLate(backend.change({ kind: "record", action, permission: "cluster:read" }, by), { action, by }, system, warn);
+        await waitForAudit(backend.change({ kind: "record", action, permission: "cluster:read" }, by), { action, by }, system, warn);
         return { status: 201, body: { code, expires_at: formatInstant(expiresAtMs) } };
       },
     }),
   ];
 }
 
-function comingAndGoing(parts: SignInParts): readonly Route[] {
+function sessionRoutes(parts: SignInParts): readonly Route[] {
   const { logIn } = parts;
   const { sessions } = parts.callers;
   const open = { method: "POST", reach: "any", change: false, query: noQuery } as const;
@@ -138,20 +138,25 @@ async function endLogin(
   call: Call<unknown, unknown>,
 ): Promise<void> {
   if (login === undefined) return;
-  const origin = vouched(name, call.origin, via);
+  const origin = trustedOrigin(name, call.origin, via);
   const row = rows.people.of(number)?.row;
   if (row !== undefined) {
-    return change(rows, row.name, (present) => ({ ...fieldsOf(present), ...withoutLogin(present, login, system.wallMs()) }), origin);
+    return updatePrincipal(
+      rows,
+      row.name,
+      (present) => ({ ...editableFields(present), ...withoutLogin(present, login, system.wallMs()) }),
+      origin,
+    );
   }
-  await merged(rows.backend, origin, () => {
+  await changeWithRetry(rows.backend, origin, () => {
     const state = rows.backend.loginState();
     const present = adminLogoutsIn(state);
     const value = { ...present, ...withoutLogin(present, login, system.wallMs()) };
     return { kind: "set", name: settingNames.adminLogouts, what: "logout", value, from: state.adminLogouts };
-  }).catch(ifNeeded);
+  }).catch(ignoreUpgradePending);
 }
 
-function about({ name, number, rights, via, expiresAtMs }: Requester, { callers: { people } }: SignInParts): object {
+function describeCaller({ name, number, rights, via, expiresAtMs }: Requester, { callers: { people } }: SignInParts): object {
   const known = people.of(number);
   const grants = known === undefined ? ["admin@*"] : grantsOf(known);
   return {
@@ -165,7 +170,7 @@ function about({ name, number, rights, via, expiresAtMs }: Requester, { callers:
   };
 }
 
-async function askedNode(backend: Backend): Promise<object> {
+async function describeNode(backend: Backend): Promise<object> {
   const { selfId, version } = backend.memberApi();
   const { cluster } = (await read(backend, "itself", { kind: "cluster" }, "stale")).answer;
   return { node_id: selfId, version, cluster: { id: cluster.clusterId, name: cluster.name }, ...(backend.inbox && { inbox: true }) };

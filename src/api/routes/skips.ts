@@ -16,7 +16,7 @@ import { read } from "../reading.ts";
 import { changes } from "../endpoint.ts";
 import { PREFIX, route, type Result, type Route } from "../registry.ts";
 import { whyQuery } from "../schemas.ts";
-import { checkZone, momentOf } from "../why/moment.ts";
+import { checkZone, parseMoment } from "../why/moment.ts";
 import { input } from "../schema-parts.ts";
 
 const { at, timezone } = whyQuery.properties;
@@ -60,6 +60,6 @@ async function windowOf(backend: Backend, jobId: string, when: When, origin: Cha
   const schedule = (await read(backend, origin, { kind: "job", jobId })).answer.job?.spec.schedule;
   const zone = when.timezone ?? (schedule !== undefined && isTimed(schedule) ? timezoneOf(schedule) : "UTC");
   checkZone(zone);
-  const { fromMs, toMs } = momentOf(when.at, zone, nowMs);
+  const { fromMs, toMs } = parseMoment(when.at, zone, nowMs);
   return { fromMs, toMs };
 }

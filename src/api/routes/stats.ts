@@ -23,20 +23,20 @@ const HOUR_MS = 3_600_000;
 /** Reasons are truncated to keep frames small. The cluster route returns the full text. */
 const REASON_CHARS = 200;
 
-const ofSeen = "Counts cover the namespaces that the caller can see";
+const scopeNote = "Counts cover the namespaces that the caller can see";
 
-export type Insight = {
+export type StatsApi = {
   readonly routes: readonly Route[];
   /** Ends every stream, so that the server can close. */
   close(): void;
 };
 
-export function insight(backend: Backend, system: System): Insight {
+export function insight(backend: Backend, system: System): StatsApi {
   const live = new Streams(backend, system);
   const routes = [
     route({
       ...reads("GET", `${PREFIX}/live`, "cluster:read", "list"),
-      summary: `Streams the status once a second, as server-sent events named live. ${ofSeen}; slots, members and pauses are cluster-wide`,
+      summary: `Streams the status once a second, as server-sent events named live. ${scopeNote}; slots, members and pauses are cluster-wide`,
       answers: { 200: Type.String() },
       contentType: "text/event-stream",
       handle: ({ caller: { rights } }) => {
@@ -47,7 +47,7 @@ export function insight(backend: Backend, system: System): Insight {
     route({
       ...reads("GET", `${PREFIX}/activity`, "executions:read", "list"),
       isShared: true,
-      summary: `Counts started and finished executions in steps of whole minutes, omitting empty steps. ${ofSeen}`,
+      summary: `Counts started and finished executions in steps of whole minutes, omitting empty steps. ${scopeNote}`,
       query: activityQuery,
       answers: { 200: answers.activity },
       handle: async ({ query, origin }) => {
@@ -62,7 +62,7 @@ export function insight(backend: Backend, system: System): Insight {
     route({
       ...reads("GET", `${PREFIX}/forecast`, "jobs:read", "list"),
       isShared: true,
-      summary: `Forecasts how many jobs are due each minute, up to a week ahead, omitting empty minutes. ${ofSeen}`,
+      summary: `Forecasts how many jobs are due each minute, up to a week ahead, omitting empty minutes. ${scopeNote}`,
       query: forecastQuery,
       answers: { 200: answers.forecast },
       handle: async ({ query, origin }) => {
@@ -76,8 +76,8 @@ export function insight(backend: Backend, system: System): Insight {
   return { routes, close: () => live.close() };
 }
 
-function spanOf(query: { from?: string; to?: string }, otherwiseFromMs: number, otherwiseToMs: number): { fromMs: number; toMs: number } {
-  const { fromMs = otherwiseFromMs, toMs = otherwiseToMs } = span(query.from, query.to);
+function spanOf(query: { from?: string; to?: string }, defaultFromMs: number, defaultToMs: number): { fromMs: number; toMs: number } {
+  const { fromMs = defaultFromMs, toMs = defaultToMs } = span(query.from, query.to);
   return { fromMs, toMs };
 }
 
@@ -105,7 +105,7 @@ class Streams {
   private readonly backend: Backend;
   private readonly system: System;
   /** Keyed by the sorted list of visible namespaces. */
-  private readonly bySpaces = new Map<string, LiveFigures>();
+  private readonly bySpaces = new Map<string, StatsPoller>();
 
   constructor(backend: Backend, system: System) {
     this.backend = backend;
@@ -113,12 +113,12 @@ class Streams {
   }
 
   /** Pass undefined for all namespaces. */
-  open(seen: ReadonlySet<string> | undefined): Readable {
+  open(visible: ReadonlySet<string> | undefined): Readable {
     const open = [...this.bySpaces.values()].reduce((sum, { readers }) => sum + readers.size, 0);
     if (open >= limits.streamsMax) throw new PawlError("overloaded", `this node already has ${limits.streamsMax} open live streams`);
-    const namespaces = seen && [...seen].sort();
+    const namespaces = visible && [...visible].sort();
     const key = namespaces?.join(" ") ?? "*";
-    const live = this.bySpaces.get(key) ?? new LiveFigures(this.backend, this.system, namespaces, () => this.bySpaces.delete(key));
+    const live = this.bySpaces.get(key) ?? new StatsPoller(this.backend, this.system, namespaces, () => this.bySpaces.delete(key));
     this.bySpaces.set(key, live);
     return live.open();
   }
@@ -128,7 +128,7 @@ class Streams {
   }
 }
 
-class LiveFigures {
+class StatsPoller {
   private readonly backend: Backend;
   private readonly system: System;
   private readonly namespaces: readonly string[] | undefined;
@@ -140,11 +140,11 @@ class LiveFigures {
   private last: { readonly started: number; readonly atMs: number } | undefined;
 
   /** `left` is called when the last reader disconnects. */
-  constructor(backend: Backend, system: System, namespaces: readonly string[] | undefined, left: () => void) {
+  constructor(backend: Backend, system: System, namespaces: readonly string[] | undefined, onIdle: () => void) {
     this.backend = backend;
     this.system = system;
     this.namespaces = namespaces;
-    this.left = left;
+    this.left = onIdle;
   }
 
   open(): Readable {

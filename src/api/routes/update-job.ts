@@ -15,14 +15,14 @@ import type { Backend } from "../backend.ts";
 import { changed, changedJob, isNotFound, notThere } from "../responses/change-result.ts";
 import { mergedChange } from "../job-input/merge-patch.ts";
 import { jobPatchOf } from "../parse.ts";
-import { changeWithoutPhrase } from "../job-input/phrases.ts";
+import { expandPatchPhrase } from "../job-input/phrases.ts";
 import { presentMergeable } from "../present.ts";
 import { HttpRefusal } from "../problem.ts";
 import { read } from "../reading.ts";
 import type { Call, Result } from "../registry.ts";
 import type { JobChangeBody } from "../schemas.ts";
 import { checkSecrets } from "./secrets.ts";
-import { isWhole } from "../job-input/complete-patch.ts";
+import { isCompletePatch } from "../job-input/complete-patch.ts";
 import { refuseCopy } from "../job-input/every-node.ts";
 import { withoutPayloadDetails } from "../job-input/redacted-errors.ts";
 
@@ -41,23 +41,23 @@ export async function updateJob(backend: Backend, system: System, call: Call<Job
   if (body.job_id !== undefined && body.job_id !== jobId) {
     throw new PawlError("invalid", "job_id: differs from the id in the path; a job's id can't be changed", { field: "job_id" });
   }
-  const condition = conditionOf(header("if-match"), body.revision);
+  const condition = parsePrecondition(header("if-match"), body.revision);
   for (let tries = 1; ; tries++) {
     const isRead = condition !== undefined || needsJob(body) || body.alert !== undefined;
     const job = isRead ? (await read(backend, origin, { kind: "job", jobId })).answer.job : undefined;
-    const isThere = job !== undefined && job.endedAtMs === undefined;
-    const made = madeFrom(backend, body, jobId, job, condition, system.wallMs());
-    if (made instanceof PawlError) {
-      if (!isRead) throw made;
-      if (!isThere) return firstAnswer(backend, origin, notThere(jobId, job));
-      const shown = withoutPayloadDetails(made, caller.rights, job.spec.namespace, "the current one isn't valid with this change");
-      return firstAnswer(backend, origin, body.payload === undefined ? shown : made);
+    const exists = job !== undefined && job.endedAtMs === undefined;
+    const built = buildPatch(backend, body, jobId, job, condition, system.wallMs());
+    if (built instanceof PawlError) {
+      if (!isRead) throw built;
+      if (!exists) return firstAnswer(backend, origin, notThere(jobId, job));
+      const redacted = withoutPayloadDetails(built, caller.rights, job.spec.namespace, "the current one isn't valid with this change");
+      return firstAnswer(backend, origin, body.payload === undefined ? redacted : built);
     }
-    const patch = job === undefined ? made : scoped(made, job.spec.namespace, caller);
+    const patch = job === undefined ? built : scoped(built, job.spec.namespace, caller);
     const change = { kind: "update", jobId, patch, ...(job && { from: { uid: job.uid, revision: job.revision } }) } as const;
-    if (!isThere) return changedJob(backend, change, origin);
+    if (!exists) return changedJob(backend, change, origin);
     try {
-      await checkNamed(backend, caller, jobId, job, made);
+      await checkPatchSecrets(backend, caller, jobId, job, built);
     } catch (refusal) {
       return firstAnswer(backend, origin, refusal);
     }
@@ -75,11 +75,13 @@ export async function updateJob(backend: Backend, system: System, call: Call<Job
 function needsJob(body: JobChangeBody): boolean {
   if (body.job_type === undefined && (body.exit_codes || body.status_codes)) return true;
   if (body.inputs != null) return true;
-  return !isWhole(body) || typeof body.max_concurrent === "number" || (body.payload === undefined) !== (body.job_type === undefined);
+  return (
+    !isCompletePatch(body) || typeof body.max_concurrent === "number" || (body.payload === undefined) !== (body.job_type === undefined)
+  );
 }
 
 /** Returns errors instead of throwing, since the caller may replace them (U2). Doesn't check that the job exists. */
-function madeFrom(
+function buildPatch(
   backend: Backend,
   body: JobChangeBody,
   jobId: string,
@@ -89,9 +91,9 @@ function madeFrom(
 ): JobPatch | PawlError {
   try {
     if (job !== undefined && condition !== undefined) checkCondition(condition, job);
-    const present = job && presentMergeable(job.spec);
-    const change = body.schedule ? { ...body, schedule: changeWithoutPhrase(body.schedule, present?.schedule, nowMs) } : body;
-    const patch = jobPatchOf(mergedChange(change, present), backend, nowMs, jobId, job?.spec);
+    const current = job && presentMergeable(job.spec);
+    const change = body.schedule ? { ...body, schedule: expandPatchPhrase(body.schedule, current?.schedule, nowMs) } : body;
+    const patch = jobPatchOf(mergedChange(change, current), backend, nowMs, jobId, job?.spec);
     checkPayload(backend, body, job);
     return patch;
   } catch (error) {
@@ -101,7 +103,7 @@ function madeFrom(
 }
 
 /** Checks that the payload's secrets exist. Reads the job if needed, to find its namespace. */
-async function checkNamed(
+async function checkPatchSecrets(
   backend: Backend,
   caller: Requester,
   jobId: string,
@@ -137,8 +139,9 @@ export async function firstAnswer(backend: Backend, origin: ChangeOrigin, refusa
 /** Also accepts a bare revision, and the weak ETags that compressing proxies produce. */
 const TAG = /^(?:W\/)?"?(?:(\d{1,15})\.)?(\d{1,10})"?$/;
 
-export function conditionOf(header: string | undefined, told: number | undefined): Condition | undefined {
-  if (header === undefined || header.trim() === "*") return told === undefined ? undefined : [{ uid: undefined, revision: told }];
+export function parsePrecondition(header: string | undefined, bodyRevision: number | undefined): Condition | undefined {
+  if (header === undefined || header.trim() === "*")
+    return bodyRevision === undefined ? undefined : [{ uid: undefined, revision: bodyRevision }];
   return header.split(",").map((text) => {
     const [, uid, revision] = TAG.exec(text.trim()) ?? [];
     if (revision !== undefined) return { uid: uid === undefined ? undefined : Number(uid), revision: Number(revision) };

@@ -12,7 +12,7 @@ import { PREFIX, route, type Route } from "../registry.ts";
 import { demandQuery } from "../schemas.ts";
 import { WORKERS_PATH } from "../workers/websockets.ts";
 
-const wantedOf = [
+const demandSummary = [
   "Returns how many worker slots with these tags are needed, for autoscaling.",
   "It counts jobs whose required tags these satisfy, or without `tags`, jobs that require none.",
   "That includes runs in progress, runs waiting for a slot, and runs forecast for the coming whole minutes.",
@@ -34,28 +34,28 @@ export function workerRoutes(backend: Backend): readonly Route[] {
     route({
       ...reads("GET", `${PREFIX}/workers/demand`, "metrics:read", "cluster"),
       isShared: true,
-      summary: wantedOf,
+      summary: demandSummary,
       query: demandQuery,
       answers: { 200: answers.demand },
       handle: async ({ query }) => {
-        const { tags, types } = { tags: namesIn(query.tags), types: query.types === undefined ? undefined : namesIn(query.types) };
-        const aheadMs = aheadOf(query.ahead);
+        const { tags, types } = { tags: parseNames(query.tags), types: query.types === undefined ? undefined : parseNames(query.types) };
+        const aheadMs = parseAhead(query.ahead);
         const { answer, headers } = await read(backend, "itself", { kind: "demand", tags, types, aheadMs }, "stale");
         const { wanted, running, waiting, coming, members, workers, runTimeMs } = answer.demand;
         const within = formatDuration(limits.demandWithinMs);
-        const asked = { tags, types: types ?? null, ahead: formatDuration(aheadMs), within };
-        return { body: { ...asked, wanted, running, waiting, coming, members, workers, run_time_ms: runTimeMs }, headers };
+        const params = { tags, types: types ?? null, ahead: formatDuration(aheadMs), within };
+        return { body: { ...params, wanted, running, waiting, coming, members, workers, run_time_ms: runTimeMs }, headers };
       },
     }),
   ];
 }
 
 /** Sorts and deduplicates the names, so equivalent queries get the same response. */
-function namesIn(text = ""): string[] {
+function parseNames(text = ""): string[] {
   return [...new Set(text.split(",").filter((name) => name !== ""))].sort();
 }
 
-function aheadOf(text: string | undefined): number {
+function parseAhead(text: string | undefined): number {
   const aheadMs = text === undefined ? limits.demandAheadMs : parseDuration(text, "ahead");
   if (aheadMs <= limits.demandAheadMaxMs) return aheadMs;
   throw new PawlError("invalid", `ahead: must be at most ${formatDuration(limits.demandAheadMaxMs)}`, { field: "ahead" });

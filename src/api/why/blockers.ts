@@ -23,17 +23,17 @@ export function asWait({ kind, text }: Blocker): WaitingFor {
   return { reason: kind === "placement" ? kind : "paused", text };
 }
 
-/** Adds any blockers that the cause doesn't already mention. `isAhead` means that the run hasn't started yet. */
-export function withBlockers(job: JobView, cause: Cause, isAhead: boolean): Cause {
+/** Adds any blockers that the cause doesn't already mention. `isUpcoming` means that the run hasn't started yet. */
+export function withBlockers(job: JobView, cause: Cause, isUpcoming: boolean): Cause {
   const isTrigger = cause.next === runNow(job.jobId);
-  const untold = (job.blockers ?? []).filter(({ text }) => !cause.text.includes(text));
-  if (untold.length === 0 || (!isAhead && !isTrigger)) return cause;
-  const sentences = untold.map(({ kind, text }, index) => {
+  const unmentioned = (job.blockers ?? []).filter(({ text }) => !cause.text.includes(text));
+  if (unmentioned.length === 0 || (!isUpcoming && !isTrigger)) return cause;
+  const sentences = unmentioned.map(({ kind, text }, index) => {
     if (kind === "placement") return `No node can run it now: ${text}.`;
-    if (!isAhead) return `Right now, ${text}.`;
+    if (!isUpcoming) return `Right now, ${text}.`;
     return `It ${index > 0 || cause.code === "waiting" || cause.code === "paused" ? "also " : ""}can't start while ${text}.`;
   });
   // Don't suggest a manual trigger, since that run would be blocked too.
-  const steps = new Set([...(isTrigger ? [] : [cause.next]), ...untold.map((blocker) => stepFor(job, blocker))]);
+  const steps = new Set([...(isTrigger ? [] : [cause.next]), ...unmentioned.map((blocker) => stepFor(job, blocker))]);
   return { ...cause, text: [cause.text, ...sentences].join(" "), next: [...steps].join("; ") };
 }

@@ -6,21 +6,21 @@ import { hashText } from "../../base/checksum.ts";
 import { isTimed } from "../../definition/spec.ts";
 import type { ExecutionView, JobView } from "../../jobs/views.ts";
 import { scheduleOfJob, type DueTimes, type ScheduleSpec } from "../../schedule/schedule.ts";
-import { howItWas, presentOf, type Then } from "./past-state.ts";
+import { rewindState, currentState, type PastState } from "./past-state.ts";
 import { runNow, withBlockers } from "./blockers.ts";
 import { dueIn, lastBefore } from "./due-times.ts";
 import type { Cause, Facts } from "./facts.ts";
 import type { Moment } from "./moment.ts";
 import { nearlyDue } from "./nearly-due.ts";
-import { ofRun, ofWait } from "./run-outcome.ts";
-import { ofUnrecorded } from "./unrecorded.ts";
-import { ofEnded, ofUsedUp } from "./window.ts";
+import { explainRun, explainWait } from "./run-outcome.ts";
+import { explainUnrecorded } from "./unrecorded.ts";
+import { explainEnded, explainRunLimit } from "./window.ts";
 import { afterEndOf } from "../../definition/afterend.ts";
-import { ofAfterEnd, ofSkipAhead, onlyAt } from "./skips.ts";
+import { explainAfterEnd, explainPlannedSkip, onlyAt } from "./skips.ts";
 
 /** Returns the history range to search. Uses the exact due time if known, so a nearby manual run isn't mistaken for it. */
-export function soughtIn(facts: Omit<Facts, "runs">, { fromMs, toMs }: Moment): { readonly fromMs: number; readonly toMs: number } {
-  const { schedule, isKnown } = thenOf(facts, fromMs);
+export function searchRange(facts: Omit<Facts, "runs">, { fromMs, toMs }: Moment): { readonly fromMs: number; readonly toMs: number } {
+  const { schedule, isKnown } = stateAt(facts, fromMs);
   if (afterEndOf(schedule) !== undefined) return { fromMs, toMs };
   const dueAtMs = isKnown && isTimed(schedule) ? dueIn(scheduleOfJob(schedule, hashText(facts.job.jobId)), fromMs, toMs) : undefined;
   return dueAtMs === undefined ? { fromMs, toMs } : { fromMs: dueAtMs, toMs: dueAtMs + 1 };
@@ -38,50 +38,51 @@ export function causeAt(facts: Facts, moment: Moment): Cause {
 function causeIn(facts: Facts, { fromMs, toMs }: Moment): Cause {
   const { job, nowMs, clock } = facts;
   const { keptFromMs = 0 } = job;
-  const then = thenOf(facts, fromMs);
+  const then = stateAt(facts, fromMs);
   const schedule = isTimed(then.schedule) ? scheduleOfJob(then.schedule, hashText(job.jobId)) : undefined;
   const dueAtMs = schedule && dueIn(afterEndOf(then.schedule) === undefined ? schedule : onlyAt(job.nextDueAtMs), fromMs, toMs);
-  const run = bestOf(facts.runs, dueAtMs);
+  const run = pickRun(facts.runs, dueAtMs);
   // A one-shot resumed after its due time may be recorded as missed, but the real cause is the pause.
   if (run?.status === "missed" && then.paused && then.schedule.kind === "at" && dueAtMs !== undefined) {
-    return ofPause(facts, then, fromMs, dueAtMs);
+    return explainPause(facts, then, fromMs, dueAtMs);
   }
-  if (run !== undefined) return ofRun(facts, run, dueAtMs ?? run.scheduledAtMs);
+  if (run !== undefined) return explainRun(facts, run, dueAtMs ?? run.scheduledAtMs);
   const id = job.jobId;
   if (fromMs < job.createdAtMs) {
     const earlier = `\`pawl job history ${id} --earlier\` shows the runs of any deleted job with this ID`;
     return { code: "not_made", text: `${id} didn't exist yet: it was created at ${clock.at(job.createdAtMs)}.`, next: earlier };
   }
-  const ended = endOf(facts, fromMs);
+  const ended = explainEnd(facts, fromMs);
   if (ended !== undefined) return ended;
   if (fromMs < keptFromMs) {
     const text = `The history doesn't go back that far: it starts at ${clock.at(keptFromMs)}.`;
     return { code: "aged_out", text, next: "`history.retention_days` sets how long history is kept" };
   }
-  if (then.paused) return ofPause(facts, then, fromMs, dueAtMs);
-  if (schedule === undefined) return ofUntimed(job);
-  const own = dueAtMs === undefined ? ofAfterEnd(facts, then, fromMs) : ofSkipAhead(facts, dueAtMs);
+  if (then.paused) return explainPause(facts, then, fromMs, dueAtMs);
+  if (schedule === undefined) return explainUntimed(job);
+  const own = dueAtMs === undefined ? explainAfterEnd(facts, then, fromMs) : explainPlannedSkip(facts, dueAtMs);
   if (own !== undefined) return own;
-  if (dueAtMs === undefined) return notDue(facts, then, schedule, { fromMs, toMs });
-  const usedUp = then.schedule === job.spec.schedule ? ofUsedUp(facts, schedule, dueAtMs) : undefined;
+  if (dueAtMs === undefined) return explainNotDue(facts, then, schedule, { fromMs, toMs });
+  const usedUp = then.schedule === job.spec.schedule ? explainRunLimit(facts, schedule, dueAtMs) : undefined;
   if (usedUp !== undefined) return { ...usedUp, dueAtMs };
   if (dueAtMs > nowMs) return { code: "will_run", text: `It will be due at ${clock.at(dueAtMs)}.`, next: runNow(id), dueAtMs };
-  if (job.nextDueAtMs !== undefined && job.nextDueAtMs <= dueAtMs) return { ...ofWait(facts, job.waitingFor, job.nextDueAtMs), dueAtMs };
-  return ofUnrecorded(facts, then, dueAtMs);
+  if (job.nextDueAtMs !== undefined && job.nextDueAtMs <= dueAtMs)
+    return { ...explainWait(facts, job.waitingFor, job.nextDueAtMs), dueAtMs };
+  return explainUnrecorded(facts, then, dueAtMs);
 }
 
 /** Prefers the scheduled run to a manual one. A record that covers a range counts only if the job was due at that time. */
-function bestOf(runs: readonly ExecutionView[], dueAtMs: number | undefined): ExecutionView | undefined {
+function pickRun(runs: readonly ExecutionView[], dueAtMs: number | undefined): ExecutionView | undefined {
   const fits = runs.filter(({ rangeToMs, scheduledAtMs }) => (rangeToMs ?? scheduledAtMs) === scheduledAtMs || dueAtMs !== undefined);
   return fits.findLast(({ kind }) => kind === "scheduled") ?? fits.at(-1);
 }
 
-function thenOf({ job, past }: Pick<Facts, "job" | "past">, atMs: number): Then {
-  return howItWas(presentOf(job, past), past, atMs);
+function stateAt({ job, past }: Pick<Facts, "job" | "past">, atMs: number): PastState {
+  return rewindState(currentState(job, past), past, atMs);
 }
 
 /** Explains a job that had already ended or been deleted at `atMs`. */
-function endOf(facts: Facts, atMs: number): Cause | undefined {
+function explainEnd(facts: Facts, atMs: number): Cause | undefined {
   const { job, past, clock } = facts;
   const { jobId, endedAtMs, status } = job;
   const { schedule } = job.spec;
@@ -94,15 +95,15 @@ function endOf(facts: Facts, atMs: number): Cause | undefined {
   const by = deleted?.by === undefined ? "" : ` by ${deleted.by}`;
   // A one-off job is also "cancelled" if its run was. Only a real deletion appears in the change history.
   const isRunCancelled = deleted === undefined && past !== undefined && schedule.kind === "at" && job.execution?.status === "cancelled";
-  if (isRunCancelled) return ofRun(facts, job.execution, job.execution.scheduledAtMs);
+  if (isRunCancelled) return explainRun(facts, job.execution, job.execution.scheduledAtMs);
   if (isDeleted) return { code: "deleted", text: `It was deleted at ${clock.at(overMs)}${by}.`, next };
-  if (job.execution?.reason === "upstream") return ofRun(facts, job.execution, job.execution.scheduledAtMs);
-  const over = isTimed(schedule) ? ofEnded(facts, scheduleOfJob(schedule, hashText(jobId))) : undefined;
+  if (job.execution?.reason === "upstream") return explainRun(facts, job.execution, job.execution.scheduledAtMs);
+  const over = isTimed(schedule) ? explainEnded(facts, scheduleOfJob(schedule, hashText(jobId))) : undefined;
   if (over !== undefined) return over;
   return { code: "ended", text: `The job finished at ${clock.at(overMs)} and had no more runs.`, next };
 }
 
-function ofPause({ job, clock, nowMs }: Facts, { pause, resume }: Then, atMs: number, dueAtMs: number | undefined): Cause {
+function explainPause({ job, clock, nowMs }: Facts, { pause, resume }: PastState, atMs: number, dueAtMs: number | undefined): Cause {
   const { jobId } = job;
   const by = pause?.by === undefined ? "" : ` by ${pause.by}`;
   const others = pause?.withOthers === true ? ", along with other jobs" : "";
@@ -118,7 +119,7 @@ function ofPause({ job, clock, nowMs }: Facts, { pause, resume }: Then, atMs: nu
   return { code: "paused", text, next: runNow(jobId), dueAtMs };
 }
 
-function ofUntimed({ jobId, spec: { schedule }, copies, bootless = [] }: JobView): Cause {
+function explainUntimed({ jobId, spec: { schedule }, copies, bootless = [] }: JobView): Cause {
   if (schedule.kind === "boot") return { code: "not_due", text: bootText(bootless, copies?.total ?? 1), next: runNow(jobId) };
   if (copies !== undefined) return { code: "not_due", text: "None of its copies has a next run.", next: runNow(jobId) };
   if (schedule.kind === "any" && schedule.calendar !== undefined) {
@@ -139,7 +140,7 @@ function bootText(bootless: readonly string[], nodeCount: number): string {
   return `It won't run at boot on ${where}: HTTP workers and workers outside Linux don't report their boots.${others}`;
 }
 
-function notDue(facts: Facts, { schedule: spec, isKnown }: Then, schedule: DueTimes, moment: Moment): Cause {
+function explainNotDue(facts: Facts, { schedule: spec, isKnown }: PastState, schedule: DueTimes, moment: Moment): Cause {
   const { job, clock, nowMs } = facts;
   const nearly = nearlyDue(facts, spec as ScheduleSpec, moment);
   if (nearly !== undefined) return nearly;
@@ -159,33 +160,33 @@ export function causeNow(facts: Facts): Cause {
 
 function ownCauseNow(facts: Facts): Cause {
   const { job, nowMs, clock } = facts;
-  const ended = endOf(facts, Number.POSITIVE_INFINITY);
+  const ended = explainEnd(facts, Number.POSITIVE_INFINITY);
   if (ended !== undefined) return ended;
   const { execution, waitingFor, nextDueAtMs, jobId } = job;
   const isLive = execution !== undefined && execution.endAtMs === undefined;
-  if (isLive && execution.startAtMs !== undefined) return ofRun(facts, execution, execution.scheduledAtMs);
-  const then = thenOf(facts, Number.POSITIVE_INFINITY);
-  if (isLive) return ofRun(facts, execution, execution.scheduledAtMs);
-  if (then.paused) return ofPause(facts, then, nowMs, undefined);
-  const skip = nextDueAtMs === undefined ? undefined : ofSkipAhead(facts, nextDueAtMs);
+  if (isLive && execution.startAtMs !== undefined) return explainRun(facts, execution, execution.scheduledAtMs);
+  const then = stateAt(facts, Number.POSITIVE_INFINITY);
+  if (isLive) return explainRun(facts, execution, execution.scheduledAtMs);
+  if (then.paused) return explainPause(facts, then, nowMs, undefined);
+  const skip = nextDueAtMs === undefined ? undefined : explainPlannedSkip(facts, nextDueAtMs);
   if (skip !== undefined) return skip;
   if (job.copies !== undefined && job.runningCount > 0) {
     return { code: "running", text: "Some of its runs haven't finished.", next: `\`pawl job get ${jobId}\` shows each node` };
   }
   const isDue = nextDueAtMs !== undefined && nextDueAtMs <= nowMs;
-  if (isDue) return { ...ofWait(facts, waitingFor, nextDueAtMs), dueAtMs: nextDueAtMs };
-  if (waitingFor !== undefined) return ofWait(facts, waitingFor, nowMs);
-  if (nextDueAtMs === undefined) return ofUntimed(job);
+  if (isDue) return { ...explainWait(facts, waitingFor, nextDueAtMs), dueAtMs: nextDueAtMs };
+  if (waitingFor !== undefined) return explainWait(facts, waitingFor, nowMs);
+  if (nextDueAtMs === undefined) return explainUntimed(job);
   const isDone = execution?.status === "completed" && execution.scheduledAtMs === job.lastScheduledAtMs;
   const result = isDone ? ", and that run completed" : "";
   const last = job.lastScheduledAtMs === undefined ? "" : ` It was last due at ${clock.at(job.lastScheduledAtMs)}${result}.`;
   const text = `It isn't due now. Its next run is at ${clock.at(nextDueAtMs)}.${last}`;
-  const trouble = execution && troubleOf(execution);
+  const trouble = execution && lastRunProblem(execution);
   return { code: "not_due", text: trouble ? `${trouble.text} ${text}` : text, next: trouble?.next ?? runNow(jobId), dueAtMs: nextDueAtMs };
 }
 
 /** Describes a failed, cancelled or unknown last run. Suggesting a trigger after one could repeat work. */
-function troubleOf({ status, executionId: id, jobId, error = "" }: ExecutionView): Pick<Cause, "text" | "next"> | undefined {
+function lastRunProblem({ status, executionId: id, jobId, error = "" }: ExecutionView): Pick<Cause, "text" | "next"> | undefined {
   if (status === "failed") return { text: `Its last run failed: ${error}.`, next: `\`pawl execution logs ${id}\` shows its output` };
   if (status !== "cancelled" && status !== "unknown") return undefined;
   const text = status === "cancelled" ? "Its last run was cancelled." : "The outcome of its last run is unknown.";

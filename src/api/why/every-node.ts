@@ -8,34 +8,34 @@ import type { Cause, Facts } from "./facts.ts";
 import type { Moment } from "./moment.ts";
 
 /** Adds a summary of the copies to `own`, the parent job's cause. */
-export function ofCopiesNow({ copies }: JobView, own: Cause): Cause {
+export function explainCopiesNow({ copies }: JobView, own: Cause): Cause {
   const { nodes = [], text } = copies ?? {};
   if (nodes.length === 0) return own;
-  const odd = nodes.find(({ status }) => status !== "completed" && status !== "scheduled" && status !== "running");
-  const sum = `${own.text} On its nodes: ${text}.`;
-  if (odd?.reason !== undefined) return { ...own, text: `${sum} There is no room for ${odd.jobId}: ${odd.reason}.` };
-  return { ...own, text: sum, next: odd === undefined || own.code === "paused" ? own.next : nextFor(odd) };
+  const outlier = nodes.find(({ status }) => status !== "completed" && status !== "scheduled" && status !== "running");
+  const summary = `${own.text} On its nodes: ${text}.`;
+  if (outlier?.reason !== undefined) return { ...own, text: `${summary} There is no room for ${outlier.jobId}: ${outlier.reason}.` };
+  return { ...own, text: summary, next: outlier === undefined || own.code === "paused" ? own.next : nextFor(outlier) };
 }
 
 /** Combines each copy's cause at the requested time. Only completed runs count as successful. */
-export function ofCopiesAt(causes: readonly (readonly [CopyView, Cause])[]): Cause | undefined {
+export function explainCopiesAt(causes: readonly (readonly [CopyView, Cause])[]): Cause | undefined {
   const [first] = causes;
   if (first === undefined) return undefined;
   const { code, text, dueAtMs } = first[1];
   if (causes.every(([, cause]) => cause.run === undefined && cause.text === text)) return { ...first[1], next: nextFor(first[0]) };
   const others = causes.filter(([, { run }]) => run?.status !== "completed");
-  const [odd] = others;
-  const sum = `It completed on ${causes.length - others.length} of ${causes.length} nodes.`;
-  if (odd === undefined) return { code, text: sum, next: nextFor(first[0]), dueAtMs };
+  const [outlier] = others;
+  const summary = `It completed on ${causes.length - others.length} of ${causes.length} nodes.`;
+  if (outlier === undefined) return { code, text: summary, next: nextFor(first[0]), dueAtMs };
   const named = others.slice(0, limits.summaryNodesMax).map(([{ nodeId }, cause]) => `${nodeId}: ${cause.text}`);
   const rest = others.length > named.length ? [`${others.length - named.length} more didn't complete.`] : [];
   const hasRun = causes.some(([, { run }]) => run !== undefined);
-  const parts = hasRun ? [sum, ...named, ...rest] : named;
-  return { code: odd[1].code, text: parts.join(" "), next: nextFor(odd[0]), dueAtMs: odd[1].dueAtMs };
+  const parts = hasRun ? [summary, ...named, ...rest] : named;
+  return { code: outlier[1].code, text: parts.join(" "), next: nextFor(outlier[0]), dueAtMs: outlier[1].dueAtMs };
 }
 
 /** Explains a time at which the job had no copies. Returns undefined if the job didn't exist yet. */
-export function withoutCopies({ job }: Pick<Facts, "job">, { fromMs }: Moment): Cause | undefined {
+export function explainNoCopies({ job }: Pick<Facts, "job">, { fromMs }: Moment): Cause | undefined {
   if (fromMs < job.createdAtMs) return undefined;
   return { code: "not_due", text: "It runs on every matching node, but none of the current nodes matched at that time.", next: SEE_NODES };
 }

@@ -1,9 +1,9 @@
 // The input and result types for explaining why a job did or didn't run.
 
-import type { Past } from "../../jobs/past.ts";
+import type { ChangeHistory } from "../../jobs/past.ts";
 import type { ExecutionView, JobView } from "../../jobs/views.ts";
 import type { codes } from "./codes.ts";
-import type { Clock } from "./moment.ts";
+import type { TimeFormatter } from "./moment.ts";
 
 export type Cause = {
   readonly code: (typeof codes)[number];
@@ -16,9 +16,9 @@ export type Cause = {
 
 export type Facts = {
   readonly job: JobView;
-  readonly past: Past | undefined;
+  readonly past: ChangeHistory | undefined;
   readonly nowMs: number;
-  readonly clock: Clock;
+  readonly clock: TimeFormatter;
   /** History in the `soughtIn` range, newest first. If a run was skipped for overlap, `beside` is the run that blocked it. */
   readonly runs: readonly ExecutionView[];
   readonly beside?: ExecutionView | undefined;

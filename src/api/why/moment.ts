@@ -18,14 +18,14 @@ export type Moment = {
 };
 
 /** Parses "09:00" (today) or "2026-12-20T09:00" in the given zone, or a timestamp with its own offset. */
-export function momentOf(text: string, timezone: string, nowMs: number): Moment {
+export function parseMoment(text: string, timezone: string, nowMs: number): Moment {
   if (!/^\d+[-:]/.test(text)) throw unreadable(text);
   const localMs = localOf(text, timezone, nowMs);
   if (localMs === undefined) return around(queryInstant(text, FIELD));
   const atMs = instantOfLocal(localMs, timezone);
   const shown = new Date(localMs).toISOString().slice(0, 19).replace("T", " ");
-  const isShown = dayAndTime(atMs, timezone).join(" ").padEnd(shown.length, ":00") === shown;
-  return isShown ? around(atMs) : { ...around(atMs), skipped: shown.slice(11, 16) };
+  const exists = dayAndTime(atMs, timezone).join(" ").padEnd(shown.length, ":00") === shown;
+  return exists ? around(atMs) : { ...around(atMs), skipped: shown.slice(11, 16) };
 }
 
 function localOf(text: string, timezone: string, nowMs: number): number | undefined {
@@ -37,8 +37,8 @@ function localOf(text: string, timezone: string, nowMs: number): number | undefi
 }
 
 function unreadable(text: string): PawlError {
-  const ways = "a time today like 09:00, a date and time like 2026-12-20T09:00, or a timestamp like 2026-12-20T09:00:00Z";
-  return new PawlError("invalid", `${FIELD}: expected ${ways}, got ${JSON.stringify(text.slice(0, 64))}`, { field: FIELD });
+  const formats = "a time today like 09:00, a date and time like 2026-12-20T09:00, or a timestamp like 2026-12-20T09:00:00Z";
+  return new PawlError("invalid", `${FIELD}: expected ${formats}, got ${JSON.stringify(text.slice(0, 64))}`, { field: FIELD });
 }
 
 function around(atMs: number): Moment {
@@ -62,14 +62,14 @@ export function checkZone(timezone: string): void {
   }
 }
 
-/** Formats instants in local time, omitting the date if it is the same day as `aboutMs`. */
-export class Clock {
+/** Formats instants in local time, omitting the date if it is the same day as `referenceMs`. */
+export class TimeFormatter {
   private readonly timezone: string;
   private readonly day: string;
 
-  constructor(timezone: string, aboutMs: number) {
+  constructor(timezone: string, referenceMs: number) {
     this.timezone = timezone;
-    [this.day] = dayAndTime(aboutMs, timezone);
+    [this.day] = dayAndTime(referenceMs, timezone);
   }
 
   at(atMs: number): string {

@@ -7,11 +7,11 @@ import { localText } from "../../schedule/zone.ts";
 import { dueIn, lastBefore } from "./due-times.ts";
 import type { Cause, Facts } from "./facts.ts";
 import type { Moment } from "./moment.ts";
-import { ofOutside } from "./window.ts";
+import { explainOutside } from "./window.ts";
 
 const DAY_MS = 86_400_000;
 
-type Clocks = { readonly gap?: "run_at_gap_end"; readonly overlap?: "both" };
+type DstOptions = { readonly gap?: "run_at_gap_end"; readonly overlap?: "both" };
 
 /** Returns undefined if the job wouldn't have been due even without DST, its calendar or its start and end. */
 export function nearlyDue(facts: Facts, spec: ScheduleSpec, { fromMs, toMs }: Moment): Cause | undefined {
@@ -20,23 +20,23 @@ export function nearlyDue(facts: Facts, spec: ScheduleSpec, { fromMs, toMs }: Mo
   const isDueBy = (other: ScheduleSpec): boolean => dueIn(scheduleOfJob(other, hashText(jobId)), fromMs, toMs) !== undefined;
   const next = `\`pawl job trigger ${jobId}\` runs it now`;
   if (spec.kind === "any") {
-    if (isDueBy({ ...spec, startMs: undefined, endMs: undefined })) return ofOutside(facts, spec, fromMs);
-    if (spec.calendar !== undefined && isDueBy({ ...spec, calendar: undefined })) return ofHoliday(facts, spec, spec.calendar, fromMs);
+    if (isDueBy({ ...spec, startMs: undefined, endMs: undefined })) return explainOutside(facts, spec, fromMs);
+    if (spec.calendar !== undefined && isDueBy({ ...spec, calendar: undefined })) return explainHoliday(facts, spec, spec.calendar, fromMs);
   }
-  if (isDueBy(withClocks(spec, { gap: "run_at_gap_end" }))) {
+  if (isDueBy(withDst(spec, { gap: "run_at_gap_end" }))) {
     const text = `DST moved the clocks forward to ${clock.at(fromMs)}, so its time didn't exist that day. The job skips such times.`;
     return { code: "clock_change", text, next };
   }
-  if (!isDueBy(withClocks(spec, { overlap: "both" }))) return undefined;
+  if (!isDueBy(withDst(spec, { overlap: "both" }))) return undefined;
   return { code: "clock_change", text: `Because of DST, ${clock.at(fromMs)} occurred twice that day. The job runs only once.`, next };
 }
 
-function withClocks<Spec extends ScheduleSpec>(spec: Spec, clocks: Clocks): ScheduleSpec {
-  if (spec.kind === "any") return { ...spec, of: spec.of.map((each) => withClocks(each, clocks) as typeof each) };
-  return spec.kind === "cron" || spec.kind === "days" ? { ...spec, ...clocks } : spec;
+function withDst<Spec extends ScheduleSpec>(spec: Spec, dst: DstOptions): ScheduleSpec {
+  if (spec.kind === "any") return { ...spec, of: spec.of.map((each) => withDst(each, dst) as typeof each) };
+  return spec.kind === "cron" || spec.kind === "days" ? { ...spec, ...dst } : spec;
 }
 
-function ofHoliday({ job: { jobId }, clock }: Facts, spec: AnySpec, { name, onHoliday, days }: CalendarUse, atMs: number): Cause {
+function explainHoliday({ job: { jobId }, clock }: Facts, spec: AnySpec, { name, onHoliday, days }: CalendarUse, atMs: number): Cause {
   const schedule = scheduleOfJob(spec, hashText(jobId));
   const insteadMs = onHoliday === "previous" ? lastBefore(schedule, atMs) : schedule.nextAfter(atMs);
   const isMoved = onHoliday !== "skip" && insteadMs !== undefined;

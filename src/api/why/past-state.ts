@@ -2,12 +2,12 @@
 // - Due times are recorded before a change takes effect, so at the instant of a change the job still has its old state.
 // (B2) A bulk pause or resume doesn't count as a change to a job that was already in that state.
 
-import { pastOf, type Past, type Turn } from "../../jobs/past.ts";
+import { readChanges, type ChangeHistory, type Turn } from "../../jobs/past.ts";
 import type { WhenSpec } from "../../definition/spec.ts";
 import type { JobView } from "../../jobs/views.ts";
 
-export type Present = { readonly schedule: WhenSpec; readonly paused: boolean };
-export type Then = Present & {
+export type CurrentState = { readonly schedule: WhenSpec; readonly paused: boolean };
+export type PastState = CurrentState & {
   /** False if the change history doesn't go back that far, so the state may have been different. */
   readonly isKnown: boolean;
   /** The changes that started and ended the pause. */
@@ -16,8 +16,8 @@ export type Then = Present & {
 };
 
 /** Merges the job's own changes with those made by bulk operations. */
-export function wholePast(job: JobView): Past | undefined {
-  const own = pastOf(job, job.revision);
+export function fullHistory(job: JobView): ChangeHistory | undefined {
+  const own = readChanges(job, job.revision);
   const { byMany = [] } = job;
   const [first] = byMany;
   if (first === undefined) return own;
@@ -36,15 +36,15 @@ export function wholePast(job: JobView): Past | undefined {
 }
 
 /** Returns the job's current or final state. An ended job's spec doesn't record a pause, so that comes from its history. */
-export function presentOf({ spec: { schedule, paused }, status, endedAtMs }: JobView, past: Past | undefined): Present {
+export function currentState({ spec: { schedule, paused }, status, endedAtMs }: JobView, past: ChangeHistory | undefined): CurrentState {
   const last = past?.turns.findLast(({ did }) => did === "pause" || did === "resume");
   if (endedAtMs !== undefined && last !== undefined) return { schedule, paused: last.did === "pause" };
   return { schedule, paused: paused || status === "paused" };
 }
 
-export function howItWas(present: Present, past: Past | undefined, atMs: number): Then {
+export function rewindState(current: CurrentState, past: ChangeHistory | undefined, atMs: number): PastState {
   const { turns = [], sinceMs = Number.POSITIVE_INFINITY } = past ?? {};
-  let { schedule, paused } = present;
+  let { schedule, paused } = current;
   let resume: Turn | undefined;
   let left = turns.length;
   for (; left > 0 && (turns[left - 1] as Turn).atMs >= atMs; left--) {

@@ -3,7 +3,7 @@
 
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
-import type { Past, Turn } from "../../jobs/past.ts";
+import type { ChangeHistory, Turn } from "../../jobs/past.ts";
 import { isTimed } from "../../definition/spec.ts";
 import type { Consistency, ExecutionView, JobView } from "../../jobs/views.ts";
 import { timezoneOf } from "../../schedule/schedule.ts";
@@ -11,24 +11,24 @@ import type { System } from "../../system.ts";
 import { limits } from "../../limits.ts";
 import * as answers from "../answers.ts";
 import type { Backend } from "../backend.ts";
-import { calendaredAll } from "../job-input/calendar-days.ts";
+import { withCalendars } from "../job-input/calendar-days.ts";
 import { presentExecution, type Json } from "../present.ts";
 import { read, type Reader } from "../reading.ts";
 import { reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
 import { whyQuery } from "../schemas.ts";
-import { wholePast } from "./past-state.ts";
+import { fullHistory } from "./past-state.ts";
 import { asWait, stepFor } from "./blockers.ts";
-import { causeAt, causeNow, soughtIn } from "./cause.ts";
+import { causeAt, causeNow, searchRange } from "./cause.ts";
 import type { Cause, Facts } from "./facts.ts";
-import { checkZone, Clock, momentOf, type Moment } from "./moment.ts";
-import { ofCopiesAt, ofCopiesNow, withoutCopies } from "./every-node.ts";
+import { checkZone, TimeFormatter, parseMoment, type Moment } from "./moment.ts";
+import { explainCopiesAt, explainCopiesNow, explainNoCopies } from "./every-node.ts";
 import { hadStarted } from "./run-outcome.ts";
 import type { CopyView } from "../../jobs/views/copyviews.ts";
 
 const PAGES_MAX = 8;
 /** How many earlier runs to search for the one that caused an overlap skip. */
-const BESIDE = 5;
+const OVERLAP_LOOKBACK = 5;
 
 export function whyRoutes(backend: Backend, system: System): readonly Route[] {
   return [
@@ -42,20 +42,20 @@ export function whyRoutes(backend: Backend, system: System): readonly Route[] {
         const { answer, headers } = await read(backend, origin, { kind: "job", jobId }, query.consistency);
         const { job: stored } = answer;
         if (stored === undefined) throw new PawlError("not_found", `there is no job ${jobId}`, { field: "job_id" });
-        const { job, past: changes } = await withDays(backend, stored, wholePast(stored));
+        const { job, past: changes } = await withDays(backend, stored, fullHistory(stored));
         const timezone = query.timezone ?? zoneIn(job);
         checkZone(timezone);
         const nowMs = system.wallMs();
         const past = caller.rights.may("audit:read", job.spec.namespace) ? changes : withoutNames(changes);
         if (query.at === undefined) {
-          const cause = causeNow({ job, past, nowMs, clock: new Clock(timezone, nowMs), runs: [] });
-          return { body: present(job, ofCopiesNow(job, cause), nowMs, timezone), headers };
+          const cause = causeNow({ job, past, nowMs, clock: new TimeFormatter(timezone, nowMs), runs: [] });
+          return { body: present(job, explainCopiesNow(job, cause), nowMs, timezone), headers };
         }
-        const moment = momentOf(query.at, timezone, nowMs);
-        const known = { job, past, nowMs, clock: new Clock(timezone, moment.fromMs) };
+        const moment = parseMoment(query.at, timezone, nowMs);
+        const facts = { job, past, nowMs, clock: new TimeFormatter(timezone, moment.fromMs) };
         const cause =
-          (await onNodes(backend, origin, known, moment)) ??
-          causeAt(await found(backend, origin, known, soughtIn(known, moment), query.consistency), moment);
+          (await explainOnNodes(backend, origin, facts, moment)) ??
+          causeAt(await loadRuns(backend, origin, facts, searchRange(facts, moment), query.consistency), moment);
         return { body: present(job, cause, moment.fromMs, timezone), headers };
       },
     }),
@@ -66,11 +66,11 @@ function zoneIn({ spec: { schedule } }: JobView): string {
   return isTimed(schedule) ? timezoneOf(schedule) : "UTC";
 }
 
-type Remembered = { readonly job: JobView; readonly past: Past | undefined };
+type JobWithPast = { readonly job: JobView; readonly past: ChangeHistory | undefined };
 
-async function withDays(backend: Backend, job: JobView, past: Past | undefined): Promise<Remembered> {
+async function withDays(backend: Backend, job: JobView, past: ChangeHistory | undefined): Promise<JobWithPast> {
   const { turns = [], sinceMs = 0 } = past ?? {};
-  const [schedule = job.spec.schedule, ...before] = await calendaredAll(backend, [
+  const [schedule = job.spec.schedule, ...before] = await withCalendars(backend, [
     job.spec.schedule,
     ...turns.flatMap((turn) => turn.schedule ?? []),
   ]);
@@ -79,44 +79,50 @@ async function withDays(backend: Backend, job: JobView, past: Past | undefined):
 }
 
 /** Removes the authors of changes, for callers who can't read the audit log (Y1). */
-function withoutNames(past: Past | undefined): Past | undefined {
+function withoutNames(past: ChangeHistory | undefined): ChangeHistory | undefined {
   return past && { ...past, turns: past.turns.map((turn) => ({ ...turn, by: undefined })) };
 }
 
-type Span = ReturnType<typeof soughtIn>;
+type Span = ReturnType<typeof searchRange>;
 
 /** Explains an every-node job through its copies. Stale reads are fine, because this node has just read the parent. */
-async function onNodes(backend: Backend, reader: Reader, parent: Omit<Facts, "runs">, moment: Moment): Promise<Cause | undefined> {
+async function explainOnNodes(backend: Backend, reader: Reader, parent: Omit<Facts, "runs">, moment: Moment): Promise<Cause | undefined> {
   const causes: [CopyView, Cause][] = [];
   for (const copy of parent.job.copies?.nodes ?? []) {
     const { job: stored } = (await read(backend, reader, { kind: "job", jobId: copy.jobId }, "stale")).answer;
     if (stored === undefined) continue;
-    const { job, past } = await withDays(backend, stored, wholePast(stored));
-    const known = { ...parent, job, past: withoutNames(past) };
-    const cause = causeAt(await found(backend, reader, known, soughtIn(known, moment), "stale"), moment);
+    const { job, past } = await withDays(backend, stored, fullHistory(stored));
+    const facts = { ...parent, job, past: withoutNames(past) };
+    const cause = causeAt(await loadRuns(backend, reader, facts, searchRange(facts, moment), "stale"), moment);
     if (cause.code !== "not_made") causes.push([copy, cause]);
   }
-  return ofCopiesAt(causes) ?? (parent.job.copies && withoutCopies(parent, moment));
+  return explainCopiesAt(causes) ?? (parent.job.copies && explainNoCopies(parent, moment));
 }
 
-async function found(backend: Backend, reader: Reader, known: Omit<Facts, "runs">, span: Span, consistency?: Consistency): Promise<Facts> {
-  const { jobId } = known.job;
+async function loadRuns(
+  backend: Backend,
+  reader: Reader,
+  facts: Omit<Facts, "runs">,
+  span: Span,
+  consistency?: Consistency,
+): Promise<Facts> {
+  const { jobId } = facts.job;
   const runs: ExecutionView[] = [];
   let cursor: string | undefined;
   for (let pages = 0; pages < PAGES_MAX && runs.length === 0; pages++) {
-    const asked = { kind: "executions", filter: { jobId, ...span }, limit: limits.pageDefault, cursor } as const;
-    const { answer } = await read(backend, reader, asked, consistency);
+    const request = { kind: "executions", filter: { jobId, ...span }, limit: limits.pageDefault, cursor } as const;
+    const { answer } = await read(backend, reader, request, consistency);
     runs.push(...answer.page.items);
     cursor = answer.page.cursor;
     if (cursor === undefined) break;
   }
   const skipped = runs.find(({ status, reason }) => status === "skipped" && reason === "overlap");
-  if (skipped === undefined) return { ...known, runs, isCut: runs.length === 0 && cursor !== undefined };
+  if (skipped === undefined) return { ...facts, runs, isCut: runs.length === 0 && cursor !== undefined };
   const filter = { jobId, toMs: skipped.scheduledAtMs };
-  const { answer } = await read(backend, reader, { kind: "executions", filter, limit: BESIDE }, consistency);
+  const { answer } = await read(backend, reader, { kind: "executions", filter, limit: OVERLAP_LOOKBACK }, consistency);
   const open = answer.page.items.filter(({ endAtMs = Infinity, executionId }) => executionId !== "" && endAtMs > skipped.scheduledAtMs);
   const beside = open.find((run) => hadStarted(run, skipped.scheduledAtMs)) ?? open[0];
-  return { ...known, runs, beside };
+  return { ...facts, runs, beside };
 }
 
 function present(job: JobView, { code, text, next, dueAtMs, run }: Cause, atMs: number, timezone: string): Json {

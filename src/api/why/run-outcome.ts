@@ -8,17 +8,17 @@ import { SEE_NODES, asWait, queueOf, stepFor } from "./blockers.ts";
 import type { Cause, Facts } from "./facts.ts";
 import { lengthText } from "./moment.ts";
 import { isSkipNote } from "../../jobs/onerun.ts";
-import { ofSkipped } from "./skips.ts";
+import { explainSkipped } from "./skips.ts";
 import { NODE_GONE } from "../../jobs/everynode.ts";
 
-type Told = Pick<Cause, "code" | "text" | "next">;
+type Explanation = Pick<Cause, "code" | "text" | "next">;
 
-export function ofRun(facts: Facts, run: ExecutionView, dueAtMs: number): Cause {
-  return { ...withRerun(told(facts, run), facts, run, dueAtMs), dueAtMs, run };
+export function explainRun(facts: Facts, run: ExecutionView, dueAtMs: number): Cause {
+  return { ...withRerun(explainStatus(facts, run), facts, run, dueAtMs), dueAtMs, run };
 }
 
 /** Mentions a later backfill or redrive, so the user isn't advised to repeat its work. */
-function withRerun(first: Told, { runs }: Facts, run: ExecutionView, dueAtMs: number): Told {
+function withRerun(first: Explanation, { runs }: Facts, run: ExecutionView, dueAtMs: number): Explanation {
   const reruns = runs.filter((each) => each !== run && each.scheduledAtMs === dueAtMs && ["backfill", "redrive"].includes(each.kind));
   const rerun = reruns.find(({ status }) => status === "completed") ?? reruns[0];
   if (rerun === undefined || run.kind !== "scheduled") return first;
@@ -28,18 +28,18 @@ function withRerun(first: Told, { runs }: Facts, run: ExecutionView, dueAtMs: nu
 
 const NEVER_STARTED = "Attempt 1 did no work: it didn't start, because its node's disk was full.";
 
-function told(facts: Facts, run: ExecutionView): Told {
+function explainStatus(facts: Facts, run: ExecutionView): Explanation {
   const { status, executionId: id, error = "", nodeId } = run;
   const shows = `\`pawl execution get ${id}\` shows its attempts`;
   const where = nodeId === undefined ? "" : ` on ${nodeId}`;
   switch (status) {
     case "completed": {
-      const text = `${begun(run)} and completed after ${lengthText(lengthOf(run))}`;
+      const text = `${startText(run)} and completed after ${lengthText(durationOf(run))}`;
       if (run.warning === undefined) return { code: "ran", text: `${text}.`, next: shows };
       return { code: "ran", text: `${text}, with a warning: ${run.warning}.`, next: `\`pawl execution logs ${id}\` shows its output` };
     }
     case "failed":
-      return { code: "ran", text: `${begun(run)} and failed: ${error}.`, next: `\`pawl execution logs ${id}\` shows its output` };
+      return { code: "ran", text: `${startText(run)} and failed: ${error}.`, next: `\`pawl execution logs ${id}\` shows its output` };
     case "running":
     case "cancelling": {
       const next = `\`pawl execution logs ${id} --follow\` streams its output`;
@@ -54,38 +54,38 @@ function told(facts: Facts, run: ExecutionView): Told {
     case "retrying": {
       const again = run.nextAttemptAtMs === undefined ? "" : ` at ${facts.clock.seenFrom(facts.nowMs, run.nextAttemptAtMs)}`;
       const { waitingFor, nextAttemptAtMs = facts.nowMs } = run;
-      if (waitingFor !== undefined || isOverdue(facts, nextAttemptAtMs)) return ofWaitingRun(facts, run, nextAttemptAtMs);
+      if (waitingFor !== undefined || isOverdue(facts, nextAttemptAtMs)) return explainWaitingRun(facts, run, nextAttemptAtMs);
       const soFar = wasNeverStarted(run) ? NEVER_STARTED : `Attempt ${run.attempt} failed: ${error}.`;
       return { code: "waiting", text: `${soFar} It will be retried${again}.`, next: shows };
     }
     case "queued":
-      return ofWaitingRun(facts, run, run.scheduledAtMs);
+      return explainWaitingRun(facts, run, run.scheduledAtMs);
     default:
       return missedOrSkipped(facts, run);
   }
 }
 
 /** Mentions any earlier attempt, so the user knows that unblocking the run may repeat work. */
-function ofWaitingRun(facts: Facts, run: ExecutionView, dueAtMs: number): Told {
+function explainWaitingRun(facts: Facts, run: ExecutionView, dueAtMs: number): Explanation {
   const { waitingFor, attempt } = run;
-  const wait = ofWait(facts, waitingFor, dueAtMs);
+  const wait = explainWait(facts, waitingFor, dueAtMs);
   if (!attempt) return wait;
   if (wasNeverStarted(run)) return { ...wait, text: `${wait.text} ${NEVER_STARTED}` };
   return { ...wait, text: `${wait.text} Attempt ${attempt} didn't succeed, and may have done part of the work.` };
 }
 
-function begun({ kind, startAtMs, scheduledAtMs }: ExecutionView): string {
+function startText({ kind, startAtMs, scheduledAtMs }: ExecutionView): string {
   if (kind === "trigger") return "It was triggered manually";
   const by = kind === "scheduled" ? "" : ` as a ${kind}`;
   if (startAtMs === undefined) return `It ran${by}`;
   return `It ran${by}: it started ${lengthText(startAtMs - scheduledAtMs)} after its scheduled time`;
 }
 
-function lengthOf({ startAtMs = 0, endAtMs = startAtMs }: ExecutionView): number {
+function durationOf({ startAtMs = 0, endAtMs = startAtMs }: ExecutionView): number {
   return endAtMs - startAtMs;
 }
 
-function missedOrSkipped({ job, beside, clock }: Facts, run: ExecutionView): Told {
+function missedOrSkipped({ job, beside, clock }: Facts, run: ExecutionView): Explanation {
   const { status, reason = "", executionId, rangeCount = 1 } = run;
   const id = job.jobId;
   const again = `\`pawl job trigger ${id}\` runs it now`;
@@ -96,7 +96,7 @@ function missedOrSkipped({ job, beside, clock }: Facts, run: ExecutionView): Tol
   if (status === "missed") {
     const away = job.spec.class.everyNode ? "its node was down, " : "";
     const cause = `it couldn't start in time (for example, ${away}there was an outage, or the cluster or its queue was paused)`;
-    const text = `It was missed: ${cause}. ${instead[job.spec.class.misfire.policy]}.`;
+    const text = `It was missed: ${cause}. ${misfireTexts[job.spec.class.misfire.policy]}.`;
     return { code: "missed", text: text + others, next: again };
   }
   if (status === "unknown") {
@@ -108,7 +108,7 @@ function missedOrSkipped({ job, beside, clock }: Facts, run: ExecutionView): Tol
     const text = `It started, but ${end}. It runs at most once, so it wasn't retried.`;
     return { code: "unknown", text, next: `\`pawl execution get ${executionId}\` shows where it ran` };
   }
-  if (isSkipNote(reason)) return ofSkipped(id, reason);
+  if (isSkipNote(reason)) return explainSkipped(id, reason);
   if (reason === "overlap" && beside !== undefined && !hadStarted(beside, run.scheduledAtMs)) {
     const { waitingFor: wait, startAtMs, endAtMs } = beside;
     const unstarted = endAtMs === undefined ? "is still waiting" : "never started";
@@ -136,7 +136,7 @@ export function hadStarted({ attempt, startAtMs }: ExecutionView, atMs: number):
   return startAtMs === undefined ? attempt > 0 : attempt > 1 || startAtMs <= atMs;
 }
 
-const wanted = { success: "succeeds", failure: "fails", completion: "finishes" } as const;
+const conditionVerbs = { success: "succeeds", failure: "fails", completion: "finishes" } as const;
 const outcomes: Readonly<Partial<Record<ExecutionViewStatus, string>>> = {
   completed: "succeeded",
   failed: "failed",
@@ -151,7 +151,7 @@ function deadEnd(upstreams: readonly UpstreamView[]): string {
   const culprit = upstreams.find(({ on, status, isOver }) => isOver && !countingStatuses[on].includes(status ?? ""));
   if (culprit === undefined) return "the jobs it depends on will never finish with the required outcome";
   const { jobId, on, status } = culprit;
-  return `it runs when ${jobId} ${wanted[on]}, but ${jobId} ${(status && outcomes[status]) ?? "never ran"} and won't run again`;
+  return `it runs when ${jobId} ${conditionVerbs[on]}, but ${jobId} ${(status && outcomes[status]) ?? "never ran"} and won't run again`;
 }
 
 const countingStatuses: Readonly<Record<UpstreamView["on"], readonly string[]>> = {
@@ -160,7 +160,7 @@ const countingStatuses: Readonly<Record<UpstreamView["on"], readonly string[]>> 
   completion: ["completed", "failed", "unknown", "cancelled"],
 };
 
-const instead = {
+const misfireTexts = {
   fire_once: "A single catch-up run covers all the missed runs",
   fire_all: "More runs were missed than the job catches up on",
   skip: "The job doesn't catch up on runs that old",
@@ -174,7 +174,7 @@ function isOverdue({ nowMs }: Facts, dueAtMs: number): boolean {
   return nowMs - dueAtMs > limits.aboutToStartMs;
 }
 
-export function ofWait(facts: Facts, waitingFor: WaitingFor | undefined, dueAtMs: number): Told {
+export function explainWait(facts: Facts, waitingFor: WaitingFor | undefined, dueAtMs: number): Explanation {
   const { job } = facts;
   // Fall back on the job's blockers, because a wait reason is known only once the replicated clock reaches the due time.
   const wait = waitingFor ?? job.blockers?.map(asWait)[0];

@@ -6,11 +6,11 @@ import { skipNote } from "../../jobs/onerun.ts";
 import type { DueTimes } from "../../schedule/schedule.ts";
 import { scheduleInWords } from "../../schedule/words.ts";
 import { formatInstant } from "../../base/time.ts";
-import type { Then } from "./past-state.ts";
+import type { PastState } from "./past-state.ts";
 import { runNow } from "./blockers.ts";
 import type { Cause, Facts } from "./facts.ts";
 
-export function ofSkipAhead({ job, clock, nowMs }: Facts, dueAtMs: number): Cause | undefined {
+export function explainPlannedSkip({ job, clock, nowMs }: Facts, dueAtMs: number): Cause | undefined {
   const { skips = [], nextRunAtMs } = job.skipping ?? {};
   const skip = skips.find(({ atMs }) => atMs === dueAtMs);
   if (skip === undefined) return undefined;
@@ -21,7 +21,7 @@ export function ofSkipAhead({ job, clock, nowMs }: Facts, dueAtMs: number): Caus
 }
 
 /** `note` is the skip reason stored in the history record. */
-export function ofSkipped(jobId: string, note: string): Pick<Cause, "code" | "text" | "next"> {
+export function explainSkipped(jobId: string, note: string): Pick<Cause, "code" | "text" | "next"> {
   return { code: "skipped", text: `It was skipped, as requested ${sentence(note)}`, next: runNow(jobId) };
 }
 
@@ -35,7 +35,7 @@ export function onlyAt(dueAtMs: number | undefined): DueTimes {
 }
 
 /** Explains why an after_end job isn't due at this time. Returns undefined for other schedules. */
-export function ofAfterEnd({ job, clock, nowMs }: Facts, { schedule }: Then, fromMs: number): Cause | undefined {
+export function explainAfterEnd({ job, clock, nowMs }: Facts, { schedule }: PastState, fromMs: number): Cause | undefined {
   if (!isTimed(schedule) || afterEndOf(schedule) === undefined) return undefined;
   const { nextDueAtMs, jobId, runningCount } = job;
   const isAhead = fromMs > nowMs;

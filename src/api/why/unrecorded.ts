@@ -1,9 +1,9 @@
 // Explains a past due time that has no record, even though the job existed and isn't known to have been paused.
 
-import type { Then } from "./past-state.ts";
+import type { PastState } from "./past-state.ts";
 import type { Cause, Facts } from "./facts.ts";
 
-export function ofUnrecorded({ job, clock, isCut = false }: Facts, { schedule, isKnown }: Then, dueAtMs: number): Cause {
+export function explainUnrecorded({ job, clock, isCut = false }: Facts, { schedule, isKnown }: PastState, dueAtMs: number): Cause {
   const { jobId } = job;
   const history = `\`pawl job history ${jobId}\` shows what was recorded`;
   if (isCut) return { code: "aged_out", text: "There is too much history to search in one request.", next: history, dueAtMs };

@@ -7,7 +7,7 @@ import type { Cause, Facts } from "./facts.ts";
 const code = "outside_window";
 
 /** Explains a time that matches the schedule but falls before its start or after its end. */
-export function ofOutside({ job, clock, nowMs }: Facts, spec: AnySpec, atMs: number): Cause {
+export function explainOutside({ job, clock, nowMs }: Facts, spec: AnySpec, atMs: number): Cause {
   const { jobId } = job;
   const { schedule } = job.spec;
   const isBefore = spec.startMs !== undefined && atMs < spec.startMs;
@@ -19,7 +19,7 @@ export function ofOutside({ job, clock, nowMs }: Facts, spec: AnySpec, atMs: num
 }
 
 /** Explains a job that finished because its schedule ended. Returns undefined if the schedule has no end. */
-export function ofEnded({ job, clock }: Facts, schedule: DueTimes | undefined): Cause | undefined {
+export function explainEnded({ job, clock }: Facts, schedule: DueTimes | undefined): Cause | undefined {
   const { jobId, lastScheduledAtMs } = job;
   const { schedule: spec } = job.spec;
   if (spec.kind !== "any") return undefined;
@@ -32,23 +32,23 @@ export function ofEnded({ job, clock }: Facts, schedule: DueTimes | undefined): 
     return { code, text, next: `${again} a later \`--end-at\`` };
   }
   if (runsMax === undefined) return undefined;
-  return { code, text: `It had reached its limit of ${timesOf(runsMax)}${last}.`, next: `${again} a higher \`--max-executions\`` };
+  return { code, text: `It had reached its limit of ${runsText(runsMax)}${last}.`, next: `${again} a higher \`--max-executions\`` };
 }
 
 /** Explains a due time beyond max_executions. Returns undefined if it is within the limit. */
-export function ofUsedUp({ job, clock, nowMs }: Facts, schedule: DueTimes, dueAtMs: number): Cause | undefined {
+export function explainRunLimit({ job, clock, nowMs }: Facts, schedule: DueTimes, dueAtMs: number): Cause | undefined {
   const { jobId, nextDueAtMs, lastScheduledAtMs = 0, runsMade = 0 } = job;
   const { schedule: spec } = job.spec;
   if (spec.kind !== "any" || spec.runsMax === undefined) return undefined;
   const left = spec.runsMax - runsMade;
   const next = `\`pawl job update ${jobId} --max-executions\` raises the limit`;
-  if (left <= 0 && dueAtMs > lastScheduledAtMs) return { code, text: `It has reached its limit of ${timesOf(spec.runsMax)}.`, next };
+  if (left <= 0 && dueAtMs > lastScheduledAtMs) return { code, text: `It has reached its limit of ${runsText(spec.runsMax)}.`, next };
   if (left <= 0 || dueAtMs <= nowMs || nextDueAtMs === undefined) return undefined;
   const { count, lastMs } = countBetween(schedule, nextDueAtMs, dueAtMs, left);
   if (count < left || lastMs >= dueAtMs) return undefined;
-  return { code, text: `It has only ${timesOf(left)} left, the last one at ${clock.at(lastMs)}.`, next };
+  return { code, text: `It has only ${runsText(left)} left, the last one at ${clock.at(lastMs)}.`, next };
 }
 
-function timesOf(count: number): string {
+function runsText(count: number): string {
   return count === 1 ? "1 run" : `${count} runs`;
 }

@@ -8,8 +8,8 @@ import { MEMBER_ID } from "../schemas.ts";
 import { validator } from "../validation.ts";
 
 const number = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER });
-const texts = (most: number, pattern?: string): ReturnType<typeof Type.Array> => {
-  return Type.Array(Type.String({ minLength: 1, maxLength: 64, ...(pattern === undefined ? {} : { pattern }) }), { maxItems: most });
+const texts = (max: number, pattern?: string): ReturnType<typeof Type.Array> => {
+  return Type.Array(Type.String({ minLength: 1, maxLength: 64, ...(pattern === undefined ? {} : { pattern }) }), { maxItems: max });
 };
 
 const hello = Type.Object(
@@ -43,7 +43,7 @@ const hello = Type.Object(
 
 const check = validator(hello, true);
 
-export function checkedHello(value: unknown): WorkerHello {
+export function parseHello(value: unknown): WorkerHello {
   const checked = check(value);
   if ("error" in checked) throw checked.error;
   return checked.value as WorkerHello;

@@ -55,19 +55,19 @@ export class TakeCalls {
     );
   }
 
-  async take(asked: Call<TakeBody, unknown>): Promise<TakeReply> {
-    const call = callFrom(asked.param("name"), asked.body);
+  async take(httpCall: Call<TakeBody, unknown>): Promise<TakeReply> {
+    const call = callFrom(httpCall.param("name"), httpCall.body);
     if (this.isClosing) throw new PawlError("unavailable", STOPPING);
     this.needReady();
     if (this.openCount >= limits.takeCallsMax) throw new PawlError("overloaded", "this node has too many open worker calls");
-    const request = this.watched(asked);
+    const request = this.watched(httpCall);
     this.openCount++;
     try {
-      await this.storeProgress(request, call, asked.body);
+      await this.storeProgress(request, call, httpCall.body);
       const verdict = await this.ask(request, { kind: "call", id: request.id, call });
       assert(verdict.kind === "taken", "a call is taken or refused");
       if (this.sinks.size > 0) for (const { token } of call.results) this.sinks.delete(token);
-      return replyFrom(asked.body, verdict, this.parts.system.wallMs());
+      return replyFrom(httpCall.body, verdict, this.parts.system.wallMs());
     } finally {
       this.openCount--;
     }

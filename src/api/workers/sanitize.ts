@@ -6,22 +6,22 @@ import type { Mend } from "../json.ts";
 type Fields = Record<string, unknown>;
 
 /** Runs before schema validation. */
-export const mendCall: Mend = (body, problemOf) => {
+export const sanitizeCall: Mend = (body, problemOf) => {
   if (!isFields(body)) return;
   for (const entry of [body["results"], body["running"]].flat().filter(isFields)) {
     for (const name of ["error", "warning", "output"]) {
       const text = entry[name];
       if (typeof text === "string") entry[name] = text.toWellFormed();
     }
-    const ofResult = problemOf(entry["result"], "result");
-    if (ofResult !== undefined) {
+    const resultProblem = problemOf(entry["result"], "result");
+    if (resultProblem !== undefined) {
       delete entry["result"];
-      entry["warning"] = [`result omitted: Pawl refused it (${ofResult})`, ...textsOf(entry["warning"])].join("; ");
+      entry["warning"] = [`result omitted: Pawl refused it (${resultProblem})`, ...textsOf(entry["warning"])].join("; ");
     }
-    const ofCheckpoint = problemOf(entry["checkpoint"], "checkpoint");
-    if (ofCheckpoint !== undefined) {
+    const checkpointProblem = problemOf(entry["checkpoint"], "checkpoint");
+    if (checkpointProblem !== undefined) {
       delete entry["checkpoint"];
-      entry["output"] = [...textsOf(entry["output"]), `warn not saved: ${ofCheckpoint}\n`].join("");
+      entry["output"] = [...textsOf(entry["output"]), `warn not saved: ${checkpointProblem}\n`].join("");
     }
   }
 };

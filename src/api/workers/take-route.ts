@@ -4,8 +4,8 @@ import { PawlError } from "../../base/errors.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
 import { noQuery } from "../schemas.ts";
 import type { TakeCalls, TakeParts } from "./long-poll.ts";
-import { mendCall } from "./sanitize.ts";
-import { takeAnswer, takeRequest } from "./take-schemas.ts";
+import { sanitizeCall } from "./sanitize.ts";
+import { takeResponse, takeRequest } from "./take-schemas.ts";
 
 export function takeRoutes(parts: TakeParts): { readonly routes: readonly Route[]; close(): void } {
   let loading: Promise<TakeCalls> | undefined;
@@ -18,9 +18,9 @@ export function takeRoutes(parts: TakeParts): { readonly routes: readonly Route[
     isLongPoll: true,
     summary: "A worker reports its results and takes the next attempts. Safe to repeat, at any member",
     body: takeRequest,
-    mend: mendCall,
+    mend: sanitizeCall,
     query: noQuery,
-    answers: { 200: takeAnswer },
+    answers: { 200: takeResponse },
     handle: async (call) => {
       const isPage = call.caller.isBrowser || call.header("origin") !== undefined;
       if (isPage) throw new PawlError("forbidden", "a browser can't be a worker");

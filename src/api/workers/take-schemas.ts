@@ -70,7 +70,7 @@ const attempt = Type.Object({
   news: optional(Type.Object({ title: text, text })),
 });
 
-export const takeAnswer = Type.Object({
+export const takeResponse = Type.Object({
   attempts: Type.Array(attempt),
   newest: token,
   confirmed: Type.Array(token, { description: "All results of this call, which are stored now" }),
@@ -80,4 +80,4 @@ export const takeAnswer = Type.Object({
 });
 
 export type TakeBody = Static<typeof takeRequest>;
-export type TakeReply = Static<typeof takeAnswer>;
+export type TakeReply = Static<typeof takeResponse>;

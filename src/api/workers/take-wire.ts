@@ -75,10 +75,10 @@ function refuseAny(body: TakeBody, field: "types" | "tags", isWrong: (name: stri
 }
 
 /** Defaults to the minimum. */
-function durationWithin(text: string | undefined, field: string, leastMs: number, mostMs: number): number {
-  const valueMs = text === undefined ? leastMs : parseDuration(text, field);
-  if (valueMs >= leastMs && valueMs <= mostMs) return valueMs;
-  throw new PawlError("invalid", `${field}: expected ${leastMs / 1_000}s to ${mostMs / 1_000}s`, { field });
+function durationWithin(text: string | undefined, field: string, minMs: number, maxMs: number): number {
+  const valueMs = text === undefined ? minMs : parseDuration(text, field);
+  if (valueMs >= minMs && valueMs <= maxMs) return valueMs;
+  throw new PawlError("invalid", `${field}: expected ${minMs / 1_000}s to ${maxMs / 1_000}s`, { field });
 }
 
 function resultFrom(sent: SentResult, at: number): CallResult {

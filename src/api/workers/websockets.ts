@@ -23,7 +23,7 @@ import type { Backend } from "../backend.ts";
 import type { Connections } from "../../net/connections.ts";
 import { problemOf } from "../problem.ts";
 import { PREFIX } from "../registry.ts";
-import { checkedHello } from "./hello.ts";
+import { parseHello } from "./hello.ts";
 import { BOOT_ID_FORM } from "../../base/bootid.ts";
 
 export const WORKERS_PATH = `${PREFIX}/workers/connect`;
@@ -34,7 +34,7 @@ const code = { leaving: 1001, refused: 1008 } as const;
 type Server = { on(event: "upgrade", listener: (request: IncomingMessage, socket: Duplex, head: Buffer) => void): unknown };
 type Attempt = { readonly token: number; readonly sinks: Map<number, OutputSink> };
 
-class Line {
+class WorkerConnection {
   readonly id: number;
   readonly socket: WebSocket;
   /** The attempts that this worker may report on, by execution sequence number (S2). */
@@ -59,7 +59,7 @@ export class WorkerSockets {
   private readonly access: Pick<Access, "ofHeaders" | "holdOpen">;
   private readonly connections: Pick<Connections, "attached">;
   private readonly sockets = new WebSocketServer({ noServer: true, perMessageDeflate: false, maxPayload: limits.workerFrameMaxBytes });
-  private readonly lines = new Map<number, Line>();
+  private readonly lines = new Map<number, WorkerConnection>();
   private outgoing: FromWorker[] = [];
   private beats = new Map<number, FromWorker>();
   private timer: Timer | undefined;
@@ -119,91 +119,97 @@ export class WorkerSockets {
   }
 
   private begin(socket: WebSocket, isOlder: boolean, bootId: string): void {
-    const line = new Line(1 + Math.floor(this.system.random() * CONNECTIONS), socket, this.system.monotonicMs());
-    line.isOlder = isOlder;
-    if (BOOT_ID_FORM.test(bootId)) line.bootId = bootId;
-    this.lines.set(line.id, line);
+    const conn = new WorkerConnection(1 + Math.floor(this.system.random() * CONNECTIONS), socket, this.system.monotonicMs());
+    conn.isOlder = isOlder;
+    if (BOOT_ID_FORM.test(bootId)) conn.bootId = bootId;
+    this.lines.set(conn.id, conn);
     void this.learnServers();
     this.looking ??= this.system.after(limits.workerBeatMs, () => this.look());
     socket.binaryType = "nodebuffer";
-    socket.on("message", (data: Buffer) => this.take(line, data));
+    socket.on("message", (data: Buffer) => this.take(conn, data));
     socket.on("error", () => socket.terminate());
-    socket.on("close", () => this.gone(line, false));
+    socket.on("close", () => this.gone(conn, false));
   }
 
   /** Disconnects workers that have been silent for too long (S3). */
   private look(): void {
     this.looking = this.lines.size === 0 ? undefined : this.system.after(limits.workerBeatMs, () => this.look());
     const beforeMs = this.system.monotonicMs() - limits.leaseLeaderMs;
-    for (const line of this.lines.values()) if (line.heardAtMs < beforeMs) line.socket.terminate();
+    for (const conn of this.lines.values()) if (conn.heardAtMs < beforeMs) conn.socket.terminate();
   }
 
-  private gone(line: Line, isOver: boolean): void {
-    if (!this.lines.delete(line.id) || !line.isAttached) return;
-    this.beats.delete(line.id);
-    this.tell({ kind: "gone", connection: line.id, isOver });
+  private gone(conn: WorkerConnection, isOver: boolean): void {
+    if (!this.lines.delete(conn.id) || !conn.isAttached) return;
+    this.beats.delete(conn.id);
+    this.tell({ kind: "gone", connection: conn.id, isOver });
   }
 
-  private take(line: Line, data: Buffer): void {
-    line.heardAtMs = this.system.monotonicMs();
+  private take(conn: WorkerConnection, data: Buffer): void {
+    conn.heardAtMs = this.system.monotonicMs();
     try {
-      this.hear(line, decodeWorkerFrame(data));
+      this.hear(conn, decodeWorkerFrame(data));
     } catch (error) {
       if (!(error instanceof PawlError)) throw error;
-      this.refuse(line, { code: "invalid", text: error.message });
+      this.refuse(conn, { code: "invalid", text: error.message });
     }
   }
 
-  private hear(line: Line, frame: WorkerFrame): void {
-    const connection = line.id;
+  private hear(conn: WorkerConnection, frame: WorkerFrame): void {
+    const connection = conn.id;
     if (frame.kind === "hello") {
-      if (line.isAttached) throw new PawlError("invalid", "a connection can serve only one worker");
-      const hello = checkedHello(frame.hello);
-      line.isAttached = true;
-      line.worker = hello.node;
-      for (const { sequence, token } of hello.held) line.attempts.set(sequence, { token, sinks: new Map() });
-      return this.tell({ kind: "hello", connection, hello: { ...hello, offer: { ...hello.offer, bootId: line.bootId } } });
+      if (conn.isAttached) throw new PawlError("invalid", "a connection can serve only one worker");
+      const hello = parseHello(frame.hello);
+      conn.isAttached = true;
+      conn.worker = hello.node;
+      for (const { sequence, token } of hello.held) conn.attempts.set(sequence, { token, sinks: new Map() });
+      return this.tell({ kind: "hello", connection, hello: { ...hello, offer: { ...hello.offer, bootId: conn.bootId } } });
     }
-    if (!line.isAttached) throw new PawlError("invalid", "the worker must identify itself first");
+    if (!conn.isAttached) throw new PawlError("invalid", "the worker must identify itself first");
     if (frame.kind === "beat") return this.beat({ ...frame, connection });
     if (frame.kind === "results") return this.tell({ kind: "results", connection, batch: frame.batch });
-    if (frame.kind === "output") return this.write(line, frame);
-    if (frame.kind === "save") return void this.save(line, frame);
-    if (frame.kind === "investigate") return void this.investigate(line, frame);
-    this.gone(line, true);
-    line.socket.close();
+    if (frame.kind === "output") return this.write(conn, frame);
+    if (frame.kind === "save") return void this.save(conn, frame);
+    if (frame.kind === "investigate") return void this.investigate(conn, frame);
+    this.gone(conn, true);
+    conn.socket.close();
   }
 
   /** Returns undefined if the execution wasn't assigned to this worker (S2). */
-  private attemptOf({ attempts }: Line, executionId: string): Attempt | undefined {
+  private attemptOf({ attempts }: WorkerConnection, executionId: string): Attempt | undefined {
     const [space = ""] = executionId.split("-");
     return attempts.get(parseExecutionId(space, executionId) ?? 0);
   }
 
-  private write(line: Line, { executionId, attempt, stream, data, keepMs }: Extract<WorkerFrame, { kind: "output" }>): void {
-    const given = this.attemptOf(line, executionId);
-    if (given === undefined) return;
-    const sink = given.sinks.get(attempt) ?? this.door.output(executionId, attempt, keepMs);
-    given.sinks.set(attempt, sink);
+  private write(conn: WorkerConnection, { executionId, attempt, stream, data, keepMs }: Extract<WorkerFrame, { kind: "output" }>): void {
+    const assigned = this.attemptOf(conn, executionId);
+    if (assigned === undefined) return;
+    const sink = assigned.sinks.get(attempt) ?? this.door.output(executionId, attempt, keepMs);
+    assigned.sinks.set(attempt, sink);
     sink.write(stream, data);
   }
 
-  private async save(line: Line, { id, executionId, token, text, serial }: Extract<WorkerFrame, { kind: "save" }>): Promise<void> {
+  private async save(
+    conn: WorkerConnection,
+    { id, executionId, token, text, serial }: Extract<WorkerFrame, { kind: "save" }>,
+  ): Promise<void> {
     try {
-      if (this.attemptOf(line, executionId)?.token !== token) throw new PawlError("stale_token", "this attempt is not the newest");
+      if (this.attemptOf(conn, executionId)?.token !== token) throw new PawlError("stale_token", "this attempt is not the newest");
       await this.door.save(executionId, token, { text, serial: typeof serial === "number" ? serial >>> 0 : undefined });
-      this.send(line, { kind: "saved", id });
+      this.send(conn, { kind: "saved", id });
     } catch (error) {
       const known = error instanceof PawlError ? error.code : "io";
-      this.send(line, { kind: "saved", id, error: { code: known, message: messageOf(error) } });
+      this.send(conn, { kind: "saved", id, error: { code: known, message: messageOf(error) } });
     }
   }
 
   /** The frame's fields come straight from the worker, so they must be validated (S2). */
-  private async investigate(line: Line, { id, executionId, withinMs }: Extract<WorkerFrame, { kind: "investigate" }>): Promise<void> {
-    const isGiven = typeof executionId === "string" && this.attemptOf(line, executionId) !== undefined;
+  private async investigate(
+    conn: WorkerConnection,
+    { id, executionId, withinMs }: Extract<WorkerFrame, { kind: "investigate" }>,
+  ): Promise<void> {
+    const isAssigned = typeof executionId === "string" && this.attemptOf(conn, executionId) !== undefined;
     const boundedMs = typeof withinMs === "number" && withinMs > 0 ? Math.min(withinMs, limits.alertFetchMs) : 0;
-    this.send(line, { kind: "findings", id, findings: isGiven ? await this.door.investigate(executionId, boundedMs) : undefined });
+    this.send(conn, { kind: "findings", id, findings: isAssigned ? await this.door.investigate(executionId, boundedMs) : undefined });
   }
 
   /** Queues a heartbeat for the next batch (S4). */
@@ -226,41 +232,40 @@ export class WorkerSockets {
     if (messages.length > 0) this.door.tell(messages);
   }
 
-
   private pass(message: ToWorker): void {
-    const line = this.lines.get(message.connection);
-    if (line === undefined) return;
-    if (message.kind === "refused") return this.refuse(line, message.refusal);
+    const conn = this.lines.get(message.connection);
+    if (conn === undefined) return;
+    if (message.kind === "refused") return this.refuse(conn, message.refusal);
     if (message.kind === "welcome") {
-      return this.send(line, { kind: "welcome", clusterId: message.clusterId, servers: this.servers, investigates: true });
+      return this.send(conn, { kind: "welcome", clusterId: message.clusterId, servers: this.servers, investigates: true });
     }
-    if (message.kind === "start") return line.isOlder ? this.startOlder(line, message) : this.start(line, message);
-    if (message.kind === "forget") for (const token of message.tokens) this.forget(line, token);
-    this.send(line, message);
+    if (message.kind === "start") return conn.isOlder ? this.startOlder(conn, message) : this.start(conn, message);
+    if (message.kind === "forget") for (const token of message.tokens) this.forget(conn, token);
+    this.send(conn, message);
   }
 
-  private startOlder(line: Line, message: Extract<ToWorker, { kind: "start" }>): void {
-    const { starts, givenBack } = siftForOlder(message.batch, line.worker, this.system.wallMs());
-    if (givenBack !== undefined) this.tell({ kind: "results", connection: line.id, batch: givenBack });
-    if (starts.count > 0) this.start(line, { ...message, batch: starts });
+  private startOlder(conn: WorkerConnection, message: Extract<ToWorker, { kind: "start" }>): void {
+    const { starts, givenBack } = siftForOlder(message.batch, conn.worker, this.system.wallMs());
+    if (givenBack !== undefined) this.tell({ kind: "results", connection: conn.id, batch: givenBack });
+    if (starts.count > 0) this.start(conn, { ...message, batch: starts });
   }
 
-  private start(line: Line, { batch }: Extract<ToWorker, { kind: "start" }>): void {
+  private start(conn: WorkerConnection, { batch }: Extract<ToWorker, { kind: "start" }>): void {
     for (let i = 0; i < batch.count; i++) {
-      line.attempts.set(batch.sequences[i] as number, { token: batch.tokens[i] as number, sinks: new Map() });
+      conn.attempts.set(batch.sequences[i] as number, { token: batch.tokens[i] as number, sinks: new Map() });
     }
     const details = withOpenSecrets(batch.details, (...secret) => this.door.openSecret(...secret));
     const leftMs = Math.max(0, batch.notAfterMs - this.system.monotonicMs());
-    this.send(line, { kind: "start", batch: { ...batch, details, notAfterMs: Math.min(leftMs, limits.leaseNodeMs) } });
+    this.send(conn, { kind: "start", batch: { ...batch, details, notAfterMs: Math.min(leftMs, limits.leaseNodeMs) } });
   }
 
-  private forget({ attempts }: Line, token: number): void {
+  private forget({ attempts }: WorkerConnection, token: number): void {
     for (const [sequence, attempt] of attempts) if (attempt.token === token) attempts.delete(sequence);
   }
 
   private heard(executionId: string, token: number): void {
-    for (const line of this.lines.values()) {
-      if (this.attemptOf(line, executionId)?.token === token) this.send(line, { kind: "heard", executionId, token });
+    for (const conn of this.lines.values()) {
+      if (this.attemptOf(conn, executionId)?.token === token) this.send(conn, { kind: "heard", executionId, token });
     }
   }
 
@@ -273,12 +278,12 @@ export class WorkerSockets {
     if (found?.answer.kind === "cluster") this.servers = found.answer.cluster.members.map(({ api }) => api).filter((api) => api !== "");
   }
 
-  private refuse(line: Line, refusal: AttachRefusal): void {
-    this.send(line, { kind: "refused", refusal });
-    line.socket.close(code.refused);
+  private refuse(conn: WorkerConnection, refusal: AttachRefusal): void {
+    this.send(conn, { kind: "refused", refusal });
+    conn.socket.close(code.refused);
   }
 
-  private send({ socket }: Line, frame: MemberFrame): void {
+  private send({ socket }: WorkerConnection, frame: MemberFrame): void {
     if (socket.readyState !== socket.OPEN) return;
     if (socket.bufferedAmount > limits.memberWaitingMaxBytes) return socket.terminate(); // Slow reader (S3).
     for (const bytes of encodeMemberFrame(frame)) socket.send(bytes);

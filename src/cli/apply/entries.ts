@@ -9,7 +9,7 @@ import { textOfFile } from "../../base/textfile.ts";
 import type { ApplyItem, Client } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context } from "../context.ts";
-import { RefusedFile, type Brought } from "../import/imported-jobs.ts";
+import { RefusedFile, type ImportedFile } from "../import/imported-jobs.ts";
 import { listIn, recordIn, textIn, type Fields } from "../import/unknown-values.ts";
 import { daysOffIn } from "../import/icalendar/icalendar.ts";
 import { withWholeCharacters } from "../import/icalendar/lines.ts";
@@ -17,7 +17,7 @@ import { matchedWithCluster } from "../import/match-ids.ts";
 import { readOptionsOf, zoneNotes } from "../import/options.ts";
 import type { ListedSource } from "../import/source.ts";
 import { hasReadingFlags, type ReadingFlags } from "../flags/import-options.ts";
-import { attempt, filesIn } from "./folder.ts";
+import { readOrThrow, filesIn } from "./folder.ts";
 import { plainEntries } from "./fast-yaml.ts";
 
 export type FileEntry = Pick<ApplyItem, "kind" | "name"> & {
@@ -29,19 +29,19 @@ export type FileEntry = Pick<ApplyItem, "kind" | "name"> & {
 };
 
 export type ReadFiles = {
-  /** Keyed by `keyOf`. */
+  /** Keyed by `itemKey`. */
   readonly entries: ReadonlyMap<string, FileEntry>;
   readonly problems: readonly string[];
   readonly notes: readonly string[];
 };
 
 /** Files larger than this are assumed to contain more than comments. */
-const LOOK_BYTES = 64 * 1024;
+const PEEK_BYTES = 64 * 1024;
 const SKIPPED_SHOWN = 10;
 const TOO_LONG = `the entry is longer than ${limits.bodyMaxBytes} bytes`;
 const settingKinds = ["queue", "calendar", "namespace"] as const;
 
-export function keyOf({ kind, name }: Pick<ApplyItem, "kind" | "name">): string {
+export function itemKey({ kind, name }: Pick<ApplyItem, "kind" | "name">): string {
   return `${kind} ${name}`;
 }
 
@@ -92,7 +92,7 @@ class EntryReader implements ReadFiles {
   async read(path: string): Promise<void> {
     const file = nameOf(path);
     const mayBePlain = this.hasNoFlags && /\.ya?ml$/i.test(path);
-    const text = textUpTo(path, mayBePlain ? limits.importHeldMaxBytes : LOOK_BYTES);
+    const text = textUpTo(path, mayBePlain ? limits.importHeldMaxBytes : PEEK_BYTES);
     if (text !== undefined && hasOnlyComments(file, text)) return;
     const plain = mayBePlain && text !== undefined ? plainEntries(text) : undefined;
     if (plain?.entries.every(({ value }) => "job_type" in value || settingKinds.some((kind) => kind in value))) {
@@ -106,13 +106,13 @@ class EntryReader implements ReadFiles {
     if ("listed" in source) return this.readLines(file, source.listed);
     // A pipe without entries most likely comes from a command that failed.
     if (source.isEmpty === true) throw new PawlError("config", `${file} has no entries`);
-    const brought = source.isCrontab ? await matchedWithCluster(source.brought, this.client) : source.brought;
-    this.addAll(file, brought);
-    const aboutZones = this.flags.tz === undefined ? zoneNotes(source, options.timezone) : [];
-    for (const note of [...brought.notes, ...aboutZones]) this.notes.push(`${file}: ${note}`);
+    const imported = source.isCrontab ? await matchedWithCluster(source.brought, this.client) : source.brought;
+    this.addAll(file, imported);
+    const tzNotes = this.flags.tz === undefined ? zoneNotes(source, options.timezone) : [];
+    for (const note of [...imported.notes, ...tzNotes]) this.notes.push(`${file}: ${note}`);
   }
 
-  addAll(file: string, { jobs, refused }: Brought): void {
+  addAll(file: string, { jobs, refused }: ImportedFile): void {
     for (const { line, job } of jobs) this.add(file, line, JSON.stringify(job));
     for (const { line, reason } of refused) this.problems.push(`${file}:${line}: ${reason}`);
   }
@@ -140,7 +140,7 @@ class EntryReader implements ReadFiles {
   private add(file: string, line: number, text: string, isCompact = true): void {
     try {
       const entry = this.entryOf(file, line, text, isCompact);
-      const key = keyOf(entry);
+      const key = itemKey(entry);
       const first = this.entries.get(key);
       if (first !== undefined) throw new PawlError("invalid", `${key} is already defined at ${first.file}:${first.line}`);
       this.entries.set(key, entry);
@@ -176,7 +176,7 @@ class EntryReader implements ReadFiles {
     const own = dates.map((date: unknown) => (typeof date === "string" ? { date } : date));
     if (ics === undefined) return { ...fields, dates: own };
     if (typeof ics !== "string") throw new PawlError("invalid", "ics: expected the path of an iCalendar file");
-    const text = textOfFile(withWholeCharacters(attempt(ics, () => readFileSync(resolve(dirname(file), ics)))), ics);
+    const text = textOfFile(withWholeCharacters(readOrThrow(ics, () => readFileSync(resolve(dirname(file), ics)))), ics);
     const { dates: found, timed } = inFile(ics, () => daysOffIn(text, this.context.io.system.wallMs(), this.flags.tz));
     if (timed.length > 0) {
       const lines = timed
@@ -201,10 +201,10 @@ function inFile<T>(file: string, read: () => T): T {
 
 /** Returns undefined for a pipe, or a file larger than `maxBytes`. */
 function textUpTo(file: string, maxBytes: number): string | undefined {
-  const found = file === "-" ? undefined : attempt(file, () => statSync(file));
+  const found = file === "-" ? undefined : readOrThrow(file, () => statSync(file));
   return found?.isFile() === true && found.size <= maxBytes
     ? textOfFile(
-        attempt(file, () => readFileSync(file)),
+        readOrThrow(file, () => readFileSync(file)),
         file,
       )
     : undefined;

@@ -2,14 +2,14 @@
 
 import type { ApplyStepItem, Client } from "../../client/index.ts";
 import type { ItemError } from "../../client/apply.ts";
-import { createdJobs, isTied, upstreamsInFiles, type PlanOrder, type WholePlan } from "./plan.ts";
-import { inRequests, requestItem, wavesOf, type PlanEntry } from "./requests.ts";
+import { createdJobs, waitsForDependents, upstreamsInFiles, type PlanInput, type FullPlan } from "./plan.ts";
+import { sendInBatches, requestItem, wavesOf, type PlanEntry } from "./requests.ts";
 
 export type FailedStep = { readonly item: PlanEntry; readonly error: ItemError };
 type Wave = { readonly items: readonly PlanEntry[]; readonly stepOf: (item: PlanEntry) => ApplyStepItem };
 
 /** Settings are created first and deleted last. Jobs are deleted before others are created, so a renamed job never runs twice. */
-function stepWaves({ wanted, left, atomic }: WholePlan, prunes: boolean): Wave[] {
+function stepWaves({ wanted, left, atomic }: FullPlan, prunes: boolean): Wave[] {
   const isJob = ({ kind }: PlanEntry): boolean => kind === "job";
   const pruned = prunes ? left : [];
   const replaced = wanted.filter((item) => item.plan.action === "replace" && !atomic.has(item));
@@ -17,19 +17,22 @@ function stepWaves({ wanted, left, atomic }: WholePlan, prunes: boolean): Wave[]
   const asPlanned: Wave["stepOf"] = (item) => {
     return { ...requestItem(item, item.plan.action === "replace"), fingerprint: item.plan.fingerprint };
   };
-  const anew: Wave["stepOf"] = (item) =>
+  const asNew: Wave["stepOf"] = (item) =>
     atomic.has(item) ? { ...asPlanned(item), atomic: true } : { ...requestItem(item, false), fingerprint: "" };
   const deletions = wavesOf([...replaced, ...pruned.filter(isJob)], ({ plan }) => plan.after ?? []).waves.toReversed();
   return [
-    ...[wanted.filter((item) => !isJob(item)), changed.filter((item) => !isTied(item)), ...deletions, changed.filter(isTied)].map(
-      (items) => ({ items, stepOf: asPlanned }),
-    ),
-    ...wavesOf(createdJobs(wanted), upstreamsInFiles).waves.map((items) => ({ items, stepOf: anew })),
+    ...[
+      wanted.filter((item) => !isJob(item)),
+      changed.filter((item) => !waitsForDependents(item)),
+      ...deletions,
+      changed.filter(waitsForDependents),
+    ].map((items) => ({ items, stepOf: asPlanned })),
+    ...wavesOf(createdJobs(wanted), upstreamsInFiles).waves.map((items) => ({ items, stepOf: asNew })),
     { items: pruned.filter((item) => !isJob(item)), stepOf: asPlanned },
   ];
 }
 
-const endsAll: readonly string[] = ["superseded", "unauthorized", "no_quorum", "unavailable", "timeout", "disk_full"];
+const fatalCodes: readonly string[] = ["superseded", "unauthorized", "no_quorum", "unavailable", "timeout", "disk_full"];
 
 export type StepWatch = {
   advanced(steps: number): void;
@@ -38,30 +41,30 @@ export type StepWatch = {
 };
 
 /** Returns the steps that failed. After a failure, later waves only recreate the missing jobs. */
-export async function carryOut(
+export async function executePlan(
   { apply }: Client,
-  order: PlanOrder,
-  plan: WholePlan,
+  order: PlanInput,
+  plan: FullPlan,
   applyId: number,
   { advanced, missing }: StepWatch,
 ): Promise<FailedStep[]> {
   const failed: FailedStep[] = [];
-  let [steps, isOver] = [0, false];
+  let [steps, isAborted] = [0, false];
   for (const { items, stepOf } of stepWaves(plan, order.prunes)) {
     const isRepair = (item: PlanEntry): boolean => item.kind === "job" && missing.has(item.name) && stepOf(item).replace !== true;
-    await inRequests(failed.length === 0 ? items : items.filter(isRepair), async (part) => {
-      if (isOver) return;
+    await sendInBatches(failed.length === 0 ? items : items.filter(isRepair), async (part) => {
+      if (isAborted) return;
       const sent = part.map(stepOf);
       const isDeletion = ({ replace, atomic }: ApplyStepItem): boolean => replace === true && atomic !== true;
       for (const step of sent) if (isDeletion(step)) missing.add(step.name);
       const errors = new Map((await apply.steps(order.name, applyId, sent, order.adopts)).map(({ at, error }) => [at, error]));
       for (const [at, step] of sent.entries()) {
         const error = errors.get(at);
-        const isThere = isDeletion(step) ? error !== undefined && error.outcome !== "unknown" : error === undefined;
-        if (isThere && step.kind === "job") missing.delete(step.name);
+        const exists = isDeletion(step) ? error !== undefined && error.outcome !== "unknown" : error === undefined;
+        if (exists && step.kind === "job") missing.delete(step.name);
         if (error === undefined) continue;
         failed.push({ item: part[at] as PlanEntry, error });
-        isOver ||= endsAll.includes(error.code);
+        isAborted ||= fatalCodes.includes(error.code);
       }
       advanced((steps += part.length));
     });

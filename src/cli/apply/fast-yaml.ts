@@ -3,7 +3,7 @@
 import { EVENT_ID, SCALAR_STYLE, YAMLException, constructFromEvents, parseEvents, type Event } from "js-yaml";
 import { isObject } from "../../base/values.ts";
 import { type Fields } from "../import/unknown-values.ts";
-import { FREE_FIELDS, doubtAbout, firstOf } from "../import/documents/yaml-scalars.ts";
+import { FREE_FIELDS, scalarIssue, truncateList } from "../import/documents/yaml-scalars.ts";
 
 export type YamlEntry = { readonly line: number; readonly value: Fields };
 type Outline = { readonly starts: readonly number[]; readonly notes: readonly { readonly start: number; readonly text: string }[] };
@@ -21,7 +21,7 @@ export function plainEntries(text: string): { readonly entries: YamlEntry[]; rea
     const [entryLine, noteLine] = [lineFinder(text), lineFinder(text)];
     return {
       entries: values.map((value, at) => ({ line: entryLine(starts[at] as number), value })),
-      notes: firstOf(notes.map((note) => `line ${noteLine(note.start)}: ${note.text}`)),
+      notes: truncateList(notes.map((note) => `line ${noteLine(note.start)}: ${note.text}`)),
     };
   } catch (error) {
     if (error instanceof YAMLException) return undefined;
@@ -60,7 +60,7 @@ function outlineOf(events: readonly Event[], text: string): Outline | undefined 
       const isKey = text[style === SCALAR_STYLE.PLAIN ? end : end + 1] === ":";
       if (depth === 1 && isKey) isFree = FREE_FIELDS.has(text.slice(start, end));
       if (isKey || !isFree || style !== SCALAR_STYLE.PLAIN) continue;
-      const doubt = doubtAbout(text, start, end);
+      const doubt = scalarIssue(text, start, end);
       if (doubt?.isRefused === true) return undefined;
       if (doubt !== undefined) notes.push({ start, text: doubt.text });
     }

@@ -7,28 +7,28 @@ import { limits } from "../../limits.ts";
 
 export type FoundFiles = { readonly files: readonly string[]; readonly skipped: readonly string[] };
 
-const READ = /\.(?:ya?ml|json|ndjson|jsonl|cron|crontab|timer|ini)$|^(?:ana)?crontab$/i;
+const SUPPORTED = /\.(?:ya?ml|json|ndjson|jsonl|cron|crontab|timer|ini)$|^(?:ana)?crontab$/i;
 /** Skipped without a note: documentation, and files that other files refer to. */
 const EXPECTED = /\.(?:md|ics|service)$|^(?:README|LICENSE)/i;
 
 export function filesIn(path: string): FoundFiles {
-  if (path === "-" || !attempt(path, () => statSync(path)).isDirectory()) return { files: [path], skipped: [] };
+  if (path === "-" || !readOrThrow(path, () => statSync(path)).isDirectory()) return { files: [path], skipped: [] };
   const files: string[] = [];
   const skipped: string[] = [];
   const seen = new Set<string>();
   const folders = [path];
   for (const folder of folders) {
     // Guard against symlink cycles.
-    const real = attempt(folder, () => realpathSync(folder));
+    const real = readOrThrow(folder, () => realpathSync(folder));
     if (seen.has(real)) continue;
     seen.add(real);
-    for (const name of attempt(folder, () => readdirSync(folder))
+    for (const name of readOrThrow(folder, () => readdirSync(folder))
       .filter((each) => !each.startsWith("."))
       .sort()) {
       const file = join(folder, name);
-      const found = attempt(file, () => statSync(file));
+      const found = readOrThrow(file, () => statSync(file));
       if (found.isDirectory()) folders.push(file);
-      else if (found.isFile() && isRead(file)) files.push(file);
+      else if (found.isFile() && isSupported(file)) files.push(file);
       else if (!EXPECTED.test(name)) skipped.push(file);
     }
     if (files.length + skipped.length + folders.length > limits.applyFilesMax) {
@@ -39,12 +39,12 @@ export function filesIn(path: string): FoundFiles {
 }
 
 /** Like cron, skips names in cron.d that contain a dot or tilde, since editors and package managers leave those behind. */
-function isRead(file: string): boolean {
+function isSupported(file: string): boolean {
   const name = basename(file);
-  return READ.test(name) || (basename(dirname(file)) === "cron.d" && /^[\w-]+$/.test(name) && !EXPECTED.test(name));
+  return SUPPORTED.test(name) || (basename(dirname(file)) === "cron.d" && /^[\w-]+$/.test(name) && !EXPECTED.test(name));
 }
 
-export function attempt<T>(path: string, read: () => T): T {
+export function readOrThrow<T>(path: string, read: () => T): T {
   try {
     return read();
   } catch (error) {

@@ -12,24 +12,24 @@ import type { Io } from "../output.ts";
 export type CommitOrder = "older" | "same" | "newer" | "unknown";
 
 /** Runs git with these arguments. Returns its output, or undefined if it failed. */
-export type RunGit = (...words: readonly string[]) => string | undefined;
+export type RunGit = (...args: readonly string[]) => string | undefined;
 
 export function gitIn(path: string, env: Io["env"]): RunGit {
   if (path === "-") return () => undefined;
   const cwd = statSync(path).isDirectory() ? path : dirname(path);
-  return (...words) => {
-    const { status, stdout } = spawnSync("git", words, { cwd, env, encoding: "utf8", timeout: limits.applyGitMs });
+  return (...args) => {
+    const { status, stdout } = spawnSync("git", args, { cwd, env, encoding: "utf8", timeout: limits.applyGitMs });
     return status === 0 ? stdout : undefined;
   };
 }
 
-export function commitOf(git: RunGit): ApplyCommit | undefined {
+export function headCommit(git: RunGit): ApplyCommit | undefined {
   const [, seconds, id] = /^(\d{1,11}) ([0-9a-f]{40,64})\n$/.exec(git("rev-list", "-1", "--timestamp", "HEAD", "--") ?? "") ?? [];
   return id === undefined ? undefined : { id, committed_at: formatInstant(1_000 * Number(seconds)) };
 }
 
 /** Checks `path` for uncommitted changes. The origin URL may contain a password, so only a hash of its host and path is sent. */
-export function detailsOf(git: RunGit, path: string): Pick<ApplyCommit, "dirty" | "repository"> {
+export function commitDetails(git: RunGit, path: string): Pick<ApplyCommit, "dirty" | "repository"> {
   const dirty = (git("status", "--porcelain", "--", realpathSync(path)) ?? "") !== "";
   const origin = git("config", "--get", "remote.origin.url")?.trim().toLowerCase();
   const place = origin
@@ -49,7 +49,7 @@ export function isUnrelated(own: ApplyCommit | undefined, applied: ApplyCommit |
 }
 
 /** Orders by ancestry if possible. In a shallow or outdated clone, falls back on commit times. */
-export function orderOf(own: ApplyCommit | undefined, applied: ApplyCommit | null | undefined, git: RunGit): CommitOrder {
+export function compareCommits(own: ApplyCommit | undefined, applied: ApplyCommit | null | undefined, git: RunGit): CommitOrder {
   if (own === undefined || applied === undefined || applied === null) return "unknown";
   if (own.id === applied.id) return "same";
   const precedes = (a: string, b: string): boolean => git("merge-base", "--is-ancestor", "--", a, b) !== undefined;

@@ -6,11 +6,11 @@ import type { AppliedName, Client, PlannedItem } from "../../client/index.ts";
 import { sourceDigest } from "../../jobs/managed.ts";
 import { recordIn, textIn } from "../import/unknown-values.ts";
 import { refusalText } from "../format/error-messages.ts";
-import { keyOf, upstreamsOf, type FileEntry } from "./entries.ts";
-import { atomicReplacements, roomProblems } from "./replacements.ts";
-import { inRequests, requestItem, wavesOf, type NamedItem, type PlanEntry } from "./requests.ts";
+import { itemKey, upstreamsOf, type FileEntry } from "./entries.ts";
+import { atomicReplacements, capacityProblems } from "./replacements.ts";
+import { sendInBatches, requestItem, wavesOf, type NamedItem, type PlanEntry } from "./requests.ts";
 
-export type WholePlan = Pick<AppliedName, "name" | "version" | "features" | "last_apply"> & {
+export type FullPlan = Pick<AppliedName, "name" | "version" | "features" | "last_apply"> & {
   /** Items that are new or differ from the cluster, in file order. */
   readonly wanted: readonly PlanEntry[];
   /** Managed items that are no longer in the files. */
@@ -22,7 +22,7 @@ export type WholePlan = Pick<AppliedName, "name" | "version" | "features" | "las
   readonly problems: readonly string[];
 };
 
-export type PlanOrder = {
+export type PlanInput = {
   readonly name: string;
   readonly entries: ReadonlyMap<string, FileEntry>;
   readonly adopts: boolean;
@@ -30,13 +30,13 @@ export type PlanOrder = {
 };
 
 export function problemOf(item: NamedItem, why: string): string {
-  return `${item.entry === undefined ? "" : `${item.entry.file}:${item.entry.line}: `}${keyOf(item)}: ${why}`;
+  return `${item.entry === undefined ? "" : `${item.entry.file}:${item.entry.line}: `}${itemKey(item)}: ${why}`;
 }
 
-export async function makePlan(client: Client, order: PlanOrder): Promise<WholePlan> {
-  const { name, entries } = order;
+export async function makePlan(client: Client, input: PlanInput): Promise<FullPlan> {
+  const { name, entries } = input;
   const first = await client.apply.get(name);
-  const planner = new ItemPlanner(client, order);
+  const planner = new ItemPlanner(client, input);
   const inFiles = itemsOf(entries);
   const { managedCount, same, gone } = await managedBy(client, first, entries);
   await planner.plan([...inFiles.filter(({ entry }) => !same.has(entry)), ...gone], false);
@@ -44,15 +44,15 @@ export async function makePlan(client: Client, order: PlanOrder): Promise<WholeP
   const planned = (items: readonly NamedItem[]): PlanEntry[] => items.flatMap((item) => planner.plans.get(item) ?? []);
   const [wanted, left] = [planned(inFiles), planned(gone)];
   const refusals = [...inFiles, ...gone].flatMap((item) => planner.refusals.get(item) ?? []);
-  const deleted = [...wanted.filter(({ plan }) => plan.action === "replace"), ...(order.prunes ? left : [])];
+  const deleted = [...wanted.filter(({ plan }) => plan.action === "replace"), ...(input.prunes ? left : [])];
   const limits = new Map(wanted.flatMap(({ kind, name: id, entry }) => (kind === "namespace" ? [[id, jobsMaxIn(entry)] as const] : [])));
-  const absent = await missing(client, order, wanted, left, new Set(Array.from(planner.refusals.keys(), keyOf)));
-  const ofWhole = (): string[] => [
-    ...tieProblems(wanted, deleted),
+  const absent = await danglingRefs(client, input, wanted, left, new Set(Array.from(planner.refusals.keys(), itemKey)));
+  const planProblems = (): string[] => [
+    ...dependencyProblems(wanted, deleted),
     ...absent,
-    ...roomProblems(wanted, deleted, limits).map(([item, why]) => problemOf(item, why)),
+    ...capacityProblems(wanted, deleted, limits).map(([item, why]) => problemOf(item, why)),
   ];
-  const problems = refusals.length > 0 ? [...refusals, ...absent] : ofWhole();
+  const problems = refusals.length > 0 ? [...refusals, ...absent] : planProblems();
   const unchangedCount = entries.size - wanted.filter(({ plan }) => isChange(plan)).length;
   const { version, features = [], last_apply } = first;
   const atomic = features.includes("atomic_replace") ? atomicReplacements(wanted, deleted, limits) : new Set<PlanEntry>();
@@ -60,16 +60,16 @@ export async function makePlan(client: Client, order: PlanOrder): Promise<WholeP
 }
 
 /** Validates entries individually if the cluster is reachable. Used when read errors make a full plan impossible. */
-export async function entryProblems(client: Client, order: PlanOrder): Promise<string[]> {
-  const planner = new ItemPlanner(client, order);
-  const items = itemsOf(order.entries);
+export async function entryProblems(client: Client, input: PlanInput): Promise<string[]> {
+  const planner = new ItemPlanner(client, input);
+  const items = itemsOf(input.entries);
   await planner.plan(items, false).catch((error: unknown) => {
     if (!(error instanceof PawlError)) throw error;
   });
   return items.flatMap((item) => planner.refusals.get(item) ?? []);
 }
 
-function itemsOf(entries: PlanOrder["entries"]): (NamedItem & { readonly entry: FileEntry })[] {
+function itemsOf(entries: PlanInput["entries"]): (NamedItem & { readonly entry: FileEntry })[] {
   return Array.from(entries.values(), (entry) => ({ kind: entry.kind, name: entry.name, entry }));
 }
 
@@ -84,13 +84,13 @@ export function isChange({ action }: PlannedItem): boolean {
 /** `same` has the entries unchanged since the last apply. `gone` has the items that are no longer in the files. */
 type Managed = { readonly managedCount: number; readonly same: ReadonlySet<FileEntry>; readonly gone: readonly NamedItem[] };
 
-async function managedBy({ apply }: Client, first: AppliedName, entries: PlanOrder["entries"]): Promise<Managed> {
+async function managedBy({ apply }: Client, first: AppliedName, entries: PlanInput["entries"]): Promise<Managed> {
   const same = new Set<FileEntry>();
   const gone: NamedItem[] = [];
   let managedCount = 0;
   for (let page = first; ; page = await apply.get(first.name, page.cursor)) {
     for (const item of page.items) {
-      const entry = entries.get(keyOf(item));
+      const entry = entries.get(itemKey(item));
       if (entry === undefined) gone.push({ kind: item.kind, name: item.name, entry });
       else if (item.digest !== undefined && item.digest === sourceDigest(entry.text)) same.add(entry);
     }
@@ -103,16 +103,16 @@ class ItemPlanner {
   readonly plans = new Map<NamedItem, PlanEntry>();
   readonly refusals = new Map<NamedItem, string>();
   private readonly client: Client;
-  private readonly order: PlanOrder;
+  private readonly order: PlanInput;
 
-  constructor(client: Client, order: PlanOrder) {
+  constructor(client: Client, input: PlanInput) {
     this.client = client;
-    this.order = order;
+    this.order = input;
   }
 
   plan(items: readonly NamedItem[], replace: boolean): Promise<void> {
     const { name, adopts } = this.order;
-    return inRequests(items, async (part) => {
+    return sendInBatches(items, async (part) => {
       for (const { at, plan, error } of await this.client.apply.plan(
         name,
         part.map((item) => requestItem(item, replace)),
@@ -151,22 +151,22 @@ export function upstreamsInFiles({ entry }: NamedItem): readonly string[] {
 }
 
 /** True for an update that must wait until the job's dependents are deleted. */
-export function isTied({ plan }: PlanEntry): boolean {
+export function waitsForDependents({ plan }: PlanEntry): boolean {
   return plan.action === "update" && plan.followers !== undefined;
 }
 
-function tieProblems(wanted: readonly PlanEntry[], deleted: readonly PlanEntry[]): string[] {
+function dependencyProblems(wanted: readonly PlanEntry[], deleted: readonly PlanEntry[]): string[] {
   const leaving = new Map<string, number>();
   for (const {
     plan: { is_follower: isFollower, after = [] },
   } of deleted) {
     for (const name of isFollower ? after : []) leaving.set(name, (leaving.get(name) ?? 0) + 1);
   }
-  const blocked = [...deleted, ...wanted.filter(isTied)].flatMap((item) => {
+  const blocked = [...deleted, ...wanted.filter(waitsForDependents)].flatMap((item) => {
     const others = (item.plan.followers ?? 0) - (leaving.get(item.name) ?? 0);
     if (others <= 0) return [];
     const who = others === 1 ? "a job that this apply doesn't delete runs" : `${others} jobs that this apply doesn't delete run`;
-    const done = isTied(item) ? "run on every node" : item.plan.action === "replace" ? "be replaced" : "be deleted";
+    const done = waitsForDependents(item) ? "run on every node" : item.plan.action === "replace" ? "be replaced" : "be deleted";
     return problemOf(item, `it can't ${done}: ${who} after it; see \`pawl job graph ${item.name}\``);
   });
   const { inCycles } = wavesOf(createdJobs(wanted), upstreamsInFiles);
@@ -174,15 +174,15 @@ function tieProblems(wanted: readonly PlanEntry[], deleted: readonly PlanEntry[]
 }
 
 /** Checks that calendars and upstream jobs will exist. In a replacement, the cluster would check only after deleting the job. */
-async function missing(
+async function danglingRefs(
   client: Client,
-  order: PlanOrder,
+  input: PlanInput,
   wanted: readonly PlanEntry[],
   left: readonly PlanEntry[],
   refused: ReadonlySet<string>,
 ): Promise<string[]> {
-  const { entries, prunes } = order;
-  const pruned = new Set(prunes ? left.map(keyOf) : []);
+  const { entries, prunes } = input;
+  const pruned = new Set(prunes ? left.map(itemKey) : []);
   const written = new Map(wanted.filter(({ plan }) => isChange(plan)).map(({ entry, plan }) => [entry, plan]));
   const created = new Set(createdJobs(wanted).map(({ entry }) => entry));
   const uses: { readonly entry: FileEntry; readonly used: Pick<NamedItem, "kind" | "name">; readonly isNew: boolean }[] = [];
@@ -192,11 +192,11 @@ async function missing(
     if (calendar !== undefined) uses.push({ entry, used: { kind: "calendar", name: calendar }, isNew: written.has(entry) });
     for (const name of upstreamsOf(entry)) uses.push({ entry, used: { kind: "job", name }, isNew: created.has(entry) });
   }
-  const unwritten = uses.filter(({ used, isNew }) => isNew && !created.has(entries.get(keyOf(used)))).map(({ used }) => used);
+  const unwritten = uses.filter(({ used, isNew }) => isNew && !created.has(entries.get(itemKey(used)))).map(({ used }) => used);
   const jobs = await client.jobs.find(unwritten.filter(({ kind }) => kind === "job").map(({ name }) => name));
   const calendars = unwritten.some(({ kind }) => kind === "calendar") ? await client.calendars.list() : [];
   const whyNot = (used: Pick<NamedItem, "kind" | "name">): string | undefined => {
-    const own = entries.get(keyOf(used));
+    const own = entries.get(itemKey(used));
     if (used.kind === "calendar") return own || calendars.some(({ name }) => name === used.name) ? undefined : "doesn't exist";
     const job = jobs.get(used.name);
     if (!created.has(own) && (job?.status ?? "cancelled") === "cancelled") return own ? "has finished and been removed" : "doesn't exist";
@@ -204,7 +204,7 @@ async function missing(
     return isEveryNode === true ? "runs on every node, so no job can run after it" : undefined;
   };
   return uses.flatMap(({ entry, used, isNew }) => {
-    const why = pruned.has(keyOf(used)) ? "--prune would delete" : isNew && !refused.has(keyOf(used)) ? whyNot(used) : undefined;
-    return why === undefined ? [] : problemOf({ ...entry, entry }, `it needs the ${keyOf(used)}, which ${why}`);
+    const why = pruned.has(itemKey(used)) ? "--prune would delete" : isNew && !refused.has(itemKey(used)) ? whyNot(used) : undefined;
+    return why === undefined ? [] : problemOf({ ...entry, entry }, `it needs the ${itemKey(used)}, which ${why}`);
   });
 }

@@ -4,14 +4,14 @@ import { isObject } from "../../base/values.ts";
 import type { ApplyCommit, FieldChange, PlannedItem } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import { plain, type Output, type Style } from "../output.ts";
-import { keyOf } from "./entries.ts";
-import { isChange, type WholePlan } from "./plan.ts";
+import { itemKey } from "./entries.ts";
+import { isChange, type FullPlan } from "./plan.ts";
 import type { PlanEntry } from "./requests.ts";
 
 const LINES_PER_WRITE = 2_000;
 const COMMIT_CHARS = 10;
 
-const looks: Readonly<Record<PlannedItem["action"], readonly [sign: string, style: Style]>> = {
+const markers: Readonly<Record<PlannedItem["action"], readonly [sign: string, style: Style]>> = {
   create: ["+", "green"],
   update: ["~", "yellow"],
   replace: ["-/+", "magenta"],
@@ -25,11 +25,11 @@ export function commitText({ id, dirty }: ApplyCommit): string {
   return `commit ${plain(id.slice(0, COMMIT_CHARS))}${dirty === true ? " with uncommitted changes" : ""}`;
 }
 
-export function lastApplyText({ last_apply: last }: WholePlan, { time }: Output): string {
+export function lastApplyText({ last_apply: last }: FullPlan, { time }: Output): string {
   return last === null ? "never applied" : `last applied ${last.by === "" ? "" : `by ${plain(last.by)} `}at ${time(last.at)}`;
 }
 
-export function showPlan(plan: WholePlan, prunes: boolean, out: Output): void {
+export function showPlan(plan: FullPlan, prunes: boolean, out: Output): void {
   const commit = plan.last_apply?.commit;
   let lines = [`${out.paint("bold", plan.name)}: ${lastApplyText(plan, out)}${commit ? `, ${commitText(commit)}` : ""}`, ""];
   for (const item of [...plan.wanted, ...plan.left]) {
@@ -45,28 +45,28 @@ export function showPlan(plan: WholePlan, prunes: boolean, out: Output): void {
   out.line([...lines, summaryText(plan, prunes)].join("\n"));
 }
 
-function lossesOf(item: PlanEntry, { atomic, features }: WholePlan): string[] | undefined {
+function lossesOf(item: PlanEntry, { atomic, features }: FullPlan): string[] | undefined {
   const { action, loses, keeps = [] } = item.plan;
   // Older servers don't report what a replacement loses.
   if (action === "replace" && features?.length === 0 && loses === undefined) return ["any skips, mute, run count and waiting run"];
   return loses === undefined || atomic.has(item) ? loses : [...keeps, ...loses];
 }
 
-export function deletedFirst({ wanted, atomic }: WholePlan): string[] {
+export function deletedFirst({ wanted, atomic }: FullPlan): string[] {
   return wanted.filter((item) => item.plan.action === "replace" && !atomic.has(item)).map(({ name }) => name);
 }
 
 function addBlock(lines: string[], item: PlanEntry, prunes: boolean, { paint }: Output): void {
   const { action, changes = [], drift, adopted, note } = item.plan;
   const stays = action === "remove" && !prunes;
-  const [sign, style] = stays ? (["?", "gray"] as const) : looks[action];
+  const [sign, style] = stays ? (["?", "gray"] as const) : markers[action];
   const remarks = [
     drift && `drift: ${drift} by hand`,
     adopted && "adopted",
     stays && "no longer in the files; --prune deletes it",
     action === "replace" ? `replaced: ${note ?? "it runs after a job that is replaced"}` : note,
   ].filter((remark) => typeof remark === "string");
-  lines.push(`${paint(style, `${sign} ${plain(keyOf(item))}`)}${remarks.length === 0 ? "" : ` (${plain(remarks.join("; "))})`}`);
+  lines.push(`${paint(style, `${sign} ${plain(itemKey(item))}`)}${remarks.length === 0 ? "" : ` (${plain(remarks.join("; "))})`}`);
   if (action === "create") addFields(lines, "", item.entry?.definition);
   for (const change of changes) lines.push(`    ${changeText(change)}${change.drift ? paint("red", "  (drift)") : ""}`);
 }
@@ -83,13 +83,13 @@ export function changeText({ field, from, to }: FieldChange): string {
 function valueText(value: unknown): string {
   const text = JSON.stringify(value) ?? "(not set)";
   // The server's excerpts are shorter than this, even with every character escaped.
-  const most = 2 * limits.applyValueMaxChars;
-  return text.length > most ? `${text.slice(0, most).toWellFormed()}...` : text;
+  const max = 2 * limits.applyValueMaxChars;
+  return text.length > max ? `${text.slice(0, max).toWellFormed()}...` : text;
 }
 
 export type PlanCounts = Readonly<Record<"create" | "update" | "replace" | "delete" | "left" | "unchanged" | "drifted", number>>;
 
-export function countsOf({ wanted, left, unchangedCount }: WholePlan, prunes: boolean): PlanCounts {
+export function countsOf({ wanted, left, unchangedCount }: FullPlan, prunes: boolean): PlanCounts {
   const count = (...actions: readonly string[]): number => wanted.filter(({ plan }) => actions.includes(plan.action)).length;
   return {
     create: count("create"),
@@ -106,7 +106,7 @@ export function changeCount(counts: PlanCounts): number {
   return counts.create + counts.update + counts.replace + counts.delete;
 }
 
-function summaryText(plan: WholePlan, prunes: boolean): string {
+function summaryText(plan: FullPlan, prunes: boolean): string {
   const counts = countsOf(plan, prunes);
   const adopt = plan.wanted.filter(({ plan: { action } }) => action === "adopt").length;
   const shown = { ...counts, adopt, update: counts.update - adopt };
@@ -127,7 +127,7 @@ function summaryText(plan: WholePlan, prunes: boolean): string {
   return `${changeCount(counts) === 0 ? "Nothing to apply" : "Plan"}: ${parts.join(", ") || "no entries"}.${drift}`;
 }
 
-export function planAsJson(plan: WholePlan, prunes: boolean): object {
+export function planAsJson(plan: FullPlan, prunes: boolean): object {
   const shown = (item: PlanEntry): object => {
     const {
       kind,

@@ -18,8 +18,8 @@ function sumOf(uses: readonly (RoomUse | undefined)[], what: keyof typeof cluste
 }
 
 function freeIn({ plan: { needs } }: PlanEntry, limits: NewLimits): number {
-  const most = needs && (limits.get(needs.namespace) ?? needs.room.namespace_jobs_max);
-  return needs === undefined || most === undefined || most === null ? Number.POSITIVE_INFINITY : most - needs.room.namespace_jobs;
+  const max = needs && (limits.get(needs.namespace) ?? needs.room.namespace_jobs_max);
+  return needs === undefined || max === undefined || max === null ? Number.POSITIVE_INFINITY : max - needs.room.namespace_jobs;
 }
 
 function jobsIn(uses: readonly (RoomUse | undefined)[]): Map<string, number> {
@@ -47,7 +47,7 @@ export function atomicReplacements(wanted: readonly PlanEntry[], deleted: readon
 }
 
 /** Reports one problem per exceeded limit, attached to the last job that needs the capacity. */
-export function roomProblems(wanted: readonly PlanEntry[], deleted: readonly PlanEntry[], limits: NewLimits): [PlanEntry, string][] {
+export function capacityProblems(wanted: readonly PlanEntry[], deleted: readonly PlanEntry[], limits: NewLimits): [PlanEntry, string][] {
   const growing = wanted.filter(({ plan }) => plan.needs !== undefined);
   const [needs, frees] = [growing.map(({ plan }) => plan.needs), deleted.map(({ plan }) => plan.frees)];
   const [needed, freed] = [jobsIn(needs), jobsIn(frees)];

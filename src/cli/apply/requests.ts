@@ -1,6 +1,6 @@
 // Batches apply items into requests within the server's limits, and sorts jobs into dependency order.
 
-import { atOnce } from "../../base/concurrency.ts";
+import { forEachLimited } from "../../base/concurrency.ts";
 import type { ApplyItem, PlannedItem } from "../../client/index.ts";
 import { upstreamsFirst } from "../../client/dependency-order.ts";
 import { limits } from "../../limits.ts";
@@ -12,32 +12,35 @@ export type NamedItem = Pick<ApplyItem, "kind" | "name"> & { readonly entry: Fil
 export type PlanEntry = NamedItem & { readonly plan: PlannedItem };
 
 /** The number of JSON keys that wrap each definition, and the request as a whole. */
-const OWN_KEYS = 6;
+const ENVELOPE_KEYS = 6;
 
 export function requestItem({ kind, name, entry }: NamedItem, replace: boolean): ApplyItem {
   return { kind, name, definition: entry?.definition, replace: replace || undefined };
 }
 
-export function inRequests<Item extends NamedItem>(items: Iterable<Item>, send: (part: readonly Item[]) => Promise<void>): Promise<void> {
-  return atOnce(partsOf(items), limits.applyRequestsAtOnce, send);
+export function sendInBatches<Item extends NamedItem>(
+  items: Iterable<Item>,
+  send: (batch: readonly Item[]) => Promise<void>,
+): Promise<void> {
+  return forEachLimited(batchesOf(items), limits.applyRequestsAtOnce, send);
 }
 
-function* partsOf<Item extends NamedItem>(items: Iterable<Item>): Generator<readonly Item[], void, undefined> {
-  let part: Item[] = [];
-  let [chars, keys] = [0, OWN_KEYS];
+function* batchesOf<Item extends NamedItem>(items: Iterable<Item>): Generator<readonly Item[], void, undefined> {
+  let batch: Item[] = [];
+  let [chars, keys] = [0, ENVELOPE_KEYS];
   for (const item of items) {
     const text = item.entry?.text ?? "";
-    const ownKeys = OWN_KEYS + colonsIn(text);
-    const isFull = part.length >= limits.applyRequestItemsMax || chars + text.length > limits.applyRequestMaxChars;
-    if (part.length > 0 && (isFull || keys + ownKeys > limits.jsonMaxKeys)) {
-      yield part;
-      [part, chars, keys] = [[], 0, OWN_KEYS];
+    const ownKeys = ENVELOPE_KEYS + colonsIn(text);
+    const isFull = batch.length >= limits.applyRequestItemsMax || chars + text.length > limits.applyRequestMaxChars;
+    if (batch.length > 0 && (isFull || keys + ownKeys > limits.jsonMaxKeys)) {
+      yield batch;
+      [batch, chars, keys] = [[], 0, ENVELOPE_KEYS];
     }
-    part.push(item);
+    batch.push(item);
     chars += text.length;
     keys += ownKeys;
   }
-  if (part.length > 0) yield part;
+  if (batch.length > 0) yield batch;
 }
 
 /** An upper bound on the number of keys in the JSON. */

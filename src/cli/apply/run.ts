@@ -7,14 +7,14 @@ import { QUEUE_NAME } from "../../definition/fields.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { exitCodes } from "../exitcodes.ts";
-import { typedShown } from "../auth/password-prompt.ts";
+import { promptVisible } from "../auth/password-prompt.ts";
 import { refusalText } from "../format/error-messages.ts";
 import { plain } from "../output.ts";
 import { progress } from "../progress.ts";
-import { carryOut } from "./execute.ts";
-import { commitOf, detailsOf, gitIn, isUnrelated, orderOf, type CommitOrder, type RunGit } from "./git-commit.ts";
+import { executePlan } from "./execute.ts";
+import { headCommit, commitDetails, gitIn, isUnrelated, compareCommits, type CommitOrder, type RunGit } from "./git-commit.ts";
 import { readFiles } from "./entries.ts";
-import { entryProblems, makePlan, problemOf, type PlanOrder, type WholePlan } from "./plan.ts";
+import { entryProblems, makePlan, problemOf, type PlanInput, type FullPlan } from "./plan.ts";
 import type { ReadingFlags } from "../flags/import-options.ts";
 import { changeCount, commitText, countsOf, deletedFirst, lastApplyText, planAsJson, showPlan } from "./print-plan.ts";
 
@@ -35,10 +35,10 @@ const AGAIN = "apply again to finish";
 /** Step errors that mean the cluster has changed since the plan was made. */
 const outdated: readonly string[] = ["superseded", "conflict", "not_found"];
 
-export async function runApply(typed: string | undefined, given: ApplyFlags, context: Context): Promise<void> {
+export async function runApply(pathArg: string | undefined, given: ApplyFlags, context: Context): Promise<void> {
   // In `--prune jobs/`, the path was parsed as the option's value.
-  const tookPath = typed === undefined && typeof given.prune === "string" && !/^\d+$/.test(given.prune);
-  const [path, flags] = tookPath ? [given.prune as string, { ...given, prune: true }] : [typed, given];
+  const tookPath = pathArg === undefined && typeof given.prune === "string" && !/^\d+$/.test(given.prune);
+  const [path, flags] = tookPath ? [given.prune as string, { ...given, prune: true }] : [pathArg, given];
   if (path === undefined) throw new PawlError("invalid", "specify what to apply, for example: pawl apply jobs/");
   if (typeof flags.prune === "string" && !/^\d{1,9}$/.test(flags.prune)) {
     throw new PawlError("invalid", `--prune: expected a number, like --prune=120, got ${JSON.stringify(flags.prune)}`);
@@ -51,7 +51,7 @@ export async function runApply(typed: string | undefined, given: ApplyFlags, con
   for (const note of notes) context.io.stderr.write(`note: ${plain(note)}\n`);
   const order = { name, entries, adopts: flags.adopt === true, prunes: flags.prune !== undefined };
   if (problems.length > 0) throw refusal("config", [...problems, ...(await entryProblems(client, order))], NOTHING, flags, context);
-  await new Applying(client, order, path, flags, context).run();
+  await new ApplyRun(client, order, path, flags, context).run();
 }
 
 function nameOf(path: string, { name }: ApplyFlags): string {
@@ -70,9 +70,9 @@ function refusal(code: PawlError["code"], problems: readonly string[], end: stri
   return new PawlError(code, `${count}${shown.length < problems.length ? `, ${shown.length} shown` : ""}; ${end}`);
 }
 
-class Applying {
+class ApplyRun {
   private readonly client: Client;
-  private readonly order: PlanOrder;
+  private readonly order: PlanInput;
   private readonly git: RunGit;
   private readonly commit: ApplyCommit | undefined;
   private readonly flags: ApplyFlags;
@@ -82,12 +82,12 @@ class Applying {
   private hasBegun = false;
   private readonly missing = new Set<string>();
 
-  constructor(client: Client, order: PlanOrder, path: string, flags: ApplyFlags, context: Context) {
+  constructor(client: Client, order: PlanInput, path: string, flags: ApplyFlags, context: Context) {
     this.client = client;
     this.order = order;
     this.git = gitIn(path, context.io.env);
-    const commit = commitOf(this.git);
-    this.commit = commit && { ...commit, ...detailsOf(this.git, path) };
+    const commit = headCommit(this.git);
+    this.commit = commit && { ...commit, ...commitDetails(this.git, path) };
     this.flags = flags;
     this.context = context;
   }
@@ -137,7 +137,7 @@ class Applying {
       if (flags.check && changes + counts.left > 0) context.exit(exitCodes.refused);
       return this.finish(plan, 0);
     }
-    const age = orderOf(this.commit, plan.last_apply?.commit, this.git);
+    const age = compareCommits(this.commit, plan.last_apply?.commit, this.git);
     if (changes === 0 && !this.hasToRecord(plan, age)) return this.finish(plan, 0);
     if (changes > 0) {
       this.checkOrder(plan, age);
@@ -148,14 +148,14 @@ class Applying {
     return (await this.carryOut(plan, changes > 0 || flags.yes === true)) ?? this.finish(plan, changes);
   }
 
-  private finish(plan: WholePlan, applied: number): undefined {
+  private finish(plan: FullPlan, applied: number): undefined {
     const { out } = this.context;
     if (this.flags.json) out.json({ ...planAsJson(plan, this.order.prunes), applied });
     else if (applied > 0) out.line(`Applied ${applied} ${applied === 1 ? "change" : "changes"}.`);
   }
 
   /** A newer commit must be recorded even without changes, or an older commit could be applied after it. */
-  private hasToRecord({ wanted, last_apply: last }: WholePlan, age: CommitOrder): boolean {
+  private hasToRecord({ wanted, last_apply: last }: FullPlan, age: CommitOrder): boolean {
     if ((age === "older" && !this.flags.rollback) || wanted.some(({ plan }) => plan.denied !== undefined)) return false;
     const isCleanAgain = last?.commit?.dirty === true && this.commit?.dirty !== true;
     const isNewCommit = this.flags.yes === true && this.commit !== undefined && (age !== "same" || isCleanAgain);
@@ -163,21 +163,21 @@ class Applying {
   }
 
   /** Guards against name clashes: the default name is the folder's, and many repositories have a folder called jobs. */
-  private checkRepository({ name, left, last_apply: last }: WholePlan): void {
+  private checkRepository({ name, left, last_apply: last }: FullPlan): void {
     if (this.flags.name !== undefined || left.length === 0 || !isUnrelated(this.commit, last?.commit, this.git)) return;
     const other = `${name} was last applied from a commit that this repository doesn't have, and manages items that these files lack`;
-    const way = `Give each repository its own --name. If this is the same one, add --name ${name}`;
-    throw new PawlError("conflict", `${other}; ${this.soFar}. ${way}`);
+    const hint = `Give each repository its own --name. If this is the same one, add --name ${name}`;
+    throw new PawlError("conflict", `${other}; ${this.soFar}. ${hint}`);
   }
 
   /** A cluster that isn't fully upgraded can't store commit details, so a dirty commit is omitted rather than recorded as clean. */
-  private commitFor({ features }: WholePlan): ApplyCommit | undefined {
+  private commitFor({ features }: FullPlan): ApplyCommit | undefined {
     const { commit } = this;
     if (commit === undefined || features?.includes("commit_details") === true) return commit;
     return commit.dirty === true ? undefined : { id: commit.id, committed_at: commit.committed_at };
   }
 
-  private checkOrder(plan: WholePlan, age: CommitOrder): void {
+  private checkOrder(plan: FullPlan, age: CommitOrder): void {
     const { commit, flags } = this;
     const last = plan.last_apply;
     if (age === "older" && !flags.rollback && commit !== undefined && last?.commit) {
@@ -189,14 +189,14 @@ class Applying {
     throw new PawlError("superseded", `${other}, so these files may be older; stopping. If they are current, apply them again`);
   }
 
-  private checkRights({ wanted, left }: WholePlan): void {
+  private checkRights({ wanted, left }: FullPlan): void {
     const items = [...wanted.filter(({ plan }) => plan.action !== "none"), ...(this.order.prunes ? left : [])];
     const denied = items.flatMap((item) => (item.plan.denied === undefined ? [] : problemOf(item, item.plan.denied)));
     if (denied.length > 0) throw refusal("forbidden", denied, this.soFar, this.flags, this.context);
   }
 
   /** --prune=N is an upper bound, so the same command can finish an interrupted apply. */
-  private checkPruning({ name, left: { length: count }, managedCount }: WholePlan): void {
+  private checkPruning({ name, left: { length: count }, managedCount }: FullPlan): void {
     const { prune } = this.flags;
     if (prune === undefined || count <= (typeof prune === "string" ? Number(prune) : managedCount / 2)) return;
     const tooMany = typeof prune === "string" ? `more than --prune=${prune} allows` : "more than half";
@@ -206,16 +206,16 @@ class Applying {
 
   private async confirm(): Promise<void> {
     if (this.flags.yes) return;
-    const answer = this.flags.json ? undefined : await typedShown(this.context.io, "Apply this plan? [y/N] ");
+    const answer = this.flags.json ? undefined : await promptVisible(this.context.io, "Apply this plan? [y/N] ");
     if (answer === undefined) throw new PawlError("conflict", `${this.soFar}; to apply the plan, add --yes`);
     if (!/^y(?:es)?$/i.test(answer.trim())) throw new PawlError("conflict", this.soFar);
   }
 
-  /** If `isMeant` is set, the user confirmed the apply, so the commit is recorded as deployed. */
-  private async carryOut(plan: WholePlan, isMeant: boolean): Promise<string | undefined> {
+  /** If `isConfirmed` is set, the user confirmed the apply, so the commit is recorded as deployed. */
+  private async carryOut(plan: FullPlan, isConfirmed: boolean): Promise<string | undefined> {
     const { client, order, context } = this;
     try {
-      const commit = isMeant ? this.commitFor(plan) : undefined;
+      const commit = isConfirmed ? this.commitFor(plan) : undefined;
       this.knownApply = await client.apply.begin(order.name, { planned_on: plan.version, commit });
     } catch (error) {
       if (error instanceof PawlError && error.code === "superseded") return `another apply changed ${order.name} after this plan`;
@@ -229,7 +229,9 @@ class Applying {
     const note = `note: deleting and then creating ${atRisk}; if this is interrupted, ${AGAIN}\n`;
     if (atRisk !== "") await new Promise((written) => void context.io.stderr.write(note, written));
     const shown = progress(context.io, "apply", (steps, perSecond) => `${steps} steps, ${Math.round(perSecond)} per second`);
-    const failed = await carryOut(client, order, plan, this.knownApply, { advanced: shown.at, missing: this.missing }).finally(shown.end);
+    const failed = await executePlan(client, order, plan, this.knownApply, { advanced: shown.at, missing: this.missing }).finally(
+      shown.end,
+    );
     const final = failed.filter(({ error }) => !outdated.includes(error.code) && error.outcome !== "unknown");
     const [first] = final.length > 0 ? final : failed;
     if (first === undefined) return undefined;

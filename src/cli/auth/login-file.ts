@@ -43,9 +43,9 @@ function isLogin(value: unknown): value is StoredLogin {
 function write(env: Env, logins: readonly StoredLogin[]): void {
   const file = fileOf(env);
   mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
-  const fresh = `${file}.${process.pid}`;
-  writeFileSync(fresh, `${JSON.stringify({ logins }, undefined, 2)}\n`, { mode: 0o600 });
-  renameSync(fresh, file);
+  const tempFile = `${file}.${process.pid}`;
+  writeFileSync(tempFile, `${JSON.stringify({ logins }, undefined, 2)}\n`, { mode: 0o600 });
+  renameSync(tempFile, file);
 }
 
 /** Returns the login that covers all of these servers (L1), or the newest login if none are given. */
@@ -54,8 +54,8 @@ export function findLogin(env: Env, servers: readonly string[] | undefined): Sto
 }
 
 /** Saves a login, replacing any that shares a server with it. */
-export function keepLogin(env: Env, login: StoredLogin): void {
-  const others = tolerant(env).filter(({ servers }) => !servers.some((server) => login.servers.includes(server)));
+export function saveLogin(env: Env, login: StoredLogin): void {
+  const others = readOrEmpty(env).filter(({ servers }) => !servers.some((server) => login.servers.includes(server)));
   write(env, [login, ...others]);
 }
 
@@ -67,7 +67,7 @@ export function forgetLogin(env: Env, { token }: StoredLogin): void {
 }
 
 /** Treats an unreadable file as empty, so it can't block a new login. */
-function tolerant(env: Env): readonly StoredLogin[] {
+function readOrEmpty(env: Env): readonly StoredLogin[] {
   try {
     return readLogins(env);
   } catch (error) {

@@ -26,19 +26,19 @@ export function openerOf(env: Io["env"], platform: string): string | undefined {
 
 async function withBrowser(calls: Calls, io: Io, opener: string): Promise<LoggedIn> {
   const listener = await listenForLogin();
-  const late = Promise.withResolvers<never>();
-  const timer = io.system.after(limits.companyPendingMs, () => late.reject(tooLate()));
+  const timeout = Promise.withResolvers<never>();
+  const timer = io.system.after(limits.companyPendingMs, () => timeout.reject(timeoutError()));
   try {
     const { url, pending } = await calls.begin({ flow: "browser", port: listener.port });
     const page = URL.parse(url);
     // Allow only web URLs, because the opener could also launch programs or open files.
     if (page === null || !/^https?:$/.test(page.protocol)) throw new PawlError("unavailable", "the server didn't return a login URL");
-    const answered = listener.answer(page.searchParams.get("state") ?? "");
+    const callback = listener.answer(page.searchParams.get("state") ?? "");
     io.stderr.write(`Log in and confirm in your browser. If it doesn't open, go to this address, or use --no-browser:\n  ${page.href}\n`);
     spawn(opener, [page.href], { stdio: "ignore", detached: true, env: io.env })
       .on("error", (error) => io.stderr.write(`warning: can't open a browser: ${plain(error.message)}\n`))
       .unref();
-    const { query, reply } = await Promise.race([answered, late.promise]);
+    const { query, reply } = await Promise.race([callback, timeout.promise]);
     const done = await calls.finish(pending, query).catch(async (error: unknown) => {
       await reply(`You are not logged in to Pawl: ${messageOf(error)}`);
       throw error;
@@ -64,9 +64,9 @@ async function withCode(calls: Calls, { stderr, system }: Io): Promise<LoggedIn>
     if (!("status" in done)) return done;
     if (done.status === "slow_down") seconds += SLOW_DOWN_SECONDS;
   }
-  throw tooLate();
+  throw timeoutError();
 }
 
-function tooLate(): PawlError {
+function timeoutError(): PawlError {
   return new PawlError("unauthorized", `the login wasn't finished within ${limits.companyPendingMs / 60_000} minutes; run it again`);
 }

@@ -16,15 +16,15 @@ const BREAK = "\u0003";
 const ERASES = new Set(["\u007f", "\b"]);
 
 /** Prompts without echo. Returns undefined if standard input isn't a terminal. */
-export function typedHidden(io: Pick<Io, "input" | "stderr">, question: string): Promise<string | undefined> {
-  return typed(io, question, () => undefined);
+export function promptHidden(io: Pick<Io, "input" | "stderr">, question: string): Promise<string | undefined> {
+  return promptLine(io, question, () => undefined);
 }
 
-export function typedShown(io: Pick<Io, "input" | "stderr">, question: string): Promise<string | undefined> {
-  return typed(io, question, (text) => void io.stderr.write(text));
+export function promptVisible(io: Pick<Io, "input" | "stderr">, question: string): Promise<string | undefined> {
+  return promptLine(io, question, (text) => void io.stderr.write(text));
 }
 
-async function typed(
+async function promptLine(
   { input, stderr }: Pick<Io, "input" | "stderr">,
   question: string,
   echo: (text: string) => void,
@@ -35,7 +35,7 @@ async function typed(
   terminal.setRawMode(true);
   stderr.write(question);
   try {
-    return await lineOf(terminal.iterator?.({ destroyOnReturn: false }) ?? terminal, echo);
+    return await readLine(terminal.iterator?.({ destroyOnReturn: false }) ?? terminal, echo);
   } finally {
     terminal.setRawMode(false);
     terminal.pause?.();
@@ -43,7 +43,7 @@ async function typed(
   }
 }
 
-async function lineOf(terminal: AsyncIterable<Uint8Array>, echo: (text: string) => void): Promise<string> {
+async function readLine(terminal: AsyncIterable<Uint8Array>, echo: (text: string) => void): Promise<string> {
   const decoder = new TextDecoder();
   let line: string[] = [];
   for await (const piece of terminal) {

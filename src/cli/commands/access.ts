@@ -3,7 +3,7 @@
 import type { Command } from "commander";
 import type { Context, GlobalOptions } from "../context.ts";
 import { plain } from "../output.ts";
-import { GRANT, collected } from "./user.ts";
+import { GRANT_HELP, collectList } from "./user.ts";
 
 const examples = `
 Examples:
@@ -16,7 +16,7 @@ export function addAccess(program: Command, context: Context): void {
     .command("map")
     .argument("<group>", "the group's name, exactly as your identity provider sends it")
     .description("set a group's grants, replacing the ones it had")
-    .requiredOption("--grant <grant>", GRANT, collected)
+    .requiredOption("--grant <grant>", GRANT_HELP, collectList)
     .addHelpText("after", examples)
     .action(async (group: string, options: GlobalOptions & { readonly grant: readonly string[] }) => {
       const mapped = await context.connect(options).groups.map(group, options.grant);

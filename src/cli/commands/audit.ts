@@ -5,10 +5,10 @@ import { createInterface } from "node:readline";
 import type { Command } from "commander";
 import { isObject } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";
-import { auditWords } from "../../client/audit-labels.ts";
+import { auditLabels } from "../../client/audit-labels.ts";
 import type { AuditRecord, Client } from "../../client/index.ts";
 import { Rights } from "../../jobs/access.ts";
-import { hashOf } from "../../jobs/tables/audit.ts";
+import { hashRecord } from "../../jobs/tables/audit.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { exitCodes } from "../exitcodes.ts";
@@ -17,8 +17,8 @@ import type { TableView } from "../views.ts";
 import { addLimit, limitOf, pageSize, showFirst, type LimitOptions } from "./paging.ts";
 
 type Book = AuditRecord["book"];
-type Listing = OfBook & LimitOptions & { readonly by?: string; readonly from?: string; readonly to?: string };
-type OfBook = GlobalOptions & { readonly book?: string };
+type Listing = BookOptions & LimitOptions & { readonly by?: string; readonly from?: string; readonly to?: string };
+type BookOptions = GlobalOptions & { readonly book?: string };
 
 const BOOK = "which audit log: access (permissions, settings and members; the default) or work (jobs)";
 
@@ -26,7 +26,7 @@ const OTHER_BOOK = "changes to jobs and runs are listed separately; to see them,
 const MISSING = "is missing";
 const FILTERED = "gaps are expected if the list was filtered, or exported without audit:read@*";
 
-function wholeInstant(text: string | undefined): string | undefined {
+function expandDate(text: string | undefined): string | undefined {
   return text !== undefined && /^\d{4}-\d\d-\d\d$/.test(text) ? `${text}T00:00:00Z` : text;
 }
 
@@ -41,7 +41,7 @@ export function addAudit(program: Command, context: Context): void {
     .action(async (options: Listing) => {
       const limit = limitOf(options);
       const { by: principal, from, to } = options;
-      const filter = { book: bookOf(options), principal, from: wholeInstant(from), to: wholeInstant(to), limit: pageSize(limit) };
+      const filter = { book: bookOf(options), principal, from: expandDate(from), to: expandDate(to), limit: pageSize(limit) };
       await showFirst(context.connect(options).audit.list(filter), limit, options, context, (records) => tableOf(records, context.out));
       if (options.book === undefined && !options.json) context.io.stderr.write(OTHER_BOOK);
     });
@@ -51,10 +51,11 @@ export function addAudit(program: Command, context: Context): void {
     .description("check for missing or changed records; exits with 1 if there are any")
     .option("--book <book>", BOOK)
     .option("--head <number:hash>", "the head that an earlier check printed; verifies that nothing up to it was rewritten")
-    .action(async (file: string | undefined, options: OfBook & { readonly head?: string }) => {
+    .action(async (file: string | undefined, options: BookOptions & { readonly head?: string }) => {
       const book = bookOf(options);
-      const head = headOf(options.head);
-      const found = file === undefined ? await verifiedAt(context.connect(options), book, head) : await verified(recordsIn(file), head);
+      const head = parseHead(options.head);
+      const found =
+        file === undefined ? await verifyCluster(context.connect(options), book, head) : await verifyChain(recordsIn(file), head);
       if (options.json) context.out.json({ book: found.book ?? book, ...found });
       else context.out.line(`${found.book ?? book}: ${found.text}`);
       if (!found.whole) context.exit(exitCodes.refused);
@@ -62,14 +63,14 @@ export function addAudit(program: Command, context: Context): void {
     });
 }
 
-function bookOf({ book = "access" }: OfBook): Book {
+function bookOf({ book = "access" }: BookOptions): Book {
   if (book === "access" || book === "work") return book;
   throw new PawlError("invalid", `--book: expected access or work, got ${JSON.stringify(book)}`);
 }
 
 type Head = { readonly number: number; readonly hash: string };
 
-function headOf(text: string | undefined): Head | undefined {
+function parseHead(text: string | undefined): Head | undefined {
   if (text === undefined) return undefined;
   const [, number, hash = ""] = /^(\d{1,15}):([0-9a-f]{64})$/.exec(text) ?? [];
   if (number !== undefined) return { number: Number(number), hash };
@@ -85,15 +86,15 @@ type Verdict = {
   readonly partial?: true;
 };
 
-async function verifiedAt({ auth, audit }: Client, book: Book, head: Head | undefined): Promise<Verdict> {
+async function verifyCluster({ auth, audit }: Client, book: Book, head: Head | undefined): Promise<Verdict> {
   const { may_everywhere: everywhere, grants } = await auth.me();
   const seesAll = everywhere?.includes("audit:read") ?? new Rights(grants).may("audit:read", "*");
-  const found = await verified(audit.list({ book, limit: limits.pageMax }), head, !seesAll);
+  const found = await verifyChain(audit.list({ book, limit: limits.pageMax }), head, !seesAll);
   return seesAll ? found : { ...found, partial: true };
 }
 
 /** Verifies the hash chain, newest first. With `hasGaps` (other namespaces omitted), only consecutive records are compared. */
-export async function verified(
+export async function verifyChain(
   records: AsyncIterable<AuditRecord> | Iterable<AuditRecord>,
   head: Head | undefined,
   hasGaps = false,
@@ -106,8 +107,8 @@ export async function verified(
     const wrong = (text: string): Verdict => ({ whole: false, text, book });
     const next = newer?.number === number + 1 ? newer : undefined;
     if (newer !== next && newer !== undefined && !hasGaps) return wrong(`record ${newer.number - 1} ${MISSING}`);
-    const isOwn = hashOf(record) === hash;
-    if (!isOwn || (next !== undefined && next.previous !== hash)) return wrong(`record ${number} was changed`);
+    const isIntact = hashRecord(record) === hash;
+    if (!isIntact || (next !== undefined && next.previous !== hash)) return wrong(`record ${number} was changed`);
     if (number === head?.number) {
       if (hash !== head.hash) return wrong(`record ${number} doesn't match --head`);
       hasHead = true;
@@ -147,7 +148,7 @@ function tableOf(records: readonly AuditRecord[], { time }: Display): TableView 
     const what = count === undefined ? (target ?? "") : `${count}, ${target ?? ""} to ${until ?? ""}`;
     const changed = Object.entries(change ?? {}).flatMap(([name, [before, after]]) => changeTexts(action, name, before, after));
     // Actions in the "work" log are named after commands, so they need no description.
-    const words = book === "access" && Object.hasOwn(auditWords, action) ? `${auditWords[action]} ${what}`.trim() : "";
+    const words = book === "access" && Object.hasOwn(auditLabels, action) ? `${auditLabels[action]} ${what}`.trim() : "";
     return [
       time(at),
       plain(principal),
@@ -164,12 +165,12 @@ function tableOf(records: readonly AuditRecord[], { time }: Display): TableView 
 
 /** Audit records for settings don't store the old value, so omit it rather than print "none". */
 function changeTexts(action: string, name: string, before: unknown, after: unknown): string[] {
-  if (before !== null || !/\.(?:set|delete)$/.test(action)) return [`${name} ${textOf(before)} -> ${textOf(after)}`];
+  if (before !== null || !/\.(?:set|delete)$/.test(action)) return [`${name} ${formatValue(before)} -> ${formatValue(after)}`];
   if (after === null) return [];
-  return isObject(after) ? Object.entries(after).map(([key, value]) => `${key} ${textOf(value)}`) : [`${name} ${textOf(after)}`];
+  return isObject(after) ? Object.entries(after).map(([key, value]) => `${key} ${formatValue(value)}`) : [`${name} ${formatValue(after)}`];
 }
 
-function textOf(value: unknown): string {
+function formatValue(value: unknown): string {
   if (Array.isArray(value)) return value.join(",") || "none";
   return value === null || value === undefined ? "none" : JSON.stringify(value);
 }

@@ -1,12 +1,12 @@
 // `pawl job backfill`. The cluster backfills one job per operation, so the CLI starts an operation for each selected job.
 
 import type { Command } from "commander";
-import { atOnce } from "../../base/concurrency.ts";
+import { forEachLimited } from "../../base/concurrency.ts";
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
 import type { Client } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
-import { backfillerOf, isBackfillable, type BackfillPeriod, type BackfillResult } from "../operations/backfiller.ts";
+import { createBackfiller, isBackfillable, type BackfillPeriod, type BackfillResult } from "../operations/backfiller.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { typedDuration } from "../durations.ts";
 import { exitCodes } from "../exitcodes.ts";
@@ -51,23 +51,23 @@ export function addBackfill(job: Command, context: Context): void {
 }
 
 async function backfill(id: string | undefined, options: Options, context: Context): Promise<void> {
-  const { from, to, rerun, maxConcurrent: most, dryRun, select, all } = options;
-  const isOfMany = all === true || select !== undefined;
-  if (isOfMany === (id !== undefined)) throw new PawlError("invalid", "either name one job, or use --select label=value or --all");
+  const { from, to, rerun, maxConcurrent: max, dryRun, select, all } = options;
+  const isBulk = all === true || select !== undefined;
+  if (isBulk === (id !== undefined)) throw new PawlError("invalid", "either name one job, or use --select label=value or --all");
   const nowMs = context.io.system.wallMs();
   const period: BackfillPeriod = {
     from: instantOf(from, "--from", nowMs),
     ...(to !== undefined && { to: instantOf(to, "--to", nowMs) }),
     ...(rerun && { only: "all" }),
-    ...(most !== undefined && { max_concurrent: numberOf(most, "--max-concurrent") }),
+    ...(max !== undefined && { max_concurrent: numberOf(max, "--max-concurrent") }),
     ...(dryRun && { dry_run: true }),
   };
   const client = context.connect(options);
   if (id === undefined) return backfillMany(period, client, options, context);
-  const begun = await client.jobs.backfill(id, period);
-  const isPaused = begun.status === "running" && (await client.jobs.get(id)).status === "paused";
+  const operation = await client.jobs.backfill(id, period);
+  const isPaused = operation.status === "running" && (await client.jobs.get(id)).status === "paused";
   if (isPaused) context.io.stderr.write(`${plain(id)} is paused; the backfill starts after \`pawl job resume ${plain(id)}\`\n`);
-  await follow(begun, client, options, context);
+  await follow(operation, client, options, context);
 }
 
 /** Reads a duration like "7d" as "7 days ago". Other values are left for the server to validate. */
@@ -84,8 +84,8 @@ async function backfillMany(period: BackfillPeriod, client: Client, options: Opt
     context.exitNow(exitCodes.unknown);
   });
   const results: Result[] = [];
-  const backfillOne = backfillerOf(client, context);
-  await atOnce(ids, limits.backfillJobsAtOnce, async (id) => {
+  const backfillOne = createBackfiller(client, context);
+  await forEachLimited(ids, limits.backfillJobsAtOnce, async (id) => {
     const { beganAt: _, ...result } = await backfillOne(id, period);
     results.push({ job_id: id, ...result });
     if (result.error !== undefined) io.stderr.write(`${plain(id)}: ${plain(result.error)}\n`);

@@ -9,7 +9,7 @@ import { zoneOf } from "../../schedule/zone.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { daysOffIn } from "../import/icalendar/icalendar.ts";
 import { withWholeCharacters } from "../import/icalendar/lines.ts";
-import { wholeText } from "../import/source.ts";
+import { readWholeText } from "../import/source.ts";
 import { counted, plain } from "../output.ts";
 import { calendarTable, holidayTable } from "../views.ts";
 
@@ -59,9 +59,9 @@ export function addCalendar(program: Command, context: Context): void {
 
 async function importDays(context: Context, name: string, file: string, options: ImportOptions): Promise<void> {
   const { io, out } = context;
-  const typed = options.weekend === undefined ? undefined : weekendOf(options.weekend);
+  const typed = options.weekend === undefined ? undefined : parseWeekend(options.weekend);
   if (options.tz !== undefined) zoneOf(options.tz);
-  const text = await wholeText(file, io, withWholeCharacters);
+  const text = await readWholeText(file, io, withWholeCharacters);
   const nowMs = io.system.wallMs();
   const { dates, timed, untilYear } = daysOffIn(text, nowMs, options.tz);
   const shown = timed.slice(0, limits.importErrorsShown);
@@ -72,7 +72,7 @@ async function importDays(context: Context, name: string, file: string, options:
     throw new PawlError("unprocessable", `${why}; the calendar is unchanged`);
   }
   const client = context.connect(options);
-  const weekend = typed ?? (await weekendBefore(() => client.calendars.get(name)));
+  const weekend = typed ?? (await currentWeekend(() => client.calendars.get(name)));
   const set = await client.calendars.set(name, { dates, weekend });
   if (options.json) return out.json(set);
   out.line(`calendar ${name} has ${counted(set.dates.length, "holiday")}, the last on ${dates.at(-1)?.date}${weekendText(set.weekend)}`);
@@ -85,7 +85,7 @@ async function importDays(context: Context, name: string, file: string, options:
 }
 
 /** Returns the calendar's current weekend days, which an import keeps because holiday files don't include them. */
-async function weekendBefore(get: () => Promise<Calendar>): Promise<readonly Weekday[]> {
+async function currentWeekend(get: () => Promise<Calendar>): Promise<readonly Weekday[]> {
   try {
     return (await get()).weekend;
   } catch (error) {
@@ -94,7 +94,7 @@ async function weekendBefore(get: () => Promise<Calendar>): Promise<readonly Wee
   }
 }
 
-function weekendOf(text: string): Weekday[] {
+function parseWeekend(text: string): Weekday[] {
   if (text === "none") return [];
   return text.split(",").map((typed) => {
     const day = weekdayNames.find((name) => typed.trim().toUpperCase().startsWith(name));

@@ -11,7 +11,7 @@ import { clusterOf } from "../../config/config.ts";
 import { keys } from "../../config/keys.ts";
 import { variableOf } from "../../config/place.ts";
 import { makeCertificates, type Certificate, type CertificateMember } from "../../net/certificates.ts";
-import { madeBefore, type MadeBefore } from "../../net/certificatefolder.ts";
+import { readCertFolder, type CertFolder } from "../../net/certificatefolder.ts";
 import type { Context } from "../context.ts";
 
 type Options = {
@@ -53,18 +53,18 @@ async function makeAll({ config, out, days, trust }: Options, context: Context):
     throw new PawlError("config", "--config is required: the settings file that lists [[cluster.members]]");
   }
   const nowMs = context.io.system.wallMs();
-  const before = trust === undefined ? "" : authorityIn(trust);
+  const before = trust === undefined ? "" : readCaFile(trust);
   const { name, members } = clusterOf({ file: config, flags: {}, env: context.io.env });
   const hosted = members.map(({ id, peer, api }) => ({ id, hosts: [...new Set([peer.host, hostOf(api)])] }));
-  const { ca, nodes } = await makeCertificates(name, hosted, { days: daysOf(days), nowMs });
+  const { ca, nodes } = await makeCertificates(name, hosted, { days: parseDays(days), nowMs });
   writeAll(folder, ca, hosted, nodes, before, context);
 }
 
 async function renewAll(folder: string, { out, days }: Options, context: Context): Promise<void> {
   const target = newFolder("--out", out);
-  const made = usable(folder, daysOf(days), context);
+  const made = loadCa(folder, parseDays(days), context);
   const { ca, nodes } = await makeCertificates(made.cluster, made.members, {
-    days: daysOf(days),
+    days: parseDays(days),
     nowMs: context.io.system.wallMs(),
     authority: made.authority,
   });
@@ -73,10 +73,10 @@ async function renewAll(folder: string, { out, days }: Options, context: Context
 
 async function addOne(folder: string, id: string, { host, days }: Options, context: Context): Promise<void> {
   if (host.length === 0) throw new PawlError("config", `--host is required: the address of ${id}, like 10.0.0.4`);
-  const made = usable(folder, daysOf(days), context);
+  const made = loadCa(folder, parseDays(days), context);
   const member = { id, hosts: host };
   const { nodes } = await makeCertificates(made.cluster, [member], {
-    days: daysOf(days),
+    days: parseDays(days),
     nowMs: context.io.system.wallMs(),
     authority: made.authority,
   });
@@ -84,8 +84,8 @@ async function addOne(folder: string, id: string, { host, days }: Options, conte
 }
 
 /** Loads the CA and checks its expiry, because a certificate can't outlive the CA that signed it. */
-function usable(folder: string, days: number, { io, out }: Context): MadeBefore {
-  const made = madeBefore(folder);
+function loadCa(folder: string, days: number, { io, out }: Context): CertFolder {
+  const made = readCertFolder(folder);
   const nowMs = io.system.wallMs();
   const instant = formatInstant(made.expiresAtMs);
   const until = out.time(instant, instant);
@@ -95,7 +95,7 @@ function usable(folder: string, days: number, { io, out }: Context): MadeBefore 
   return made;
 }
 
-export function daysOf(text: string): number {
+export function parseDays(text: string): number {
   if (!/^[1-9]\d{0,4}$/.test(text)) throw new PawlError("invalid", `--days: expected 1 to 99999, got ${JSON.stringify(text)}`);
   return Number(text);
 }
@@ -107,7 +107,7 @@ function newFolder(flag: string, folder: string | undefined): string {
   throw new PawlError("config", `${flag}: ${folder} already exists; choose a new folder, so that no keys are overwritten`);
 }
 
-function authorityIn(file: string): string {
+function readCaFile(file: string): string {
   let text = "";
   try {
     text = readFileSync(file, "utf8");

@@ -15,14 +15,14 @@ import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { clusterNoteFile, readClusterNotes, writeClusterNote } from "../devfile.ts";
 import { collect } from "../flags/job-fields.ts";
-import { typedHidden } from "../auth/password-prompt.ts";
-import { createFolder, planIn, updateFolder } from "../install/cluster-folder.ts";
-import { byName, serversOf, withAddress, withMachine, withoutMachine } from "../install/cluster-plan.ts";
+import { promptHidden } from "../auth/password-prompt.ts";
+import { createFolder, readPlan, updateFolder } from "../install/cluster-folder.ts";
+import { sortByName, serversOf, withAddress, withMachine, withoutMachine } from "../install/cluster-plan.ts";
 import type { ClusterPlan, PlannedMachine } from "../install/cluster-plan.ts";
 import { Machine, ownProgram } from "../install/machine.ts";
 import { withSettings, type SettingFlags } from "../install/setting-flags.ts";
 import type { Io } from "../output.ts";
-import { daysOf } from "./certs.ts";
+import { parseDays } from "./certs.ts";
 
 type Options = GlobalOptions &
   SettingFlags & {
@@ -42,7 +42,7 @@ type Options = GlobalOptions &
     readonly remove?: readonly string[];
   };
 
-type Written = {
+type InitResult = {
   readonly status: string;
   readonly folder: string;
   readonly plan: ClusterPlan;
@@ -52,7 +52,7 @@ type Written = {
   readonly isChanged: boolean;
 };
 
-const USUAL = { name: "pawl", apiPort: 7500, peerPort: 7600 } as const;
+const DEFAULTS = { name: "pawl", apiPort: 7500, peerPort: 7600 } as const;
 const NO_PASSWORD = "--email-url has no password, and prompting needs a terminal; write 'smtp://user:password@host' in single quotes";
 const EXAMPLE = "pawl cluster init web1=10.0.0.1 web2=10.0.0.2 web3=10.0.0.3";
 const EXAMPLES = `
@@ -80,10 +80,10 @@ export function addInit(cluster: Command, context: Context): void {
     .option("--add <name=address>", "write a folder for a machine that joins the running cluster; repeatable", collect)
     .option("--move <name=address>", "rewrite a machine's folder for its new address; repeatable", collect)
     .option("--remove <name>", "delete a machine's folder, after `pawl cluster remove`; repeatable", collect)
-    .option("--name <name>", `name of the cluster (default: ${USUAL.name})`)
+    .option("--name <name>", `name of the cluster (default: ${DEFAULTS.name})`)
     .option("--out <folder>", "where to write the folders (default: ./NAME-cluster)")
-    .option("--api-port <port>", `port for commands, applications and the dashboard (default: ${USUAL.apiPort})`)
-    .option("--peer-port <port>", `port for the other nodes (default: ${USUAL.peerPort})`)
+    .option("--api-port <port>", `port for commands, applications and the dashboard (default: ${DEFAULTS.apiPort})`)
+    .option("--peer-port <port>", `port for the other nodes (default: ${DEFAULTS.peerPort})`)
     .option("--days <n>", "how long the certificates are valid", "825")
     .option("--renew", "write new certificates into the folders")
     .addHelpText("after", EXAMPLES)
@@ -92,18 +92,18 @@ export function addInit(cluster: Command, context: Context): void {
 
 async function init(words: readonly string[], options: Options, context: Context): Promise<void> {
   const { io } = context;
-  const machines = machinesOf(words);
+  const machines = parseMachines(words);
   if (options.name !== undefined && !isName(options.name)) throw new PawlError("invalid", `--name: expected ${nameExpected}`);
-  const writing = { program: ownProgram(), days: daysOf(options.days), nowMs: io.system.wallMs(), renew: options.renew === true };
+  const writing = { program: ownProgram(), days: parseDays(options.days), nowMs: io.system.wallMs(), renew: options.renew === true };
   const folder = folderOf(options, machines, io);
-  const before = planIn(folder);
+  const before = readPlan(folder);
   if (before === undefined && writing.renew) throw new PawlError("config", `no cluster to renew in ${folder}; name its folder with --out`);
   if (before === undefined && (options.add ?? options.move ?? options.remove) !== undefined) {
     throw new PawlError("config", `no cluster to change in ${folder}; name its folder with --out`);
   }
   const named = await planOf(options, machines, before, io);
-  if (before === undefined) refuseSecond(folder, named, io);
-  else refuseOther(folder, before, named, io);
+  if (before === undefined) rejectDuplicate(folder, named, io);
+  else rejectMismatch(folder, before, named, io);
   const plan = await withSettings({ ...named, machines: changedMachines((before ?? named).machines, options) }, options, io);
   if (before === undefined) await createFolder(folder, plan, writing);
   const changed = before === undefined ? plan.machines : await updateFolder(folder, before, plan, writing);
@@ -112,27 +112,27 @@ async function init(words: readonly string[], options: Options, context: Context
   const status = before === undefined ? "created" : writing.renew ? "renewed" : isChanged ? "updated" : "exists";
   const folders = plan.machines.map(({ id, host }) => ({ id, host, folder: join(folder, id) }));
   if (options.json === true) context.out.json({ status, name: plan.name, folder, servers: serversOf(plan), machines: folders });
-  else tell({ status, folder, plan, changed, isChanged }, options, context);
+  else printResult({ status, folder, plan, changed, isChanged }, options, context);
 }
 
-function machinesOf(words: readonly string[]): readonly PlannedMachine[] {
+function parseMachines(words: readonly string[]): readonly PlannedMachine[] {
   const machines = words
     .flatMap((word) => word.split(","))
     .filter((word) => word !== "")
-    .map(machineOf);
+    .map(parseMachine);
   if (machines.length > limits.nodesMax) throw new PawlError("invalid", `a cluster can have up to ${limits.nodesMax} machines`);
   const values = machines.flatMap(({ id, host }) => [`the name ${id.toLowerCase()}`, `the address ${host}`]);
-  const twice = values.find((value, at) => values.indexOf(value) !== at);
-  if (twice !== undefined) throw new PawlError("invalid", `two machines have ${twice}; give each its own`);
+  const duplicate = values.find((value, at) => values.indexOf(value) !== at);
+  if (duplicate !== undefined) throw new PawlError("invalid", `two machines have ${duplicate}; give each its own`);
   return reachable(machines);
 }
 
 function changedMachines(before: readonly PlannedMachine[], { add = [], move = [], remove = [] }: Options): readonly PlannedMachine[] {
   // The new machine would inherit the old one's certificate, which may be revoked.
-  const both = add.map(machineOf).find(({ id }) => remove.includes(id));
+  const both = add.map(parseMachine).find(({ id }) => remove.includes(id));
   if (both !== undefined) throw new PawlError("invalid", `to replace ${both.id}, use --remove and --add in separate commands`);
   const kept = remove.reduce(withoutMachine, before);
-  return reachable(add.map(machineOf).reduce(withMachine, move.map(machineOf).reduce(withAddress, kept)));
+  return reachable(add.map(parseMachine).reduce(withMachine, move.map(parseMachine).reduce(withAddress, kept)));
 }
 
 function reachable(machines: readonly PlannedMachine[]): readonly PlannedMachine[] {
@@ -141,7 +141,7 @@ function reachable(machines: readonly PlannedMachine[]): readonly PlannedMachine
   throw new PawlError("invalid", `other machines can't reach ${local.id} at ${local.host}; to try several nodes here, use \`pawl dev\``);
 }
 
-function machineOf(word: string): PlannedMachine {
+function parseMachine(word: string): PlannedMachine {
   const [, id, address = ""] = /^([^=]*)=\[?(.*?)\]?$/s.exec(word) ?? [];
   const refused = (why: string): PawlError => new PawlError("invalid", `${JSON.stringify(word)}: ${why}`);
   if (id === undefined) throw refused("expected NAME=ADDRESS, like web1=10.0.0.1");
@@ -159,19 +159,19 @@ function folderOf({ out, name }: Options, machines: readonly PlannedMachine[], {
   if (out !== undefined) return pathFrom(".", out);
   const notes = readClusterNotes(env);
   const hasMachine = ({ folder }: { folder: string }): boolean =>
-    machines.every(({ host }) => planIn(folder)?.machines.some((each) => each.host === host));
-  const meant = name === undefined ? notes.filter(hasMachine) : [];
-  if (meant.length > 1) throw new PawlError("config", `choose a cluster with --name: ${meant.map((note) => note.name).join(", ")}`);
-  const note = meant[0] ?? notes.find((each) => each.name === (name ?? USUAL.name));
-  return note?.folder ?? resolve(`${name ?? USUAL.name}-cluster`);
+    machines.every(({ host }) => readPlan(folder)?.machines.some((each) => each.host === host));
+  const matches = name === undefined ? notes.filter(hasMachine) : [];
+  if (matches.length > 1) throw new PawlError("config", `choose a cluster with --name: ${matches.map((note) => note.name).join(", ")}`);
+  const note = matches[0] ?? notes.find((each) => each.name === (name ?? DEFAULTS.name));
+  return note?.folder ?? resolve(`${name ?? DEFAULTS.name}-cluster`);
 }
 
 async function planOf(options: Options, given: readonly PlannedMachine[], before: ClusterPlan | undefined, io: Io): Promise<ClusterPlan> {
-  const base = before ?? { ...USUAL, machines: [] };
-  const machines = given.length > 0 ? byName(given) : base.machines;
+  const base = before ?? { ...DEFAULTS, machines: [] };
+  const machines = given.length > 0 ? sortByName(given) : base.machines;
   if (machines.length === 0) throw new PawlError("invalid", `name the machines, like this: ${EXAMPLE}`);
-  const apiPort = portOf(options.apiPort, "--api-port") ?? base.apiPort;
-  const peerPort = portOf(options.peerPort, "--peer-port") ?? base.peerPort;
+  const apiPort = parsePort(options.apiPort, "--api-port") ?? base.apiPort;
+  const peerPort = parsePort(options.peerPort, "--peer-port") ?? base.peerPort;
   if (apiPort === peerPort) throw new PawlError("invalid", "--api-port and --peer-port must differ");
   const sources = { toml: undefined, env: io.env, flags: { "email-url": options.emailUrl, "email-from": options.emailFrom } };
   const url = settingOf<string>(sources, keys.emailUrl)?.value;
@@ -197,7 +197,7 @@ function rightsOf(options: Options, before: ClusterPlan | undefined): Pick<Clust
 }
 
 /** The service runs unprivileged, so it can't listen on ports below 1024. */
-function portOf(text: string | undefined, flag: string): number | undefined {
+function parsePort(text: string | undefined, flag: string): number | undefined {
   if (text === undefined) return undefined;
   if (/^\d+$/.test(text) && Number(text) >= 1024 && Number(text) <= 65_535) return Number(text);
   throw new PawlError("invalid", `${flag}: expected a port from 1024 to 65535, got ${JSON.stringify(text)}`);
@@ -206,39 +206,39 @@ function portOf(text: string | undefined, flag: string): number | undefined {
 /** Prompting keeps the password out of the shell history, and saves the user from escaping it. */
 async function withPassword(url: URL, io: Io): Promise<string> {
   if (url.username === "" || url.password !== "") return url.href;
-  const password = await typedHidden(io, `Password for ${url.hostname}: `);
+  const password = await promptHidden(io, `Password for ${url.hostname}: `);
   if (password === undefined) throw new PawlError("config", NO_PASSWORD);
   url.password = encodeURIComponent(password);
   return url.href;
 }
 
 /** Throws if the new cluster would duplicate a known one, or its folder isn't empty (I1). */
-function refuseSecond(folder: string, plan: ClusterPlan, { env }: Io): void {
+function rejectDuplicate(folder: string, plan: ClusterPlan, { env }: Io): void {
   const servers = serversOf(plan);
   const hostsOf = (urls: readonly string[]): readonly string[] => urls.map((url) => URL.parse(url)?.hostname ?? "");
   const known = readClusterNotes(env).find(
     (note) => note.name === plan.name || hostsOf(note.servers).some((host) => hostsOf(servers).includes(host)),
   );
   if (known !== undefined) {
-    const where = planIn(known.folder) === undefined ? "which is gone; if you moved it, name it with --out" : "so use that";
-    const anew = `To start over with a new cluster, delete ${clusterNoteFile(env, known.name)}`;
-    throw new PawlError("exists", `the cluster ${known.name} was already set up in ${known.folder}, ${where}. ${anew}`);
+    const where = readPlan(known.folder) === undefined ? "which is gone; if you moved it, name it with --out" : "so use that";
+    const restartHint = `To start over with a new cluster, delete ${clusterNoteFile(env, known.name)}`;
+    throw new PawlError("exists", `the cluster ${known.name} was already set up in ${known.folder}, ${where}. ${restartHint}`);
   }
   if (existsSync(folder) && (!statSync(folder).isDirectory() || readdirSync(folder).length > 0)) {
     throw new PawlError("config", `${folder} already exists; name a new folder with --out`);
   }
 }
 
-function refuseOther(folder: string, before: ClusterPlan, plan: ClusterPlan, { env }: Io): void {
+function rejectMismatch(folder: string, before: ClusterPlan, plan: ClusterPlan, { env }: Io): void {
   const describe = ({ name, machines, apiPort, peerPort }: ClusterPlan): string =>
     `${name} (${machines.map(({ id, host }) => `${id}=${host}`).join(" ")}, ports ${apiPort} and ${peerPort})`;
   if (describe(before) === describe(plan)) return;
-  const ways = [
+  const hints = [
     "To change its machines, use --add, --move or --remove",
     "For a separate cluster, choose another --name",
     `If no machine is installed yet, you can start over: delete the folder and ${clusterNoteFile(env, before.name)}`,
   ];
-  throw new PawlError("exists", `${folder} already holds the cluster ${describe(before)}. ${ways.join(". ")}`);
+  throw new PawlError("exists", `${folder} already holds the cluster ${describe(before)}. ${hints.join(". ")}`);
 }
 
 function remember(folder: string, plan: ClusterPlan, { env, stderr }: Io): void {
@@ -250,7 +250,7 @@ function remember(folder: string, plan: ClusterPlan, { env, stderr }: Io): void 
   }
 }
 
-function tell({ status, folder, plan, changed, isChanged }: Written, options: Options, { out }: Context): void {
+function printResult({ status, folder, plan, changed, isChanged }: InitResult, options: Options, { out }: Context): void {
   const { name } = plan;
   // If nothing changed, list all machines, because the folders from an earlier run may not be installed yet.
   const machines = changed.length === 0 && options.remove === undefined ? plan.machines : changed;
@@ -285,7 +285,7 @@ function tell({ status, folder, plan, changed, isChanged }: Written, options: Op
     );
     if (!isPacked) out.line("Each machine needs Pawl. If you run this with the single executable, the folders contain it.");
   }
-  const added = (options.add ?? []).map(machineOf);
+  const added = (options.add ?? []).map(parseMachine);
   if (added.length > 0) out.line("Before you install a new machine, make it a member:");
   for (const { id, host } of added) {
     const [peer, api] = [plan.peerPort, plan.apiPort].map((port) => formatAddress({ host, port }));

@@ -11,7 +11,7 @@ import { exitCodes } from "../exitcodes.ts";
 import { inProgressText, runsLeft } from "../operations/wait-for-runs.ts";
 import { counted, plain } from "../output.ts";
 import { writePrivately } from "../auth/private-file.ts";
-import { backlogOf, backlogSince, readBacklog, type Backlog } from "../rollback/backlog.ts";
+import { fetchBacklog, backlogSince, readBacklog, type Backlog } from "../rollback/backlog.ts";
 import { takeOver } from "../rollback/takeover.ts";
 import { showDone } from "../format/results.ts";
 
@@ -67,7 +67,7 @@ async function pause({ reason, wait, save, ...options }: PauseOptions, context: 
     async (write) => {
       await refuseOperations(client);
       await pauseAndWait();
-      const backlog = await backlogOf(client);
+      const backlog = await fetchBacklog(client);
       write(`${JSON.stringify(backlog)}\n`);
       return backlog;
     },

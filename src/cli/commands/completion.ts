@@ -4,7 +4,7 @@
 import { Argument, type Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
-import { fitting, nextWords } from "../parser/completion.ts";
+import { filterByPrefix, nextWords } from "../parser/completion.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 
 /** A marker that tells the shell to use its own file name completion. */
@@ -65,24 +65,24 @@ export function addCompletion(root: Command, context: Context): void {
     .argument("[words...]")
     .action(async (words: readonly string[]) => {
       const { words: found, kind } = nextWords(root, words);
-      const jobs = kind === "job" ? await jobsOf(words, context) : [];
-      const all = kind === "file" ? [FILES] : [...found, ...fitting(jobs, words.at(-1) ?? "")];
+      const jobs = kind === "job" ? await fetchJobIds(words, context) : [];
+      const all = kind === "file" ? [FILES] : [...found, ...filterByPrefix(jobs, words.at(-1) ?? "")];
       for (const word of all) context.out.line(word);
     });
 }
 
 /** Fetches job ids with a short timeout, and returns none on failure (P1). */
-async function jobsOf(words: readonly string[], context: Context): Promise<readonly string[]> {
+async function fetchJobIds(words: readonly string[], context: Context): Promise<readonly string[]> {
   const { system } = context.io;
-  const patience = new AbortController();
-  const timer = system.after(limits.completionMs, () => patience.abort());
-  const begun = words.at(-1) ?? "";
+  const timeout = new AbortController();
+  const timer = system.after(limits.completionMs, () => timeout.abort());
+  const prefix = words.at(-1) ?? "";
   const path = `/api/v1/jobs?consistency=stale&limit=${limits.pageMax}`;
   try {
     const { request } = context.connect(connectionIn(words));
-    const ask = (more: string): ReturnType<typeof request> => request({ method: "GET", path: path + more, signal: patience.signal });
+    const get = (more: string): ReturnType<typeof request> => request({ method: "GET", path: path + more, signal: timeout.signal });
     // Older servers don't support `prefix`, so retry without it.
-    const { text } = await (begun === "" ? ask("") : ask(`&prefix=${encodeURIComponent(begun)}`).catch(() => ask("")));
+    const { text } = await (prefix === "" ? get("") : get(`&prefix=${encodeURIComponent(prefix)}`).catch(() => get("")));
     return (JSON.parse(text) as { readonly job_id: string }[]).map((job) => job.job_id);
   } catch (error) {
     if (error instanceof PawlError) return [];

@@ -118,7 +118,7 @@ async function detailsOf(id: string, client: Client): Promise<Details> {
     dead_letter: letter,
     job,
     execution: executionId === null ? null : await client.executions.get(executionId),
-    output: executionId === null ? [] : await client.executions.logs(executionId).catch(noneKept),
+    output: executionId === null ? [] : await client.executions.logs(executionId).catch(ignoreMissing),
     last_completed: await lastCompleted(id, client),
   };
 }
@@ -129,7 +129,7 @@ async function lastCompleted(id: string, { executions }: Client): Promise<Execut
   return null;
 }
 
-function noneKept(error: unknown): readonly Output[] {
+function ignoreMissing(error: unknown): readonly Output[] {
   if (error instanceof PawlError && (error.code === "not_found" || error.code === "unavailable")) return [];
   throw error;
 }
@@ -141,27 +141,27 @@ async function redrive(ids: readonly string[], options: RedriveOptions, context:
   const { deadLetters } = context.connect(options);
   const [only, second] = ids;
   if (only !== undefined && second === undefined && !options.dryRun) return showStarted(await deadLetters.redrive(only), options, context);
-  const named = ids.map((id) => ({ job_id: id }));
-  const found = options.all ? deadLetters.list({ ...filterOf(options), limit: limits.redrivesMax }) : named;
-  if (options.dryRun) return rehearse(found, options, context);
+  const targets = ids.map((id) => ({ job_id: id }));
+  const found = options.all ? deadLetters.list({ ...filterOf(options), limit: limits.redrivesMax }) : targets;
+  if (options.dryRun) return printDryRun(found, options, context);
   await redriveAll(found, deadLetters, options, context);
 }
 
-type Named = { readonly job_id: string; readonly execution_id?: string | null };
+type Target = { readonly job_id: string; readonly execution_id?: string | null };
 
-async function rehearse(found: AsyncIterable<Named> | Iterable<Named>, options: GlobalOptions, { io, out }: Context): Promise<void> {
+async function printDryRun(found: AsyncIterable<Target> | Iterable<Target>, options: GlobalOptions, { io, out }: Context): Promise<void> {
   const jobs: string[] = [];
   let count = 0;
-  for await (const { job_id: id } of found) if (count++ < SHOWN) jobs.push(id);
+  for await (const { job_id: id } of found) if (count++ < SHOWN_MAX) jobs.push(id);
   if (options.json) return out.json({ would_redrive: count, jobs });
   for (const id of jobs) out.line(plain(id));
-  io.stderr.write(`${count > SHOWN ? `and ${count - SHOWN} more; ` : ""}${counted(count, "job")} would run again\n`);
+  io.stderr.write(`${count > SHOWN_MAX ? `and ${count - SHOWN_MAX} more; ` : ""}${counted(count, "job")} would run again\n`);
 }
 
-const SHOWN = 20;
+const SHOWN_MAX = 20;
 
 async function redriveAll(
-  found: AsyncIterable<Named> | Iterable<Named>,
+  found: AsyncIterable<Target> | Iterable<Target>,
   deadLetters: Client["deadLetters"],
   options: GlobalOptions,
   context: Context,
@@ -171,30 +171,30 @@ async function redriveAll(
   let redriven = 0;
   for await (const jobs of inGroups(found, limits.redrivesMax)) {
     // Pass the execution id, so a newer failure isn't redriven by mistake (D1).
-    const named = jobs.map(({ job_id, execution_id: id }) => ({ job_id, ...(id ? { execution_id: id } : {}) }));
-    const done = await deadLetters.redriveAll(named).catch((error: unknown) => brokenOff(error, redriven));
+    const targets = jobs.map(({ job_id, execution_id: id }) => ({ job_id, ...(id ? { execution_id: id } : {}) }));
+    const done = await deadLetters.redriveAll(targets).catch((error: unknown) => throwPartial(error, redriven));
     redriven += done.redriven;
     refused.push(...done.refused);
     shown.at(redriven + refused.length);
   }
   shown.end();
-  tell(redriven, refused, options, context);
+  printResult(redriven, refused, options, context);
 }
 
-function brokenOff(error: unknown, redriven: number): never {
+function throwPartial(error: unknown, redriven: number): never {
   if (!(error instanceof PawlError)) throw error;
-  const way = `${redriven} were already redriven; it's safe to repeat the command, because nothing runs twice`;
-  throw new PawlError(error.code, `${error.message}; ${way}`, { outcome: error.outcome, cause: error });
+  const hint = `${redriven} were already redriven; it's safe to repeat the command, because nothing runs twice`;
+  throw new PawlError(error.code, `${error.message}; ${hint}`, { outcome: error.outcome, cause: error });
 }
 
-function tell(redriven: number, refused: AllRedriven["refused"], { json }: GlobalOptions, { io, out, exit }: Context): void {
+function printResult(redriven: number, refused: AllRedriven["refused"], { json }: GlobalOptions, { io, out, exit }: Context): void {
   if (json) out.json({ redriven, refused });
   else out.line(`redriven ${redriven}${refused.length === 0 ? "" : `, refused ${refused.length}`}`);
   if (refused.length === 0) return;
   exit(exitCodes.refused);
   if (json) return;
-  for (const each of refused.slice(0, SHOWN)) io.stderr.write(`${plain(each.job_id)}: ${plain(refusalText(each))}\n`);
-  if (refused.length > SHOWN) io.stderr.write(`and ${refused.length - SHOWN} more\n`);
+  for (const each of refused.slice(0, SHOWN_MAX)) io.stderr.write(`${plain(each.job_id)}: ${plain(refusalText(each))}\n`);
+  if (refused.length > SHOWN_MAX) io.stderr.write(`and ${refused.length - SHOWN_MAX} more\n`);
 }
 
 async function* inGroups<T>(items: AsyncIterable<T> | Iterable<T>, size: number): AsyncGenerator<readonly T[], void, undefined> {

@@ -13,15 +13,15 @@ export function addGrow(cluster: Command, context: Context): void {
     .description("permanently raise the job limit; first set storage.job_capacity on every member")
     .requiredOption("--jobs <n>", "the new limit, like 50M or 50000000")
     .action(async (options: GlobalOptions & { readonly jobs: string }) => {
-      const jobs = jobCountOf(options.jobs);
-      const answer = await context.connect(options).cluster.grow(jobs);
-      if (options.json) return context.out.json(answer);
-      context.out.line(`the cluster now holds up to ${grouped(answer.jobs_max)} jobs`);
+      const jobs = parseJobCount(options.jobs);
+      const result = await context.connect(options).cluster.grow(jobs);
+      if (options.json) return context.out.json(result);
+      context.out.line(`the cluster now holds up to ${formatCount(result.jobs_max)} jobs`);
     });
 }
 
 /** Parses a count like "50M", "12.5m" or "50000000". */
-export function jobCountOf(text: string): number {
+export function parseJobCount(text: string): number {
   const [, millions, whole] = /^(?:(\d+(?:\.\d{1,6})?)M|(\d+))$/i.exec(text.replaceAll("_", "")) ?? [];
   const jobs = millions === undefined ? Number(whole) : Math.round(Number(millions) * 1e6);
   if (jobs >= limits.jobsMax && jobs <= limits.jobsGrownMax) return jobs;
@@ -30,14 +30,14 @@ export function jobCountOf(text: string): number {
 }
 
 /** Returns undefined for an older server. Lists each member's capacity only if one of them differs from the cluster's limit. */
-export function jobsLine({ jobs, jobs_max: most, members }: Cluster): string | undefined {
-  if (jobs === undefined || most === undefined) return undefined;
-  const rooms = members.flatMap(({ id, job_capacity: room }) => (typeof room === "number" ? [{ id, room }] : []));
-  const line = `jobs: ${grouped(jobs)} of ${grouped(most)}`;
-  if (rooms.every(({ room }) => room === most)) return line;
-  return `${line}; ${rooms.map(({ id, room }) => `${plain(id)} has room for ${grouped(room)}`).join(", ")}`;
+export function jobsLine({ jobs, jobs_max: max, members }: Cluster): string | undefined {
+  if (jobs === undefined || max === undefined) return undefined;
+  const capacities = members.flatMap(({ id, job_capacity: room }) => (typeof room === "number" ? [{ id, room }] : []));
+  const line = `jobs: ${formatCount(jobs)} of ${formatCount(max)}`;
+  if (capacities.every(({ room }) => room === max)) return line;
+  return `${line}; ${capacities.map(({ id, room }) => `${plain(id)} has room for ${formatCount(room)}`).join(", ")}`;
 }
 
-function grouped(count: number): string {
+function formatCount(count: number): string {
   return count.toLocaleString("en");
 }

@@ -27,8 +27,8 @@ async function health(options: Options, { io, out }: Context): Promise<void> {
   const path = options.live === true ? "/livez" : "/readyz";
   try {
     for (let waitedMs = 0; ; waitedMs += limits.memberPollMs) {
-      const answers = await Promise.all(servers.map(async (server) => ({ server, trouble: await troubleOf(transport, server, path) })));
-      const bad = answers.filter(({ trouble }) => trouble !== undefined);
+      const results = await Promise.all(servers.map(async (server) => ({ server, trouble: await probe(transport, server, path) })));
+      const bad = results.filter(({ trouble }) => trouble !== undefined);
       if (bad.length === 0) break;
       if (waitedMs >= waitMs) throw new PawlError("unavailable", bad.map(({ trouble }) => trouble).join("; "));
       await new Promise<void>((resolve) => io.system.after(limits.memberPollMs, resolve));
@@ -41,14 +41,14 @@ async function health(options: Options, { io, out }: Context): Promise<void> {
   else for (const server of servers) out.line(`${server} is ${word}`);
 }
 
-async function troubleOf(transport: Transport, server: string, path: string): Promise<string | undefined> {
+async function probe(transport: Transport, server: string, path: string): Promise<string | undefined> {
   try {
     const { status, body } = await transport.send({ server, method: "GET", path, headers: {} });
     const parts: Uint8Array[] = [];
     for await (const part of body) parts.push(part);
     if (status === 200) return undefined;
-    const said = /"detail":"([^"\\]*)"/.exec(Buffer.concat(parts).toString())?.[1] ?? `HTTP status ${status}`;
-    return `${server}: ${said}`;
+    const detail = /"detail":"([^"\\]*)"/.exec(Buffer.concat(parts).toString())?.[1] ?? `HTTP status ${status}`;
+    return `${server}: ${detail}`;
   } catch (error) {
     if (error instanceof TransportError) return withAdvice(error.message);
     throw error;

@@ -36,8 +36,8 @@ async function history(id: string, options: Options, context: Context): Promise<
   const elsewhere = job && runsAreOnNodes(job, "history");
   if (elsewhere !== undefined) return void context.io.stderr.write(`${elsewhere}\n`);
   if (search.isWhole || options.json) return;
-  const way = `\`pawl job history ${id} --earlier\` searches the whole history`;
-  context.io.stderr.write(`there may be more runs, from deleted jobs with this id: ${way}\n`);
+  const hint = `\`pawl job history ${id} --earlier\` searches the whole history`;
+  context.io.stderr.write(`there may be more runs, from deleted jobs with this id: ${hint}\n`);
 }
 
 /** Appends the runs of deleted jobs with this id, which are all older than the current job's. */
@@ -59,7 +59,7 @@ async function* withEarlier(
   }
   const before = oldest === undefined ? filter : { ...filter, to: justAfter(oldest.scheduled_at) };
   let cursor: string | undefined;
-  for (let looked = 0; looked < pages; looked++) {
+  for (let scanned = 0; scanned < pages; scanned++) {
     const page = await executions.page({ ...before, limit: limits.pageMax, ...(cursor === undefined ? {} : { cursor }) });
     for (const execution of page.items) if (execution.job_id === id && !seen.has(keyOf(execution))) yield execution;
     cursor = page.cursor;

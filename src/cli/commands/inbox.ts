@@ -43,10 +43,10 @@ async function showInbox(wanted: Wanted, options: Options, context: Context): Pr
   const deadlineMs = system.monotonicMs() + waitMs;
   const client = context.connect(options);
   const after = typeof wanted === "number" ? wanted - 1 : undefined;
-  let mails = await listed(client, after);
+  let mails = await listMails(client, after);
   while (mails.length === 0 && system.monotonicMs() < deadlineMs) {
     await new Promise<void>((resolve) => system.after(limits.devPollMs, resolve));
-    mails = await listed(client, after);
+    mails = await listMails(client, after);
   }
   const [newest] = mails;
   if (newest === undefined && (wanted !== "all" || waitMs > 0)) {
@@ -58,7 +58,7 @@ async function showInbox(wanted: Wanted, options: Options, context: Context): Pr
   return options.json ? out.json(mail) : showMail(mail, context);
 }
 
-async function listed(client: Client, after: number | undefined): Promise<ListedMail[]> {
+async function listMails(client: Client, after: number | undefined): Promise<ListedMail[]> {
   try {
     return await client.inbox.list({ after });
   } catch (error) {

@@ -4,7 +4,7 @@ import { PawlError } from "../../base/errors.ts";
 import { readAdminToken } from "../../config/admin-token.ts";
 import { pathFrom } from "../../config/paths.ts";
 import type { Context, GlobalOptions } from "../context.ts";
-import { arrivalOf, listedServers, witnessOf, type Arrival } from "../install/join-check.ts";
+import { waitForJoin, listedServers, findWitness, type JoinStatus } from "../install/join-check.ts";
 import { places } from "../install/service.ts";
 import { formFor, planCertificates, planFrom, readFolder, type FolderPlan, type MachineFolder } from "../install/from-folder.ts";
 import type { Machine } from "../install/machine.ts";
@@ -32,7 +32,7 @@ export async function installFrom(
   if (options.json !== true) for (const line of [...changesOf(plan, folder), ...plan.left]) out.line(line);
   // With --certificates, the folder may have a token that the node doesn't know yet.
   const token = options.certificates === true && machine.has(places.token) ? readAdminToken(machine.at(places.token)) : folder.token;
-  const arrival = await arrivalOf({ ...folder, token }, context);
+  const arrival = await waitForJoin({ ...folder, token }, context);
   if (arrival.state === "stuck") throw stuck(kind, folder, machine);
   if (options.json !== true) return out.line(sentenceOf(arrival));
   const done = [...plan.steps.map(({ what }) => what), ...(plan.start === undefined ? [] : [`${plan.start} the service`])];
@@ -47,7 +47,7 @@ async function refuseEmptyStart(kind: ManagerKind, folder: MachineFolder): Promi
     },
     servers,
   } = folder;
-  const witness = await witnessOf(folder);
+  const witness = await findWitness(folder);
   if (witness !== undefined) {
     const server = listedServers(folder).includes(witness) ? "" : ` --server ${witness}`;
     const how = `To fetch it from the others, run \`sudo pawl resync --discard --config ${places.settings}${server}\`, then run this again`;
@@ -68,14 +68,14 @@ export function start(kind: ManagerKind, how: "start" | "restart", machine: Mach
   try {
     machine.run(managers[kind][how]);
   } catch (error) {
-    const reason = lastComplaint(kind, machine);
+    const reason = lastLoggedError(kind, machine);
     if (reason === undefined) throw error;
     throw new PawlError("conflict", `the service is installed, but didn't start: ${reason}. Fix that and run this again`, { cause: error });
   }
 }
 
 /** Returns the last warning or error that the node logged since systemd started it. */
-export function lastComplaint(kind: ManagerKind, machine: Machine): string | undefined {
+export function lastLoggedError(kind: ManagerKind, machine: Machine): string | undefined {
   const log =
     machine
       .ask(managers[kind].log)
@@ -86,7 +86,7 @@ export function lastComplaint(kind: ManagerKind, machine: Machine): string | und
 }
 
 function stuck(kind: ManagerKind, { config: { node, peer } }: MachineFolder, machine: Machine): PawlError {
-  const reason = lastComplaint(kind, machine);
+  const reason = lastLoggedError(kind, machine);
   const hint = reason === undefined ? `Check that the machines can reach each other on port ${peer.port}` : `Its last warning: ${reason}`;
   const log = managers[kind].log.join(" ");
   return new PawlError("unavailable", `${node.id} is installed, but hasn't joined the cluster. ${hint}. To read its log: ${log}`);
@@ -102,7 +102,7 @@ function changesOf({ start: how, hasNewCertificates, isFirst }: FolderPlan, { co
   return [hasNewCertificates ? `Installed new certificates. ${id} switches to them without a restart.` : `${id} is already installed.`];
 }
 
-function sentenceOf({ state, members, missing }: Arrival): string {
+function sentenceOf({ state, members, missing }: JoinStatus): string {
   const names = new Intl.ListFormat("en").format(missing);
   const majority = Math.floor(members / 2) + 1;
   if (state === "waiting") return `Waiting for ${names}. The cluster starts when ${majority} of ${members} machines are running.`;

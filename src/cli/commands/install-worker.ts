@@ -9,9 +9,9 @@ import type { Context, GlobalOptions } from "../context.ts";
 import { places } from "../install/service.ts";
 import type { Machine } from "../install/machine.ts";
 import { managers, type ManagerKind } from "../install/service-managers.ts";
-import { managerOf } from "../install/plan.ts";
+import { detectManager } from "../install/plan.ts";
 import { planWorker, refuseNode, type WorkerPlan } from "../install/worker-plan.ts";
-import { lastComplaint, start } from "./install-from.ts";
+import { lastLoggedError, start } from "./install-from.ts";
 
 export async function installWorker(
   options: GlobalOptions,
@@ -23,7 +23,7 @@ export async function installWorker(
     throw new PawlError("invalid", "--exit-when-idle doesn't work with a service; remove it, or run `pawl worker` without `install`");
   }
   if (!machine.isRoot) throw new PawlError("forbidden", "this needs root; run it again with sudo");
-  const kind = managerOf(machine);
+  const kind = detectManager(machine);
   if (kind === undefined) {
     throw new PawlError("config", "this machine runs neither systemd nor OpenRC; run `pawl worker` with your own supervisor");
   }
@@ -41,16 +41,16 @@ export async function installWorker(
   await tryWorker(worker);
   for (const step of plan.steps) step.run();
   if (plan.starts) start(kind, "start", machine);
-  await attachment(kind, worker.name, io, machine);
+  await waitForAttach(kind, worker.name, io, machine);
   const done = [...plan.steps.map(({ what }) => what), ...(plan.starts ? ["start the service"] : [])];
   if (options.json === true) return out.json({ worker: worker.name, done, left: plan.left });
   for (const line of [...changesOf(plan, worker.name), ...plan.left, `${worker.name} has joined the cluster.`]) out.line(line);
 }
 
-async function attachment(kind: ManagerKind, name: string, { system }: Context["io"], machine: Machine): Promise<void> {
+async function waitForAttach(kind: ManagerKind, name: string, { system }: Context["io"], machine: Machine): Promise<void> {
   for (let waitedMs = 0; !machine.has(places.attached); waitedMs += limits.memberPollMs) {
     if (waitedMs >= serviceLimits.installWaitMs || machine.ask(managers[kind].isRunning) === undefined) {
-      const reason = lastComplaint(kind, machine);
+      const reason = lastLoggedError(kind, machine);
       const log = `To read its log: ${managers[kind].log.join(" ")}`;
       throw new PawlError("unavailable", `${name} is installed, but hasn't joined the cluster${reason ? `: ${reason}` : ""}. ${log}`);
     }

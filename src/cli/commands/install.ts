@@ -4,11 +4,11 @@
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import type { Context, GlobalOptions } from "../context.ts";
-import { typedShown } from "../auth/password-prompt.ts";
+import { promptVisible } from "../auth/password-prompt.ts";
 import { places } from "../install/service.ts";
 import { Machine } from "../install/machine.ts";
-import { formOf, kindOf, kinds, planOf, type Kind, type Plan } from "../install/plan.ts";
-import { removalOf } from "../install/uninstall.ts";
+import { serviceFileFor, requireManager, kinds, planInstall, type Kind, type Plan } from "../install/plan.ts";
+import { planUninstall } from "../install/uninstall.ts";
 import { installFrom } from "./install-from.ts";
 
 export type InstallOptions = GlobalOptions & { readonly for?: string; readonly print?: boolean; readonly yes?: boolean };
@@ -36,7 +36,12 @@ export function addInstall(program: Command, context: Context): void {
         return installMonitoring(tool, command.optsWithGlobals(), context, machine);
       }
       if (from === undefined) return install(options, context, machine);
-      return installFrom(options.for === undefined ? kindOf(machine) : kindNamed(options.for), { ...options, from }, context, machine);
+      return installFrom(
+        options.for === undefined ? requireManager(machine) : kindNamed(options.for),
+        { ...options, from },
+        context,
+        machine,
+      );
     });
   program
     .command("uninstall")
@@ -48,10 +53,10 @@ export function addInstall(program: Command, context: Context): void {
 
 export async function uninstall(options: UninstallOptions, context: Pick<Context, "io" | "out">, machine: Machine): Promise<void> {
   const { out } = context;
-  const { steps, kept } = removalOf(machine, options.purge === true);
+  const { steps, kept } = planUninstall(machine, options.purge === true);
   if (steps.length > 0) {
     if (options.json !== true) for (const line of ["This will:", ...steps.map(({ what }) => `  - ${what}`)]) out.line(line);
-    await allowed({ needsRoot: true }, options, context, machine);
+    await confirmPlan({ needsRoot: true }, options, context, machine);
     for (const step of steps) step.run();
   }
   if (options.json === true) return out.json({ done: steps.map(({ what }) => what), left: kept });
@@ -60,16 +65,16 @@ export async function uninstall(options: UninstallOptions, context: Pick<Context
 
 export async function install(options: InstallOptions, context: Pick<Context, "io" | "out">, machine: Machine): Promise<void> {
   const { out } = context;
-  const kind = options.for === undefined ? kindOf(machine) : kindNamed(options.for);
-  if (options.print === true) return out.line(formOf(kind, machine.program).text.trimEnd());
-  const plan = planOf(kind, machine);
+  const kind = options.for === undefined ? requireManager(machine) : kindNamed(options.for);
+  if (options.print === true) return out.line(serviceFileFor(kind, machine.program).text.trimEnd());
+  const plan = planInstall(kind, machine);
   const { form, steps, left } = plan;
-  if (options.json !== true) tell(plan, context);
+  if (options.json !== true) printPlan(plan, context);
   if (steps.length > 0) {
-    await allowed(plan, options, context, machine);
+    await confirmPlan(plan, options, context, machine);
     for (const step of steps) step.run();
   }
-  const next = nextOf(plan);
+  const next = nextSteps(plan);
   if (options.json === true) return out.json({ file: form.file, done: steps.map(({ what }) => what), left, next });
   out.line(steps.length > 0 ? "Done. Next:" : "Already installed. Next:");
   for (const line of next) out.line(`  ${line}`);
@@ -82,7 +87,7 @@ function kindNamed(name: string): Kind {
   return found;
 }
 
-function tell({ form, steps, left }: Plan, { out }: Pick<Context, "out">): void {
+function printPlan({ form, steps, left }: Plan, { out }: Pick<Context, "out">): void {
   out.line(out.paint("bold", form.file));
   for (const line of form.text.trimEnd().split("\n")) out.line(`  ${line}`);
   out.line();
@@ -92,7 +97,7 @@ function tell({ form, steps, left }: Plan, { out }: Pick<Context, "out">): void 
 }
 
 /** Throws unless the user confirms, and is root if the plan needs it (S1). */
-async function allowed(
+async function confirmPlan(
   { needsRoot }: Pick<Plan, "needsRoot">,
   { yes }: InstallOptions,
   { io }: Pick<Context, "io">,
@@ -100,12 +105,12 @@ async function allowed(
 ): Promise<void> {
   if (needsRoot && !machine.isRoot) throw new PawlError("forbidden", "nothing was changed: this needs root; run it again with sudo");
   if (yes === true) return;
-  const answer = await typedShown(io, "Continue? [y/N] ");
+  const answer = await promptVisible(io, "Continue? [y/N] ");
   if (answer === undefined) throw new PawlError("conflict", "nothing was changed; to do this, run it again with --yes");
   if (!/^y(es)?$/i.test(answer.trim())) throw new PawlError("conflict", "nothing was changed");
 }
 
-function nextOf({ form, steps, needsRoot }: Plan): readonly string[] {
+function nextSteps({ form, steps, needsRoot }: Plan): readonly string[] {
   const isNew = needsRoot && steps.some(({ what }) => what.includes(places.settings));
   return isNew ? [...form.next, "pawl cluster status"] : form.next;
 }

@@ -7,16 +7,16 @@ import type { Context } from "../context.ts";
 import { exitCodeOf } from "../exitcodes.ts";
 import { refusalText } from "../format/error-messages.ts";
 import { plain } from "../output.ts";
-import { changeMany, isOfMany, pastTense, takesMany, type ManyOptions } from "./operation.ts";
+import { changeMany, isBulkCommand, pastTense, addBulkFlags, type BulkFlags } from "./operation.ts";
 import { blockersOf, showDeleted, showDone, tellBlockers } from "../format/results.ts";
 import { collect } from "../flags/job-fields.ts";
 import { setInputs } from "../flags/inputs.ts";
 
 type Done = { readonly job_id: string };
-type Options = ManyOptions & { readonly set?: readonly string[] };
+type Options = BulkFlags & { readonly set?: readonly string[] };
 type Failure = { readonly id: string; readonly error: PawlError };
 
-const switches = [
+const actions = [
   ["trigger", "trigger", "run a job now"],
   ["pause", "pause", "stop scheduling a job until you resume it"],
   ["resume", "resume", "schedule a paused job again"],
@@ -24,11 +24,11 @@ const switches = [
   ["rm", "cancel", "delete a job; it never runs again, and is listed as cancelled until its history expires"],
 ] as const;
 
-const aboutOneJob: readonly string[] = ["not_found", "conflict", "forbidden", "has_dependants", "superseded", "invalid", "unprocessable"];
+const perJobErrors: readonly string[] = ["not_found", "conflict", "forbidden", "has_dependants", "superseded", "invalid", "unprocessable"];
 
 export function addSwitches(job: Command, context: Context): void {
-  for (const [name, action, text] of switches) {
-    const command = takesMany(job.command(name).argument("[job...]").description(text)).addHelpText("after", examplesOf(name));
+  for (const [name, action, text] of actions) {
+    const command = addBulkFlags(job.command(name).argument("[job...]").description(text)).addHelpText("after", examplesOf(name));
     if (name === "rm") {
       command.alias("delete").option("--running", "also cancel its current runs");
       command.option("--dependants", "also delete the jobs that run after it");
@@ -37,7 +37,7 @@ export function addSwitches(job: Command, context: Context): void {
     command.action((ids: readonly string[]) => {
       const options = command.optsWithGlobals<Options>();
       if (options.set && ids.length === 0) throw new PawlError("invalid", "--set needs the job's name");
-      return isOfMany(ids, options) ? changeMany(action, options, context) : changeNamed(action, ids, options, context);
+      return isBulkCommand(ids, options) ? changeMany(action, options, context) : changeNamed(action, ids, options, context);
     });
   }
 }
@@ -73,7 +73,7 @@ async function changeNamed(action: BulkAction, named: readonly string[], options
       results.push({ job_id: id, error: { code: error.code, message: refusalText(error), outcome: error.outcome } });
       failures.push({ id, error });
       context.complain(error);
-      if (error.outcome === "unknown" || !aboutOneJob.includes(error.code)) break;
+      if (error.outcome === "unknown" || !perJobErrors.includes(error.code)) break;
     }
   }
   if (options.json && named.length > 1) context.out.json(results);

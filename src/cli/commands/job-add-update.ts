@@ -12,9 +12,9 @@ import { withLocalFiles } from "../dev/local-files.ts";
 import { plain } from "../output.ts";
 import { collect, fieldOptions } from "../flags/job-fields.ts";
 import { jobBody, needsJob, newJobBody, typedJob, type BodyInputs, type JobFlags, type Typed } from "../jobbody.ts";
-import { commandOf, nameOf } from "../parser/positionals.ts";
+import { parseJobCommand, parseJobName } from "../parser/positionals.ts";
 import { ownTimesNote } from "../flags/placement.ts";
-import { blockersOf, showDone, tellBlockers, tellIfEveryNode, tellNextRun, tellPlaces, tellSchedule, whyNow } from "../format/results.ts";
+import { blockersOf, showDone, tellBlockers, warnIfEveryNode, printNextRun, tellPlaces, printSchedule, whyNow } from "../format/results.ts";
 
 type Flags = GlobalOptions & JobFlags & { readonly key?: string };
 
@@ -52,7 +52,7 @@ export function addDefine(job: Command, context: Context): void {
 
 async function add(words: readonly string[], flags: Flags, context: Context): Promise<void> {
   const hasWork = (flags.url ?? flags.payload ?? flags.file) !== undefined || flags.type === "noop";
-  const id = flags.id === undefined ? nameOf(words, context.argv, hasWork) : undefined;
+  const id = flags.id === undefined ? parseJobName(words, context.argv, hasWork) : undefined;
   const inputs = inputsOf(id === undefined ? words : words.slice(1), context);
   const typed = newJobBody(await typedJob(id === undefined ? flags : { ...flags, id }, inputs), inputs.nowMs) as NewJob;
   if (flags.file === undefined) checkWork(flags, typed);
@@ -66,8 +66,8 @@ async function add(words: readonly string[], flags: Flags, context: Context): Pr
   const why = await whyNow(done.job_id, client);
   const ownTimes = ownTimesNote(done.job_id, body);
   if (ownTimes !== undefined) context.io.stderr.write(`${ownTimes}\n`);
-  else if (flags.when === undefined) tellNextRun(done, why, context);
-  else await tellSchedule(done.job_id, client, context);
+  else if (flags.when === undefined) printNextRun(done, why, context);
+  else await printSchedule(done.job_id, client, context);
   tellBlockers(why?.blocked_by, context);
   if (why?.blocked_by === undefined) await tellPlaces(body.placement, client, context);
 }
@@ -76,12 +76,12 @@ async function update(id: string, words: readonly string[], flags: Flags, contex
   const inputs = inputsOf(words, context);
   const typed = await typedJob(flags, inputs);
   const client = context.connect(flags);
-  showDone(await changed(client, id, typed), flags, context);
+  showDone(await updateWithRetry(client, id, typed), flags, context);
   if (flags.json) return;
   warnOfShellSyntax(id, inputs.argv, context);
-  if (flags.when !== undefined) await tellSchedule(id, client, context);
+  if (flags.when !== undefined) await printSchedule(id, client, context);
   const isRescheduled = ("schedule" in typed.fields || "schedule_time" in typed.fields) && !("every_node" in typed.fields);
-  if (isRescheduled) await tellIfEveryNode(id, client, context);
+  if (isRescheduled) await warnIfEveryNode(id, client, context);
   const blockers = await blockersOf(id, client);
   tellBlockers(blockers, context);
   if (blockers === undefined && "placement" in typed.fields) await tellPlaces((await client.jobs.get(id)).placement, client, context);
@@ -102,25 +102,25 @@ function warnOfShellSyntax(id: string, [first = "", ...others]: readonly string[
 }
 
 /** Sends the update, rereading the job and retrying on conflict (D1). */
-async function changed(client: Client, id: string, typed: Typed): Promise<object> {
+async function updateWithRetry(client: Client, id: string, typed: Typed): Promise<object> {
   for (let tries = 1; ; tries++) {
     const job = needsJob(typed) ? await client.jobs.get(id) : undefined;
     const body = jobBody(typed, job ?? {}) as JobUpdate;
-    const isOurs = job !== undefined && typed.file["revision"] === undefined;
+    const canRetry = job !== undefined && typed.file["revision"] === undefined;
     try {
-      return await client.jobs.update(id, body, isOurs ? { revision: job.revision } : {});
+      return await client.jobs.update(id, body, canRetry ? { revision: job.revision } : {});
     } catch (error) {
-      const isMoved = error instanceof PawlError && error.code === "conflict" && error.outcome === "rejected";
-      if (!isOurs || !isMoved || tries >= limits.changeMergesMax) throw error;
+      const isConflict = error instanceof PawlError && error.code === "conflict" && error.outcome === "rejected";
+      if (!canRetry || !isConflict || tries >= limits.changeMergesMax) throw error;
     }
   }
 }
 
 function inputsOf(words: readonly string[], { io, argv }: Context): BodyInputs {
-  return { argv: commandOf(words, argv), nowMs: io.system.wallMs(), readInput: () => whole(io.input()) };
+  return { argv: parseJobCommand(words, argv), nowMs: io.system.wallMs(), readInput: () => readAll(io.input()) };
 }
 
-async function whole(input: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
+async function readAll(input: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   const pieces: Uint8Array[] = [];
   for await (const piece of input) pieces.push(piece);
   return Buffer.concat(pieces);

@@ -6,8 +6,8 @@ import type { Client, LoggedIn } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import { findPlace, tokenVariable } from "../connection.ts";
 import type { Context, GlobalOptions } from "../context.ts";
-import { typedHidden, typedShown } from "../auth/password-prompt.ts";
-import { findLogin, forgetLogin, keepLogin } from "../auth/login-file.ts";
+import { promptHidden, promptVisible } from "../auth/password-prompt.ts";
+import { findLogin, forgetLogin, saveLogin } from "../auth/login-file.ts";
 import { plain } from "../output.ts";
 
 type Place = ReturnType<typeof findPlace>;
@@ -35,12 +35,12 @@ export function addLogin(program: Command, context: Context): void {
       const place = findPlace(options, context.io.env);
       const { code } = options;
       const { auth, companyLogin } = context.open(place);
-      if (name === undefined && code === undefined && (await offersCompany(companyLogin))) {
+      if (name === undefined && code === undefined && (await offersOidc(companyLogin))) {
         const { logInWithCompany } = await import("../auth/oidc-login.ts");
-        return keep(await logInWithCompany(companyLogin, context.io, options.browser), place, options, context);
+        return finishLogin(await logInWithCompany(companyLogin, context.io, options.browser), place, options, context);
       }
-      const by = code === undefined ? await namedLogin(context, name) : { code, password: await newPassword(context) };
-      keep(await auth.login(by), place, options, context);
+      const method = code === undefined ? await namedLogin(context, name) : { code, password: await newPassword(context) };
+      finishLogin(await auth.login(method), place, options, context);
     });
   program
     .command("logout")
@@ -50,12 +50,12 @@ export function addLogin(program: Command, context: Context): void {
   password.addHelpText("after", PASSWORD_HELP).action(async (options: GlobalOptions) => {
     const place = findPlace(options, context.io.env);
     const { auth } = context.connect(options);
-    const typed = await typedHidden(context.io, "Current password: ");
-    const [present = "", next] = typed === undefined ? await pipedLines(context) : [typed, await newPassword(context)];
+    const typed = await promptHidden(context.io, "Current password: ");
+    const [current = "", next] = typed === undefined ? await pipedLines(context) : [typed, await newPassword(context)];
     if (typed === undefined && !next) throw new PawlError("invalid", "expected two lines: the current password, then the new one");
-    const login = await auth.setPassword(present, next ?? "");
+    const login = await auth.setPassword(current, next ?? "");
     if (!options.json) context.out.line("changed your password, and ended your other logins");
-    keep(login, place, options, context);
+    finishLogin(login, place, options, context);
   });
   program
     .command("whoami")
@@ -64,14 +64,14 @@ export function addLogin(program: Command, context: Context): void {
       const me = await context.connect(options).auth.me();
       if (options.json) return context.out.json(me);
       const { name, via, expires_at: end, grants, cluster } = me;
-      const by = via === null ? "via the admin token" : `via ${me.company ? "company " : ""}${plain(via)}`;
-      context.out.line(`${plain(name)} at ${plain(cluster.name)}, ${by}${end === null ? "" : `, until ${context.out.time(end)}`}`);
+      const method = via === null ? "via the admin token" : `via ${me.company ? "company " : ""}${plain(via)}`;
+      context.out.line(`${plain(name)} at ${plain(cluster.name)}, ${method}${end === null ? "" : `, until ${context.out.time(end)}`}`);
       context.out.line(`grants: ${plain(grants.join(", ")) || "none"}`);
     });
 }
 
 /** An older server lacks this route and responds with "unauthorized", which counts as no. */
-async function offersCompany(calls: Client["companyLogin"]): Promise<boolean> {
+async function offersOidc(calls: Client["companyLogin"]): Promise<boolean> {
   try {
     return (await calls.offer()).enabled;
   } catch (error) {
@@ -80,10 +80,10 @@ async function offersCompany(calls: Client["companyLogin"]): Promise<boolean> {
   }
 }
 
-function keep({ name, expires_at: expiresAt, token }: LoggedIn, place: Place, options: GlobalOptions, { io, out }: Context): void {
+function finishLogin({ name, expires_at: expiresAt, token }: LoggedIn, place: Place, options: GlobalOptions, { io, out }: Context): void {
   if (token === undefined) throw new PawlError("unavailable", "the server returned no login token; it may run an older Pawl version");
   const { servers, caFile } = place;
-  keepLogin(io.env, { servers, name, token, expiresAt, ...(caFile === undefined ? {} : { caFile }) });
+  saveLogin(io.env, { servers, name, token, expiresAt, ...(caFile === undefined ? {} : { caFile }) });
   if (options.json) out.json({ name, expires_at: expiresAt, servers });
   else out.line(`logged in as ${plain(name)} at ${servers.join(", ")}, until ${out.time(expiresAt)}`);
   const variable = tokenVariable(io.env);
@@ -110,20 +110,20 @@ async function logOut(options: GlobalOptions, context: Context): Promise<void> {
 }
 
 async function namedLogin(context: Context, given: string | undefined): Promise<{ name: string; password: string }> {
-  const name = given ?? (await typedShown(context.io, "Name: "));
+  const name = given ?? (await promptVisible(context.io, "Name: "));
   if (name === undefined || name === "") throw new PawlError("invalid", "a user name is required: pawl login NAME");
   return { name, password: await secretLine(context, "Password: ") };
 }
 
 async function newPassword(context: Context): Promise<string> {
-  const password = await typedHidden(context.io, `New password, ${limits.passwordMinChars} characters or more: `);
+  const password = await promptHidden(context.io, `New password, ${limits.passwordMinChars} characters or more: `);
   if (password === undefined) return (await pipedLines(context))[0] ?? "";
-  if ((await typedHidden(context.io, "Repeat the password: ")) === password) return password;
+  if ((await promptHidden(context.io, "Repeat the password: ")) === password) return password;
   throw new PawlError("invalid", "the passwords don't match; nothing was changed");
 }
 
 async function secretLine(context: Context, question: string): Promise<string> {
-  return (await typedHidden(context.io, question)) ?? (await pipedLines(context))[0] ?? "";
+  return (await promptHidden(context.io, question)) ?? (await pipedLines(context))[0] ?? "";
 }
 
 /** Reads all lines at once, because a pipe can be read only once. */

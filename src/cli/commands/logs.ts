@@ -96,9 +96,9 @@ function canRun({ status }: Job): boolean {
 /** Ignores missed and skipped runs, which have no output. A queued run is followed only if nothing is running. */
 async function newestRun(id: string, { executions }: Client, isFollowed: boolean): Promise<Run | undefined> {
   let queued: Run | undefined;
-  let looked = 0;
+  let scanned = 0;
   for await (const each of executions.list({ job_id: id, limit: limits.recentPageMax })) {
-    if (++looked > limits.pageMax) break;
+    if (++scanned > limits.pageMax) break;
     if (each.execution_id === null) continue;
     const run = { ...each, execution_id: each.execution_id };
     if (run.status === "running") return run;
@@ -114,11 +114,11 @@ async function print(id: string, client: Client, options: Options, context: Cont
   if (options.json) return context.out.json(parts);
   const { io } = context;
   // Pipes get the job's own bytes and nothing else.
-  const isForPeople = io.stdout.isTTY === true && io.stderr.isTTY === true;
+  const isTerminal = io.stdout.isTTY === true && io.stderr.isTTY === true;
   const hasSeveral = parts.some(({ attempt }) => attempt !== parts[0]?.attempt);
   for (const [at, { attempt, stream, text }] of parts.entries()) {
-    if (isForPeople && hasSeveral && attempt !== parts[at - 1]?.attempt) io.stderr.write(`--- attempt ${attempt} ---\n`);
-    write(stream, isForPeople && /[^\n]$/.test(text) ? `${text}\n` : text, io);
+    if (isTerminal && hasSeveral && attempt !== parts[at - 1]?.attempt) io.stderr.write(`--- attempt ${attempt} ---\n`);
+    write(stream, isTerminal && /[^\n]$/.test(text) ? `${text}\n` : text, io);
   }
 }
 
@@ -131,9 +131,9 @@ function write(stream: Output["stream"], text: string, io: Io): void {
 async function follow(id: string, client: Client, options: Options, { io, onSignal }: Context): Promise<void> {
   const ended = new AbortController();
   onSignal(["SIGINT", "SIGTERM"], () => ended.abort());
-  for await (const now of client.executions.follow(id, { signal: ended.signal })) {
-    if (options.json === true) io.stdout.write(`${JSON.stringify(now)}\n`);
-    else if ("status" in now) io.stderr.write(`${now.status}\n`);
-    else write(now.stream, now.text, io);
+  for await (const event of client.executions.follow(id, { signal: ended.signal })) {
+    if (options.json === true) io.stdout.write(`${JSON.stringify(event)}\n`);
+    else if ("status" in event) io.stderr.write(`${event.status}\n`);
+    else write(event.stream, event.text, io);
   }
 }

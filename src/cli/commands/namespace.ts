@@ -13,7 +13,7 @@ export function addNamespace(program: Command, context: Context): void {
     .action(async (options: GlobalOptions) => {
       const all = await context.connect(options).namespaces.list();
       if (options.json) return context.out.json(all);
-      const rows = all.map(({ name, jobs, jobs_max: most }) => [plain(name), String(jobs), most === null ? "no limit" : String(most)]);
+      const rows = all.map(({ name, jobs, jobs_max: max }) => [plain(name), String(jobs), max === null ? "no limit" : String(max)]);
       context.out.table(["NAMESPACE", "JOBS", "LIMIT"], rows);
     });
   namespace
@@ -22,8 +22,8 @@ export function addNamespace(program: Command, context: Context): void {
     .description("limit the number of jobs in a namespace; existing jobs are kept")
     .requiredOption("--jobs <n>", "maximum number of unfinished jobs; `none` removes the limit")
     .action(async (name: string, options: GlobalOptions & { readonly jobs: string }) => {
-      const most = options.jobs === "none" ? null : (numberOf(options.jobs, "--jobs") ?? null);
-      const set = await context.connect(options).namespaces.set(name, { jobs_max: most });
+      const max = options.jobs === "none" ? null : (numberOf(options.jobs, "--jobs") ?? null);
+      const set = await context.connect(options).namespaces.set(name, { jobs_max: max });
       if (options.json) return context.out.json(set);
       context.out.line(`${plain(name)}: ${set.jobs_max === null ? "no limit" : `at most ${set.jobs_max}`}; jobs now: ${set.jobs}`);
     });

@@ -15,7 +15,7 @@ import { progress } from "../progress.ts";
 import { operationTable } from "../views.ts";
 import { showOne } from "../format/results.ts";
 
-export type ManyOptions = GlobalOptions & {
+export type BulkFlags = GlobalOptions & {
   readonly select?: readonly string[];
   readonly namespace?: string;
   readonly prefix?: string;
@@ -46,7 +46,7 @@ export const pastTense: Readonly<Record<Operation["action"], string>> = {
   backfill: "added",
 };
 
-export function takesMany(command: Command): Command {
+export function addBulkFlags(command: Command): Command {
   const found = command.name() === "rm" ? "contain this as one text; check with --dry-run" : "`pawl job ls --search` finds";
   return command
     .option("--select <label=value>", "all jobs with this label; repeat it to require several", labelList)
@@ -64,14 +64,14 @@ export function takesMany(command: Command): Command {
     .option("--rate <n>", "with a filter or --all: jobs per second");
 }
 
-function selectionOf({ select, namespace, prefix, search, status, queue, type, lastStatus, owner, nextRun }: ManyOptions): JobSelection {
+function selectionOf({ select, namespace, prefix, search, status, queue, type, lastStatus, owner, nextRun }: BulkFlags): JobSelection {
   const labels = select && pairs(select, "=", "--select");
   const given = { labels, namespace, prefix, search, status, queue, job_type: type, last_status: lastStatus, owner, start_time: nextRun };
   return Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
 }
 
 /** True if the command selects jobs by filter rather than by name. Throws if it does neither or both. */
-export function isOfMany([jobId]: readonly string[], options: ManyOptions): boolean {
+export function isBulkCommand([jobId]: readonly string[], options: BulkFlags): boolean {
   const isSelected = options.all === true || Object.keys(selectionOf(options)).length > 0;
   if (jobId === undefined && !isSelected) throw new PawlError("invalid", "name the jobs, or use --select label=value or --all");
   const extra = isSelected ? "a filter" : options.dryRun ? "--dry-run" : options.rate === undefined ? undefined : "--rate";
@@ -79,9 +79,9 @@ export function isOfMany([jobId]: readonly string[], options: ManyOptions): bool
   return jobId === undefined;
 }
 
-export async function changeMany(action: BulkAction, options: ManyOptions, context: Context): Promise<void> {
+export async function changeMany(action: BulkAction, options: BulkFlags, context: Context): Promise<void> {
   const { all, dryRun, rate, running, dependants } = options;
-  const asked: NewOperation = {
+  const request: NewOperation = {
     action,
     select: selectionOf(options),
     ...(all && { all }),
@@ -91,35 +91,40 @@ export async function changeMany(action: BulkAction, options: ManyOptions, conte
     ...(dependants && { dependants: "cancel" }),
   };
   const client = context.connect(options);
-  await follow(await client.operations.begin(asked), client, options, context);
+  await follow(await client.operations.begin(request), client, options, context);
 }
 
 /** Shows the operation's progress until it ends or the user presses Ctrl-C (B1). */
-export async function follow(begun: Operation, client: Client, options: GlobalOptions, context: Context): Promise<void> {
+export async function follow(started: Operation, client: Client, options: GlobalOptions, context: Context): Promise<void> {
   const { io, onSignal, exitNow } = context;
-  const { operation_id: id, action } = begun;
+  const { operation_id: id, action } = started;
   onSignal(["SIGINT", "SIGTERM"], () => {
     io.stderr.write(`\nthe operation continues: \`pawl operation get ${id}\` shows progress, \`pawl operation cancel ${id}\` stops it\n`);
     exitNow(exitCodes.ok);
   });
-  const word = begun.dry_run ? "found" : action === "backfill" ? "done" : pastTense[action];
+  const word = started.dry_run ? "found" : action === "backfill" ? "done" : pastTense[action];
   const shown = progress(io, action, (count, perSecond) => `${count} ${word}, ${Math.round(perSecond)} per second`);
-  const operation = await endOf(begun, client, io, shown.at);
+  const operation = await waitForOperation(started, client, io, shown.at);
   shown.end();
-  tell(operation, options, context);
+  printResult(operation, options, context);
 }
 
-export async function endOf(begun: Operation, client: Client, io: Context["io"], onProgress: (done: number) => void): Promise<Operation> {
-  let operation = begun;
+export async function waitForOperation(
+  started: Operation,
+  client: Client,
+  io: Context["io"],
+  onProgress: (done: number) => void,
+): Promise<Operation> {
+  let operation = started;
   for (let waitMs: number = limits.operationPollMinMs; operation.status === "running"; waitMs *= 2) {
     await new Promise<void>((resolve) => void io.system.after(Math.min(waitMs, limits.operationPollMs), resolve));
-    operation = await client.operations.get(begun.operation_id);
+    operation = await client.operations.get(started.operation_id);
     onProgress(operation.done);
   }
   return operation;
 }
 
-function tell(operation: Operation, { json }: GlobalOptions, { io, out, exit }: Context): void {
+function printResult(operation: Operation, { json }: GlobalOptions, { io, out, exit }: Context): void {
   const { action, dry_run: isDry, done: count, refused, refusals, reason } = operation;
   if (refused > 0 || reason !== null) exit(exitCodes.refused);
   if (json) return out.json(operation);

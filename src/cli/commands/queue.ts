@@ -77,8 +77,8 @@ export function addQueue(program: Command, context: Context): void {
 }
 
 function changeOf({ weight, maxConcurrent, rate, burst }: SetOptions): QueueChange {
-  const most = orNone(maxConcurrent, "--max-concurrent");
-  const given = { weight: orNone(weight, "--weight"), max_concurrent: most, rate_limit: rateOf(rate, burst) };
+  const max = orNone(maxConcurrent, "--max-concurrent");
+  const given = { weight: orNone(weight, "--weight"), max_concurrent: max, rate_limit: parseRate(rate, burst) };
   const change = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
   if (Object.keys(change).length > 0) return change;
   throw new PawlError("invalid", "nothing to change: give --weight, --max-concurrent, --rate or --burst");
@@ -88,7 +88,7 @@ function orNone(text: string | undefined, flag: string): number | null | undefin
   return text === "none" ? null : numberOf(text, flag);
 }
 
-function rateOf(rate: string | undefined, burst: string | undefined): QueueChange["rate_limit"] {
+function parseRate(rate: string | undefined, burst: string | undefined): QueueChange["rate_limit"] {
   const more = burst === undefined ? {} : { burst: orNone(burst, "--burst") ?? null };
   if (rate === undefined) return burst === undefined ? undefined : more;
   if (rate === "none") return null;

@@ -10,7 +10,7 @@ import { limitOf, type LimitOptions } from "./paging.ts";
 import { showDone } from "../format/results.ts";
 
 const COMMIT_CHARS = 10;
-const OF_RUNS = ["status", "type", "from", "to", "earlier"];
+const RUN_FILTERS = ["status", "type", "from", "to", "earlier"];
 
 type RollbackOptions = GlobalOptions & { readonly to?: string; readonly ifRevision?: string };
 
@@ -22,7 +22,7 @@ export function addRevisions(job: Command, context: Context): void {
     .argument("[to]", "the revision to compare it with; the current one by default")
     .description("show the differences between two revisions of a job")
     .action(async (id: string, from: string, to: string | undefined, options: GlobalOptions) => {
-      const between = { from: revisionIn(from), ...(to !== undefined && { to: revisionIn(to) }) };
+      const between = { from: parseRevision(from), ...(to !== undefined && { to: parseRevision(to) }) };
       const diff = await context.connect(options).jobs.diff(id, between);
       if (options.json) return context.out.json(diff);
       for (const line of diff.changes.length === 0 ? ["no differences"] : changeLines(diff)) context.out.line(line);
@@ -36,7 +36,7 @@ export function addRevisions(job: Command, context: Context): void {
     .action((id: string, options: RollbackOptions) => rollBack(id, options, context));
 }
 
-function revisionIn(text: string): number {
+function parseRevision(text: string): number {
   if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
   throw new PawlError("invalid", `a revision is a number like 3, not ${JSON.stringify(text)}; \`pawl job history --changes\` lists them`);
 }
@@ -61,7 +61,7 @@ function whatLines(revision: JobRevision): string[] {
 
 export async function showRevisions(id: string, options: GlobalOptions & LimitOptions, context: Context): Promise<void> {
   const { io, out } = context;
-  const stray = OF_RUNS.find((name) => name in options);
+  const stray = RUN_FILTERS.find((name) => name in options);
   if (stray !== undefined) throw new PawlError("invalid", `--${stray} selects runs, so it can't be combined with --changes`);
   const limit = limitOf(options);
   const { revisions, managed } = await context.connect(options).jobs.revisions(id);
@@ -80,7 +80,7 @@ export async function showRevisions(id: string, options: GlobalOptions & LimitOp
 
 /** The rollback is conditional on the revision that was read, so the printed diff matches what changed. */
 async function rollBack(id: string, options: RollbackOptions, context: Context): Promise<void> {
-  const [wanted, expected] = [options.to, options.ifRevision].map((text) => (text === undefined ? undefined : revisionIn(text)));
+  const [wanted, expected] = [options.to, options.ifRevision].map((text) => (text === undefined ? undefined : parseRevision(text)));
   const { jobs } = context.connect(options);
   const { revision, revisions } = await jobs.revisions(id);
   const last = revisions.find(({ changes }) => changes.length > 0)?.revision ?? undefined;

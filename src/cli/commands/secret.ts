@@ -6,13 +6,13 @@ import { PawlError } from "../../base/errors.ts";
 import type { Secret } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
-import { typedHidden } from "../auth/password-prompt.ts";
+import { promptHidden } from "../auth/password-prompt.ts";
 import { warnIfOutputIsPublic } from "../auth/private-file.ts";
 import { secretTable } from "../views.ts";
 
-type OfNamespace = GlobalOptions & { readonly namespace?: string };
+type Options = GlobalOptions & { readonly namespace?: string };
 
-const USUAL = "by default, the only one you can write to, or else `default`";
+const DEFAULT_HELP = "by default, the only one you can write to, or else `default`";
 
 const examples = `
 Examples:
@@ -26,7 +26,7 @@ export function addSecret(program: Command, context: Context): void {
     .command("set")
     .argument("<name>")
     .description("set a secret from standard input or a prompt")
-    .option("--namespace <name>", `the namespace whose jobs can use it; ${USUAL}`)
+    .option("--namespace <name>", `the namespace whose jobs can use it; ${DEFAULT_HELP}`)
     .option("--generate", "generate a secret for signing requests, and print it once")
     .addHelpText("after", examples)
     // Reject extra arguments ourselves, because the parser's error would print the secret.
@@ -36,9 +36,9 @@ export function addSecret(program: Command, context: Context): void {
         const why = "other users can see command-line arguments";
         throw new PawlError("invalid", `${why}; run \`pawl secret set ${name}\` and enter the value at the prompt`);
       }
-      const options = command.optsWithGlobals<OfNamespace & { readonly generate?: boolean }>();
+      const options = command.optsWithGlobals<Options & { readonly generate?: boolean }>();
       const { out, io } = context;
-      const value = options.generate === true ? `whsec_${randomBytes(32).toString("base64")}` : await givenValue(context, name);
+      const value = options.generate === true ? `whsec_${randomBytes(32).toString("base64")}` : await readValue(context, name);
       const set = await context.connect(options).secrets.set(name, value, { namespace: options.namespace });
       if (options.json) return out.json(options.generate === true ? { ...set, value } : set);
       if (options.generate !== true) return out.line(`${name} set in ${set.namespace}, revision ${set.revision}`);
@@ -50,7 +50,7 @@ export function addSecret(program: Command, context: Context): void {
     .command("ls")
     .description("list secrets, without their values")
     .option("--namespace <name>", "only secrets in this namespace")
-    .action(async (options: OfNamespace) => {
+    .action(async (options: Options) => {
       const secrets: Secret[] = [];
       for await (const each of context.connect(options).secrets.list({ namespace: options.namespace })) secrets.push(each);
       if (options.json) return context.out.json(secrets);
@@ -61,16 +61,16 @@ export function addSecret(program: Command, context: Context): void {
     .command("rm")
     .argument("<name>")
     .description("delete a secret; jobs that use it fail until you set it again")
-    .option("--namespace <name>", `the secret's namespace; ${USUAL}`)
-    .action(async (name: string, options: OfNamespace) => {
+    .option("--namespace <name>", `the secret's namespace; ${DEFAULT_HELP}`)
+    .action(async (name: string, options: Options) => {
       const done = await context.connect(options).secrets.remove(name, { namespace: options.namespace });
       if (options.json) context.out.json(done);
       else context.out.line(`${name} deleted from ${done.namespace}`);
     });
 }
 
-async function givenValue({ io }: Context, name: string): Promise<string> {
-  const typed = await typedHidden(io, `Value of ${name} (not shown): `);
+async function readValue({ io }: Context, name: string): Promise<string> {
+  const typed = await promptHidden(io, `Value of ${name} (not shown): `);
   if (typed !== undefined) return typed;
   const pieces: Uint8Array[] = [];
   let bytes = 0;

@@ -7,9 +7,9 @@ import type { Context, GlobalOptions } from "../context.ts";
 import { isoOfTyped } from "../durations.ts";
 import { plain, type Display } from "../output.ts";
 import { warnIfOutputIsPublic, writePrivately } from "../auth/private-file.ts";
-import { GRANT, collected, rateOf } from "./user.ts";
+import { GRANT_HELP, collectList, parseRate } from "./user.ts";
 
-type Making = GlobalOptions & {
+type AddOptions = GlobalOptions & {
   readonly grant?: readonly string[];
   readonly rate?: string;
   readonly expires?: string;
@@ -28,13 +28,13 @@ export function addToken(program: Command, context: Context): void {
     .command("add")
     .argument("<name>")
     .description("create a token, and print it once or write it to a file")
-    .option("--grant <grant>", GRANT, collected)
+    .option("--grant <grant>", GRANT_HELP, collectList)
     .option("--expires <duration>", "how long it's valid, like 90d; one year by default")
     .option("--rate <n>", "rate limit: requests per second to each node")
     .option("--own", "create a personal token with your permissions, or fewer with --grant")
     .option("--out <file>", "write the token to this file, which only you can read")
     .addHelpText("after", examples)
-    .action((name: string, options: Making) => add(name, options, context));
+    .action((name: string, options: AddOptions) => add(name, options, context));
   token
     .command("ls")
     .description("list tokens, without their values")
@@ -58,47 +58,47 @@ export function addToken(program: Command, context: Context): void {
     });
 }
 
-async function add(name: string, options: Making, context: Context): Promise<void> {
+async function add(name: string, options: AddOptions, context: Context): Promise<void> {
   const { grant: grants, expires, own, json, out: file = "-" } = options;
   const { io, out } = context;
   const until = expires === undefined ? undefined : isoOfTyped(expires, "--expires");
-  const wanted = { name, grants, expires: until, rate: rateOf(options.rate) ?? undefined, own };
+  const wanted = { name, grants, expires: until, rate: parseRate(options.rate) ?? undefined, own };
   const client = context.connect(options);
   if (file !== "-") {
-    const { id, name: fullName, expires_at } = await makeInto(file, client, wanted);
+    const { id, name: fullName, expires_at } = await createInFile(file, client, wanted);
     if (json) return out.json({ id, name: fullName, expires_at, file });
     return out.line(`wrote the token ${fullName} to ${file}; it expires at ${out.time(expires_at)}`);
   }
-  const made = await make(client, wanted);
-  if (json) return out.json(made);
+  const created = await createToken(client, wanted);
+  if (json) return out.json(created);
   warnIfOutputIsPublic(io);
-  io.stderr.write(`${made.name} is valid until ${out.time(made.expires_at)}; it won't be shown again:\n`);
-  out.line(made.token ?? "");
+  io.stderr.write(`${created.name} is valid until ${out.time(created.expires_at)}; it won't be shown again:\n`);
+  out.line(created.token ?? "");
 }
 
 /** Revokes the token if it can't be saved. */
-async function makeInto(file: string, client: Client, wanted: NewAccessToken): Promise<MadeToken> {
-  let made: MadeToken | undefined;
+async function createInFile(file: string, client: Client, wanted: NewAccessToken): Promise<MadeToken> {
+  let created: MadeToken | undefined;
   try {
     return await writePrivately(file, async (write) => {
-      made = await make(client, wanted);
-      write(`${made.token}\n`);
-      return made;
+      created = await createToken(client, wanted);
+      write(`${created.token}\n`);
+      return created;
     });
   } catch (error) {
-    if (made !== undefined) await client.tokens.remove(made.name);
+    if (created !== undefined) await client.tokens.remove(created.name);
     throw error;
   }
 }
 
 /** If the response with the token was lost, the token is unusable, so this revokes it and creates another. */
-async function make({ tokens }: Client, wanted: NewAccessToken): Promise<MadeToken> {
-  const made = await tokens.add(wanted);
-  if (made.token !== null) return made;
-  await tokens.remove(made.name);
+async function createToken({ tokens }: Client, wanted: NewAccessToken): Promise<MadeToken> {
+  const created = await tokens.add(wanted);
+  if (created.token !== null) return created;
+  await tokens.remove(created.name);
   const again = await tokens.add(wanted);
   if (again.token !== null) return again;
-  throw new PawlError("unavailable", `the response with the token was lost twice; run \`pawl token rm ${made.name}\` and try again`);
+  throw new PawlError("unavailable", `the response with the token was lost twice; run \`pawl token rm ${created.name}\` and try again`);
 }
 
 function rowOf({ name, grants, owner, made_at: at, made_by: by, expires_at: end }: AccessToken, { time }: Display): string[] {

@@ -33,23 +33,23 @@ export function addInsight(program: Command, context: Context): void {
 async function top(options: TopOptions, context: Context): Promise<void> {
   const ended = new AbortController();
   context.onSignal(["SIGINT", "SIGTERM"], () => ended.abort());
-  for await (const now of context.connect(options).live({ signal: ended.signal })) {
-    if (options.json === true) context.out.line(JSON.stringify(now));
-    else context.out.line(lineOf(now, context.out.time));
+  for await (const stats of context.connect(options).live({ signal: ended.signal })) {
+    if (options.json === true) context.out.line(JSON.stringify(stats));
+    else context.out.line(lineOf(stats, context.out.time));
     if (options.once === true) return ended.abort();
   }
 }
 
-function lineOf(now: Live, time: ShowTime): string {
-  const late = now.late_p99_ms === null ? "" : `, ${Math.round(now.late_p99_ms)} ms late`;
-  const rate = now.started_per_second === null ? "" : `, ${now.started_per_second} started/s`;
-  const failing = now.dead_letters ?? now.failing;
+function lineOf(stats: Live, time: ShowTime): string {
+  const late = stats.late_p99_ms === null ? "" : `, ${Math.round(stats.late_p99_ms)} ms late`;
+  const rate = stats.started_per_second === null ? "" : `, ${stats.started_per_second} started/s`;
+  const failing = stats.dead_letters ?? stats.failing;
   const trouble = failing === 0 ? "" : `, ${failing} failing`;
-  const { healthy, all } = now.members;
-  const cluster = `${healthy} of ${all} members${now.leader_id === null ? ", no leader" : `, leader ${plain(now.leader_id)}`}`;
-  const work = `${now.running} running on ${now.slots} slots, ${now.due_waiting} due and waiting${rate}${late}`;
-  const pause = now.paused ? `; paused ${haltText(now.paused)}` : "";
-  return `${time(now.at, now.at.slice(0, 19)).slice(11)}  ${work}; ${now.jobs} jobs${trouble}; ${cluster}${pause}`;
+  const { healthy, all } = stats.members;
+  const cluster = `${healthy} of ${all} members${stats.leader_id === null ? ", no leader" : `, leader ${plain(stats.leader_id)}`}`;
+  const work = `${stats.running} running on ${stats.slots} slots, ${stats.due_waiting} due and waiting${rate}${late}`;
+  const pause = stats.paused ? `; paused ${haltText(stats.paused)}` : "";
+  return `${time(stats.at, stats.at.slice(0, 19)).slice(11)}  ${work}; ${stats.jobs} jobs${trouble}; ${cluster}${pause}`;
 }
 
 async function forecast(options: ForecastOptions, { connect, io, out }: Context): Promise<void> {
@@ -60,11 +60,11 @@ async function forecast(options: ForecastOptions, { connect, io, out }: Context)
   const found = await connect(options).forecast({ ...span, queue: options.queue });
   if (options.json === true) return out.json(found);
   const perHour = hourly(found);
-  const most = Math.max(1, ...perHour.values());
+  const max = Math.max(1, ...perHour.values());
   const rows = [...perHour].map(([hour, count]) => [
     out.time(`${hour.replace(" ", "T")}:00:00Z`, `${hour}:00Z`),
     String(count),
-    "#".repeat(Math.ceil((BAR_CHARS * count) / most)),
+    "#".repeat(Math.ceil((BAR_CHARS * count) / max)),
   ]);
   const minute = (at: string): string => out.time(at, at.slice(0, 16).replace("T", " "));
   out.table(["HOUR", "DUE", ""], rows);
@@ -72,7 +72,7 @@ async function forecast(options: ForecastOptions, { connect, io, out }: Context)
   out.line();
   out.table(
     ["BUSIEST", "DUE", `JOBS (SHARING ${found.slots} SLOTS)`],
-    found.busiest.map(({ at, count, jobs }) => [minute(at), String(count), jobs.map(toldOf).join(", ")]),
+    found.busiest.map(({ at, count, jobs }) => [minute(at), String(count), jobs.map(jobLabel).join(", ")]),
   );
   for (const { at, count, jobs, spread } of found.busiest) {
     if (spread === undefined) continue;
@@ -84,7 +84,7 @@ async function forecast(options: ForecastOptions, { connect, io, out }: Context)
   if (!found.whole) out.line("there are too many schedules to evaluate, so the least common ones aren't counted");
 }
 
-function toldOf({ job_id, count }: Forecast["busiest"][number]["jobs"][number]): string {
+function jobLabel({ job_id, count }: Forecast["busiest"][number]["jobs"][number]): string {
   return count === 1 ? plain(job_id) : `${plain(job_id)} and ${count - 1} with the same schedule`;
 }
 

@@ -7,16 +7,16 @@ import { findConnection } from "../connection.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { plain, type Display } from "../output.ts";
 
-type Granting = GlobalOptions & { readonly grant?: readonly string[]; readonly rate?: string };
+type GrantOptions = GlobalOptions & { readonly grant?: readonly string[]; readonly rate?: string };
 
-export const GRANT = "a role (viewer, submitter, operator, admin) or permission, like viewer@* or jobs:write@shop; repeatable";
+export const GRANT_HELP = "a role (viewer, submitter, operator, admin) or permission, like viewer@* or jobs:write@shop; repeatable";
 
-export function collected(value: string, before: readonly string[] = []): readonly string[] {
+export function collectList(value: string, before: readonly string[] = []): readonly string[] {
   return [...before, ...value.split(",").map((each) => each.trim())];
 }
 
 /** Returns null for `none`, which removes the limit. */
-export function rateOf(text: string | undefined): number | null | undefined {
+export function parseRate(text: string | undefined): number | null | undefined {
   if (text === undefined || text === "none") return text === undefined ? undefined : null;
   if (/^[1-9]\d{0,5}$/.test(text)) return Number(text);
   throw new PawlError("invalid", `--rate: expected requests per second, like 50, got ${JSON.stringify(text)}`);
@@ -24,7 +24,7 @@ export function rateOf(text: string | undefined): number | null | undefined {
 
 export function addUser(program: Command, context: Context): void {
   const user = program.command("user").description("manage users and their permissions");
-  addMaking(user, context);
+  addCodeCommands(user, context);
   user
     .command("ls")
     .description("list users and their grants")
@@ -41,13 +41,13 @@ export function addUser(program: Command, context: Context): void {
     .command("set")
     .argument("<name>")
     .description("change a user's grants or rate limit")
-    .option("--grant <grant>", `${GRANT}. Replaces all current grants; \`none\` removes them`, collected)
+    .option("--grant <grant>", `${GRANT_HELP}. Replaces all current grants; \`none\` removes them`, collectList)
     .option("--rate <n>", "rate limit: requests per second to each node; `none` removes it")
-    .action(async (name: string, options: Granting) => {
+    .action(async (name: string, options: GrantOptions) => {
       const { grant, rate } = options;
       if (grant === undefined && rate === undefined) throw new PawlError("invalid", "nothing to change: give --grant or --rate");
       const grants = grant?.join() === "none" ? [] : grant;
-      const set = await context.connect(options).users.set(name, { grants, rate: rateOf(rate) });
+      const set = await context.connect(options).users.set(name, { grants, rate: parseRate(rate) });
       if (options.json) context.out.json(set);
       else context.out.line(`${name} now has: ${set.grants.join(", ") || "no grants"}`);
     });
@@ -71,27 +71,27 @@ export function addUser(program: Command, context: Context): void {
     });
 }
 
-function addMaking(user: Command, context: Context): void {
+function addCodeCommands(user: Command, context: Context): void {
   user
     .command("add")
     .argument("<name>")
     .description("create a user, and print a code for their first login")
-    .option("--grant <grant>", GRANT, collected)
+    .option("--grant <grant>", GRANT_HELP, collectList)
     .option("--rate <n>", "rate limit: requests per second to each node")
-    .action(async (name: string, options: Granting) => {
-      const added = { name, grants: options.grant ?? [], rate: rateOf(options.rate) ?? undefined };
-      tellCode(await context.connect(options).users.add(added), options, context);
+    .action(async (name: string, options: GrantOptions) => {
+      const added = { name, grants: options.grant ?? [], rate: parseRate(options.rate) ?? undefined };
+      printCode(await context.connect(options).users.add(added), options, context);
     });
   user
     .command("code")
     .argument("<name>")
     .description("print a new login code for a user who forgot their password")
     .action(async (name: string, options: GlobalOptions) => {
-      tellCode(await context.connect(options).users.code(name), options, context);
+      printCode(await context.connect(options).users.code(name), options, context);
     });
 }
 
-function tellCode(made: UserCode, options: GlobalOptions, { io, out }: Context): void {
+function printCode(made: UserCode, options: GlobalOptions, { io, out }: Context): void {
   if (options.json) return out.json(made);
   const { name, code } = made;
   if (code === null) return out.line(`${name} exists, but the login code was lost; get a new one with \`pawl user code ${name}\``);

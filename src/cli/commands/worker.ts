@@ -10,7 +10,7 @@ import type { Config } from "../../config/config.ts";
 import type { WorkerEnd, WorkerOptions } from "../../workernode.ts";
 import { findConnection } from "../connection.ts";
 import type { Context, GlobalOptions } from "../context.ts";
-import { devBehind, whenGone } from "../dev/attached.ts";
+import { connectedDev, whenGone } from "../dev/attached.ts";
 import { typedDuration } from "../durations.ts";
 import { exitCodeOf, exitCodes } from "../exitcodes.ts";
 import { places } from "../install/service.ts";
@@ -18,7 +18,7 @@ import { onStopSignal } from "../daemon/stop-signals.ts";
 
 const IDLE = "5m";
 
-type Given = GlobalOptions & {
+type Flags = GlobalOptions & {
   readonly join?: string;
   readonly name?: string;
   readonly slots?: string;
@@ -38,10 +38,10 @@ type Given = GlobalOptions & {
   readonly exitWhenIdle?: string | true;
 };
 
-function withFlags(command: Command, usualName: string): Command {
+function withFlags(command: Command, defaultName: string): Command {
   return command
     .option("--join <urls>", "the cluster's servers, comma separated; one is enough (same as --server)")
-    .option("--name <name>", `the worker's name; ${usualName} by default (PAWL_WORKER_NAME)`)
+    .option("--name <name>", `the worker's name; ${defaultName} by default (PAWL_WORKER_NAME)`)
     .option("--slots <count>", "maximum number of concurrent runs; 100 by default (PAWL_WORKER_SLOTS)")
     .option("--tags <tags>", "tags that jobs can require, comma separated (PAWL_WORKER_TAGS)")
     .option("--cpu <count>", "CPUs that jobs can reserve; all of the machine's by default (PAWL_WORKER_CPU)")
@@ -83,14 +83,14 @@ export function addWorker(program: Command, context: Context): void {
   const worker = withFlags(program.command("worker"), "the host name plus four digits")
     .description("run jobs on this machine, without storing any data")
     .option("--exit-when-idle [duration]", `exit after being idle this long; ${IDLE} if no value is given (PAWL_WORKER_EXIT_WHEN_IDLE)`)
-    .action((options: Given) => work(withVariables(options, context.io), context));
+    .action((options: Flags) => work(withEnv(options, context.io), context));
   withFlags(worker.command("install"), "the host name")
     .description(`install and start a worker as a service, without asking; shell jobs run as ${places.jobsUser} by default`)
-    .action(async (options: Given) => {
-      const given = withVariables(options, context.io);
-      const { join, server = join, tokenFile, caFile, json } = given;
+    .action(async (options: Flags) => {
+      const flags = withEnv(options, context.io);
+      const { join, server = join, tokenFile, caFile, json } = flags;
       const [{ installWorker }, { Machine }] = await Promise.all([import("./install-worker.ts"), import("../install/machine.ts")]);
-      await installWorker({ server, tokenFile, caFile, json }, optionsOf(given), context, new Machine());
+      await installWorker({ server, tokenFile, caFile, json }, optionsOf(flags), context, new Machine());
     });
   worker
     .command("check")
@@ -104,12 +104,12 @@ export function addWorker(program: Command, context: Context): void {
     });
 }
 
-async function work(given: Given, context: Context): Promise<void> {
+async function work(flags: Flags, context: Context): Promise<void> {
   const { io } = context;
-  const own = optionsOf(given);
-  const { join, server = join, tokenFile, caFile } = given;
+  const own = optionsOf(flags);
+  const { join, server = join, tokenFile, caFile } = flags;
   const connection = findConnection({ server, tokenFile, caFile }, io.env);
-  const dev = devBehind(connection, io.env);
+  const dev = connectedDev(connection, io.env);
   const nodes = dev && (await import("../dev/plan.ts")).devSettings(dev.folder);
   const { startWorker } = await import("../../workernode.ts");
   const { pino } = await import("pino");
@@ -119,7 +119,7 @@ async function work(given: Given, context: Context): Promise<void> {
   context.outliveOutput?.();
   const { servers, token, ca } = connection;
   // With `pawl dev`, never reread the token file, because it could later hold another cluster's token (W2).
-  const worker = await startWorker({ ...own, ...(nodes ? likeNodes(nodes, given) : { tokenFile }), servers, token, ca, logger });
+  const worker = await startWorker({ ...own, ...(nodes ? devDefaults(nodes, flags) : { tokenFile }), servers, token, ca, logger });
   // `pawl worker install` waits for this file. A worker that never attaches reports why in `ended`.
   if (io.env["RUNTIME_DIRECTORY"] === places.runtime) worker.attached.then(() => writeFileSync(places.attached, "")).catch(() => undefined);
   if (dev !== undefined) logger.info("this worker joins `pawl dev`, runs what its nodes run, and stops when it stops");
@@ -133,9 +133,9 @@ async function work(given: Given, context: Context): Promise<void> {
         resolve({ unsettled: 0 });
       }),
   );
-  let asked = 0;
+  let signals = 0;
   onStopSignal(context, () => {
-    if (++asked === 1) return void worker.stop();
+    if (++signals === 1) return void worker.stop();
     worker.abandon();
     context.exitNow(exitCodes.refused);
   });
@@ -146,29 +146,29 @@ async function work(given: Given, context: Context): Promise<void> {
 }
 
 /** Copies the dev nodes' permissions, unless a flag or environment variable overrides them (W2). */
-function likeNodes({ shell, container, http, inbox }: Config, given: Given): Partial<WorkerOptions> & Pick<Config, "inbox"> {
-  const mounts = given.containerMounts === undefined ? container?.mounts : listed(given.containerMounts);
+function devDefaults({ shell, container, http, inbox }: Config, flags: Flags): Partial<WorkerOptions> & Pick<Config, "inbox"> {
+  const mounts = flags.containerMounts === undefined ? container?.mounts : parseList(flags.containerMounts);
   return {
-    shell: given.shell ?? shell.enabled,
-    container: (given.container ?? container !== undefined) && { socket: given.containerSocket ?? container?.socket, mounts },
-    httpAllowAddresses: given.httpAllowAddresses === undefined ? http.allowAddresses : listed(given.httpAllowAddresses),
+    shell: flags.shell ?? shell.enabled,
+    container: (flags.container ?? container !== undefined) && { socket: flags.containerSocket ?? container?.socket, mounts },
+    httpAllowAddresses: flags.httpAllowAddresses === undefined ? http.allowAddresses : parseList(flags.httpAllowAddresses),
     inbox,
   };
 }
 
 function codeOf({ error, unsettled }: WorkerEnd, context: Context): (typeof exitCodes)[keyof typeof exitCodes] {
-  const unheard =
+  const unacked =
     unsettled === 0
       ? undefined
       : new PawlError("unavailable", `no member acknowledged ${unsettled} results, so those jobs may run again`, { outcome: "unknown" });
-  const failure = error ?? unheard;
+  const failure = error ?? unacked;
   if (failure === undefined) return exitCodes.ok;
   context.complain(failure);
   return exitCodeOf(failure);
 }
 
 /** Fills in options from environment variables. Flags take precedence. */
-function withVariables(given: Given, { env, stderr }: Context["io"]): Given {
+function withEnv(flags: Flags, { env, stderr }: Context["io"]): Flags {
   const names = [
     "name",
     "slots",
@@ -188,57 +188,57 @@ function withVariables(given: Given, { env, stderr }: Context["io"]): Given {
   const variable = (name: string): string | undefined => env[`PAWL_WORKER_${name.replaceAll(/[A-Z]/g, "_$&").toUpperCase()}`] || undefined;
   const found = Object.fromEntries(
     names.flatMap((name) => {
-      const value = given[name] ?? variable(name);
+      const value = flags[name] ?? variable(name);
       return value === undefined ? [] : [[name, value]];
     }),
   );
   const isOn = (name: "shell" | "container"): boolean | undefined => {
     const text = variable(name);
-    if (given[name] === undefined && text !== undefined && !["1", "true", "0", "false"].includes(text)) {
+    if (flags[name] === undefined && text !== undefined && !["1", "true", "0", "false"].includes(text)) {
       stderr.write(`warning: PAWL_WORKER_${name.toUpperCase()}=${JSON.stringify(text)} counts as false; use true or false\n`);
     }
-    return given[name] ?? (text === undefined ? undefined : ["1", "true"].includes(text));
+    return flags[name] ?? (text === undefined ? undefined : ["1", "true"].includes(text));
   };
   const implied = (user: string | undefined): true | undefined => (user === undefined ? undefined : true);
-  const shell = given.shell ?? implied(given.shellUser) ?? isOn("shell") ?? implied(variable("shellUser"));
-  return { ...given, ...found, shell, container: isOn("container") };
+  const shell = flags.shell ?? implied(flags.shellUser) ?? isOn("shell") ?? implied(variable("shellUser"));
+  return { ...flags, ...found, shell, container: isOn("container") };
 }
 
-function optionsOf(given: Given): Omit<WorkerOptions, "servers"> {
-  const { name, tags, namespaces, httpAllowAddresses, grace, lostAfter, exitWhenIdle } = given;
+function optionsOf(flags: Flags): Omit<WorkerOptions, "servers"> {
+  const { name, tags, namespaces, httpAllowAddresses, grace, lostAfter, exitWhenIdle } = flags;
   const idle = exitWhenIdle === true ? IDLE : exitWhenIdle;
   return {
     name,
-    shell: given.shell,
-    shellUser: given.shellUser,
-    container: given.container === true && { socket: given.containerSocket, mounts: listed(given.containerMounts) },
-    slots: counted(given.slots, "--slots"),
-    cpu: counted(given.cpu, "--cpu"),
-    memoryMb: counted(given.memory, "--memory"),
-    tags: listed(tags),
-    namespaces: listed(namespaces),
-    httpAllowAddresses: listed(httpAllowAddresses),
-    plugins: listed(given.plugins).map(pluginOf),
+    shell: flags.shell,
+    shellUser: flags.shellUser,
+    container: flags.container === true && { socket: flags.containerSocket, mounts: parseList(flags.containerMounts) },
+    slots: parseCount(flags.slots, "--slots"),
+    cpu: parseCount(flags.cpu, "--cpu"),
+    memoryMb: parseCount(flags.memory, "--memory"),
+    tags: parseList(tags),
+    namespaces: parseList(namespaces),
+    httpAllowAddresses: parseList(httpAllowAddresses),
+    plugins: parseList(flags.plugins).map(parsePlugin),
     graceMs: grace === undefined ? undefined : typedDuration(grace, "--grace"),
     lostAfterMs: lostAfter === undefined ? undefined : typedDuration(lostAfter, "--lost-after"),
     exitWhenIdleMs: idle === undefined ? undefined : typedDuration(idle, "--exit-when-idle"),
   };
 }
 
-function listed(text = ""): string[] {
+function parseList(text = ""): string[] {
   return text
     .split(",")
     .map((each) => each.trim())
     .filter((each) => each !== "");
 }
 
-function counted(text: string | undefined, what: string): number | undefined {
+function parseCount(text: string | undefined, what: string): number | undefined {
   if (text === undefined) return undefined;
   if (/^\d{1,9}$/.test(text) && Number(text) > 0) return Number(text);
   throw new PawlError("config", `${what}: expected a whole number above 0, got ${JSON.stringify(text)}`);
 }
 
-function pluginOf(text: string): { readonly type: string; readonly module: string } {
+function parsePlugin(text: string): { readonly type: string; readonly module: string } {
   const [type = "", ...module] = text.split("=");
   if (type !== "" && module.length > 0) return { type, module: module.join("=") };
   throw new PawlError("config", `--plugins: expected a job type and a module, like resize=./resize.js, got ${JSON.stringify(text)}`);

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { PawlError } from "../../base/errors.ts";
 import { apiUrlsOf } from "../../config/config.ts";
 import { readClusterNotes, readDevNotes, readNodeNotes } from "../devfile.ts";
-import { places, variablesIn } from "../install/service.ts";
+import { places, parseEnvFile } from "../install/service.ts";
 
 type Env = Readonly<Record<string, string | undefined>>;
 
@@ -50,7 +50,7 @@ export function isReadable(file: string): boolean {
 function service(root: string): readonly Nearby[] {
   const at = (path: string): string => join(root, path);
   if (![places.unit, places.initScript].some((path) => existsSync(at(path)))) return [];
-  const env = isReadable(at(places.environment)) ? variablesIn(readFileSync(at(places.environment), "utf8")) : {};
+  const env = isReadable(at(places.environment)) ? parseEnvFile(readFileSync(at(places.environment), "utf8")) : {};
   const caFile = [places.authority, `${places.data}/tls/ca.pem`].map(at).findLast(isReadable);
   try {
     const { own, members } = apiUrlsOf({ file: at(places.settings), flags: {}, env }, caFile !== undefined);

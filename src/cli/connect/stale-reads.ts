@@ -17,10 +17,10 @@ const readingCommands: ReadonlySet<string> = new Set([
 ]);
 
 const NO_MAJORITY = "the cluster has no majority";
-const WHO = "`pawl cluster status` shows the missing nodes";
+const STATUS_HINT = "`pawl cluster status` shows the missing nodes";
 
 /** Returns text like "what node-a knew 12 s ago". */
-export function knowledgeText({ node, ageMs }: StaleAnswer): string {
+export function stalenessText({ node, ageMs }: StaleAnswer): string {
   if (ageMs === null) return `what ${plain(node)} has stored; it hasn't heard from a leader since it started`;
   return `what ${plain(node)} knew ${roughDuration(ageMs)} ago`;
 }
@@ -46,9 +46,9 @@ export class StaleAnswers implements StaleReads {
         command.option("--stale", "read from one node, even without a majority; the data may be out of date");
         command.hook("preAction", () => {
           const { json, out } = command.optsWithGlobals<{ json?: boolean; out?: string }>();
-          const isForPeople = this.io.stdout.isTTY === true && json !== true && out === undefined;
+          const isTerminal = this.io.stdout.isTTY === true && json !== true && out === undefined;
           if (command.opts()["stale"] === true) this.mode = "always";
-          else this.mode = isForPeople || name === STATUS ? "fallback" : "with_flag";
+          else this.mode = isTerminal || name === STATUS ? "fallback" : "with_flag";
         });
       }
     }
@@ -63,8 +63,8 @@ export class StaleAnswers implements StaleReads {
     return this.hasNoMajority;
   }
 
-  received(answer: StaleAnswer): void {
-    if (this.oldest === undefined || (answer.ageMs ?? Infinity) > (this.oldest.ageMs ?? Infinity)) this.oldest = answer;
+  received(response: StaleAnswer): void {
+    if (this.oldest === undefined || (response.ageMs ?? Infinity) > (this.oldest.ageMs ?? Infinity)) this.oldest = response;
   }
 
   /** Call this if the command's own output and exit code already report the outage. */
@@ -75,7 +75,7 @@ export class StaleAnswers implements StaleReads {
   /** Called after a command succeeds. Throws "no_quorum" if it printed stale data without --stale. */
   finish(): void {
     if (this.isReported || !this.isWanted()) return;
-    const known = this.oldest === undefined ? "what one node knows" : knowledgeText(this.oldest);
+    const known = this.oldest === undefined ? "what one node knows" : stalenessText(this.oldest);
     if (this.hasNoMajority) throw new PawlError("no_quorum", `${NO_MAJORITY}, so this is ${known}`);
     this.io.stderr.write(`warning: this may be out of date: it is ${known}\n`);
   }
@@ -84,14 +84,14 @@ export class StaleAnswers implements StaleReads {
   explain(error: unknown): unknown {
     if (!(error instanceof PawlError)) return error;
     if (this.isWanted() && error.code === "not_found") {
-      const believed = `as far as one node knows, ${error.message}`;
-      if (!this.hasNoMajority) return new PawlError(error.code, believed, { cause: error });
-      return new PawlError("no_quorum", `${NO_MAJORITY}; ${believed}`, { cause: error });
+      const hedged = `as far as one node knows, ${error.message}`;
+      if (!this.hasNoMajority) return new PawlError(error.code, hedged, { cause: error });
+      return new PawlError("no_quorum", `${NO_MAJORITY}; ${hedged}`, { cause: error });
     }
     if (error.code !== "no_quorum" || !error.message.startsWith("no majority confirmed")) return error;
     const flag = this.mode === "with_flag" ? ", and --stale shows what one node knows" : "";
     // Keep any progress note that the command appended to the message.
     const added = error.message.replace(/^no majority confirmed[^;]*(?:; (?:try|ask) again)?/, "");
-    return new PawlError(error.code, `${NO_MAJORITY}${added}; ${WHO}${flag}`, { cause: error, outcome: error.outcome });
+    return new PawlError(error.code, `${NO_MAJORITY}${added}; ${STATUS_HINT}${flag}`, { cause: error, outcome: error.outcome });
   }
 }

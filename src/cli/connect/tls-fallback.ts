@@ -29,19 +29,19 @@ export function withAdvice(message: string): string {
 /** `guessed` lists the origins where https was assumed. `warn` is called once for each that falls back to HTTP. */
 export function clearTextToo(transport: Transport, guessed: readonly string[], warn: (server: string) => void): Transport {
   const clear = new Set<string>();
-  const inClear = (server: string): string => server.replace(/^https:/, "http:");
+  const toHttp = (server: string): string => server.replace(/^https:/, "http:");
   return {
     send: async (request) => {
       const { server } = request;
-      if (clear.has(server)) return transport.send({ ...request, server: inClear(server) });
+      if (clear.has(server)) return transport.send({ ...request, server: toHttp(server) });
       try {
         return await transport.send(request);
       } catch (error) {
         // Retrying is safe, because nothing is sent until the TLS handshake succeeds.
         if (!guessed.includes(server) || !(error instanceof TransportError) || !NO_TLS.test(error.message)) throw error;
         clear.add(server);
-        warn(inClear(server));
-        return transport.send({ ...request, server: inClear(server) });
+        warn(toHttp(server));
+        return transport.send({ ...request, server: toHttp(server) });
       }
     },
     close: () => transport.close(),

@@ -13,7 +13,7 @@ export type Life = Omit<RunningNode, "client">;
 export type RestartParts = {
   readonly system: System;
   readonly freeSpace: () => Promise<FreeSpace>;
-  readonly start: (door: Door | undefined) => Promise<Life>;
+  readonly start: (placeholder: Door | undefined) => Promise<Life>;
   /** Starts a placeholder server that responds while the node is down. */
   readonly openDoor: (refusal: PawlError) => Promise<Door | undefined>;
   readonly complain: (error: PawlError) => void;
@@ -32,18 +32,18 @@ export async function fullDiskError(error: unknown, freeSpace: RestartParts["fre
 
 /** Wraps the node so that it restarts after each full-disk failure. */
 export function outlastingFullDisks(first: Life, parts: RestartParts): Omit<Life, "discard"> {
-  const lives = new Lives(first, parts);
+  const restarter = new Restarter(first, parts);
   return {
     apiAddress: first.apiAddress,
-    failed: lives.lastFailure(),
-    stop: () => lives.stop(),
-    abandon: () => lives.current?.abandon(),
-    isAnswering: () => lives.current?.isAnswering() ?? true,
-    isLogStuck: () => (lives.current ?? first).isLogStuck(),
+    failed: restarter.lastFailure(),
+    stop: () => restarter.stop(),
+    abandon: () => restarter.current?.abandon(),
+    isAnswering: () => restarter.current?.isAnswering() ?? true,
+    isLogStuck: () => (restarter.current ?? first).isLogStuck(),
   };
 }
 
-class Lives {
+class Restarter {
   /** Undefined while the process waits for space. */
   current: Life | undefined;
   private readonly parts: RestartParts;
@@ -81,11 +81,11 @@ class Lives {
     failed.abandon();
     await this.discard(failed, full);
     for (let share = FIRST_SHARE; this.current === undefined; share = Math.min(1, 2 * share)) {
-      const door = await openDoor(refusal);
+      const placeholder = await openDoor(refusal);
       await this.untilFree(share);
-      if (this.isStopping) return door?.close();
+      if (this.isStopping) return placeholder?.close();
       try {
-        this.current = await start(door);
+        this.current = await start(placeholder);
       } catch (error) {
         if ((await fullDiskError(error, freeSpace)) === undefined) throw error;
       }

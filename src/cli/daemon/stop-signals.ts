@@ -8,12 +8,12 @@ export const harmlessSignals: readonly NodeJS.Signals[] = ["SIGHUP", "SIGUSR1", 
 /** Calls `stop` for each SIGTERM and SIGINT, and when the terminal that shows the output is closed. */
 export function onStopSignal(context: Context, stop: () => void): void {
   let isStopping = false;
-  const ask = (): void => {
+  const requestStop = (): void => {
     isStopping = true;
     stop();
   };
-  context.onSignal(["SIGTERM", "SIGINT"], ask);
+  context.onSignal(["SIGTERM", "SIGINT"], requestStop);
   context.onSignal(harmlessSignals, () => undefined);
   // A closing terminal sends several SIGHUPs. Ignore the repeats, which would force an immediate exit.
-  if (context.io.stdout.isTTY === true) context.onSignal(["SIGHUP"], () => isStopping || ask());
+  if (context.io.stdout.isTTY === true) context.onSignal(["SIGHUP"], () => isStopping || requestStop());
 }

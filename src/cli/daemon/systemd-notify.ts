@@ -10,40 +10,40 @@ import { serviceLimits } from "../../limits/services.ts";
 import type { Timer } from "../../system.ts";
 import type { Context } from "../context.ts";
 
-type Served = { readonly apiAddress: string; isAnswering(): boolean; stop(): Promise<void> };
+type ServiceNode = { readonly apiAddress: string; isAnswering(): boolean; stop(): Promise<void> };
 
 /** Number of WATCHDOG=1 pings per watchdog timeout. */
 const BEATS = 3;
 
 /** Reports the node as ready, and wraps it to keep systemd informed of its status. */
-export function toldToSystemd<T extends Served>(node: T, { io: { env, system }, complain }: Pick<Context, "io" | "complain">): T {
-  const { NOTIFY_SOCKET: socket, PATH: path, WATCHDOG_USEC: patience } = env;
+export function toldToSystemd<T extends ServiceNode>(node: T, { io: { env, system }, complain }: Pick<Context, "io" | "complain">): T {
+  const { NOTIFY_SOCKET: socket, PATH: path, WATCHDOG_USEC: watchdogUs } = env;
   if (!socket) return node;
   let hasFailed = false;
-  const tell = (...states: readonly string[]): void => {
+  const notify = (...states: readonly string[]): void => {
     execFile("systemd-notify", states, { env: { PATH: path, NOTIFY_SOCKET: socket }, timeout: serviceLimits.systemdNotifyMs }, (error) => {
-      if (error !== null && !hasFailed) complain(untold(error));
+      if (error !== null && !hasFailed) complain(notifyError(error));
       hasFailed ||= error !== null;
     });
   };
   let timer: Timer | undefined;
-  const beatMs = Number(patience) / 1_000 / BEATS;
+  const beatMs = Number(watchdogUs) / 1_000 / BEATS;
   const beat = (): void => {
-    const lives = node.isAnswering();
-    if (lives) tell("WATCHDOG=1");
-    timer = system.after(lives ? beatMs : Math.min(beatMs, limits.coreAskMs), beat);
+    const isAlive = node.isAnswering();
+    if (isAlive) notify("WATCHDOG=1");
+    timer = system.after(isAlive ? beatMs : Math.min(beatMs, limits.coreAskMs), beat);
   };
-  tell("READY=1", `STATUS=API at ${node.apiAddress}`);
+  notify("READY=1", `STATUS=API at ${node.apiAddress}`);
   if (beatMs > 0) timer = system.after(beatMs, beat);
   const stop = (): Promise<void> => {
     timer?.cancel();
-    tell("STOPPING=1");
+    notify("STOPPING=1");
     return node.stop();
   };
   return { ...node, stop };
 }
 
-function untold(cause: Error): PawlError {
+function notifyError(cause: Error): PawlError {
   const instead = "put it on the PATH, or set Type=exec and remove WatchdogSec in the unit";
   return new PawlError("unavailable", `can't report this node's status with systemd-notify; ${instead}`, { cause });
 }

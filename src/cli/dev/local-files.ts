@@ -7,7 +7,7 @@ import { findConnection } from "../connection.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { recordOf } from "../flags/payload.ts";
 import { plain } from "../output.ts";
-import { devBehind } from "./attached.ts";
+import { connectedDev } from "./attached.ts";
 
 /** `words` is the command typed after `--`. Show the returned `note` once the job is accepted. */
 export function withLocalFiles(
@@ -19,7 +19,7 @@ export function withLocalFiles(
   const payload = recordOf(job.payload);
   const file = job.job_type === "shell" && !("cwd" in payload) ? words.find(isLocalFile) : undefined;
   if (file === undefined) return { job };
-  if (devBehind(findConnection(options, env), env) === undefined) {
+  if (connectedDev(findConnection(options, env), env) === undefined) {
     return { job, note: `warning: the command won't run in this folder, so it may not find ${plain(file)}; use an absolute path` };
   }
   const cwd = process.cwd();

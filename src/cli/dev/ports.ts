@@ -13,7 +13,7 @@ export type ChosenPorts = {
   /** Frees the range for another `pawl dev` (P1). */
   release(): Promise<void>;
 };
-export type PortWishes = {
+export type PortOptions = {
   readonly nodes: number;
   /** Requires this as the first API port, with no fallback. */
   readonly port?: number | undefined;
@@ -28,7 +28,7 @@ const RANGES = Array.from({ length: 10 }, (_, at) => 7_500 + RANGE_SIZE * at);
 const ANY = 0;
 
 /** Throws a "config" error if a required port is in use. */
-export async function choosePorts({ nodes, port, before, ranges = RANGES }: PortWishes): Promise<ChosenPorts> {
+export async function choosePorts({ nodes, port, before, ranges = RANGES }: PortOptions): Promise<ChosenPorts> {
   const from = (first: number): number[] => Array.from({ length: nodes }, (_, at) => (first === ANY ? ANY : first + at));
   // Reuse previous ports only if they were custom, since scripts may rely on them. Otherwise start from the first range.
   const kept = before === undefined || ranges.includes(before[0]?.api ?? ANY) ? [] : [before.map(({ api }) => api)];

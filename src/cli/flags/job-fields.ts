@@ -3,7 +3,7 @@
 import { Option } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import type { FieldKind } from "../../definition/row.ts";
-import { leavesOf, typedFields, type Field, type FieldValues } from "../../definition/table.ts";
+import { leavesOf, cliFields, type Field, type FieldValues } from "../../definition/table.ts";
 import { isoOfTyped } from "../durations.ts";
 import { defined, pairs, type JobBody } from "./payload.ts";
 import { declaredInputs } from "./inputs.ts";
@@ -26,7 +26,7 @@ export function labelList(value: string, before: readonly string[] = []): readon
 }
 
 export function fieldOptions(isNewJob: boolean): readonly Option[] {
-  return leavesOf(typedFields.filter(({ fixed }) => isNewJob || !fixed)).flatMap(({ flag, help, kind, words, sets }) => {
+  return leavesOf(cliFields.filter(({ fixed }) => isNewJob || !fixed)).flatMap(({ flag, help, kind, words, sets }) => {
     if (flag === undefined) return [];
     const choices = words === undefined || sets !== undefined ? "" : `: ${words.join(", ")}`;
     const option = new Option(flag, `${help}${choices}${hints[kind] ?? ""}`);
@@ -34,7 +34,7 @@ export function fieldOptions(isNewJob: boolean): readonly Option[] {
   });
 }
 
-export function typedValues(flags: FieldValues, fields: readonly Field[] = typedFields): JobBody {
+export function typedValues(flags: FieldValues, fields: readonly Field[] = cliFields): JobBody {
   return defined(Object.fromEntries(fields.map((field) => [field.name, typedValue(flags, field)])));
 }
 

@@ -57,47 +57,47 @@ async function textOrFile(text: string, read: ReadText): Promise<string> {
   return text.startsWith("@") ? read(text.slice(1)) : text;
 }
 
-/** Merges the type and payload flags over `present`, which is the existing job or the --file contents (W1). */
-export function workOver({ type, payload, call, command }: Work, present: JobBody): JobBody {
+/** Merges the type and payload flags over `current`, which is the existing job or the --file contents (W1). */
+export function workOver({ type, payload, call, command }: Work, current: JobBody): JobBody {
   if (payload !== undefined) return defined({ job_type: type, payload });
-  const own = type === undefined || type === present["job_type"] ? recordOf(present["payload"]) : {};
-  if (call !== undefined) return callOver(type, call, own, present["job_type"]);
-  return command === undefined ? defined({ job_type: type }) : commandOver(type, command, own, present["job_type"]);
+  const own = type === undefined || type === current["job_type"] ? recordOf(current["payload"]) : {};
+  if (call !== undefined) return mergeCall(type, call, own, current["job_type"]);
+  return command === undefined ? defined({ job_type: type }) : mergeCommand(type, command, own, current["job_type"]);
 }
 
-function commandOver(type: string | undefined, named: JobBody, own: JobBody, presentType: unknown): JobBody {
-  if (named["image"] !== undefined || (type ?? presentType) === "container") return containerOver(type, named, own, presentType);
+function mergeCommand(type: string | undefined, named: JobBody, own: JobBody, currentType: unknown): JobBody {
+  if (named["image"] !== undefined || (type ?? currentType) === "container") return mergeContainer(type, named, own, currentType);
   const isCommand = "argv" in own || "command" in own;
   if (!isCommand && named["argv"] === undefined) throw new PawlError("invalid", "--stdin needs a command after --");
   const { argv, command, ...rest } = isCommand ? own : {};
   const kept = named["argv"] === undefined ? defined({ argv, command }) : {};
-  return defined({ job_type: typeOf(type, isCommand, presentType, "shell"), payload: { ...rest, ...kept, ...named } });
+  return defined({ job_type: typeOf(type, isCommand, currentType, "shell"), payload: { ...rest, ...kept, ...named } });
 }
 
-function containerOver(type: string | undefined, { image, argv, stdin }: JobBody, own: JobBody, presentType: unknown): JobBody {
+function mergeContainer(type: string | undefined, { image, argv, stdin }: JobBody, own: JobBody, currentType: unknown): JobBody {
   if (stdin !== undefined) throw new PawlError("invalid", "--stdin: not supported for containers; use arguments or environment variables");
-  const isKept = presentType === "container" && "image" in own;
+  const isKept = currentType === "container" && "image" in own;
   const payload = { ...(isKept ? own : {}), ...defined({ image, command: argv }) };
-  return defined({ job_type: typeOf(type, isKept, presentType, "container"), payload });
+  return defined({ job_type: typeOf(type, isKept, currentType, "container"), payload });
 }
 
-function callOver(type: string | undefined, call: JobBody, own: JobBody, presentType: unknown): JobBody {
+function mergeCall(type: string | undefined, call: JobBody, own: JobBody, currentType: unknown): JobBody {
   const isCall = "url" in own;
   if (!isCall && call["url"] === undefined) throw new PawlError("invalid", "--method, --header and --body need --url");
-  const headers = headersOver(recordOf(call["headers"]), isCall ? recordOf(own["headers"]) : {});
+  const headers = mergeHeaders(recordOf(call["headers"]), isCall ? recordOf(own["headers"]) : {});
   const payload = { ...(isCall ? own : {}), ...call, ...(Object.keys(headers).length === 0 ? {} : { headers }) };
-  return defined({ job_type: typeOf(type, isCall, presentType, "http"), payload });
+  return defined({ job_type: typeOf(type, isCall, currentType, "http"), payload });
 }
 
 /** Returns undefined if the job keeps its current type. */
-function typeOf(named: string | undefined, isKept: boolean, present: unknown, usual: string): string | undefined {
-  return named ?? (isKept && present !== undefined ? undefined : usual);
+function typeOf(named: string | undefined, isKept: boolean, current: unknown, fallback: string): string | undefined {
+  return named ?? (isKept && current !== undefined ? undefined : fallback);
 }
 
 /** Merges headers, matching their names case-insensitively. */
-function headersOver(named: JobBody, present: JobBody): JobBody {
+function mergeHeaders(named: JobBody, current: JobBody): JobBody {
   const names = new Set(Object.keys(named).map((name) => name.toLowerCase()));
-  return { ...Object.fromEntries(Object.entries(present).filter(([name]) => !names.has(name.toLowerCase()))), ...named };
+  return { ...Object.fromEntries(Object.entries(current).filter(([name]) => !names.has(name.toLowerCase()))), ...named };
 }
 
 /** Parses ["a=b"] into {"a": "b"}. */

@@ -77,8 +77,8 @@ function withFlags(message: string, { command, argv }: Invocation): string {
 }
 
 export function refusalText({ code, message }: { readonly code: string; readonly message: string }): string {
-  return rewrites.reduce((text, [own, said, meant]) => {
-    return own === code ? text.replace(said, typeof meant === "string" ? () => meant : meant) : text;
+  return rewrites.reduce((text, [own, pattern, replacement]) => {
+    return own === code ? text.replace(pattern, typeof replacement === "string" ? () => replacement : replacement) : text;
   }, message);
 }
 

@@ -47,7 +47,7 @@ class GraphRows {
     return met ? 2 : failed ? 0 : 1;
   }
 
-  private nearest(jobId: string, most: number): ReadonlySet<string> {
+  private nearest(jobId: string, max: number): ReadonlySet<string> {
     const chosen = new Set([jobId]);
     const around: (readonly [string, Side])[] = [
       [jobId, "from"],
@@ -55,7 +55,7 @@ class GraphRows {
     ];
     for (const [id, side] of around) {
       for (const edge of this.edges[side].get(id) ?? []) {
-        if (chosen.has(edge[side]) || chosen.size >= most) continue;
+        if (chosen.has(edge[side]) || chosen.size >= max) continue;
         chosen.add(edge[side]);
         around.push([edge[side], side]);
       }

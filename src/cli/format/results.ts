@@ -36,7 +36,7 @@ export function showDeleted(value: object, options: GlobalOptions, context: Cont
 /** A run due sooner than this is reported as running now. */
 const NOW_MS = 1_000;
 
-export function tellNextRun({ next_run: at, timezone }: Submitted, why: Why | undefined, { io }: Context): void {
+export function printNextRun({ next_run: at, timezone }: Submitted, why: Why | undefined, { io }: Context): void {
   if (at === undefined) return;
   const inMs = Date.parse(at) - io.system.wallMs();
   const isBlocked = (why?.blocked_by ?? []).length > 0;
@@ -48,19 +48,19 @@ export function tellNextRun({ next_run: at, timezone }: Submitted, why: Why | un
 const TIMES_SHOWN = 3;
 
 /** Shows how a --when phrase was understood: Pawl's description of the schedule, and its next times. */
-export async function tellSchedule(jobId: string, client: Client, { io }: Context): Promise<void> {
-  const job = await ifAnswered(client.jobs.get(jobId));
+export async function printSchedule(jobId: string, client: Client, { io }: Context): Promise<void> {
+  const job = await bestEffort(client.jobs.get(jobId));
   if (job === undefined) return;
   const { schedule, schedule_text: text = "", schedule_time: at } = job;
-  const [preview] = (schedule && (await ifAnswered(client.schedules.preview([{ ...schedule, job_id: jobId, count: TIMES_SHOWN }])))) ?? [];
+  const [preview] = (schedule && (await bestEffort(client.schedules.preview([{ ...schedule, job_id: jobId, count: TIMES_SHOWN }])))) ?? [];
   const instants = preview !== undefined && "next" in preview ? preview.next : [job.next_run ?? at ?? []].flat();
   const zone = schedule?.timezone ?? schedule?.any_of?.find(({ timezone }) => timezone !== undefined)?.timezone ?? "UTC";
   const times = instants.map((each) => `  ${upcomingText(each, zone, io.system.wallMs(), io.stderr.isTTY === true ? io.env : undefined)}`);
   for (const line of [text, ...times]) io.stderr.write(`${plain(line)}\n`);
 }
 
-export async function tellIfEveryNode(jobId: string, client: Client, { io }: Context): Promise<void> {
-  const job = await ifAnswered(client.jobs.get(jobId));
+export async function warnIfEveryNode(jobId: string, client: Client, { io }: Context): Promise<void> {
+  const job = await bestEffort(client.jobs.get(jobId));
   const note = job && stillEveryNodeNote(job);
   if (note !== undefined) io.stderr.write(`${note}\n`);
 }
@@ -71,7 +71,7 @@ function dueNowText(wait: string | undefined): string {
 }
 
 export function whyNow(jobId: string, client: Client): Promise<Why | undefined> {
-  return ifAnswered(client.jobs.why(jobId));
+  return bestEffort(client.jobs.why(jobId));
 }
 
 /** Undefined if the server is too old or the caller lacks permission. */
@@ -94,14 +94,14 @@ export async function showStarted(done: { readonly job_id: string }, options: Gl
 }
 
 /** Ignores API errors in a follow-up request, because the command itself has already succeeded. */
-function ifAnswered<T>(request: Promise<T>): Promise<T | undefined> {
+function bestEffort<T>(request: Promise<T>): Promise<T | undefined> {
   return request.catch((error: unknown) => (error instanceof PawlError ? undefined : Promise.reject(error)));
 }
 
 /** Warns if no node has the job's tags. It isn't an error, since a matching node may join later. */
 export async function tellPlaces({ tags = [], mode = "all" }: Placement = {}, client: Client, { io }: Context): Promise<void> {
   if (tags.length === 0) return;
-  const nodes = await ifAnswered(client.nodes.list());
+  const nodes = await bestEffort(client.nodes.list());
   const fits = (own: readonly string[]): boolean => tags[mode === "any" ? "some" : "every"]((tag) => own.includes(tag));
   if (nodes === undefined || nodes.some((node) => fits([...node.tags, nodeTag(node.node_id)]))) return;
   const what = tags.length === 1 ? "the tag" : `${mode} of the tags`;

@@ -16,33 +16,33 @@ import { everything, type Rights } from "../../jobs/access.ts";
 
 /** Mutually exclusive schedule kinds: setting one replaces the others. */
 const kindNames: ReadonlySet<string> = new Set(["cron", "every", "any_of", "at_boot"]);
-const checked = bodyCheck(newJob, "the job", submissionOf);
+const checkJob = bodyCheck(newJob, "the job", submissionOf);
 
 /** Parses and validates a job offline, filling in the server's defaults. `rights` determines the default namespace. */
-export function wholeJob(text: string, nowMs: number, rights: Rights = everything): NewJob {
+export function normalizeJob(text: string, nowMs: number, rights: Rights = everything): NewJob {
   const value = parseText(text, "the job");
   // The cast is safe, because jobTypes is called only after job_type has been validated.
   const known = { jobTypes: () => [(value as NewJob).job_type], validatePayload: () => undefined };
-  const given = placed(checkedJobBody(value, checked, known, nowMs), { rights });
-  const asked = jobSpecOf(given, known, nowMs);
-  const spec = scoped(asked, asked.namespace, { rights });
+  const given = placed(checkedJobBody(value, checkJob, known, nowMs), { rights });
+  const parsed = jobSpecOf(given, known, nowMs);
+  const spec = scoped(parsed, parsed.namespace, { rights });
   const view = { jobId: given.job_id ?? "", spec, status: "scheduled", uid: 0, createdAtMs: 0, revision: 0, runningCount: 0 } as const;
-  const whole = JSON.parse(JSON.stringify({ ...emptied(given), ...definitionOf(presentJob(view)) })) as NewJob;
+  const whole = JSON.parse(JSON.stringify({ ...emptyFields(given), ...definitionOf(presentJob(view)) })) as NewJob;
   if (given.job_id === undefined) delete whole.job_id;
   // A manually paused job stays paused unless the file says otherwise.
   return given.paused === undefined ? whole : { ...whole, paused: given.paused };
 }
 
 /** Returns the optional fields that are explicitly set to empty. Responses omit these. */
-function emptied(body: FieldValues): FieldValues {
+function emptyFields(body: FieldValues): FieldValues {
   const fields = allFields.filter(({ name, optional, omitted }) => optional && body[name] === omitted);
   return Object.fromEntries(fields.map(({ name, omitted }) => [name, omitted]));
 }
 
 /** Returns the names of the fields that differ, including those that only the existing job has. */
 export function differences(wanted: NewJob, existing: Job): (keyof NewJob)[] {
-  const present: Readonly<Record<string, unknown>> = {
-    ...emptied(wanted),
+  const current: Readonly<Record<string, unknown>> = {
+    ...emptyFields(wanted),
     ...existing,
     paused: existing.status === "paused",
     schedule_time: existing.schedule === null ? existing.schedule_time : undefined,
@@ -50,18 +50,18 @@ export function differences(wanted: NewJob, existing: Job): (keyof NewJob)[] {
   const own: FieldValues = definitionOf({ ...existing, status: "scheduled" }) ?? {};
   const dropped = allFields.filter(({ name, optional }) => optional && name in own && !(name in wanted)).map(({ name }) => name);
   const names = [...Object.keys(wanted), ...dropped] as (keyof NewJob)[];
-  return names.filter((name) => !isDeepStrictEqual(wanted[name], present[name]));
+  return names.filter((name) => !isDeepStrictEqual(wanted[name], current[name]));
 }
 
 /** Builds an update value that replaces the field exactly. The server merges objects, so removed parts are set to null. */
-export function replacing(name: keyof NewJob, wanted: NewJob, existing: Job): unknown {
+export function replacementFor(name: keyof NewJob, wanted: NewJob, existing: Job): unknown {
   const isMerged = name === "schedule" || name === "alert" || (groupNames as readonly string[]).includes(name);
   return isMerged ? withNulls(wanted[name], (existing as FieldValues)[name]) : (wanted[name] ?? null);
 }
 
-function withNulls(wanted: unknown, present: unknown): unknown {
-  if (!isObject(wanted) || !isObject(present)) return wanted ?? null;
-  const names = Object.keys({ ...present, ...wanted }).filter((name) => name in wanted || !kindNames.has(name));
+function withNulls(wanted: unknown, current: unknown): unknown {
+  if (!isObject(wanted) || !isObject(current)) return wanted ?? null;
+  const names = Object.keys({ ...current, ...wanted }).filter((name) => name in wanted || !kindNames.has(name));
   // At deeper levels, the server merges only an alert's `match`.
-  return Object.fromEntries(names.map((name) => [name, withNulls(wanted[name], name === "match" ? present[name] : undefined)]));
+  return Object.fromEntries(names.map((name) => [name, withNulls(wanted[name], name === "match" ? current[name] : undefined)]));
 }

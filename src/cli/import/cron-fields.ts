@@ -43,7 +43,7 @@ export function cronListOf(values: readonly number[], nameOf: (value: number) =>
 }
 
 /** Whether the zone skips or repeats local times in one of these hours. */
-export function meetsClockChange(hours: readonly number[], timezone: string): boolean {
+export function isAffectedByDst(hours: readonly number[], timezone: string): boolean {
   const zone = zoneOf(timezone);
   for (let second = zone.periodAt(SAMPLED_FROM_SECOND).until; second < SAMPLED_UNTIL_SECOND; second = zone.periodAt(second).until) {
     const { start, offset, shiftAtStart } = zone.periodAt(second);

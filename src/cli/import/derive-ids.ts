@@ -21,9 +21,9 @@ export class UniqueNames {
     this.nameOf = nameOf;
   }
 
-  /** Builds an id from the command's name and a hash of `whole`. Duplicates get a numeric suffix. */
-  of(command: string, whole: string): string {
-    const name = `${this.prefix}${this.nameOf(command)}-${hash("sha256", whole).slice(0, HASH_CHARS)}`;
+  /** Builds an id from the command's name and a hash of `identity`. Duplicates get a numeric suffix. */
+  of(command: string, identity: string): string {
+    const name = `${this.prefix}${this.nameOf(command)}-${hash("sha256", identity).slice(0, HASH_CHARS)}`;
     const count = (this.taken.get(name) ?? 0) + 1;
     this.taken.set(name, count);
     return count === 1 ? name : `${name}-${count}`;

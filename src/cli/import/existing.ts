@@ -2,12 +2,12 @@
 // (E2) If several lines have the same job id, the last one wins, as if they had been sent one by one.
 
 import { checkNotWidened } from "../../api/access/new-jobs.ts";
-import { atOnce } from "../../base/concurrency.ts";
+import { forEachLimited } from "../../base/concurrency.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { Client, Job, NewJob, RefusedLine } from "../../client/index.ts";
 import { Rights } from "../../jobs/access.ts";
 import { limits } from "../../limits.ts";
-import { differences, replacing, wholeJob } from "./compare.ts";
+import { differences, replacementFor, normalizeJob } from "./compare.ts";
 
 export type OnExisting = "refuse" | "update" | "keep";
 export type Settled = "unchanged" | "updated" | "kept";
@@ -20,59 +20,59 @@ export async function settle(
   nowMs: number,
 ): Promise<(Settled | RefusedLine)[]> {
   if (onExisting === "keep") return lines.map(() => "kept");
-  return lookAtEach(lines, client, nowMs, (line, job, existing) => settleOne(line, job, existing, onExisting === "update", client));
+  return mapWithExisting(lines, client, nowMs, (line, job, existing) => settleOne(line, job, existing, onExisting === "update", client));
 }
 
-type ReadLine<Line> = { readonly at: number; readonly line: Line; readonly job: NewJob | PawlError };
+type ParsedLine<Line> = { readonly at: number; readonly line: Line; readonly job: NewJob | PawlError };
 
 /** `existing` is the cluster's job with the same id, if any. */
-type Look<Line, Result> = (line: Line, job: NewJob | PawlError, existing: Job | undefined) => Promise<Result>;
+type Visitor<Line, Result> = (line: Line, job: NewJob | PawlError, existing: Job | undefined) => Promise<Result>;
 
-/** Calls `look` concurrently with each line and its existing job, and returns the results in line order. */
-export async function lookAtEach<Line extends { readonly text: string }, Result>(
+/** Calls `visit` concurrently with each line and its existing job, and returns the results in line order. */
+export async function mapWithExisting<Line extends { readonly text: string }, Result>(
   lines: readonly Line[],
   client: Client | undefined,
   nowMs: number,
-  look: Look<Line, Result>,
+  visit: Visitor<Line, Result>,
 ): Promise<Result[]> {
   const results: Result[] = [];
-  const repeated: ReadLine<Line>[] = [];
-  let asking: Promise<Rights> | undefined;
-  const lookAt = async (group: readonly ReadLine<Line>[]): Promise<void> => {
-    const ids = group.map(({ job }) => idOf(job)).filter((id) => id !== undefined);
+  const duplicates: ParsedLine<Line>[] = [];
+  let cachedRights: Promise<Rights> | undefined;
+  const visitBatch = async (batch: readonly ParsedLine<Line>[]): Promise<void> => {
+    const ids = batch.map(({ job }) => idOf(job)).filter((id) => id !== undefined);
     const existing = await client?.jobs.find(ids);
-    await atOnce(group, limits.importLooksAtOnce / limits.findRequestsAtOnce, async ({ at, line, job }) => {
-      const there = existing?.get(idOf(job) ?? "");
-      const isElsewhere = client !== undefined && there !== undefined && there.namespace !== (job as NewJob).namespace;
+    await forEachLimited(batch, limits.importLooksAtOnce / limits.findRequestsAtOnce, async ({ at, line, job }) => {
+      const current = existing?.get(idOf(job) ?? "");
+      const isElsewhere = client !== undefined && current !== undefined && current.namespace !== (job as NewJob).namespace;
       // The default namespace depends on the caller, so reparse the line with their rights.
-      const rights = isElsewhere ? await (asking ??= client.auth.me().then(({ grants }) => new Rights(grants))) : undefined;
-      results[at] = await look(line, rights === undefined ? job : jobOf(line.text, nowMs, rights), there);
+      const rights = isElsewhere ? await (cachedRights ??= client.auth.me().then(({ grants }) => new Rights(grants))) : undefined;
+      results[at] = await visit(line, rights === undefined ? job : jobOf(line.text, nowMs, rights), current);
     });
   };
-  await atOnce(groupsOf(lines, nowMs, repeated), limits.findRequestsAtOnce, lookAt);
-  for (const each of repeated) await lookAt([each]); // In order, so the last one wins (E2).
+  await forEachLimited(batchLines(lines, nowMs, duplicates), limits.findRequestsAtOnce, visitBatch);
+  for (const each of duplicates) await visitBatch([each]); // In order, so the last one wins (E2).
   return results;
 }
 
-/** Yields one batch per lookup request. Lines that repeat an earlier job id go to `repeated`. */
-function* groupsOf<Line extends { readonly text: string }>(
+/** Yields one batch per lookup request. Lines that repeat an earlier job id go to `duplicates`. */
+function* batchLines<Line extends { readonly text: string }>(
   lines: readonly Line[],
   nowMs: number,
-  repeated: ReadLine<Line>[],
-): Generator<readonly ReadLine<Line>[], void, undefined> {
+  duplicates: ParsedLine<Line>[],
+): Generator<readonly ParsedLine<Line>[], void, undefined> {
   const seen = new Set<string>();
-  let group: ReadLine<Line>[] = [];
+  let batch: ParsedLine<Line>[] = [];
   for (const [at, line] of lines.entries()) {
     const job = jobOf(line.text, nowMs);
     const id = idOf(job);
-    if (id !== undefined && seen.has(id)) repeated.push({ at, line, job });
-    else group.push({ at, line, job });
+    if (id !== undefined && seen.has(id)) duplicates.push({ at, line, job });
+    else batch.push({ at, line, job });
     if (id !== undefined) seen.add(id);
-    if (group.length < limits.listedIdsMax) continue;
-    yield group;
-    group = [];
+    if (batch.length < limits.listedIdsMax) continue;
+    yield batch;
+    batch = [];
   }
-  yield group;
+  yield batch;
 }
 
 function idOf(job: NewJob | PawlError): string | undefined {
@@ -81,7 +81,7 @@ function idOf(job: NewJob | PawlError): string | undefined {
 
 function jobOf(text: string, nowMs: number, rights?: Rights): NewJob | PawlError {
   try {
-    return wholeJob(text, nowMs, rights);
+    return normalizeJob(text, nowMs, rights);
   } catch (error) {
     if (error instanceof PawlError) return error;
     throw error;
@@ -117,6 +117,6 @@ async function change({ jobs }: Client, existing: Job, wanted: NewJob, names: re
   }
   if (wanted.alert) checkNotWidened(existing.namespace, existing.alert?.match?.namespace, wanted.alert.match?.namespace);
   const fields = names.filter((name) => name !== "paused");
-  if (fields.length > 0) await jobs.update(jobId, Object.fromEntries(fields.map((name) => [name, replacing(name, wanted, existing)])));
+  if (fields.length > 0) await jobs.update(jobId, Object.fromEntries(fields.map((name) => [name, replacementFor(name, wanted, existing)])));
   if (names.includes("paused")) await (wanted.paused === true ? jobs.pause(jobId) : jobs.resume(jobId));
 }

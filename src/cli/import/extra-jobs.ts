@@ -23,11 +23,11 @@ export class JobsOfFile {
   private isKnown = true;
 
   constructor(source: Source) {
-    const noted = (line: string): string => {
+    const record = (line: string): string => {
       if (this.isKnown) this.add(jobInLine(line));
       return line;
     };
-    this.source = "listed" in source ? { listed: { ...source.listed, text: withEachLine(source.listed.text, noted) } } : source;
+    this.source = "listed" in source ? { listed: { ...source.listed, text: withEachLine(source.listed.text, record) } } : source;
     if ("brought" in source) for (const { job } of source.brought.jobs) this.add(job);
   }
 
@@ -47,8 +47,8 @@ export class JobsOfFile {
       const count = `${isComplete ? "" : "at least "}${others.length} ${others.length === 1 ? "job that isn't" : "jobs that aren't"}`;
       const shown = `${others.slice(0, IDS_SHOWN).join(", ")}${others.length > IDS_SHOWN ? ", ..." : ""}`;
       const apply = typeable(["pawl", "apply", file === "-" ? "FILE" : file, "--name", "NAME", "--prune"]);
-      const ways = `use \`pawl job rm\`. To delete jobs when you remove them from a file, manage the file with \`${apply}\``;
-      return [`the cluster has ${count} in this file: ${shown}. An import never deletes jobs; ${ways}`];
+      const hint = `use \`pawl job rm\`. To delete jobs when you remove them from a file, manage the file with \`${apply}\``;
+      return [`the cluster has ${count} in this file: ${shown}. An import never deletes jobs; ${hint}`];
     } catch (error) {
       if (!(error instanceof PawlError)) throw error;
       return [`couldn't look for jobs that aren't in this file: ${error.message}`];
@@ -57,17 +57,17 @@ export class JobsOfFile {
 
   private async others(prefix: string, client: Client): Promise<{ readonly others: string[]; readonly isComplete: boolean }> {
     const isLikeFile = this.likeness();
-    const ofMachine = "brought" in this.source && this.source.isCrontab ? { job_type: "shell", ...(prefix === "" ? {} : { prefix }) } : {};
+    const filter = "brought" in this.source && this.source.isCrontab ? { job_type: "shell", ...(prefix === "" ? {} : { prefix }) } : {};
     const listed: Pick<ListedJob, "job_id" | "namespace">[] = [];
-    let looked = 0;
-    for await (const job of client.jobs.list({ ...ofMachine, limit: limits.pageMax })) {
-      if (++looked > limits.importJobsListedMax) break;
+    let scanned = 0;
+    for await (const job of client.jobs.list({ ...filter, limit: limits.pageMax })) {
+      if (++scanned > limits.importJobsListedMax) break;
       if (this.ids.has(job.job_id)) this.namespaces.add(job.namespace);
       // Skip the copies of every-node jobs, like logrotate@web1.
       else if (alive.has(job.status) && !job.job_id.includes("@") && isLikeFile(job)) listed.push(job);
     }
     const others = listed.filter(({ namespace }) => this.namespaces.size === 0 || this.namespaces.has(namespace));
-    return { others: others.map((job) => job.job_id).sort(), isComplete: looked <= limits.importJobsListedMax };
+    return { others: others.map((job) => job.job_id).sort(), isComplete: scanned <= limits.importJobsListedMax };
   }
 
   private likeness(): (job: ListedJob) => boolean {

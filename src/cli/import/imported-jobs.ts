@@ -6,15 +6,15 @@ import type { NewJob } from "../../client/index.ts";
 /** A line number, and the text that identifies the entry in messages. */
 export type SourceLine = { readonly line: number; readonly text: string };
 
-export type BroughtJob = SourceLine & {
+export type ImportedJob = SourceLine & {
   readonly job: NewJob;
   /** True if the line has no time zone, so it got the one from `--tz` or this machine. */
   readonly hasDefaultZone?: boolean;
 };
 export type RefusedEntry = SourceLine & { readonly reason: string };
 
-export type Brought = {
-  readonly jobs: readonly BroughtJob[];
+export type ImportedFile = {
+  readonly jobs: readonly ImportedJob[];
   readonly refused: readonly RefusedEntry[];
   /** Differences in behavior to report to the user. These aren't errors. */
   readonly notes: readonly string[];
@@ -24,9 +24,9 @@ export type Brought = {
 
 /** Rejects a whole file. `readable` holds the parts that did parse, only so their problems can be reported too. */
 export class RefusedFile extends PawlError {
-  readonly readable: Brought;
+  readonly readable: ImportedFile;
 
-  constructor(message: string, readable: Brought) {
+  constructor(message: string, readable: ImportedFile) {
     super("config", message);
     this.readable = readable;
   }

@@ -2,16 +2,16 @@
 
 import { PawlError } from "../../base/errors.ts";
 import type { Client } from "../../client/index.ts";
-import type { Brought, BroughtJob, RefusedEntry } from "./imported-jobs.ts";
+import type { ImportedFile, ImportedJob, RefusedEntry } from "./imported-jobs.ts";
 import { nodeIn, tagsOf, type ImportPlace } from "./placement.ts";
 
 /** Reuses legacy ids. Rejects a line already imported from another machine, because an update would move the job off it. */
-export async function matchedWithCluster(brought: Brought, client: Client): Promise<Brought> {
-  const idsOf = ({ job, line }: BroughtJob): string[] => [job.job_id ?? "", ...(brought.formerIdsAt?.(line) ?? [])];
-  const existing = await ifPermitted(client.jobs.find(brought.jobs.flatMap(idsOf).filter((id) => /^[\w.:-]{1,128}$/.test(id))));
-  const jobs: BroughtJob[] = [];
-  const refused: RefusedEntry[] = [...brought.refused];
-  for (const each of brought.jobs) {
+export async function matchedWithCluster(imported: ImportedFile, client: Client): Promise<ImportedFile> {
+  const idsOf = ({ job, line }: ImportedJob): string[] => [job.job_id ?? "", ...(imported.formerIdsAt?.(line) ?? [])];
+  const existing = await ifPermitted(client.jobs.find(imported.jobs.flatMap(idsOf).filter((id) => /^[\w.:-]{1,128}$/.test(id))));
+  const jobs: ImportedJob[] = [];
+  const refused: RefusedEntry[] = [...imported.refused];
+  for (const each of imported.jobs) {
     const found = idsOf(each)
       .map((id) => existing?.get(id))
       .find((job) => job !== undefined);
@@ -20,15 +20,15 @@ export async function matchedWithCluster(brought: Brought, client: Client): Prom
     if (found === undefined) jobs.push(each);
     else if (!isElsewhere) jobs.push({ ...each, job: { ...each.job, job_id: found.job_id } });
     else {
-      const ways = `For a second job on ${here}, add --prefix ${here}-. To move it: \`pawl job update ${found.job_id} --node ${here}\``;
-      refused.push({ line: each.line, text: each.text, reason: `${found.job_id} already runs on ${there}. ${ways}` });
+      const hint = `For a second job on ${here}, add --prefix ${here}-. To move it: \`pawl job update ${found.job_id} --node ${here}\``;
+      refused.push({ line: each.line, text: each.text, reason: `${found.job_id} already runs on ${there}. ${hint}` });
     }
   }
-  return { ...brought, jobs, refused };
+  return { ...imported, jobs, refused };
 }
 
 /** Returns a note for each placement, from the flags or the file, that no node matches. */
-export async function placeNotes(place: ImportPlace | undefined, jobs: readonly BroughtJob[], client: Client): Promise<string[]> {
+export async function placeNotes(place: ImportPlace | undefined, jobs: readonly ImportedJob[], client: Client): Promise<string[]> {
   const inFile = jobs.filter(({ job }) => job.placement?.mode !== "any").map(({ job }) => tagsOf(job));
   const given = place?.tags ?? [];
   // Jobs that name their own nodes ignore the flags.
@@ -47,9 +47,9 @@ export async function placeNotes(place: ImportPlace | undefined, jobs: readonly 
 }
 
 /** Ignores "forbidden", so a user who may only submit jobs can still import. */
-async function ifPermitted<Answer>(asking: Promise<Answer>): Promise<Answer | undefined> {
+async function ifPermitted<Answer>(request: Promise<Answer>): Promise<Answer | undefined> {
   try {
-    return await asking;
+    return await request;
   } catch (error) {
     if (error instanceof PawlError && error.code === "forbidden") return undefined;
     throw error;

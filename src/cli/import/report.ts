@@ -9,18 +9,18 @@ import type { Settled } from "./existing.ts";
 import type { Source } from "./source.ts";
 
 /** `text` identifies the entry for the user, such as a crontab line or a job id. */
-type Told = Pick<RefusedLine, "line" | "code" | "message" | "field" | "text">;
+type LineError = Pick<RefusedLine, "line" | "code" | "message" | "field" | "text">;
 
 const TEXT_CHARS = 120;
 const REPEATS_MAX = 10;
 
 /** Prefers the job's name to its line number, because a file can have all its jobs on one line. */
-function nameOf({ line, text }: Told): string {
+function nameOf({ line, text }: LineError): string {
   return /^\S{1,63}$/.test(text) ? text : `line ${line}`;
 }
 
 /** Groups lines by reason, so a common reason doesn't bury the others. */
-function refusalLines(errors: readonly Told[]): string[] {
+function refusalLines(errors: readonly LineError[]): string[] {
   const byReason = Map.groupBy(errors, ({ message }) => message);
   return errors.flatMap((error) => {
     const { line, text, message } = error;
@@ -39,7 +39,7 @@ export class ImportTally {
   refused = 0;
   private readonly settled: Record<Settled, number> = { updated: 0, unchanged: 0, kept: 0 };
   private ended = 0;
-  private readonly errors: Told[] = [];
+  private readonly errors: LineError[] = [];
   private readonly notes: string[] = [];
   private readonly source: Source;
 
@@ -67,7 +67,7 @@ export class ImportTally {
     }
   }
 
-  private refuse(error: Told): void {
+  private refuse(error: LineError): void {
     this.refused++;
     if (this.errors.length < limits.importErrorsShown) this.errors.push(error);
   }
@@ -87,16 +87,16 @@ export class ImportTally {
     const { submitted, refused, ended } = this;
     const others = Object.entries({ ...this.settled, ended }).filter(([, count]) => count > 0);
     const counts = others.map(([name, count]) => `, ${name === "ended" ? "already finished" : name} ${count}`).join("");
-    const sum = `submitted ${submitted}${counts}${refused === 0 ? "" : `, refused ${refused}`}`;
-    this.say(sum, { submitted, refused }, Object.fromEntries(others), flags, context);
+    const summary = `submitted ${submitted}${counts}${refused === 0 ? "" : `, refused ${refused}`}`;
+    this.say(summary, { submitted, refused }, Object.fromEntries(others), flags, context);
   }
 
   /** Prints the result of a dry run. */
-  tellTrial(sum: string, jobs: readonly object[], flags: GlobalOptions, context: Context): void {
-    this.say(`${sum === "" ? "no jobs" : sum}; nothing was changed`, { refused: this.refused }, { jobs }, flags, context);
+  tellTrial(summary: string, jobs: readonly object[], flags: GlobalOptions, context: Context): void {
+    this.say(`${summary === "" ? "no jobs" : summary}; nothing was changed`, { refused: this.refused }, { jobs }, flags, context);
   }
 
-  private say(sum: string, counts: object, others: object, { json }: GlobalOptions, { io, out, exit }: Context): void {
+  private say(summary: string, counts: object, others: object, { json }: GlobalOptions, { io, out, exit }: Context): void {
     const { cursor, refused, notes } = this;
     if (refused > 0) exit(exitCodes.refused);
     const errors = this.errors.toSorted((a, b) => a.line - b.line);
@@ -107,6 +107,6 @@ export class ImportTally {
     for (const note of notes) io.stderr.write(`note: ${plain(note)}\n`);
     for (const text of this.refusals()) io.stderr.write(`${plain(text)}\n`);
     if (refused > errors.length) io.stderr.write(`and ${refused - errors.length} more lines were refused\n`);
-    out.line(sum);
+    out.line(summary);
   }
 }

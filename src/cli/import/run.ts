@@ -28,7 +28,7 @@ export type ImportFlags = GlobalOptions &
     readonly keep?: boolean;
   };
 
-type Sending = { readonly file: string; readonly source: Source; readonly from: number; readonly parallel: number };
+type SendOptions = { readonly file: string; readonly source: Source; readonly from: number; readonly parallel: number };
 
 const LINES_MAX = 999_999_999_999;
 
@@ -41,7 +41,7 @@ export async function runImport(file: string, flags: ImportFlags, context: Conte
     throw new PawlError("config", `${file} is a folder; import its files one at a time`);
   }
   const read = await sourceOf(file, flags.crontab === true, options, context).catch((error: unknown) => refuseFile(error, flags, context));
-  const { client, notes } = connected(flags, context);
+  const { client, notes } = tryConnect(flags, context);
   if ("brought" in read && read.isEmpty === true) {
     notes.push(`${file === "-" ? "standard input" : file} is empty or has only comments, so nothing was imported`);
   }
@@ -52,7 +52,7 @@ export async function runImport(file: string, flags: ImportFlags, context: Conte
   const tally = new ImportTally(source, from);
   if (client !== undefined) notes.push(...(await placeNotes(options.place, "brought" in source ? source.brought.jobs : [], client)));
   for (const note of [...(flags.tz === undefined ? zoneNotes(source, options.timezone) : []), ...notes]) tally.note(note);
-  const trial = flags.dryRun ? await (await import("./dry-run/dry-run.ts")).rehearse(source, tally, client, flags, context) : undefined;
+  const trial = flags.dryRun ? await (await import("./dry-run/dry-run.ts")).dryRunImport(source, tally, client, flags, context) : undefined;
   if (client !== undefined && trial === undefined) await send({ file, source, from, parallel }, tally, client, flags, context);
   if (client !== undefined) for (const note of (await inFile?.notes(file, options.prefix, client)) ?? []) tally.note(note);
   if (trial === undefined) tally.tell(flags, context);
@@ -65,7 +65,7 @@ async function refuseFile(error: unknown, flags: ImportFlags, context: Context):
   const source = { brought: error.readable, isCrontab: false };
   const tally = new ImportTally(source, 0);
   const { checkEach } = await import("./dry-run/dry-run.ts");
-  await checkEach(source, tally, connected({ ...flags, dryRun: true }, context).client, context.io.system.wallMs());
+  await checkEach(source, tally, tryConnect({ ...flags, dryRun: true }, context).client, context.io.system.wallMs());
   const problems = [...error.message.split(";\n"), ...tally.refusals()];
   if (flags.json || problems.length === 1) throw new PawlError("config", problems.join(";\n"), { cause: error });
   context.io.stderr.write(problems.map((problem) => `${plain(problem)}\n`).join(""));
@@ -73,7 +73,7 @@ async function refuseFile(error: unknown, flags: ImportFlags, context: Context):
 }
 
 /** A dry run also works without a cluster. */
-function connected(flags: ImportFlags, context: Context): { readonly client: Client | undefined; readonly notes: string[] } {
+function tryConnect(flags: ImportFlags, context: Context): { readonly client: Client | undefined; readonly notes: string[] } {
   try {
     return { client: context.connect(flags), notes: [] };
   } catch (error) {
@@ -83,7 +83,7 @@ function connected(flags: ImportFlags, context: Context): { readonly client: Cli
 }
 
 async function send(
-  { file, source, from, parallel }: Sending,
+  { file, source, from, parallel }: SendOptions,
   tally: ImportTally,
   client: Client,
   flags: ImportFlags,
@@ -91,17 +91,17 @@ async function send(
 ): Promise<void> {
   const stop = new AbortController();
   context.onSignal(["SIGINT", "SIGTERM"], () => stop.abort());
-  const shown = progress(context.io, "import", wordsOf(tally, source));
-  const asked = { from, parallel, idempotencyKey: flags.key, run: randomUUID(), signal: stop.signal };
+  const shown = progress(context.io, "import", progressText(tally, source));
+  const importOptions = { from, parallel, idempotencyKey: flags.key, run: randomUUID(), signal: stop.signal };
   try {
-    for await (const step of stepsOf(source, client, asked)) {
-      await take(step, tally, flags, client, context);
+    for await (const step of stepsOf(source, client, importOptions)) {
+      await recordStep(step, tally, flags, client, context);
       shown.at(step.cursor - from);
     }
     if (stop.signal.aborted) throw new PawlError("unavailable", "the import was interrupted");
   } catch (error) {
     shown.end();
-    throw brokenOff(error, file, flags, tally);
+    throw withResumeHint(error, file, flags, tally);
   }
   shown.end();
 }
@@ -121,7 +121,7 @@ function stepsOf(source: Source, { jobs }: Client, options: ImportOptions): Asyn
 }
 
 /** Resolves conflicts with existing jobs before counting the step as done. */
-async function take(step: ImportProgress, tally: ImportTally, flags: ImportFlags, client: Client, { io }: Context): Promise<void> {
+async function recordStep(step: ImportProgress, tally: ImportTally, flags: ImportFlags, client: Client, { io }: Context): Promise<void> {
   const existing = step.errors.filter(({ code }) => code === "exists");
   const settled = existing.length === 0 ? [] : await settleAll(existing, flags, client, io.system.wallMs());
   tally.add(
@@ -144,7 +144,7 @@ async function settleAll(
 }
 
 /** Formats the progress line. Includes a bar and the time remaining if the input size is known. */
-function wordsOf(tally: ImportTally, source: Source): Words {
+function progressText(tally: ImportTally, source: Source): Words {
   const bytes = "listed" in source ? source.listed.bytes : undefined;
   return (lines, perSecond) => {
     const { cursor, refused } = tally;
@@ -157,7 +157,7 @@ function wordsOf(tally: ImportTally, source: Source): Words {
 }
 
 /** Adds the progress so far, and the command that resumes the import, to the error. */
-function brokenOff(error: unknown, file: string, flags: ImportFlags, { cursor, submitted, refused }: ImportTally): unknown {
+function withResumeHint(error: unknown, file: string, flags: ImportFlags, { cursor, submitted, refused }: ImportTally): unknown {
   if (!(error instanceof PawlError)) return error;
   const own = [...(flags.key ? ["--key", flags.key] : []), ...(flags.update ? ["--update"] : []), ...(flags.keep ? ["--keep"] : [])];
   const again = typeable(["pawl", "job", "import", file, ...own, ...readingWords(flags), "--from", String(cursor)]);

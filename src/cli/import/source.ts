@@ -10,7 +10,7 @@ import type { NewJob } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context } from "../context.ts";
 import { isAnacrontab, readAnacrontab } from "./crontab/anacrontab.ts";
-import { RefusedFile, type Brought } from "./imported-jobs.ts";
+import { RefusedFile, type ImportedFile } from "./imported-jobs.ts";
 import { isCrontab, readCrontab, type CrontabOptions } from "./crontab/crontab.ts";
 import { userColumnAt } from "./crontab/user-column.ts";
 import { withEachLine } from "./line-stream.ts";
@@ -21,18 +21,18 @@ import { jobInLine, pileUpNotes, placeAdvice, placedJob, recursWithOverlap } fro
 import { isForeign } from "./schedulers/detect-json.ts";
 import { RUN_AS_ADVICE, jobAsUser, namedUser, runAsText } from "./run-as.ts";
 import { readTimers } from "./systemd/timer.ts";
-import { isUnitText, unitsOf } from "./systemd/unit-files.ts";
+import { isUnitText, loadUnits } from "./systemd/unit-files.ts";
 
-type Pieces = AsyncIterable<Uint8Array>;
-type Form = "lines" | "values" | "crontab" | "anacrontab" | "units" | "document" | "unknown";
+type Chunks = AsyncIterable<Uint8Array>;
+type FileFormat = "lines" | "values" | "crontab" | "anacrontab" | "units" | "document" | "unknown";
 
 /** Jobs in API format, one per line. `lineOf` maps a line back to the input file. `bytes` is the total size, if known. */
-export type ListedSource = { readonly text: Pieces; readonly bytes: number | undefined; readonly lineOf: (line: number) => number };
+export type ListedSource = { readonly text: Chunks; readonly bytes: number | undefined; readonly lineOf: (line: number) => number };
 
 /** `isCrontab` also covers anacrontabs and systemd timers. `isEmpty` means only blank lines and comments. */
 export type Source =
   | { readonly listed: ListedSource }
-  | { readonly brought: Brought; readonly isCrontab: boolean; readonly isEmpty?: boolean };
+  | { readonly brought: ImportedFile; readonly isCrontab: boolean; readonly isEmpty?: boolean };
 
 /**
  * With `isOneNode`, Dkron jobs without a node count run on one node. `labels` applies to every job, `namespace` to jobs that have none, and
@@ -46,14 +46,14 @@ export type SourceOptions = CrontabOptions & {
   readonly isAtMostOnce?: boolean;
 };
 
-const PIECE_BYTES = 1024 * 1024;
-const LOOK_BYTES = 64 * 1024;
+const CHUNK_BYTES = 1024 * 1024;
+const PEEK_BYTES = 64 * 1024;
 
 /** Set `crontab` to skip format detection and read the file as a crontab. */
 export async function sourceOf(file: string, crontab: boolean, options: SourceOptions, context: Context): Promise<Source> {
   const { place, prefix, labels, namespace, overlap, isAtMostOnce, runAs } = options;
-  const adjusted = <Job extends Fields>(job: Job): Job => markedJob(place === undefined ? job : placedJob(job, place), options);
-  const source = await unplaced(file, crontab, options, context).catch((error: unknown) => {
+  const adjusted = <Job extends Fields>(job: Job): Job => applyJobOptions(place === undefined ? job : placedJob(job, place), options);
+  const source = await parseSource(file, crontab, options, context).catch((error: unknown) => {
     if (!(error instanceof RefusedFile)) throw error;
     const { message, readable } = error;
     throw new RefusedFile(message, { ...readable, jobs: readable.jobs.map((each) => ({ ...each, job: adjusted(each.job) })) });
@@ -91,7 +91,7 @@ function takesRunAs(source: Source): boolean {
 }
 
 /** Skips queues and calendars. Malformed labels are left for the server to reject. */
-function markedJob<Job extends Fields>(job: Job, { labels, namespace, overlap, isAtMostOnce }: SourceOptions): Job {
+function applyJobOptions<Job extends Fields>(job: Job, { labels, namespace, overlap, isAtMostOnce }: SourceOptions): Job {
   if (!("job_type" in job)) return job;
   const own = job["labels"] ?? {};
   return {
@@ -104,36 +104,37 @@ function markedJob<Job extends Fields>(job: Job, { labels, namespace, overlap, i
   };
 }
 
-async function unplaced(file: string, crontab: boolean, options: SourceOptions, { io }: Context): Promise<Source> {
+async function parseSource(file: string, crontab: boolean, options: SourceOptions, { io }: Context): Promise<Source> {
   const name = file === "-" ? "standard input" : file;
   const bytes = file === "-" ? undefined : sizeOf(file);
-  const open = (): Pieces => utf8Pieces(file === "-" ? io.input() : piecesOf(file), name);
-  const { start, whole, isAll } = await begun(open());
+  const open = (): Chunks => utf8Pieces(file === "-" ? io.input() : readChunks(file), name);
+  const { start, whole, isAll } = await peek(open());
   if (isAll && /^\s*$/.test(start.replace(/^[ \t]*#.*$/gm, ""))) {
     return { brought: { jobs: [], refused: [], notes: [] }, isCrontab: false, isEmpty: true };
   }
-  const form = crontab ? "crontab" : formOf(start, file);
+  const form = crontab ? "crontab" : detectFormat(start, file);
   if (form === "lines" || form === "values") {
-    if (bytes === undefined) return { listed: listedOf(form, whole, name, bytes) };
-    const again = bytes > limits.importHeldMaxBytes ? open : heldOf(whole);
-    for await (const _ of listedOf(form, again(), name, bytes).text) continue; // Validate before sending (I1).
-    return { listed: listedOf(form, again(), name, bytes) };
+    if (bytes === undefined) return { listed: toListedSource(form, whole, name, bytes) };
+    const again = bytes > limits.importHeldMaxBytes ? open : replayable(whole);
+    for await (const _ of toListedSource(form, again(), name, bytes).text) continue; // Validate before sending (I1).
+    return { listed: toListedSource(form, again(), name, bytes) };
   }
-  const text = textOfFile(await collected(whole, name), name);
+  const text = textOfFile(await readAllBytes(whole, name), name);
   if (form === "crontab") {
     return { brought: readCrontab(text, { ...options, userColumn: options.userColumn ?? userColumnAt(file) }), isCrontab: true };
   }
   if (form === "anacrontab") return { brought: readAnacrontab(text, options), isCrontab: true };
-  if (form === "units") return { brought: readTimers(await unitsOf(text, file, (path) => wholeText(path, io)), options), isCrontab: true };
+  if (form === "units")
+    return { brought: readTimers(await loadUnits(text, file, (path) => readWholeText(path, io)), options), isCrontab: true };
   if (form !== "document") return refuseForeign(text, name);
   const { readDocuments } = await import("./documents/documents.ts");
   const { namedZone: serverZone, prefix, isOneNode, runAs } = options;
-  const asked = { serverZone, prefix, isOneNode, runAs, nowMs: io.system.wallMs() };
-  return { brought: readDocuments(text, name, asked), isCrontab: false };
+  const documentOptions = { serverZone, prefix, isOneNode, runAs, nowMs: io.system.wallMs() };
+  return { brought: readDocuments(text, name, documentOptions), isCrontab: false };
 }
 
 /** Detects the format from the start of the content, falling back to the file name. */
-function formOf(start: string, file: string): Form {
+function detectFormat(start: string, file: string): FileFormat {
   const text = start.trimStart();
   if (isUnitText(text)) return "units";
   if (startsLikeOtherFormat(text)) return "document";
@@ -150,23 +151,23 @@ function formOf(start: string, file: string): Form {
   return /^(?:---|- |[{[]|[\w.-]+:(?:\s|$))/.test(lines.replace(/^(?:#.*)?\n/gm, "")) ? "document" : "unknown";
 }
 
-function listedOf(form: "lines" | "values", text: Pieces, name: string, bytes: number | undefined): ListedSource {
+function toListedSource(form: "lines" | "values", text: Chunks, name: string, bytes: number | undefined): ListedSource {
   if (form === "lines") return { text, bytes, lineOf: (line) => line };
   const values = new JsonValues(name);
-  return { text: valuesOf(text, values), bytes, lineOf: (line) => values.lines[line - 1] ?? line };
+  return { text: splitValues(text, values), bytes, lineOf: (line) => values.lines[line - 1] ?? line };
 }
 
-async function* valuesOf(text: Pieces, values: JsonValues): AsyncGenerator<Uint8Array, void, undefined> {
+async function* splitValues(text: Chunks, values: JsonValues): AsyncGenerator<Uint8Array, void, undefined> {
   for await (const piece of text) yield values.cut(piece);
   yield values.end();
 }
 
 /** Returns the start of the stream as text, plus a stream that still yields every byte. */
-async function begun(pieces: Pieces): Promise<{ start: string; whole: Pieces; isAll: boolean }> {
+async function peek(pieces: Chunks): Promise<{ start: string; whole: Chunks; isAll: boolean }> {
   const iterator = pieces[Symbol.asyncIterator]();
   const first: Uint8Array[] = [];
   let length = 0;
-  while (length < LOOK_BYTES) {
+  while (length < PEEK_BYTES) {
     const { value, done } = await iterator.next();
     if (done === true) break;
     first.push(value);
@@ -176,11 +177,11 @@ async function begun(pieces: Pieces): Promise<{ start: string; whole: Pieces; is
     yield* first;
     for (let next = await iterator.next(); next.done !== true; next = await iterator.next()) yield next.value;
   };
-  return { start: lenientText(Buffer.concat(first).subarray(0, LOOK_BYTES)), whole: whole(), isAll: length < LOOK_BYTES };
+  return { start: lenientText(Buffer.concat(first).subarray(0, PEEK_BYTES)), whole: whole(), isAll: length < PEEK_BYTES };
 }
 
 /** Caches the stream on the first read, so it can be replayed. */
-function heldOf(pieces: Pieces): () => Pieces {
+function replayable(pieces: Chunks): () => Chunks {
   const held: Uint8Array[] = [];
   let isRead = false;
   return async function* () {
@@ -194,28 +195,28 @@ function heldOf(pieces: Pieces): () => Pieces {
 }
 
 /** "-" means standard input. */
-export async function wholeText(file: string, io: Context["io"], mend = (bytes: Uint8Array): Uint8Array => bytes): Promise<string> {
+export async function readWholeText(file: string, io: Context["io"], repair = (bytes: Uint8Array): Uint8Array => bytes): Promise<string> {
   const name = file === "-" ? "standard input" : file;
-  return textOfFile(mend(await collected(file === "-" ? io.input() : piecesOf(file), name, "")), name);
+  return textOfFile(repair(await readAllBytes(file === "-" ? io.input() : readChunks(file), name, "")), name);
 }
 
-async function collected(pieces: Pieces, name: string, otherwise = "; only a JSON list of jobs can be that large"): Promise<Uint8Array> {
+async function readAllBytes(pieces: Chunks, name: string, hint = "; only a JSON list of jobs can be that large"): Promise<Uint8Array> {
   const all: Uint8Array[] = [];
   let length = 0;
   for await (const piece of pieces) {
     length += piece.length;
     if (length > limits.importDocumentMaxBytes) {
-      const most = `${limits.importDocumentMaxBytes} bytes`;
-      throw new PawlError("config", `${name} is larger than ${most}${otherwise}`);
+      const max = `${limits.importDocumentMaxBytes} bytes`;
+      throw new PawlError("config", `${name} is larger than ${max}${hint}`);
     }
     all.push(piece);
   }
   return Buffer.concat(all);
 }
 
-async function* piecesOf(file: string): AsyncGenerator<Uint8Array, void, undefined> {
+async function* readChunks(file: string): AsyncGenerator<Uint8Array, void, undefined> {
   try {
-    yield* createReadStream(file, { highWaterMark: PIECE_BYTES });
+    yield* createReadStream(file, { highWaterMark: CHUNK_BYTES });
   } catch (error) {
     throw new PawlError("config", `${file}: cannot be read (${messageOf(error).split(":", 1)[0]})`, { cause: error });
   }

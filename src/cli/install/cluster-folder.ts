@@ -7,16 +7,16 @@ import { PawlError, messageOf } from "../../base/errors.ts";
 import { makeAdminToken } from "../../config/admin-token.ts";
 import { writeDurably } from "../../config/durable.ts";
 import { makeCertificates, type Certificate, type CertificateMember } from "../../net/certificates.ts";
-import { madeBefore } from "../../net/certificatefolder.ts";
+import { readCertFolder } from "../../net/certificatefolder.ts";
 import { INSTALLED_FILES, SERVERS_FILE, serversOf, settingsFiles, type ClusterPlan, type MachineAddress } from "./cluster-plan.ts";
 import type { Program } from "./service.ts";
 
-export type Writing = { readonly program: Program; readonly days: number; readonly nowMs: number; readonly renew: boolean };
+export type FolderOptions = { readonly program: Program; readonly days: number; readonly nowMs: number; readonly renew: boolean };
 
-const PLAN = "cluster.json";
+const PLAN_FILE = "cluster.json";
 
-export function planIn(folder: string): ClusterPlan | undefined {
-  const file = join(folder, PLAN);
+export function readPlan(folder: string): ClusterPlan | undefined {
+  const file = join(folder, PLAN_FILE);
   if (!existsSync(file)) return undefined;
   try {
     const plan = JSON.parse(readFileSync(file, "utf8")) as ClusterPlan;
@@ -27,10 +27,10 @@ export function planIn(folder: string): ClusterPlan | undefined {
 }
 
 /** Creates the folder atomically (F1). */
-export async function createFolder(folder: string, plan: ClusterPlan, writing: Writing): Promise<void> {
-  const { ca, nodes } = await makeCertificates(plan.name, plan.machines.map(memberOf), writing);
+export async function createFolder(folder: string, plan: ClusterPlan, options: FolderOptions): Promise<void> {
+  const { ca, nodes } = await makeCertificates(plan.name, plan.machines.map(memberOf), options);
   const part = `${folder}.${process.pid}.part`;
-  writingTo(folder, () => {
+  wrapWriteErrors(folder, () => {
     mkdirSync(dirname(folder), { recursive: true });
     mkdirSync(part, { mode: 0o700 });
     try {
@@ -38,7 +38,7 @@ export async function createFolder(folder: string, plan: ClusterPlan, writing: W
       writeDurably(join(part, "ca-key.pem"), ca.key);
       writeDurably(join(part, ".gitignore"), "*\n");
       makeAdminToken(join(part, "admin.token"));
-      writeMachines(part, plan, plan, nodes, writing.program);
+      writeMachines(part, plan, plan, nodes, options.program);
       renameSync(part, folder);
     } finally {
       rmSync(part, { recursive: true, force: true });
@@ -51,34 +51,34 @@ export async function updateFolder(
   folder: string,
   before: ClusterPlan,
   plan: ClusterPlan,
-  writing: Writing,
+  options: FolderOptions,
 ): Promise<readonly MachineAddress[]> {
   refuseLostEdits(folder, before, plan);
   const isCertified = ({ id, host }: MachineAddress): boolean =>
     existsSync(join(folder, id, "node.pem")) && before.machines.some((each) => each.id === id && each.host === host);
-  const lacking = plan.machines.filter((each) => writing.renew || !isCertified(each)).map(memberOf);
+  const uncertified = plan.machines.filter((each) => options.renew || !isCertified(each)).map(memberOf);
   let nodes: Readonly<Record<string, Certificate>> = {};
-  if (lacking.length > 0) {
-    const { authority, expiresAtMs, members } = madeBefore(folder);
-    if (expiresAtMs <= writing.nowMs) throw new PawlError("config", `the CA in ${folder} has expired; see docs/certificates.md`);
+  if (uncertified.length > 0) {
+    const { authority, expiresAtMs, members } = readCertFolder(folder);
+    if (expiresAtMs <= options.nowMs) throw new PawlError("config", `the CA in ${folder} has expired; see docs/certificates.md`);
     const planned = [...before.machines, ...plan.machines].map(({ id }) => id);
-    const added = writing.renew ? members.filter(({ id }) => !planned.includes(id)) : [];
-    ({ nodes } = await makeCertificates(plan.name, [...lacking, ...added], { ...writing, authority }));
+    const added = options.renew ? members.filter(({ id }) => !planned.includes(id)) : [];
+    ({ nodes } = await makeCertificates(plan.name, [...uncertified, ...added], { ...options, authority }));
   }
   const contentsOf = ({ id }: MachineAddress): string =>
     INSTALLED_FILES.map((name) => join(folder, id, name))
       .map((file) => existsSync(file) && readFileSync(file, "utf8"))
       .join();
-  return writingTo(folder, () => {
+  return wrapWriteErrors(folder, () => {
     const old = plan.machines.map(contentsOf);
-    writeMachines(folder, before, plan, nodes, writing.program);
+    writeMachines(folder, before, plan, nodes, options.program);
     return plan.machines.filter((each, at) => contentsOf(each) !== old[at]);
   });
 }
 
 function refuseLostEdits(folder: string, before: ClusterPlan, plan: ClusterPlan): void {
   for (const machine of plan.machines) {
-    const old = filesBefore(before, machine);
+    const old = previousFiles(before, machine);
     for (const [name, text] of settingsFiles(plan, machine)) {
       const file = join(folder, machine.id, name);
       if (text === old.get(name) || !existsSync(file) || [text, old.get(name)].includes(readFileSync(file, "utf8"))) continue;
@@ -87,7 +87,7 @@ function refuseLostEdits(folder: string, before: ClusterPlan, plan: ClusterPlan)
   }
 }
 
-function filesBefore(before: ClusterPlan, { id }: MachineAddress): ReadonlyMap<string, string> {
+function previousFiles(before: ClusterPlan, { id }: MachineAddress): ReadonlyMap<string, string> {
   const machine = before.machines.find((each) => each.id === id);
   return machine === undefined ? new Map() : settingsFiles(before, machine);
 }
@@ -107,7 +107,7 @@ function writeMachines(
   }
   for (const machine of plan.machines) {
     const at = (name: string): string => join(folder, machine.id, name);
-    const old = filesBefore(before, machine);
+    const old = previousFiles(before, machine);
     for (const [name, text] of settingsFiles(plan, machine)) {
       if (text !== old.get(name) || !existsSync(at(name))) writeDurably(at(name), text);
     }
@@ -124,10 +124,10 @@ function writeMachines(
     // Update hand-made folders too, so installing one doesn't restore an old token.
     else if (existsSync(join(folder, name, "pawl.toml"))) writeDurably(join(folder, name, "admin.token"), shared("admin.token"));
   }
-  writeDurably(join(folder, PLAN), `${JSON.stringify(plan, undefined, 2)}\n`);
+  writeDurably(join(folder, PLAN_FILE), `${JSON.stringify(plan, undefined, 2)}\n`);
 }
 
-function writingTo<T>(folder: string, write: () => T): T {
+function wrapWriteErrors<T>(folder: string, write: () => T): T {
   try {
     return write();
   } catch (error) {

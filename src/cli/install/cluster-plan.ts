@@ -50,31 +50,31 @@ export function serversOf({ machines, apiPort }: ClusterPlan): readonly string[]
 
 export function withMachine(machines: readonly PlannedMachine[], added: MachineAddress): readonly PlannedMachine[] {
   const { id, host } = added;
-  const namesake = machines.find((each) => each.id.toLowerCase() === id.toLowerCase());
-  if (namesake?.join === true && namesake.id === id && namesake.host === host) return machines;
-  if (namesake !== undefined) {
-    const ways = "To change its address, use --move. To replace it, use --remove first";
-    throw new PawlError("exists", `${namesake.id} already has a folder, for ${namesake.host}. ${ways}`);
+  const existing = machines.find((each) => each.id.toLowerCase() === id.toLowerCase());
+  if (existing?.join === true && existing.id === id && existing.host === host) return machines;
+  if (existing !== undefined) {
+    const hint = "To change its address, use --move. To replace it, use --remove first";
+    throw new PawlError("exists", `${existing.id} already has a folder, for ${existing.host}. ${hint}`);
   }
-  const others = othersThan(added, machines);
+  const others = pinOthers(added, machines);
   if (others.length >= limits.nodesMax) throw new PawlError("invalid", `a cluster can have up to ${limits.nodesMax} machines`);
-  return byName([...others, { id, host, join: true, members: byName([...others, added]).map(addressOf) }]);
+  return sortByName([...others, { id, host, join: true, members: sortByName([...others, added]).map(addressOf) }]);
 }
 
 export function withAddress(machines: readonly PlannedMachine[], moved: MachineAddress): readonly PlannedMachine[] {
   const machine = machineNamed(moved.id, machines);
   if (machine.host === moved.host) return machines;
-  const others = othersThan(moved, machines);
-  return byName([...others, { ...machine, ...moved, members: byName([...others, moved]).map(addressOf) }]);
+  const others = pinOthers(moved, machines);
+  return sortByName([...others, { ...machine, ...moved, members: sortByName([...others, moved]).map(addressOf) }]);
 }
 
 export function withoutMachine(machines: readonly PlannedMachine[], id: string): readonly PlannedMachine[] {
-  const others = othersThan(machineNamed(id, machines), machines);
+  const others = pinOthers(machineNamed(id, machines), machines);
   if (others.length === 0) throw new PawlError("invalid", `${id} is the only machine; to remove the cluster, use \`pawl uninstall\``);
   return others;
 }
 
-export function byName<Machine extends MachineAddress>(machines: readonly Machine[]): readonly Machine[] {
+export function sortByName<Machine extends MachineAddress>(machines: readonly Machine[]): readonly Machine[] {
   return machines.toSorted((a, b) => a.id.localeCompare(b.id, "en", { numeric: true }));
 }
 
@@ -85,7 +85,7 @@ export function machineNamed(id: string, machines: readonly PlannedMachine[]): P
 }
 
 /** Returns the other machines with their member lists pinned, so their files don't change (P1). */
-function othersThan({ id, host }: MachineAddress, machines: readonly PlannedMachine[]): readonly PlannedMachine[] {
+function pinOthers({ id, host }: MachineAddress, machines: readonly PlannedMachine[]): readonly PlannedMachine[] {
   const others = machines.filter((each) => each.id !== id);
   const neighbor = others.find((each) => each.host === host);
   if (neighbor !== undefined) throw new PawlError("exists", `${host} is the address of ${neighbor.id}; first use --remove ${neighbor.id}`);
@@ -99,22 +99,22 @@ function addressOf({ id, host }: MachineAddress): MachineAddress {
 /** Returns the file contents, keyed by file name. */
 export function settingsFiles(plan: ClusterPlan, machine: PlannedMachine): ReadonlyMap<string, string> {
   const url = plan.emailUrl === undefined ? "" : `PAWL_EMAIL_URL='${new URL(plan.emailUrl).href.replaceAll("'", "%27")}'\n`;
-  const secrets = furtherSettings(plan, machine, true).map(([path, value]) => `${variableOf(path)}='${String(value)}'\n`);
+  const secrets = extraSettings(plan, machine, true).map(([path, value]) => `${variableOf(path)}='${String(value)}'\n`);
   const environment = `# Settings that contain passwords. Only root can read this file.\n${url}${secrets.join("")}`;
   return new Map([
-    ["pawl.toml", tomlOf(plan, machine)],
+    ["pawl.toml", formatToml(plan, machine)],
     ["environment", environment],
   ]);
 }
 
-function furtherSettings(plan: ClusterPlan, own: PlannedMachine, areSecret: boolean): readonly (readonly [string, SettingValue])[] {
+function extraSettings(plan: ClusterPlan, own: PlannedMachine, areSecret: boolean): readonly (readonly [string, SettingValue])[] {
   return allKeys.flatMap(({ path, isSecret = false }) => {
     const value = own.settings?.[path] ?? plan.settings?.[path];
     return value === undefined || isSecret !== areSecret ? [] : [[path, value] as const];
   });
 }
 
-function tomlOf(plan: ClusterPlan, own: PlannedMachine): string {
+function formatToml(plan: ClusterPlan, own: PlannedMachine): string {
   const { name, machines, apiPort, peerPort, shell, shellUser, allowAddresses, emailFrom } = plan;
   const tables = new Map<string, string>();
   const set = (path: string, value: SettingValue, comment = ""): void => {
@@ -135,7 +135,7 @@ function tomlOf(plan: ClusterPlan, own: PlannedMachine): string {
     set("shell.user", shellUser ?? places.jobsUser);
   }
   if (emailFrom !== undefined) set("email.from", emailFrom, `# The mail server is in ${places.environment}.\n`);
-  for (const [path, value] of furtherSettings(plan, own, false)) set(path, value);
+  for (const [path, value] of extraSettings(plan, own, false)) set(path, value);
   set("cluster.name", name);
   if (own.join === true) set("cluster.join", true);
   const members = (own.members ?? machines).map(({ id, host }) => {

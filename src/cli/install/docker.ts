@@ -1,8 +1,8 @@
 // The Dockerfile for an image with only the single executable and its libraries. docs/install/Dockerfile is a copy.
 
-import { places, type Form } from "./service.ts";
+import { places, type ServiceFile } from "./service.ts";
 
-export function dockerForm(): Form {
+export function dockerForm(): ServiceFile {
   return {
     file: "Dockerfile",
     mode: 0o644,

@@ -14,10 +14,10 @@ import { checkIdentity } from "../../config/identity.ts";
 import { checkCertificates, hangsOn } from "../../net/certificatecheck.ts";
 import { loadTls, type TlsMaterial } from "../../net/certificates.ts";
 import { INSTALLED_FILES, SERVERS_FILE } from "./cluster-plan.ts";
-import { places, variablesIn, type Form } from "./service.ts";
+import { places, parseEnvFile, type ServiceFile } from "./service.ts";
 import type { Machine } from "./machine.ts";
 import { managers, type ManagerKind } from "./service-managers.ts";
-import { commandStep, formOf, programSteps, refuseWorker, userSteps, type InstallStep } from "./plan.ts";
+import { commandStep, serviceFileFor, programSteps, refuseWorker, userSteps, type InstallStep } from "./plan.ts";
 
 export type MachineFolder = {
   readonly path: string;
@@ -42,12 +42,12 @@ export type FolderPlan = {
   finish(): void;
 };
 
-export type WantedFile = Pick<Form, "file" | "text" | "mode">;
+export type WantedFile = Pick<ServiceFile, "file" | "text" | "mode">;
 type Receipt = Readonly<Record<string, string>>;
 
 export const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----\n?/g;
 const TLS = `${places.data}/tls`;
-const PURGE = "To replace it and delete its data, run `sudo pawl uninstall --purge` first";
+const PURGE_HINT = "To replace it and delete its data, run `sudo pawl uninstall --purge` first";
 
 export function readFolder(path: string, nowMs: number): MachineFolder {
   if (existsSync(join(path, "ca-key.pem"))) {
@@ -59,7 +59,7 @@ export function readFolder(path: string, nowMs: number): MachineFolder {
   }
   const tls = loadTls(path) as TlsMaterial;
   const tokenFile = join(path, "admin.token");
-  const sources = { file: join(path, "pawl.toml"), flags: {}, env: variablesIn(readFileSync(join(path, "environment"), "utf8")) };
+  const sources = { file: join(path, "pawl.toml"), flags: {}, env: parseEnvFile(readFileSync(join(path, "environment"), "utf8")) };
   const serversFile = join(path, SERVERS_FILE);
   const servers = existsSync(serversFile)
     ? readFileSync(serversFile, "utf8")
@@ -79,21 +79,21 @@ export function readFolder(path: string, nowMs: number): MachineFolder {
   }
 }
 
-export function formFor(kind: ManagerKind, { jobsUser }: MachineFolder, { program }: Machine): Form {
-  return formOf(kind, { ...program, ...(program.isPacked && { argv: [places.program] }), jobsUser });
+export function formFor(kind: ManagerKind, { jobsUser }: MachineFolder, { program }: Machine): ServiceFile {
+  return serviceFileFor(kind, { ...program, ...(program.isPacked && { argv: [places.program] }), jobsUser });
 }
 
 /** Runs all checks and returns the steps, without changing anything (R1). */
 export async function planFrom(kind: ManagerKind, folder: MachineFolder, machine: Machine): Promise<FolderPlan> {
   refuseWorker(machine);
-  const receipt = receiptOf(machine, places.receipt);
-  await refuseStrangers(folder, machine, receipt === undefined);
+  const receipt = readReceipt(machine, places.receipt);
+  await checkMachineMatches(folder, machine, receipt === undefined);
   const manager = managers[kind];
-  const textOf = (name: string): string => readFileSync(join(folder.path, name), "utf8");
+  const readText = (name: string): string => readFileSync(join(folder.path, name), "utf8");
   const wanted = [
-    { file: places.settings, text: textOf("pawl.toml"), mode: 0o644 },
-    { file: places.environment, text: textOf("environment"), mode: 0o600 },
-    { file: places.token, text: textOf("admin.token"), mode: 0o600 },
+    { file: places.settings, text: readText("pawl.toml"), mode: 0o644 },
+    { file: places.environment, text: readText("environment"), mode: 0o600 },
+    { file: places.token, text: readText("admin.token"), mode: 0o600 },
     formFor(kind, folder, machine),
   ];
   const left: string[] = [];
@@ -117,7 +117,7 @@ export async function planFrom(kind: ManagerKind, folder: MachineFolder, machine
 export async function planCertificates(kind: ManagerKind, folder: MachineFolder, machine: Machine): Promise<FolderPlan> {
   refuseWorker(machine);
   if (!machine.has(managers[kind].file)) throw new PawlError("conflict", "no node is installed here; run this without --certificates");
-  await refuseStrangers(folder, machine, false);
+  await checkMachineMatches(folder, machine, false);
   const left: string[] = [];
   const steps = certificateSteps(folder, machine, left);
   // An expired certificate may have prevented the service from starting.
@@ -125,7 +125,11 @@ export async function planCertificates(kind: ManagerKind, folder: MachineFolder,
   return { steps, left, start, hasNewCertificates: steps.length > 0, isFirst: false, finish: () => undefined };
 }
 
-async function refuseStrangers({ path, config: { node, cluster }, tls }: MachineFolder, machine: Machine, isNew: boolean): Promise<void> {
+async function checkMachineMatches(
+  { path, config: { node, cluster }, tls }: MachineFolder,
+  machine: Machine,
+  isNew: boolean,
+): Promise<void> {
   const host = cluster.members.find(({ id }) => id === node.id)?.peer.host ?? "";
   if (!(await machine.isAt(host))) {
     const isHere = await Promise.all(cluster.members.map(({ peer }) => machine.isAt(peer.host)));
@@ -136,15 +140,15 @@ async function refuseStrangers({ path, config: { node, cluster }, tls }: Machine
   try {
     checkIdentity(machine.at(places.data), cluster.name, node.id);
   } catch (error) {
-    throw error instanceof PawlError ? new PawlError("conflict", `${error.message}. ${PURGE}`, { cause: error }) : error;
+    throw error instanceof PawlError ? new PawlError("conflict", `${error.message}. ${PURGE_HINT}`, { cause: error }) : error;
   }
   const trusted = machine.read(`${TLS}/ca.pem`);
-  const isStranger =
+  const isOtherCluster =
     trusted === undefined ? isNew && machine.has(`${places.data}/identity.json`) : !hangsOn(trusted, new X509Certificate(tls.cert));
-  if (isStranger) throw new PawlError("conflict", `this machine belongs to a different cluster than ${path}. ${PURGE}`);
+  if (isOtherCluster) throw new PawlError("conflict", `this machine belongs to a different cluster than ${path}. ${PURGE_HINT}`);
 }
 
-export function receiptOf(machine: Machine, file: string): Receipt | undefined {
+export function readReceipt(machine: Machine, file: string): Receipt | undefined {
   const text = machine.read(file);
   try {
     return text === undefined ? undefined : { ...(JSON.parse(text) as Receipt) };
@@ -168,9 +172,9 @@ export function writeStep(machine: Machine, { file, text, mode }: WantedFile): I
 /** Never overwrites local edits (R2). */
 export function fileSteps(wanted: WantedFile, receipt: Receipt | undefined, machine: Machine, left: string[]): readonly InstallStep[] {
   const { file, text } = wanted;
-  const present = machine.read(file);
-  if (present === text) return [];
-  if (present === undefined || hashOf(present) === receipt?.[file]) return [writeStep(machine, wanted)];
+  const existing = machine.read(file);
+  if (existing === text) return [];
+  if (existing === undefined || hashOf(existing) === receipt?.[file]) return [writeStep(machine, wanted)];
   if (hashOf(text) !== receipt?.[file]) {
     throw new PawlError("conflict", `${file} has changes that installing would overwrite; move it away and run this again`);
   }
@@ -180,9 +184,9 @@ export function fileSteps(wanted: WantedFile, receipt: Receipt | undefined, mach
 
 /** Installing from an old folder must not overwrite certificates that have since been renewed. */
 function certificateSteps({ tls }: MachineFolder, machine: Machine, left: string[]): readonly InstallStep[] {
-  const present = machine.read(`${TLS}/node.pem`);
+  const existing = machine.read(`${TLS}/node.pem`);
   const issuedAtMs = (text: string): number => Date.parse(new X509Certificate(text).validFrom);
-  if (present?.includes("-----END CERTIFICATE-----") === true && issuedAtMs(present) > issuedAtMs(tls.cert)) {
+  if (existing?.includes("-----END CERTIFICATE-----") === true && issuedAtMs(existing) > issuedAtMs(tls.cert)) {
     left.push(`Kept the certificate in ${TLS}, which is newer than the folder's.`);
     return [];
   }

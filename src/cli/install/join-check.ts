@@ -10,11 +10,11 @@ import type { Context } from "../context.ts";
 import type { MachineFolder } from "./from-folder.ts";
 
 /** `stuck` means the wait timed out: this node doesn't respond, or it hasn't joined even though a majority responds. */
-export type Arrival = { readonly state: "up" | "waiting" | "stuck"; readonly members: number; readonly missing: readonly string[] };
+export type JoinStatus = { readonly state: "up" | "waiting" | "stuck"; readonly members: number; readonly missing: readonly string[] };
 
-type Known = { readonly node_id: string; readonly kind: string };
+type NodeSummary = { readonly node_id: string; readonly kind: string };
 
-export async function arrivalOf(folder: MachineFolder, { io, open }: Pick<Context, "io" | "open">): Promise<Arrival> {
+export async function waitForJoin(folder: MachineFolder, { io, open }: Pick<Context, "io" | "open">): Promise<JoinStatus> {
   const {
     config: {
       node,
@@ -27,22 +27,22 @@ export async function arrivalOf(folder: MachineFolder, { io, open }: Pick<Contex
   const transport = networkTransport(ca);
   const client = open({ servers: [server], ca }, token);
   const urls = members.map(({ id, api }) => ({ id, url: id === node.id ? server : `https://${api}` }));
-  const beganMs = io.system.monotonicMs();
+  const startMs = io.system.monotonicMs();
   try {
     for (let round = 0; ; round++) {
-      const asked = urls.map(async ({ id, url }) => [id, await readiness(transport, url)] as const);
-      const answers = new Map(await Promise.all(asked));
-      const silent = members.map(({ id }) => id).filter((id) => answers.get(id) === undefined);
-      const status = answers.get(node.id) === true ? await client.cluster.status().catch(unanswered) : undefined;
-      const waitedMs = Math.max(round * limits.memberPollMs, io.system.monotonicMs() - beganMs);
-      const isLate = waitedMs >= serviceLimits.installWaitMs;
+      const requests = urls.map(async ({ id, url }) => [id, await readiness(transport, url)] as const);
+      const responses = new Map(await Promise.all(requests));
+      const unreachable = members.map(({ id }) => id).filter((id) => responses.get(id) === undefined);
+      const status = responses.get(node.id) === true ? await client.cluster.status().catch(ignoreUnavailable) : undefined;
+      const waitedMs = Math.max(round * limits.memberPollMs, io.system.monotonicMs() - startMs);
+      const isTimedOut = waitedMs >= serviceLimits.installWaitMs;
       if (status !== undefined) {
-        const missing = missingIn(status);
-        if (isLate || missing.every((id) => silent.includes(id))) return { state: "up", members: status.members.length, missing };
+        const missing = unhealthyMembers(status);
+        if (isTimedOut || missing.every((id) => unreachable.includes(id))) return { state: "up", members: status.members.length, missing };
       }
-      const isTooFew = !silent.includes(node.id) && 2 * silent.length >= members.length && status === undefined;
-      if (isTooFew && waitedMs >= serviceLimits.installAloneMs) return { state: "waiting", members: members.length, missing: silent };
-      if (isLate) return { state: "stuck", members: members.length, missing: silent };
+      const isTooFew = !unreachable.includes(node.id) && 2 * unreachable.length >= members.length && status === undefined;
+      if (isTooFew && waitedMs >= serviceLimits.installAloneMs) return { state: "waiting", members: members.length, missing: unreachable };
+      if (isTimedOut) return { state: "stuck", members: members.length, missing: unreachable };
       await new Promise<void>((resolve) => io.system.after(limits.memberPollMs, resolve));
     }
   } finally {
@@ -50,11 +50,11 @@ export async function arrivalOf(folder: MachineFolder, { io, open }: Pick<Contex
   }
 }
 
-function missingIn({ members }: Cluster): readonly string[] {
+function unhealthyMembers({ members }: Cluster): readonly string[] {
   return members.filter(({ healthy }) => !healthy).map(({ id }) => id);
 }
 
-function unanswered(error: unknown): undefined {
+function ignoreUnavailable(error: unknown): undefined {
   if (error instanceof PawlError && error.code !== "unauthorized") return undefined;
   throw error;
 }
@@ -64,7 +64,7 @@ export function listedServers({ config: { node, cluster } }: MachineFolder): rea
 }
 
 /** Returns the URL of a peer that has seen this node running. If there is one, the node must not vote with an empty data directory. */
-export async function witnessOf(folder: MachineFolder): Promise<string | undefined> {
+export async function findWitness(folder: MachineFolder): Promise<string | undefined> {
   const {
     config: { node },
     server,
@@ -75,19 +75,19 @@ export async function witnessOf(folder: MachineFolder): Promise<string | undefin
   const transport = networkTransport(ca);
   const headers = { authorization: `Bearer ${token}` };
   const others = [...new Set([...listedServers(folder), ...servers])].filter((url) => url !== server);
-  const asked = others.map((url) => answerOf(transport, url, "/api/v1/nodes?consistency=stale", headers));
-  const answers = await Promise.all(asked).finally(() => transport.close());
-  const lists = answers.map((answer) => (answer?.status === 200 ? (JSON.parse(answer.text) as readonly Known[]) : []));
+  const requests = others.map((url) => tryGet(transport, url, "/api/v1/nodes?consistency=stale", headers));
+  const responses = await Promise.all(requests).finally(() => transport.close());
+  const lists = responses.map((reply) => (reply?.status === 200 ? (JSON.parse(reply.text) as readonly NodeSummary[]) : []));
   return others.find((_, at) => lists[at]?.some(({ node_id: id, kind }) => id === node.id && kind === "member"));
 }
 
 /** Returns undefined if the server doesn't respond. */
 async function readiness(transport: Transport, server: string): Promise<boolean | undefined> {
-  const answer = await answerOf(transport, server, "/readyz", {});
-  return answer && answer.status === 200;
+  const reply = await tryGet(transport, server, "/readyz", {});
+  return reply && reply.status === 200;
 }
 
-async function answerOf(
+async function tryGet(
   transport: Transport,
   server: string,
   path: string,

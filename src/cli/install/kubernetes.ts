@@ -1,11 +1,11 @@
 // The Kubernetes manifest for a three-node cluster. docs/install/kubernetes.yaml is a copy.
 
-import { places, type Form } from "./service.ts";
+import { places, type ServiceFile } from "./service.ts";
 
 const ids = ["pawl-0", "pawl-1", "pawl-2"];
 const members = ids.map((id) => `${id}=${id}.pawl:7600/${id}.pawl:7500`).join(",");
 
-export function kubernetesForm(): Form {
+export function kubernetesForm(): ServiceFile {
   return {
     file: "pawl.yaml",
     mode: 0o644,

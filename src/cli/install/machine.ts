@@ -60,11 +60,11 @@ export class Machine {
   }
 
   read(path: string): string | undefined {
-    return this.has(path) ? attempt(path, "read", () => readFileSync(this.at(path), "utf8")) : undefined;
+    return this.has(path) ? wrapFileErrors(path, "read", () => readFileSync(this.at(path), "utf8")) : undefined;
   }
 
   write(path: string, text: string, mode: number): void {
-    attempt(path, "written", () => {
+    wrapFileErrors(path, "written", () => {
       mkdirSync(dirname(this.at(path)), { recursive: true, mode: 0o755 });
       writeFileSync(this.at(path), text, { flag: "wx" });
       chmodSync(this.at(path), mode); // Override the umask.
@@ -73,7 +73,7 @@ export class Machine {
 
   makeFolder(path: string, mode: number): void {
     if (this.has(path)) return;
-    attempt(path, "created", () => {
+    wrapFileErrors(path, "created", () => {
       mkdirSync(this.at(path), { recursive: true, mode });
       chmodSync(this.at(path), mode);
     });
@@ -81,14 +81,14 @@ export class Machine {
 
   /** Replaces a file atomically. By default, the file gets the same owner as its folder. */
   replace(path: string, content: string | Uint8Array, mode: number, owner?: Owner): void {
-    const fresh = `${this.at(path)}.new`;
-    attempt(path, "written", () => {
-      mkdirSync(dirname(fresh), { recursive: true });
-      rmSync(fresh, { force: true });
+    const tempPath = `${this.at(path)}.new`;
+    wrapFileErrors(path, "written", () => {
+      mkdirSync(dirname(tempPath), { recursive: true });
+      rmSync(tempPath, { force: true });
       // Use a descriptor, because the folder's owner could swap the file for a symlink in the meantime.
-      const fd = openSync(fresh, "wx", 0o600);
+      const fd = openSync(tempPath, "wx", 0o600);
       try {
-        const { uid, gid } = owner ?? statSync(dirname(fresh));
+        const { uid, gid } = owner ?? statSync(dirname(tempPath));
         writeFileSync(fd, content);
         fchmodSync(fd, mode);
         fchownSync(fd, uid, gid);
@@ -96,13 +96,13 @@ export class Machine {
       } finally {
         closeSync(fd);
       }
-      renameSync(fresh, this.at(path));
+      renameSync(tempPath, this.at(path));
     });
   }
 
   remove(path: string): void {
     const at = this.at(path);
-    attempt(path, "removed", () => {
+    wrapFileErrors(path, "removed", () => {
       const stats = lstatSync(at, { throwIfNoEntry: false });
       // A mount point can only be emptied.
       const isMounted = stats?.isDirectory() === true && stats.dev !== statSync(dirname(at)).dev;
@@ -121,7 +121,7 @@ export class Machine {
   }
 
   isThisProgram(path: string): boolean {
-    return attempt(path, "read", () => readFileSync(this.at(path)).equals(readFileSync(this.program.argv[0] as string)));
+    return wrapFileErrors(path, "read", () => readFileSync(this.at(path)).equals(readFileSync(this.program.argv[0] as string)));
   }
 
   /** Avoids copyFile, which preserves the owner: the user who uploaded the program could then change what root runs. */
@@ -130,7 +130,7 @@ export class Machine {
     const self = { uid: process.geteuid?.() ?? 0, gid: process.getegid?.() ?? 0 };
     this.replace(
       path,
-      attempt(source, "read", () => readFileSync(source)),
+      wrapFileErrors(source, "read", () => readFileSync(source)),
       0o755,
       self,
     );
@@ -149,7 +149,7 @@ export class Machine {
   }
 
   makeToken(path: string): void {
-    attempt(path, "written", () => makeAdminToken(this.at(path)));
+    wrapFileErrors(path, "written", () => makeAdminToken(this.at(path)));
   }
 
   hasUser(name: string): boolean {
@@ -166,8 +166,8 @@ export class Machine {
     const timeout = serviceLimits.installCommandMs + extraMs;
     const { status, signal, stderr, error } = spawnSync(command, args, { encoding: "utf8", timeout });
     if (status === 0) return;
-    const said = (): string => stderr.trim().split("\n").slice(-STDERR_LINES).join(" ");
-    const why = error === undefined ? said() : signal === null ? "it couldn't be started" : "it timed out";
+    const stderrTail = (): string => stderr.trim().split("\n").slice(-STDERR_LINES).join(" ");
+    const why = error === undefined ? stderrTail() : signal === null ? "it couldn't be started" : "it timed out";
     throw new PawlError("conflict", `\`${[command, ...args].join(" ")}\` failed: ${why}; run it manually, then run this again`);
   }
 }
@@ -177,10 +177,10 @@ export function ownProgram(): Program {
   return { argv: [process.execPath, process.argv[1] ?? ""], isPacked: false };
 }
 
-function attempt<T>(path: string, done: string, run: () => T): T {
+function wrapFileErrors<T>(path: string, verb: string, run: () => T): T {
   try {
     return run();
   } catch (error) {
-    throw new PawlError("conflict", `${path} cannot be ${done} (${messageOf(error).split(":", 1)[0]})`, { cause: error });
+    throw new PawlError("conflict", `${path} cannot be ${verb} (${messageOf(error).split(":", 1)[0]})`, { cause: error });
   }
 }

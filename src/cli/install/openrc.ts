@@ -1,8 +1,8 @@
 // The OpenRC init script for a node or worker. docs/install/pawl.initd shows the node version.
 
-import { places, type Form, type ServiceSetup } from "./service.ts";
+import { places, type ServiceFile, type ServiceSetup } from "./service.ts";
 
-export function openrcForm(program: ServiceSetup): Form {
+export function openrcForm(program: ServiceSetup): ServiceFile {
   return {
     file: places.initScript,
     mode: 0o755,
@@ -23,7 +23,7 @@ function userLines({ jobsUser, worker }: ServiceSetup, role: string): string {
   return `# The ${role} needs root to ${purpose}.\n: "\${command_user:=root:root}"`;
 }
 
-function exported(file: string): string {
+function exportEnvFile(file: string): string {
   return `if [ -r ${file} ]; then
 	while read -r line || [ -n "$line" ]; do
 		line=\${line#export }
@@ -82,7 +82,7 @@ ${userLines(setup, role)}
 
 # Per-machine settings and passwords: PAWL_NODE_ID=node-b, PAWL_EMAIL_URL=smtp://...
 # The file is read, not run, so a password may contain $ and other shell characters.
-${exported(places.environment)}${worker === undefined ? "" : exported(places.workerOptions)}${isPacked ? ARENAS : ""}
+${exportEnvFile(places.environment)}${worker === undefined ? "" : exportEnvFile(places.workerOptions)}${isPacked ? ARENAS : ""}
 depend() {
 	need net
 	use dns logger

@@ -2,7 +2,7 @@
 
 import { PawlError } from "../../base/errors.ts";
 import { dockerForm } from "./docker.ts";
-import { places, type Form, type ServiceSetup } from "./service.ts";
+import { places, type ServiceFile, type ServiceSetup } from "./service.ts";
 import { kubernetesForm } from "./kubernetes.ts";
 import type { Machine } from "./machine.ts";
 import type { ManagerKind } from "./service-managers.ts";
@@ -14,72 +14,72 @@ export type Kind = (typeof kinds)[number];
 
 export type InstallStep = { readonly what: string; run(): void };
 export type Plan = {
-  readonly form: Form;
+  readonly form: ServiceFile;
   readonly steps: readonly InstallStep[];
   readonly left: readonly string[];
   readonly needsRoot: boolean;
 };
 
-const USUAL = places.program;
+const PROGRAM_PATH = places.program;
 /** Paths that a service running as another user can't read, or that don't survive a reboot. */
-export const HIDDEN = /^\/(home|root|run|tmp|var\/tmp)\//;
+export const UNUSABLE_PATH = /^\/(home|root|run|tmp|var\/tmp)\//;
 
-export function managerOf(machine: Machine): ManagerKind | undefined {
+export function detectManager(machine: Machine): ManagerKind | undefined {
   if (machine.has("/run/systemd/system")) return "systemd";
   return machine.has("/sbin/openrc-run") ? "openrc" : undefined;
 }
 
-export function kindOf(machine: Machine): Kind {
-  const kind = managerOf(machine);
+export function requireManager(machine: Machine): Kind {
+  const kind = detectManager(machine);
   if (kind !== undefined) return kind;
   throw new PawlError("config", `this machine runs neither systemd nor OpenRC; choose one of --for ${kinds.join(", --for ")}`);
 }
 
-export function serviceOn(machine: Machine): "node" | "worker" | undefined {
+export function installedRole(machine: Machine): "node" | "worker" | undefined {
   const text = machine.read(places.unit) ?? machine.read(places.initScript);
   if (text === undefined) return undefined;
   return /^[^#\n]*(?:ExecStart|command_args).*[ ="]worker\s/m.test(text) ? "worker" : "node";
 }
 
 export function refuseWorker(machine: Machine): void {
-  if (serviceOn(machine) !== "worker") return;
+  if (installedRole(machine) !== "worker") return;
   throw new PawlError("conflict", "this machine runs a worker as a service. To replace it with a node, run `sudo pawl uninstall` first");
 }
 
-export function formOf(kind: Kind, program: ServiceSetup): Form {
-  const lasting = program.isPacked && HIDDEN.test(program.argv[0] ?? "") ? { ...program, argv: [USUAL] } : program;
-  return { systemd: systemdForm, openrc: openrcForm, docker: dockerForm, kubernetes: kubernetesForm }[kind](lasting);
+export function serviceFileFor(kind: Kind, program: ServiceSetup): ServiceFile {
+  const installed = program.isPacked && UNUSABLE_PATH.test(program.argv[0] ?? "") ? { ...program, argv: [PROGRAM_PATH] } : program;
+  return { systemd: systemdForm, openrc: openrcForm, docker: dockerForm, kubernetes: kubernetesForm }[kind](installed);
 }
 
-export function planOf(kind: Kind, machine: Machine): Plan {
-  const form = formOf(kind, machine.program);
+export function planInstall(kind: Kind, machine: Machine): Plan {
+  const form = serviceFileFor(kind, machine.program);
   const isService = kind === "systemd" || kind === "openrc";
   if (isService) refuseWorker(machine);
-  const steps = isService ? [...programSteps(machine), ...ownSteps(machine)] : [];
+  const steps = isService ? [...programSteps(machine), ...nodeSteps(machine)] : [];
   const present = machine.read(form.file);
   if (present === undefined) steps.push({ what: `write ${form.file}`, run: () => machine.write(form.file, form.text, form.mode) });
-  const isOther = present !== undefined && present !== form.text;
+  const differs = present !== undefined && present !== form.text;
   const difference = `pawl install --for ${kind} --print | diff ${form.file} -`;
-  const left = isOther ? [`${form.file} was kept, but differs from the text above. To compare: ${difference}`] : [];
+  const left = differs ? [`${form.file} was kept, but differs from the text above. To compare: ${difference}`] : [];
   return { form, steps, left, needsRoot: isService };
 }
 
 export function programSteps(machine: Machine): readonly InstallStep[] {
   const { argv, isPacked } = machine.program;
-  const odd = argv.find((path) => !/^[\w./+@-]+$/.test(path) || (!isPacked && HIDDEN.test(path)));
-  if (odd !== undefined) {
-    const instead = isPacked ? `move it to ${USUAL}` : "install Pawl for all users of this machine, or use its single executable";
-    throw new PawlError("config", `a service can't use ${odd}; ${instead}, and run this again`);
+  const badPath = argv.find((path) => !/^[\w./+@-]+$/.test(path) || (!isPacked && UNUSABLE_PATH.test(path)));
+  if (badPath !== undefined) {
+    const instead = isPacked ? `move it to ${PROGRAM_PATH}` : "install Pawl for all users of this machine, or use its single executable";
+    throw new PawlError("config", `a service can't use ${badPath}; ${instead}, and run this again`);
   }
-  if (!HIDDEN.test(argv[0] ?? "") || machine.has(USUAL)) return [];
-  return [{ what: `copy this program to ${USUAL}`, run: () => machine.copyProgram(USUAL) }];
+  if (!UNUSABLE_PATH.test(argv[0] ?? "") || machine.has(PROGRAM_PATH)) return [];
+  return [{ what: `copy this program to ${PROGRAM_PATH}`, run: () => machine.copyProgram(PROGRAM_PATH) }];
 }
 
-function ownSteps(machine: Machine): readonly InstallStep[] {
+function nodeSteps(machine: Machine): readonly InstallStep[] {
   const { settings, token, user, data } = places;
   const steps = userSteps(machine, user, data);
   if (!machine.has(settings)) {
-    const text = settingsOf(machine.nodeId);
+    const text = defaultSettings(machine.nodeId);
     steps.push({ what: `write ${settings} for a single node`, run: () => machine.write(settings, text, 0o644) });
   }
   if (!machine.has(token)) {
@@ -104,7 +104,7 @@ export function userSteps(machine: Machine, user: string, home: string): Install
   return commands.map((argv) => commandStep(machine, argv));
 }
 
-function settingsOf(id: string): string {
+function defaultSettings(id: string): string {
   return `# This node's settings. \`pawl start --help\` lists all settings.
 [node]
 id = "${id}"

@@ -9,7 +9,7 @@ export type ServiceSetup = Program & { readonly jobsUser?: string | undefined; r
 /** Options for a worker service. `socketGroup` is the id of the group with access to Docker or Podman. */
 export type WorkerSetup = { readonly stopSeconds: number; readonly socketGroup: number | undefined };
 
-export type Form = {
+export type ServiceFile = {
   /** The output path: absolute, or relative to the working directory. */
   readonly file: string;
   readonly mode: number;
@@ -44,7 +44,7 @@ export const places = {
 } as const;
 
 /** The NAME=value lines of the environment file. Quotes around a value are removed, and nothing is expanded. */
-export function variablesIn(text: string): Record<string, string> {
+export function parseEnvFile(text: string): Record<string, string> {
   const lines = [...text.matchAll(/^[ \t]*(?:export )?(\w+)=(["']?)(.*?)\2[ \t\r]*$/gm)];
   return Object.fromEntries(lines.map(([, name = "", , value = ""]) => [name, value]));
 }

@@ -1,8 +1,8 @@
 // The systemd unit for a node or worker. docs/install/pawl.service shows the node version.
 
-import { places, type Form, type ServiceSetup, type WorkerSetup } from "./service.ts";
+import { places, type ServiceFile, type ServiceSetup, type WorkerSetup } from "./service.ts";
 
-export function systemdForm(program: ServiceSetup): Form {
+export function systemdForm(program: ServiceSetup): ServiceFile {
   return {
     file: places.unit,
     mode: 0o644,
@@ -46,7 +46,7 @@ UMask=0077
 `;
 
 /** No sandbox here: it would confine the jobs too, and a process that can switch users could escape it anyway. */
-function forJobs(user: string, role: string): string {
+function shellJobLines(user: string, role: string): string {
   return `# Shell jobs run as ${user}, with that user's permissions, as in cron. They can't read the ${role}'s token, keys or data.
 # Pawl needs these capabilities to start and stop them. The jobs inherit none of them.
 AmbientCapabilities=CAP_CHOWN CAP_DAC_READ_SEARCH CAP_KILL CAP_SETGID CAP_SETUID
@@ -119,7 +119,7 @@ OOMPolicy=continue
 # Commands get their own cgroups, so they can't leave processes behind.
 Delegate=yes
 
-${jobsUser === undefined ? HARDENED : forJobs(jobsUser, role)}
+${jobsUser === undefined ? HARDENED : shellJobLines(jobsUser, role)}
 [Install]
 WantedBy=multi-user.target
 `;

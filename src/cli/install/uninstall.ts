@@ -4,22 +4,25 @@ import { limits } from "../../limits.ts";
 import { places } from "./service.ts";
 import type { Machine } from "./machine.ts";
 import { managers } from "./service-managers.ts";
-import { commandStep, serviceOn, type InstallStep } from "./plan.ts";
+import { commandStep, installedRole, type InstallStep } from "./plan.ts";
 
-const OWN = ["/etc/pawl", places.data, "/var/log/pawl", `${places.unit}.d`, "/etc/conf.d/pawl"];
+const PAWL_PATHS = ["/etc/pawl", places.data, "/var/log/pawl", `${places.unit}.d`, "/etc/conf.d/pawl"];
 
 /** `purge` also removes the settings, keys, data, node user and executable. `kept` lists the paths that remain. */
-export function removalOf(machine: Machine, purge: boolean): { readonly steps: readonly InstallStep[]; readonly kept: readonly string[] } {
+export function planUninstall(
+  machine: Machine,
+  purge: boolean,
+): { readonly steps: readonly InstallStep[]; readonly kept: readonly string[] } {
   const deletion = (path: string): InstallStep => ({ what: `delete ${path}`, run: () => machine.remove(path) });
-  const graceMs = serviceOn(machine) === "worker" ? limits.workerGraceMaxMs : 0;
+  const graceMs = installedRole(machine) === "worker" ? limits.workerGraceMaxMs : 0;
   const commands = (all: readonly (readonly string[])[]): InstallStep[] => all.map((argv) => commandStep(machine, argv, graceMs));
   const installed = Object.values(managers).filter(({ file }) => machine.has(file));
   const service = installed.flatMap(({ file, disable, forget }) => [...commands(disable), deletion(file), ...commands(forget)]);
-  const files = [...OWN.filter((path) => machine.has(path)), ...(machine.hasFile(places.program) ? [places.program] : [])];
-  const ofJobs = machine.has(places.jobsHome) ? [places.jobsHome] : [];
-  if (!purge) return { steps: service, kept: [...files, ...ofJobs] };
+  const files = [...PAWL_PATHS.filter((path) => machine.has(path)), ...(machine.hasFile(places.program) ? [places.program] : [])];
+  const jobFiles = machine.has(places.jobsHome) ? [places.jobsHome] : [];
+  if (!purge) return { steps: service, kept: [...files, ...jobFiles] };
   const user = machine.hasUser(places.user) ? [[machine.has("/usr/sbin/userdel") ? "userdel" : "deluser", places.user]] : [];
   // Keep symlink targets, which may contain files that aren't Pawl's.
   const linked = files.flatMap((path) => machine.targetOf(path) ?? []);
-  return { steps: [...service, ...commands(user), ...files.map(deletion)], kept: [...linked, ...ofJobs] };
+  return { steps: [...service, ...commands(user), ...files.map(deletion)], kept: [...linked, ...jobFiles] };
 }

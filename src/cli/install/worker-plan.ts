@@ -11,10 +11,10 @@ import { limits } from "../../limits.ts";
 import { serviceLimits } from "../../limits/services.ts";
 import { usualSocket, type WorkerOptions } from "../../workernode.ts";
 import { places } from "./service.ts";
-import { CERTIFICATE, accountSteps, executableSteps, fileSteps, hashOf, receiptOf, writeStep, type WantedFile } from "./from-folder.ts";
+import { CERTIFICATE, accountSteps, executableSteps, fileSteps, hashOf, readReceipt, writeStep, type WantedFile } from "./from-folder.ts";
 import type { Machine } from "./machine.ts";
 import { managers, type ManagerKind } from "./service-managers.ts";
-import { HIDDEN, commandStep, formOf, serviceOn, type InstallStep } from "./plan.ts";
+import { UNUSABLE_PATH, commandStep, serviceFileFor, installedRole, type InstallStep } from "./plan.ts";
 
 export type ServiceWorker = WorkerOptions & { readonly name: string; readonly token: string };
 
@@ -28,7 +28,7 @@ export type WorkerPlan = {
 
 export function refuseNode(machine: Machine): void {
   const hasData = [places.settings, `${places.data}/identity.json`].some((path) => machine.has(path));
-  if (serviceOn(machine) !== "node" && !hasData) return;
+  if (installedRole(machine) !== "node" && !hasData) return;
   const purge = "To replace it and delete its data, run `sudo pawl uninstall --purge` first";
   throw new PawlError("conflict", `a node is installed on this machine, and runs jobs itself. ${purge}`);
 }
@@ -38,25 +38,25 @@ export function planWorker(kind: ManagerKind, worker: ServiceWorker, machine: Ma
   const { program } = machine;
   const jobsUser = jobsUserOf(worker, machine);
   const socket = container === false ? undefined : pathFrom(".", (container === true ? undefined : container.socket) ?? usualSocket({}));
-  const socketGroup = socket === undefined ? undefined : groupOf(socket, kind, machine);
+  const socketGroup = socket === undefined ? undefined : findSocketGroup(socket, kind, machine);
   const stopSeconds = Math.ceil((graceMs + serviceLimits.workerStopMs) / 1_000);
   const argv = program.isPacked ? [places.program] : program.argv;
-  const form = formOf(kind, { ...program, argv, jobsUser, worker: { stopSeconds, socketGroup } });
-  const receipt = receiptOf(machine, places.workerReceipt);
+  const form = serviceFileFor(kind, { ...program, argv, jobsUser, worker: { stopSeconds, socketGroup } });
+  const receipt = readReceipt(machine, places.workerReceipt);
   const wanted: readonly WantedFile[] = [
     { file: places.workerToken, text: `${worker.token}\n`, mode: 0o600 },
     ...(ca === undefined ? [] : [{ file: places.authority, text: ca.match(CERTIFICATE)?.join("") ?? "", mode: 0o644 }]),
     { file: places.workerOptions, text: optionsText({ ...worker, shellUser: jobsUser }, socket, machine), mode: 0o644 },
   ];
-  const written = (all: readonly WantedFile[]): InstallStep[] =>
+  const writeSteps = (all: readonly WantedFile[]): InstallStep[] =>
     all.filter(({ file, text }) => machine.read(file) !== text).map((each) => writeStep(machine, each));
   const left: string[] = [];
   const changes = [
     ...executableSteps(machine, receipt, left),
     ...accountSteps(jobsUser, machine, "--shell-user"),
-    ...written(wanted),
+    ...writeSteps(wanted),
     ...fileSteps(form, receipt, machine, left),
-    ...written([{ file: places.workerReceipt, text: `${JSON.stringify({ [form.file]: hashOf(form.text) })}\n`, mode: 0o600 }]),
+    ...writeSteps([{ file: places.workerReceipt, text: `${JSON.stringify({ [form.file]: hashOf(form.text) })}\n`, mode: 0o600 }]),
   ];
   const isFirst = !machine.has(form.file);
   const starts = changes.length > 0 || machine.ask(managers[kind].isRunning) === undefined;
@@ -72,7 +72,7 @@ function jobsUserOf({ shell, shellUser: user = places.jobsUser }: ServiceWorker,
 }
 
 /** Returns the group that gives the service access to the socket. Under OpenRC, the service runs as root instead. */
-function groupOf(socket: string, kind: ManagerKind, machine: Machine): number {
+function findSocketGroup(socket: string, kind: ManagerKind, machine: Machine): number {
   const stats = machine.has(socket) ? statSync(machine.at(socket)) : undefined;
   if (stats?.isSocket() !== true) {
     throw new PawlError("config", `--container: there is no socket at ${socket}; start Docker or Podman, or set --container-socket`);
@@ -82,18 +82,18 @@ function groupOf(socket: string, kind: ManagerKind, machine: Machine): number {
     const above = statSync(machine.at(folder));
     return (above.mode & (above.gid === gid ? 0o010 : 0o001)) !== 0 && (folder === "/" || isOpen(dirname(folder)));
   };
-  const isHidden = HIDDEN.test(socket) && !/^\/run\/(?!user\/)/.test(socket);
+  const isHidden = UNUSABLE_PATH.test(socket) && !/^\/run\/(?!user\/)/.test(socket);
   if (kind === "openrc" || (gid !== 0 && (mode & 0o060) === 0o060 && isOpen(dirname(socket)) && !isHidden)) return gid;
   const how = "Put it under /run, and give a group other than root access to it and its folder (for Podman, SocketGroup= in podman.socket)";
   throw new PawlError("config", `--container: the service can't use ${socket}. ${how}`);
 }
 
 /** A service runs in a different working directory and can't read home folders. */
-function lastingModule(module: string, machine: Machine): string {
+function resolvePluginPath(module: string, machine: Machine): string {
   if (!/^[./]/.test(module)) return module;
   const path = pathFrom(".", module);
   if (!machine.has(path)) throw new PawlError("config", `--plugins: ${path} not found`);
-  if (HIDDEN.test(path)) throw new PawlError("config", `--plugins: a service can't use ${path}; move it to a folder like /opt/pawl`);
+  if (UNUSABLE_PATH.test(path)) throw new PawlError("config", `--plugins: a service can't use ${path}; move it to a folder like /opt/pawl`);
   return path;
 }
 
@@ -113,7 +113,7 @@ function optionsText(worker: ServiceWorker, socket: string | undefined, machine:
     CONTAINER_SOCKET: socket,
     CONTAINER_MOUNTS: mounts?.map((path) => pathFrom(".", path)),
     HTTP_ALLOW_ADDRESSES: worker.httpAllowAddresses,
-    PLUGINS: plugins.map(({ type, module }) => `${type}=${lastingModule(module, machine)}`),
+    PLUGINS: plugins.map(({ type, module }) => `${type}=${resolvePluginPath(module, machine)}`),
     GRACE: duration(worker.graceMs),
     LOST_AFTER: duration(worker.lostAfterMs),
   };

@@ -20,10 +20,10 @@ const NODE = "{{instance}}";
 const datasource = { type: "prometheus", uid: "${datasource}" };
 const GRID_WIDTH = 24;
 
-const of = (metric: string): string => `${metric}{job="$job"}`;
-const rate = (metric: string): string => `rate(${of(metric)}[${WINDOW}])`;
-const leaders = (metric: string, legend: string): Series => [fromLeader(of(metric)), legend];
-const p99ByNode = (buckets: string): Series => [percentile(0.99, of(buckets), WINDOW, "instance"), NODE];
+const selector = (metric: string): string => `${metric}{job="$job"}`;
+const rate = (metric: string): string => `rate(${selector(metric)}[${WINDOW}])`;
+const leaderSeries = (metric: string, legend: string): Series => [fromLeader(selector(metric)), legend];
+const p99ByNode = (buckets: string): Series => [percentile(0.99, selector(buckets), WINDOW, "instance"), NODE];
 const zeroIsGood = (color: string): readonly Step[] => [
   [null, "green"],
   [1, color],
@@ -34,7 +34,7 @@ const rows: Readonly<Record<string, readonly Panel[]>> = {
     {
       title: "Leader",
       description: "Jobs start only while the cluster has a leader.",
-      series: [[`max(${of("pawl_leader")}) or vector(0)`, "leader"]],
+      series: [[`max(${selector("pawl_leader")}) or vector(0)`, "leader"]],
       colors: [
         [null, "red"],
         [1, "green"],
@@ -44,26 +44,28 @@ const rows: Readonly<Record<string, readonly Panel[]>> = {
     {
       title: "Members out of sync",
       description: "Members that the leader can't reach, or that are far behind.",
-      series: [[`count(max by (member) (${of("pawl_member_up")})) - sum(max by (member) (${of("pawl_member_up")}))`, "members"]],
+      series: [
+        [`count(max by (member) (${selector("pawl_member_up")})) - sum(max by (member) (${selector("pawl_member_up")}))`, "members"],
+      ],
       colors: zeroIsGood("red"),
     },
     {
       title: "Paused",
       description: "No job starts while the cluster is paused.",
-      series: [leaders("pawl_paused", "paused")],
+      series: [leaderSeries("pawl_paused", "paused")],
       colors: zeroIsGood("orange"),
       words: ["No", "Yes"],
     },
     {
       title: "Dead letters",
       description: "Jobs whose last run failed. `pawl dead-letter ls` lists them.",
-      series: [leaders("pawl_dead_letters", "jobs")],
+      series: [leaderSeries("pawl_dead_letters", "jobs")],
       colors: zeroIsGood("orange"),
     },
     {
       title: "Undelivered alerts",
       description: "Pawl alerts that can't be delivered. `pawl alert ls` shows why.",
-      series: [leaders("pawl_alerts_failing", "alerts")],
+      series: [leaderSeries("pawl_alerts_failing", "alerts")],
       colors: zeroIsGood("red"),
     },
     {
@@ -71,7 +73,7 @@ const rows: Readonly<Record<string, readonly Panel[]>> = {
       description: "The first certificate to expire, on any node.",
       unit: "s",
       noValue: "No TLS",
-      series: [[`min(${of("pawl_certificate_expiry_seconds")})`, "left"]],
+      series: [[`min(${selector("pawl_certificate_expiry_seconds")})`, "left"]],
       colors: [
         [null, "red"],
         [7 * 86_400, "orange"],
@@ -90,22 +92,22 @@ const rows: Readonly<Record<string, readonly Panel[]>> = {
       title: "Start delay",
       description: "From the scheduled time to the first attempt, for runs on members. Capped at 60 s.",
       unit: "s",
-      series: [50, 95, 99].map((rank) => [percentile(rank / 100, of("pawl_start_lateness_seconds_bucket"), WINDOW), `p${rank}`]),
+      series: [50, 95, 99].map((rank) => [percentile(rank / 100, selector("pawl_start_lateness_seconds_bucket"), WINDOW), `p${rank}`]),
     },
     {
       title: "Runs in progress",
       description: "Runs that haven't finished yet.",
-      series: ["running", "queued", "retrying"].map((state) => leaders(`pawl_executions_${state}`, state)),
+      series: ["running", "queued", "retrying"].map((state) => leaderSeries(`pawl_executions_${state}`, state)),
     },
     {
       title: "Waiting, by reason",
       description: "Runs that are due, by what they wait for.",
-      series: [[`max by (for) (${of("pawl_waiting")})`, "{{for}}"]],
+      series: [[`max by (for) (${selector("pawl_waiting")})`, "{{for}}"]],
     },
     {
       title: "Waiting, by queue",
       description: "Runs that are due and haven't started.",
-      series: [[`max by (queue) (${of("pawl_queue_waiting")})`, "{{queue}}"]],
+      series: [[`max by (queue) (${selector("pawl_queue_waiting")})`, "{{queue}}"]],
     },
     {
       title: "Starts by queue",
@@ -115,13 +117,13 @@ const rows: Readonly<Record<string, readonly Panel[]>> = {
     },
   ],
   Cluster: [
-    { title: "Jobs", description: "`pawl cluster status` shows the limit.", series: [leaders("pawl_jobs", "jobs")] },
+    { title: "Jobs", description: "`pawl cluster status` shows the limit.", series: [leaderSeries("pawl_jobs", "jobs")] },
     {
       title: "Workers",
       description: "Workers that aren't members, by state.",
-      series: [[`max by (state) (${of("pawl_workers")})`, "{{state}}"]],
+      series: [[`max by (state) (${selector("pawl_workers")})`, "{{state}}"]],
     },
-    { title: "Leadership", description: "The leader is at 1. A gap is a node that is down.", series: [[of("pawl_leader"), NODE]] },
+    { title: "Leadership", description: "The leader is at 1. A gap is a node that is down.", series: [[selector("pawl_leader"), NODE]] },
   ],
   Nodes: [
     {
@@ -130,7 +132,7 @@ const rows: Readonly<Record<string, readonly Panel[]>> = {
       unit: "percentunit",
       series: [[rate("pawl_process_cpu_seconds_total"), NODE]],
     },
-    { title: "Memory", description: "Resident memory.", unit: "bytes", series: [[of("pawl_process_resident_memory_bytes"), NODE]] },
+    { title: "Memory", description: "Resident memory.", unit: "bytes", series: [[selector("pawl_process_resident_memory_bytes"), NODE]] },
     {
       title: "Event loop delay, p99",
       description: "Delay of the cluster thread. It rises when the node is short of CPU.",
@@ -141,13 +143,13 @@ const rows: Readonly<Record<string, readonly Panel[]>> = {
       title: "Free disk space",
       description: "Below 256 MiB, a node refuses new jobs.",
       unit: "bytes",
-      series: [[of("pawl_disk_free_bytes"), NODE]],
+      series: [[selector("pawl_disk_free_bytes"), NODE]],
     },
     {
       title: "Data on disk",
       description: "Log, state, history and the output of runs.",
       unit: "bytes",
-      series: [[`sum by (instance) (${of("pawl_stored_bytes")}) + sum by (instance) (${of("pawl_output_bytes")})`, NODE]],
+      series: [[`sum by (instance) (${selector("pawl_stored_bytes")}) + sum by (instance) (${selector("pawl_output_bytes")})`, NODE]],
     },
     {
       title: "Disk write time, p99",
@@ -158,7 +160,7 @@ const rows: Readonly<Record<string, readonly Panel[]>> = {
   ],
 };
 
-function looksOf({ unit = "short", colors, words, noValue }: Panel): object {
+function panelStyle({ unit = "short", colors, words, noValue }: Panel): object {
   if (colors === undefined) {
     const legend = { showLegend: true, displayMode: "list", placement: "bottom", calcs: [] };
     return {
@@ -193,7 +195,15 @@ function panels(): object[] {
         instant,
         range: !instant,
       }));
-      all.push({ id: all.length + 1, title: panel.title, description: panel.description, gridPos, datasource, targets, ...looksOf(panel) });
+      all.push({
+        id: all.length + 1,
+        title: panel.title,
+        description: panel.description,
+        gridPos,
+        datasource,
+        targets,
+        ...panelStyle(panel),
+      });
     }
     y += h * Math.ceil((own.length * w) / GRID_WIDTH);
   }

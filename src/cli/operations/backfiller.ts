@@ -3,7 +3,7 @@
 import { PawlError } from "../../base/errors.ts";
 import type { Client, ListedJob, Operation } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
-import { endOf } from "../commands/operation.ts";
+import { waitForOperation } from "../commands/operation.ts";
 import type { Context } from "../context.ts";
 import { refusalText } from "../format/error-messages.ts";
 import { plain } from "../output.ts";
@@ -14,7 +14,7 @@ export type BackfillResult = { readonly done: number | null; readonly beganAt?: 
 export type Backfiller = (id: string, period: BackfillPeriod, idempotencyKey?: string) => Promise<BackfillResult>;
 
 /** Whether the error is specific to one job. Any other error would recur for every job. */
-export function isAboutOneJob(error: unknown): error is PawlError {
+export function isPerJobError(error: unknown): error is PawlError {
   return error instanceof PawlError && ["not_found", "conflict", "unprocessable", "forbidden"].includes(error.code);
 }
 
@@ -28,10 +28,10 @@ export function nextPoll({ io }: Context): Promise<void> {
 }
 
 /** If the cluster has too many operations running, the backfiller waits and prints a single notice. */
-export function backfillerOf(client: Client, context: Context): Backfiller {
+export function createBackfiller(client: Client, context: Context): Backfiller {
   const { io } = context;
   let hasWaited = false;
-  const begin: (...given: Parameters<Backfiller>) => Promise<Operation> = async (id, period, idempotencyKey) => {
+  const begin: (...args: Parameters<Backfiller>) => Promise<Operation> = async (id, period, idempotencyKey) => {
     for (let waitedMs = 0; ; waitedMs += limits.operationPollMs) {
       try {
         return await client.jobs.backfill(id, period, idempotencyKey === undefined ? {} : { idempotencyKey });
@@ -44,23 +44,23 @@ export function backfillerOf(client: Client, context: Context): Backfiller {
       }
     }
   };
-  return async (...given) => {
-    let begun: Operation | undefined;
+  return async (...args) => {
+    let operation: Operation | undefined;
     try {
-      begun = await begin(...given);
+      operation = await begin(...args);
       const {
         done,
         began_at: beganAt,
         reason,
         refusals: [refusal],
-      } = await endOf(begun, client, io, () => undefined);
+      } = await waitForOperation(operation, client, io, () => undefined);
       const error = reason ?? (refusal && refusalText(refusal));
       return { done, beganAt, ...(error !== undefined && { error }) };
     } catch (error) {
-      if (!isAboutOneJob(error)) throw error;
+      if (!isPerJobError(error)) throw error;
       // An idempotent retry can also refer to an operation whose record has expired.
-      const isForgotten = error.code === "not_found" && (begun !== undefined || error.field === "operation_id");
-      return isForgotten ? { done: null } : { done: 0, error: refusalText(error) };
+      const isExpired = error.code === "not_found" && (operation !== undefined || error.field === "operation_id");
+      return isExpired ? { done: null } : { done: 0, error: refusalText(error) };
     }
   };
 }

@@ -10,7 +10,7 @@ export const checkCodes = { ok: 0, warning: 1, critical: 2, unknown: 3 } as cons
 type Problem = { readonly class: Exclude<keyof typeof checkCodes, "ok">; readonly code: string; readonly text: string };
 export type ClusterHealth = { readonly class: keyof typeof checkCodes; readonly problems: readonly Problem[] };
 
-export type Observed = {
+export type HealthInput = {
   readonly cluster: Cluster;
   readonly alerts: readonly Pick<AlertState, "job_id" | "error">[];
   readonly hasNoMajority: boolean;
@@ -19,7 +19,7 @@ export type Observed = {
 
 const CERTIFICATE_CRITICAL_MS = 7 * 86_400_000;
 
-export function healthOf({ cluster, alerts, hasNoMajority, nowMs }: Observed): ClusterHealth {
+export function healthOf({ cluster, alerts, hasNoMajority, nowMs }: HealthInput): ClusterHealth {
   const problems: Problem[] = [];
   if (hasNoMajority || cluster.leader_id === null) problems.push({ class: "critical", code: "no_majority", text: "no majority" });
   for (const member of cluster.members) problems.push(...stateProblems(member), ...certificateProblems(member, nowMs));
@@ -42,8 +42,8 @@ export function healthWithout(error: PawlError): ClusterHealth {
 /** Formats the --check output. `|` is replaced because Nagios treats the text after it as performance data. */
 export function checkLine(health: ClusterHealth, cluster: Cluster | undefined): string {
   const count = cluster?.members.length ?? 0;
-  const fine = `${counted(count, "member")} up, leader ${cluster?.leader_id ?? "none"}`;
-  const text = health.problems.length === 0 ? fine : health.problems.map((problem) => problem.text).join("; ");
+  const okText = `${counted(count, "member")} up, leader ${cluster?.leader_id ?? "none"}`;
+  const text = health.problems.length === 0 ? okText : health.problems.map((problem) => problem.text).join("; ");
   return `PAWL ${health.class.toUpperCase()} - ${plain(text).replaceAll("|", "/")}`;
 }
 

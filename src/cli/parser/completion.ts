@@ -4,7 +4,7 @@ import type { Command, Option } from "commander";
 import { globalOptionsOf } from "./help.ts";
 import { subcommand, withGroup } from "./rewrite-args.ts";
 
-export type Next = {
+export type Completions = {
   readonly words: readonly string[];
   /** Set if job names or file names should be offered too. */
   readonly kind?: "job" | "file" | undefined;
@@ -13,28 +13,28 @@ export type Next = {
 const fileOptions: ReadonlySet<string> = new Set(["file", "folder"]);
 
 /** `typed` holds the words after the program name. The last word is incomplete and may be empty. */
-export function nextWords(root: Command, typed: readonly string[]): Next {
+export function nextWords(root: Command, typed: readonly string[]): Completions {
   const last = typed.at(-1) ?? "";
   let command = root;
   let operands = 0;
-  let asked: Option | undefined;
+  let pendingOption: Option | undefined;
   for (const word of withGroup(
     typed.slice(0, -1),
     root.commands.map((each) => each.name()),
   ).words) {
     if (word === "--") return { words: [], kind: "file" };
-    if (asked !== undefined) asked = undefined;
-    else if (word.startsWith("-")) asked = valueOf(command, word);
+    if (pendingOption !== undefined) pendingOption = undefined;
+    else if (word.startsWith("-")) pendingOption = valueOf(command, word);
     else {
       const inner: Command | undefined = operands === 0 ? subcommand(command, word) : undefined;
       if (inner === undefined) operands++;
       command = inner ?? command;
     }
   }
-  if (asked !== undefined) return ofValue(asked);
+  if (pendingOption !== undefined) return completeValue(pendingOption);
   if (last.startsWith("-"))
     return {
-      words: fitting(
+      words: filterByPrefix(
         optionsOf(command).map(({ long }) => long ?? ""),
         last,
       ),
@@ -49,7 +49,7 @@ export function nextWords(root: Command, typed: readonly string[]): Next {
   const all = command.registeredArguments;
   const argument = all[operands] ?? all.find(({ variadic }) => variadic);
   const kind = argument?.name() === "job" ? "job" : argument?.name() === "file" ? "file" : undefined;
-  return { words: fitting([...names, ...(argument?.argChoices ?? [])], last), kind };
+  return { words: filterByPrefix([...names, ...(argument?.argChoices ?? [])], last), kind };
 }
 
 function optionsOf(command: Command): readonly Option[] {
@@ -62,11 +62,11 @@ function valueOf(command: Command, word: string): Option | undefined {
   return option?.required === true ? option : undefined;
 }
 
-function ofValue({ flags, argChoices }: Option): Next {
+function completeValue({ flags, argChoices }: Option): Completions {
   const value = /<([\w-]+)/.exec(flags)?.[1] ?? "";
   return { words: argChoices ?? [], kind: value === "job" ? "job" : fileOptions.has(value) ? "file" : undefined };
 }
 
-export function fitting(words: readonly string[], begun: string): readonly string[] {
-  return words.filter((word) => word.startsWith(begun));
+export function filterByPrefix(words: readonly string[], prefix: string): readonly string[] {
+  return words.filter((word) => word.startsWith(prefix));
 }

@@ -3,7 +3,7 @@
 /** Maps a heading to its commands or options. A name that ends in "-" matches by prefix. */
 type Sections = Readonly<Record<string, string>>;
 
-const ofDefinition: Sections = {
+const jobSections: Sections = {
   "Common options:": "--id --when --cron --tz --every --at --in --url --timeout --max-attempts --tag --unset --file",
   "What to run:": "--stdin --method --header --body --image --type --payload --input",
   "When to run:": "--after --after-end --start-at --end-at --max-executions --jitter --anchor --calendar --on-holiday --dst- --paused",
@@ -26,8 +26,8 @@ export const commandSections: Readonly<Record<string, Sections>> = {
 };
 
 export const optionSections: Readonly<Record<string, Sections>> = {
-  "job add": ofDefinition,
-  "job update": ofDefinition,
+  "job add": jobSections,
+  "job update": jobSections,
   start: {
     "Common options:": "--config --node-id --check --data-dir --shell-enabled --worker-tags --join",
     "This node and its cluster:": "--node- --cluster- --peer-",

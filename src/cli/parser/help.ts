@@ -5,22 +5,22 @@ import { commandSections, examples, optionSections } from "./help-sections.ts";
 
 // oxfmt-ignore
 /** Commands that don't contact a server, so the connection options don't apply. */
-const alone: ReadonlySet<string> = new Set([
+const offlineCommands: ReadonlySet<string> = new Set([
   "dev", "start", "install", "schedule next", "cluster certs", "backup verify", "restore", "recover", "licenses", "completion", "help",
   "cluster init", "uninstall",
 ]);
-const ofConnection: ReadonlySet<string | undefined> = new Set(["--server", "--token-file", "--ca-file"]);
+const connectionFlags: ReadonlySet<string | undefined> = new Set(["--server", "--token-file", "--ca-file"]);
 
 export function globalOptionsOf(command: Command): readonly Option[] {
-  const path = pathOf(command);
+  const path = commandPath(command);
   const root = rootOf(command);
   if (path === "") return [];
-  return root.options.filter(({ long }) => long !== "--version" && !(alone.has(path) && ofConnection.has(long ?? undefined)));
+  return root.options.filter(({ long }) => long !== "--version" && !(offlineCommands.has(path) && connectionFlags.has(long ?? undefined)));
 }
 
 /** Returns a path like "job ls", or "" for the root command. */
-export function pathOf(command: Command): string {
-  return command.parent === null ? "" : `${pathOf(command.parent)} ${command.name()}`.trim();
+export function commandPath(command: Command): string {
+  return command.parent === null ? "" : `${commandPath(command.parent)} ${command.name()}`.trim();
 }
 
 function rootOf(command: Command): Command {
@@ -34,10 +34,10 @@ export const helpSettings: HelpConfiguration = {
   subcommandTerm: (command) => withoutAlias(Help.prototype.subcommandTerm(command)).replace(" [options]", ""),
   commandUsage: (command) => withoutAlias(Help.prototype.commandUsage(command)),
   formatHelp(command, helper) {
-    const path = pathOf(command);
+    const path = commandPath(command);
     helper.groupItems = (_all, visible) => {
-      const isOfOptions = visible.some((item) => item instanceof Option);
-      return inSections(visible, (isOfOptions ? optionSections : commandSections)[path] ?? {}, isOfOptions ? "options" : "commands");
+      const isOptionList = visible.some((item) => item instanceof Option);
+      return inSections(visible, (isOptionList ? optionSections : commandSections)[path] ?? {}, isOptionList ? "options" : "commands");
     };
     return Help.prototype.formatHelp.call(helper, command, helper);
   },
@@ -65,7 +65,7 @@ function inSections<Item extends Command | Option>(
 
 export function addHelp(root: Command, find: (names: readonly string[]) => Command): void {
   for (const command of [root, ...root.commands]) {
-    const text = examples[pathOf(command)];
+    const text = examples[commandPath(command)];
     if (text !== undefined) command.addHelpText("after", text);
   }
   root

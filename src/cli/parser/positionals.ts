@@ -5,34 +5,34 @@ import { PawlError } from "../../base/errors.ts";
 import { crontabLine } from "./unquoted-cron.ts";
 
 /** Returns the command after `--`. Words before `--` could be a misspelled option, so they are rejected with a suggested fix. */
-export function commandOf(words: readonly string[], argv: readonly string[]): readonly string[] {
+export function parseJobCommand(words: readonly string[], argv: readonly string[]): readonly string[] {
   const dashes = argv.indexOf("--");
-  const [line, behind] = dashes < 0 ? [argv, []] : [argv.slice(0, dashes), argv.slice(dashes + 1)];
-  const early = words.slice(0, Math.max(0, words.length - behind.length));
+  const [line, trailing] = dashes < 0 ? [argv, []] : [argv.slice(0, dashes), argv.slice(dashes + 1)];
+  const early = words.slice(0, Math.max(0, words.length - trailing.length));
   if (early.length === 0) return words;
   const options = early.reduceRight((rest, word) => rest.toSpliced(rest.lastIndexOf(word), 1), [...line]);
   const cron = crontabLine(early);
   if (cron !== undefined) {
-    const command = [...cron.command, ...behind];
-    const meant = [...options, "--cron", cron.expression, ...(command.length === 0 ? [] : ["--", ...command])];
-    throw refused("put the schedule in quotes after --cron, and the command after --", meant);
+    const command = [...cron.command, ...trailing];
+    const suggestion = [...options, "--cron", cron.expression, ...(command.length === 0 ? [] : ["--", ...command])];
+    throw usageError("put the schedule in quotes after --cron, and the command after --", suggestion);
   }
-  const shown = early.map((word) => JSON.stringify(word)).join(" ");
+  const quoted = early.map((word) => JSON.stringify(word)).join(" ");
   const url = early.find((word) => /^https?:\/\//i.test(word));
   if (url === undefined) {
     const name = early.length > 1 ? leadingName(argv) : undefined;
-    const meant = name === undefined ? ["--", ...words] : ["--id", name, "--", ...words.slice(1)];
-    throw refused(`${shown}: the command goes after --`, [...options, ...meant]);
+    const suggestion = name === undefined ? ["--", ...words] : ["--id", name, "--", ...words.slice(1)];
+    throw usageError(`${quoted}: the command goes after --`, [...options, ...suggestion]);
   }
   const id = line.includes("add") ? early.find((word) => word !== url) : undefined;
-  const meant = [...options, ...(id === undefined ? [] : ["--id", id]), "--url", url];
-  throw refused(`${shown}: give the URL with --url`, meant);
+  const suggestion = [...options, ...(id === undefined ? [] : ["--id", id]), "--url", url];
+  throw usageError(`${quoted}: give the URL with --url`, suggestion);
 }
 
 /** Returns NAME from `pawl job add NAME ...`, but only if the work is specified elsewhere. Otherwise it may be the command. */
-export function nameOf(words: readonly string[], argv: readonly string[], hasWork: boolean): string | undefined {
-  const behind = argv.includes("--") ? argv.length - argv.indexOf("--") - 1 : 0;
-  return words.length === behind + 1 && (hasWork || behind > 0) ? leadingName(argv) : undefined;
+export function parseJobName(words: readonly string[], argv: readonly string[], hasWork: boolean): string | undefined {
+  const trailing = argv.includes("--") ? argv.length - argv.indexOf("--") - 1 : 0;
+  return words.length === trailing + 1 && (hasWork || trailing > 0) ? leadingName(argv) : undefined;
 }
 
 /** The first word is only a name if an option follows it. In `pawl job add echo -- rm x`, it's part of the command. */
@@ -44,6 +44,6 @@ function leadingName(argv: readonly string[]): string | undefined {
   return argv[1] === "add" && /^\w[\w.:-]*$/.test(name) && /^--./.test(next) ? name : undefined;
 }
 
-function refused(why: string, meant: readonly string[]): PawlError {
-  return new PawlError("invalid", `${why}: ${typeable(["pawl", ...meant])}`);
+function usageError(why: string, suggestion: readonly string[]): PawlError {
+  return new PawlError("invalid", `${why}: ${typeable(["pawl", ...suggestion])}`);
 }

@@ -6,7 +6,7 @@ import { typeable } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";
 import { nearest } from "../../base/didyoumean.ts";
 import { checkQuoted } from "./unquoted-cron.ts";
-import { pathOf } from "./help.ts";
+import { commandPath } from "./help.ts";
 import { plain } from "../output.ts";
 import { everythingOptions, formatOptions, hints, nouns, options, phrases, verbs } from "./synonyms.ts";
 
@@ -33,8 +33,8 @@ export function withGroup(argv: Words, groups: Words): TypedLine {
   const { words: typed, globals } = withoutGlobals(argv);
   const [first = "", second = "", ...rest] = typed;
   const line = (words: Words, listsByDefault = false): TypedLine => ({ words, globals, listsByDefault, typed });
-  const [ofTwo] = phrases.get(`${first} ${second}`) ?? [];
-  if (ofTwo !== undefined) return line([...ofTwo.split(" "), ...rest]);
+  const [twoWordMatch] = phrases.get(`${first} ${second}`) ?? [];
+  if (twoWordMatch !== undefined) return line([...twoWordMatch.split(" "), ...rest]);
   if (second === "help" && nouns.has(first)) return line(["help", first, ...rest]);
   if (first === "schedule" && /^[\d*@]/.test(second)) return line([first, "next", ...typed.slice(1)]);
   if (groups.includes(first)) return line(typed);
@@ -45,8 +45,8 @@ export function withGroup(argv: Words, groups: Words): TypedLine {
   const isJobName = JOB_VERBS.includes(first) && name === undefined && isAbsent(rest[0]);
   const [object] = /^[a-z]/.test(first) && !isJobName ? (nouns.get(kind) ?? []) : [];
   if (object !== undefined) return line([object, first, ...(name === undefined ? [] : [name]), ...rest], READING_VERBS.includes(first));
-  const [ofOne] = phrases.get(first) ?? [];
-  return line(ofOne === undefined ? typed : [...ofOne.split(" "), ...typed.slice(1)]);
+  const [oneWordMatch] = phrases.get(first) ?? [];
+  return line(oneWordMatch === undefined ? typed : [...oneWordMatch.split(" "), ...typed.slice(1)]);
 }
 
 function isAbsent(operand: string | undefined): boolean {
@@ -59,7 +59,7 @@ function withoutGlobals(argv: Words): Pick<TypedLine, "words" | "globals"> {
   let at = 0;
   for (; at < argv.length && words.length < COMMAND_WORDS; at++) {
     const word = argv[at] ?? "";
-    const [flag, value] = flagOf(word);
+    const [flag, value] = splitFlag(word);
     if (word === "--json" || (globalsWithValue.includes(flag) && value !== undefined)) globals.push(word);
     else if (globalsWithValue.includes(word) && at + 1 < argv.length) globals.push(word, argv[++at] ?? "");
     else if (word.startsWith("-")) break;
@@ -69,14 +69,14 @@ function withoutGlobals(argv: Words): Pick<TypedLine, "words" | "globals"> {
 }
 
 /** Splits "--output=json", "-o=json" and "-ojson". */
-function flagOf(word: string): readonly [flag: string, value: string | undefined] {
+function splitFlag(word: string): readonly [flag: string, value: string | undefined] {
   const [, flag = word, value] = /^(--[^=]+)=(.*)$/s.exec(word) ?? /^(-[a-zA-Z])=?(.+)$/s.exec(word) ?? [];
   return [flag, value];
 }
 
 export function subcommand(group: Command, word: string): Command | undefined {
   const named = (name: string): Command | undefined => group.commands.find((each) => [each.name(), ...each.aliases()].includes(name));
-  const hasSynonyms = isGroup(group) && !hints.has(`${pathOf(group)} ${word}`);
+  const hasSynonyms = isGroup(group) && !hints.has(`${commandPath(group)} ${word}`);
   return [word, ...(hasSynonyms ? (verbs.get(word) ?? []) : [])].map(named).find((found) => found !== undefined);
 }
 
@@ -87,10 +87,10 @@ function isGroup(command: Command): boolean {
 
 /** Resolves the command and rewrites its arguments. Known mistakes are rejected with a hint. */
 export function reworded(root: Command, line: TypedLine): { readonly command: Command; readonly argv: Words } {
-  const { command, rest } = commandOf(root, line);
-  const name = pathOf(command);
+  const { command, rest } = resolveCommand(root, line);
+  const name = commandPath(command);
   const path = name === "" ? [] : name.split(" ");
-  const { words, operands, literal } = withOptions(command, [...line.globals, ...rest]);
+  const { words, operands, literal } = rewriteOptions(command, [...line.globals, ...rest]);
   if (command.registeredArguments[0]?.name() === "expression" && operands.length > 1) checkQuoted(operands, "");
   if (operands.length > command.registeredArguments.length) refuseWithHint(`\`pawl ${name}\` doesn't take a name`, `${name} NAME`);
   const argv = [...path, ...words, ...literal];
@@ -101,7 +101,7 @@ export function reworded(root: Command, line: TypedLine): { readonly command: Co
 
 /** Guards against habits from other tools, where `delete jobs --namespace a` is an error and `run -- date` runs a command. */
 function checkUnnamed(command: Command, argv: Words, literal: Words): void {
-  const path = pathOf(command);
+  const path = commandPath(command);
   if (path === "job trigger" && literal.length > 1) {
     throw new PawlError("invalid", `to run a command once: ${typeable(["pawl", "job", "add", ...literal])}`);
   }
@@ -114,7 +114,7 @@ function asksForHelp(words: Words): boolean {
   return words.includes("--help") || words.includes("-h");
 }
 
-function commandOf(root: Command, { words, listsByDefault }: TypedLine): { readonly command: Command; readonly rest: Words } {
+function resolveCommand(root: Command, { words, listsByDefault }: TypedLine): { readonly command: Command; readonly rest: Words } {
   const [first = "", second, third] = words;
   const group = subcommand(root, first);
   if (group === undefined) {
@@ -144,9 +144,9 @@ export function commandAt(root: Command, names: Words): Command {
 }
 
 function noSuchCommand(group: Command, word: string): PawlError {
-  const line = `pawl ${pathOf(group)}`.trim();
+  const line = `pawl ${commandPath(group)}`.trim();
   const problem = `there is no \`${line} ${word}\``;
-  refuseWithHint(problem, `${pathOf(group)} ${word}`.trim());
+  refuseWithHint(problem, `${commandPath(group)} ${word}`.trim());
   const known = group
     .createHelp()
     .visibleCommands(group)
@@ -161,20 +161,20 @@ function refuseWithHint(problem: string, ...keys: Words): void {
   if (hint !== undefined) throw new PawlError("invalid", `${problem}. ${hint}`);
 }
 
-function optionOf(command: Command | null, flag: string): Option | undefined {
+function findOption(command: Command | null, flag: string): Option | undefined {
   if (command === null) return undefined;
-  return command.options.find(({ long, short }) => flag === long || flag === short) ?? optionOf(command.parent, flag);
+  return command.options.find(({ long, short }) => flag === long || flag === short) ?? findOption(command.parent, flag);
 }
 
 /** `literal` starts with the `--`, if there is one. */
-function withOptions(command: Command, typed: Words): { readonly words: Words; readonly operands: Words; readonly literal: Words } {
+function rewriteOptions(command: Command, typed: Words): { readonly words: Words; readonly operands: Words; readonly literal: Words } {
   const words: string[] = [];
   const operands: string[] = [];
   let at = 0;
   for (; at < typed.length && typed[at] !== "--"; at++) {
     const word = typed[at] ?? "";
-    const [flag, attached] = flagOf(word);
-    const own = optionOf(command, flag);
+    const [flag, attached] = splitFlag(word);
+    const own = findOption(command, flag);
     const option = own ?? synonymOf(command, flag);
     if (own === undefined && /^-[a-zA-Z]/.test(word) && !typed.includes("--")) checkCommandOption(command, flag, operands, typed[at - 1]);
     if (!/^-./.test(word)) {
@@ -187,7 +187,7 @@ function withOptions(command: Command, typed: Words): { readonly words: Words; r
       words.push(own === undefined ? `${option.long}${attached === undefined ? "" : `=${attached}`}` : word, ...value);
     } else if (formatOptions.includes(flag)) words.push(...formatOf(command, flag, attached ?? typed[++at] ?? ""));
     else if (command.name() !== "ls" || !everythingOptions.includes(word)) {
-      const path = pathOf(command);
+      const path = commandPath(command);
       if (path !== "") refuseWithHint(`\`pawl ${path}\` has no ${flag}`, `${path} ${flag}`, `${path.split(" ", 1)[0]} ${flag}`);
       words.push(word);
     }
@@ -200,21 +200,21 @@ function checkCommandOption(command: Command, flag: string, operands: Words, pre
   const place = command.registeredArguments.findIndex((each) => each.name() === "command");
   if (place < 0 || operands.length <= place || previous !== operands.at(-1) || flag === "-h") return;
   const example = place === 0 ? "--id NAME" : "JOB";
-  throw new PawlError("invalid", `the command and its options go after --: pawl ${pathOf(command)} ${example} -- COMMAND`);
+  throw new PawlError("invalid", `the command and its options go after --: pawl ${commandPath(command)} ${example} -- COMMAND`);
 }
 
 /** In a command that has --all, an option like --namespace selects jobs to change, so it must be spelled out. */
 function synonymOf(command: Command, flag: string): Option | undefined {
-  if (optionOf(command, "--all") !== undefined) return undefined;
+  if (findOption(command, "--all") !== undefined) return undefined;
   return options
     .get(flag)
-    ?.map((long) => optionOf(command, long))
+    ?.map((long) => findOption(command, long))
     .find((found) => found !== undefined);
 }
 
 function formatOf(command: Command, flag: string, format: string): Words {
   if (format === "json") return ["--json"];
   if (["wide", "table", "text"].includes(format)) return [];
-  const toFile = optionOf(command, "--out") === undefined ? "" : ". To write a file, use --out";
+  const toFile = findOption(command, "--out") === undefined ? "" : ". To write a file, use --out";
   throw new PawlError("invalid", `${flag}: expected json or table, got ${JSON.stringify(format)}${toFile}`);
 }

@@ -4,16 +4,16 @@
 type Table<Value> = ReadonlyMap<string, Value>;
 
 /** Inverts `{ name: "synonym, synonym" }` into a map from each synonym to its possible names, in order. */
-function byTyped(rows: Readonly<Record<string, string>>): Table<readonly string[]> {
+function invertTable(rows: Readonly<Record<string, string>>): Table<readonly string[]> {
   const table = new Map<string, readonly string[]>();
-  for (const [meant, texts] of Object.entries(rows)) {
-    for (const typed of texts.split(", ")) table.set(typed, [...(table.get(typed) ?? []), meant]);
+  for (const [canonical, texts] of Object.entries(rows)) {
+    for (const typed of texts.split(", ")) table.set(typed, [...(table.get(typed) ?? []), canonical]);
   }
   return table;
 }
 
 /** Command groups. A plural without a verb defaults to `ls`. */
-export const nouns = byTyped({
+export const nouns = invertTable({
   job: "job, jobs, cronjob, cronjobs, cj",
   execution: "execution, executions, runs",
   "dead-letter": "dead-letter, dead-letters, deadletter, deadletters, dlq",
@@ -32,7 +32,7 @@ export const nouns = byTyped({
 });
 
 /** Subcommands. If a synonym has several meanings, the first one that exists in the group wins. */
-export const verbs = byTyped({
+export const verbs = invertTable({
   get: "describe, inspect, view, show, info, status",
   show: "get, describe, inspect, view, info",
   ls: "list, ps",
@@ -51,7 +51,7 @@ export const verbs = byTyped({
 });
 
 /** Synonyms for whole commands, matched at the start of the line. */
-export const phrases = byTyped({
+export const phrases = invertTable({
   "--version": "version, -v",
   "cluster status": "status, info, cluster-info, members",
   "job ls": "ls, list, ps, get all, schedules, schedule ls, schedule list",
@@ -82,7 +82,7 @@ export const phrases = byTyped({
 });
 
 /** If a synonym has several meanings, the first one that the command supports wins. */
-export const options = byTyped({
+export const options = invertTable({
   "--id": "--name",
   "--cron": "--schedule",
   "--every": "--interval",
@@ -104,7 +104,7 @@ export const formatOptions: readonly string[] = ["-o", "--output", "--format"];
 export const everythingOptions: readonly string[] = ["-a", "-A", "--all", "--all-namespaces"];
 
 /** Hints override synonyms. An option is keyed by its command or a whole group. NAME stands for an unexpected argument. */
-export const hints = byTyped({
+export const hints = invertTable({
   "To stop a run: pawl execution cancel ID. To stop scheduling a job: pawl job pause JOB. To delete it: pawl job rm JOB":
     "stop, kill, cancel, job stop, job kill, job cancel, execution stop, execution kill, execution rm, execution delete",
   "To run a job now: pawl job trigger JOB. To resume a paused job: pawl job resume JOB": "restart, start NAME, job start, job restart",

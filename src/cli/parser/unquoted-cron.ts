@@ -15,17 +15,17 @@ const FIELDS_MAX = 6;
 /** Throws if `words` starts with a badly quoted cron expression. `flag` prefixes the suggested fix. */
 export function checkQuoted(words: Words, flag: string): void {
   const [first = "", second = ""] = words;
-  if (first === "@every" && /^\d/.test(second)) throw unquoted(flag, `${first} ${second}`);
+  if (first === "@every" && /^\d/.test(second)) throw unquotedError(flag, `${first} ${second}`);
   const parts = first.trim().split(/\s+/);
-  const count = fieldsIn(parts).length;
+  const count = leadingFields(parts).length;
   if (count >= FIELDS_MIN && (parts.length > FIELDS_MAX + 1 || /^[/.~]/.test(parts[count] ?? ""))) {
     const example = `${flag}"${parts.slice(0, count).join(" ")}"${flag === "" ? "" : " -- COMMAND"}`;
     throw new PawlError("invalid", `put only the schedule in the quotes: ${example}`);
   }
   if (count >= FIELDS_MIN || ALIAS.test(first)) return;
   const zone = /^(?:CRON_)?TZ=\S+$/.test(first) ? [first] : [];
-  const fields = fieldsIn(withStars(words.slice(zone.length)));
-  if (fields.length >= FIELDS_MIN) throw unquoted(flag, [...zone, ...fields].join(" "));
+  const fields = leadingFields(restoreStars(words.slice(zone.length)));
+  if (fields.length >= FIELDS_MIN) throw unquotedError(flag, [...zone, ...fields].join(" "));
   if (fields.length > 1) throw new PawlError("invalid", `put the expression in quotes, with all 5 fields, as in: ${flag}"0 3 * * *"`);
 }
 
@@ -34,26 +34,26 @@ export function crontabLine(words: Words): { readonly expression: string; readon
   const [first = "", ...others] = words;
   const parts = first.trim().split(/\s+/);
   const isAlias = ALIAS.test(first);
-  const isQuoted = isAlias || fieldsIn(parts).length >= FIELDS_MIN;
-  const all = isQuoted ? parts : withStars(words);
-  const count = isAlias ? 1 : fieldsIn(all).length;
+  const isQuoted = isAlias || leadingFields(parts).length >= FIELDS_MIN;
+  const all = isQuoted ? parts : restoreStars(words);
+  const count = isAlias ? 1 : leadingFields(all).length;
   if (!isQuoted && count < FIELDS_MIN) return undefined;
   const after = all.slice(count);
   const quotedCommand = after.length === 0 ? [] : ["sh", "-c", first.replace(new RegExp(String.raw`^\s*(?:\S+\s+){${count}}`), "")];
   return { expression: all.slice(0, count).join(" "), command: isQuoted ? [...quotedCommand, ...others] : after };
 }
 
-function unquoted(flag: string, expression: string): PawlError {
+function unquotedError(flag: string, expression: string): PawlError {
   return new PawlError("invalid", `put the expression in quotes: ${flag}"${expression}"`);
 }
 
-function fieldsIn(words: Words): Words {
+function leadingFields(words: Words): Words {
   const end = words.findIndex((word) => !FIELD.test(word));
   return words.slice(0, Math.min(end < 0 ? words.length : end, FIELDS_MAX));
 }
 
 /** Undoes the shell's expansion of `*` to all files in the working directory. Order is ignored, as shells sort by locale. */
-function withStars(words: Words): Words {
+function restoreStars(words: Words): Words {
   const names = new Set(visibleFiles());
   const restored: string[] = [];
   for (let at = 0; at < words.length;) {

@@ -26,12 +26,12 @@ export function isOneOff({ schedule, depends_on: upstreams, alert }: ListedJob):
 }
 
 /** The cluster must be paused, with no run in progress. */
-export async function backlogOf(client: Client): Promise<Backlog> {
+export async function fetchBacklog(client: Client): Promise<Backlog> {
   const { cluster_id } = await client.cluster.status();
   const jobs: SavedJob[] = [];
   for (const job of await jobsWhere(isActiveJob, client)) {
     const { job_id, next_run, executions_made } = job;
-    const met = await metOf(job, client);
+    const met = await metUpstreams(job, client);
     jobs.push({ job_id, next_run, ...(executions_made !== undefined && { executions_made }), ...(met !== "" && { met }) });
   }
   return { cluster_id, jobs, waiting: await waitingRuns(client) };
@@ -39,9 +39,9 @@ export async function backlogOf(client: Client): Promise<Backlog> {
 
 /** Derives a backlog for a failed cluster, treating everything before `since` as done. */
 export async function backlogSince(since: string, client: Client): Promise<Backlog> {
-  const isUndone = (job: ListedJob): boolean =>
+  const isPending = (job: ListedJob): boolean =>
     isOneOff(job) ? (job.schedule_time ?? "") >= since && (job.next_run !== null || job.status === "unknown") : job.next_run !== null;
-  const jobs = (await jobsWhere(isUndone, client))
+  const jobs = (await jobsWhere(isPending, client))
     .filter((job) => isOneOff(job) || job.schedule !== null)
     .map((job) => ({ job_id: job.job_id, next_run: isOneOff(job) ? job.schedule_time : since }));
   return { jobs, waiting: [] };
@@ -53,7 +53,7 @@ export async function jobsWhere(isWanted: (job: ListedJob) => boolean, { jobs }:
   return found;
 }
 
-export async function metOf({ job_id: id, depends_on: wanted = [] }: ListedJob, { jobs }: Client): Promise<string> {
+export async function metUpstreams({ job_id: id, depends_on: wanted = [] }: ListedJob, { jobs }: Client): Promise<string> {
   const { upstreams = [] } = wanted.length > 1 ? await jobs.get(id) : {};
   return upstreams
     .filter(({ met }) => met)
@@ -71,8 +71,8 @@ export async function waitingRuns({ executions }: Client): Promise<WaitingRun[]>
 
 function checkCount(count: number, what: string): void {
   if (count <= limits.backfillJobsMax) return;
-  const way = "use a plain `pawl cluster resume`, and `pawl job backfill --select` for the gap";
-  throw new PawlError("unprocessable", `this command handles up to ${limits.backfillJobsMax} ${what}; ${way}`);
+  const hint = "use a plain `pawl cluster resume`, and `pawl job backfill --select` for the gap";
+  throw new PawlError("unprocessable", `this command handles up to ${limits.backfillJobsMax} ${what}; ${hint}`);
 }
 
 export function readBacklog(file: string): Backlog {
@@ -88,11 +88,12 @@ export function readBacklog(file: string): Backlog {
 }
 
 function isBacklog(value: unknown): value is Backlog {
-  const hasTexts = (item: unknown, ...names: string[]): boolean => isObject(item) && names.every((name) => typeof item[name] === "string");
-  const isListOf = (list: unknown, ...names: string[]): boolean => Array.isArray(list) && list.every((item) => hasTexts(item, ...names));
+  const hasStrings = (item: unknown, ...names: string[]): boolean =>
+    isObject(item) && names.every((name) => typeof item[name] === "string");
+  const isListOf = (list: unknown, ...names: string[]): boolean => Array.isArray(list) && list.every((item) => hasStrings(item, ...names));
   return (
     isObject(value) &&
-    hasTexts(value, "cluster_id") &&
+    hasStrings(value, "cluster_id") &&
     isListOf(value["jobs"], "job_id") &&
     isListOf(value["waiting"], "execution_id", "job_id", "scheduled_at")
   );

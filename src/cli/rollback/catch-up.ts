@@ -1,11 +1,11 @@
 // Polls a restored cluster's jobs until they have caught up, and backfills the regular runs they skip in the meantime.
 
-import { atOnce } from "../../base/concurrency.ts";
+import { forEachLimited } from "../../base/concurrency.ts";
 import type { Execution, ListedJob } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import { isBackfillable, nextPoll } from "../operations/backfiller.ts";
 import { isActiveJob, jobsWhere } from "./backlog.ts";
-import { displacedIn } from "./displaced.ts";
+import { findDisplaced } from "./displaced.ts";
 import type { RunAdder, Takeover } from "./run-adder.ts";
 
 const STILL_BEHIND =
@@ -28,7 +28,7 @@ export async function catchUp(jobs: readonly ListedJob[], adder: RunAdder, takeo
     const waitedMs = Math.max(polls * limits.operationPollMs, system.monotonicMs() - beganMs);
     if (waitedMs > limits.takeoverBackfillWaitMaxMs) break;
     if (polls > 0) await nextPoll(context);
-    await atOnce([...behind], limits.backfillJobsAtOnce, async (job) => {
+    await forEachLimited([...behind], limits.backfillJobsAtOnce, async (job) => {
       const history = await historyOf(job, takeover);
       if (!history.some(({ waiting_for: cause }) => cause?.reason === "placement")) hadNodeAtMs.set(job, waitedMs);
       // A worker that has just been started needs a moment to join.
@@ -51,7 +51,7 @@ async function historyOf({ job_id: id }: ListedJob, { client }: Takeover): Promi
 async function fillDisplaced(job: ListedJob, history: readonly Execution[], adder: RunAdder, takeover: Takeover): Promise<boolean> {
   const { client, report } = takeover;
   const { job_id: id, max_concurrent: runsAtOnce } = job;
-  const displaced = displacedIn(history, runsAtOnce ?? 1);
+  const displaced = findDisplaced(history, runsAtOnce ?? 1);
   if (displaced === undefined) {
     adder.announce();
     return true;
@@ -70,7 +70,7 @@ async function fillDisplaced(job: ListedJob, history: readonly Execution[], adde
 
 /** Pawl can't backfill a chained job, so this only lists skipped runs. With `overlap: queue`, runs merge and leave no record. */
 async function reportChains(chained: readonly ListedJob[], { client, report }: Takeover): Promise<void> {
-  await atOnce(chained, limits.backfillJobsAtOnce, async ({ job_id: id }) => {
+  await forEachLimited(chained, limits.backfillJobsAtOnce, async ({ job_id: id }) => {
     for await (const { reason } of client.executions.list({ job_id: id, status: "skipped" })) {
       if (reason === "overlap") return report(id, SKIPPED_IN_CHAIN);
     }

@@ -12,19 +12,19 @@ export type DisplacedRuns = {
 
 const LATE_MS = 1_000;
 
-/** Returns undefined while a late run is unfinished, as it may displace more runs. `atOnce` is the job's concurrency limit. */
-export function displacedIn(history: readonly Execution[], atOnce: number): DisplacedRuns | undefined {
-  const late = [...history.filter(({ kind }) => kind === "backfill"), ...overdueIn(history)];
+/** Returns undefined while a late run is unfinished, as it may displace more runs. `maxConcurrent` is the job's concurrency limit. */
+export function findDisplaced(history: readonly Execution[], maxConcurrent: number): DisplacedRuns | undefined {
+  const late = [...history.filter(({ kind }) => kind === "backfill"), ...overdueRuns(history)];
   if (late.some(({ status }) => status === "queued" || status === "running")) return undefined;
   const ran = late.filter(hasRun).flatMap(({ start_time: start, end_time: end }) => (start && end ? [{ start, end }] : []));
   const endedAt = ran.reduce((last, { end }) => (end > last ? end : last), "");
-  const madeUp = new Set(history.filter(({ kind }) => kind === "backfill").map(({ scheduled_at: at }) => at));
+  const backfilled = new Set(history.filter(({ kind }) => kind === "backfill").map(({ scheduled_at: at }) => at));
   const periods = history
-    .filter(({ status, reason, scheduled_at: at }) => status === "skipped" && reason === "overlap" && at <= endedAt && !madeUp.has(at))
+    .filter(({ status, reason, scheduled_at: at }) => status === "skipped" && reason === "overlap" && at <= endedAt && !backfilled.has(at))
     .map(({ scheduled_at: from, range_to: to = from }) => ({ from, to }))
     .sort((a, b) => (a.from < b.from ? -1 : 1));
   const busyMs = ran.reduce((sum, { start, end }) => sum + Date.parse(end) - Date.parse(start), 0);
-  return { periods, isTooSlow: periods.length > 0 && busyMs / ran.length / atOnce >= intervalMsOf(history) };
+  return { periods, isTooSlow: periods.length > 0 && busyMs / ran.length / maxConcurrent >= meanIntervalMs(history) };
 }
 
 /** A run from the backup that was cancelled or lost still has its start time from before the restore. */
@@ -33,7 +33,7 @@ function hasRun({ status }: Execution): boolean {
 }
 
 /** The regular runs that were waiting when the job first started after the restore, excluding retries. */
-function overdueIn(history: readonly Execution[]): Execution[] {
+function overdueRuns(history: readonly Execution[]): Execution[] {
   const regular = history.filter(({ kind }) => kind === undefined);
   const [firstStart] = regular
     .filter(hasRun)
@@ -47,7 +47,7 @@ function overdueIn(history: readonly Execution[]): Execution[] {
 }
 
 /** Returns the job's average interval. Every scheduled time is covered by exactly one regular record. */
-function intervalMsOf(history: readonly Execution[]): number {
+function meanIntervalMs(history: readonly Execution[]): number {
   let [firstMs, lastMs, count] = [Infinity, -Infinity, 0];
   for (const { kind, scheduled_at: from, range_to: to = from, range_count: times = 1 } of history) {
     if (kind !== undefined) continue;

@@ -1,6 +1,6 @@
 // Adds the runs that fell between a pause and the restored cluster's start.
 
-import { atOnce } from "../../base/concurrency.ts";
+import { forEachLimited } from "../../base/concurrency.ts";
 import type { ListedJob } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import { isBackfillable, nextPoll } from "../operations/backfiller.ts";
@@ -9,7 +9,7 @@ import type { RunPeriod } from "./displaced.ts";
 import type { ReportProblem, RunAdder, Takeover } from "./run-adder.ts";
 
 /** A job's pending work: everything scheduled at or after `from`, plus queued runs that are missing from the backup. */
-export type UndoneWork = { readonly from: string | null; readonly runs: WaitingRun[] };
+export type PendingWork = { readonly from: string | null; readonly runs: WaitingRun[] };
 
 const GONE = "it isn't in the backup, so add it again";
 const HELD_UP = "it is held up, so its gap isn't filled yet; see `pawl job why`, and repeat this command once it has started";
@@ -26,14 +26,14 @@ export class GapFiller {
   }
 
   /** Returns the jobs that were processed. A job's gap is only known once its schedule has advanced past the pause. */
-  async fillAll(undone: ReadonlyMap<string, UndoneWork>): Promise<ListedJob[]> {
+  async fillAll(pending: ReadonlyMap<string, PendingWork>): Promise<ListedJob[]> {
     const {
       adder,
       takeover: { client, context },
     } = this;
     const isBehind = ({ next_run: next, copies }: ListedJob): boolean => next !== null && next <= adder.startedAt && copies === undefined;
     const filled: ListedJob[][] = [];
-    let left = [...undone.keys()];
+    let left = [...pending.keys()];
     for (let waitedMs = 0; left.length > 0 && waitedMs <= limits.takeoverWaitMaxMs; waitedMs += limits.operationPollMs) {
       if (waitedMs > 0) await nextPoll(context);
       const found = await client.jobs.find(left);
@@ -41,7 +41,7 @@ export class GapFiller {
       const jobs = [...found.values()];
       if (jobs[0] !== undefined) await adder.readClock(jobs[0].job_id);
       const ready = jobs.filter((job) => !isBehind(job));
-      await atOnce(ready, limits.backfillJobsAtOnce, (job) => this.fill(job, undone.get(job.job_id) as UndoneWork));
+      await forEachLimited(ready, limits.backfillJobsAtOnce, (job) => this.fill(job, pending.get(job.job_id) as PendingWork));
       filled.push(ready);
       left = jobs.filter(isBehind).map(({ job_id: id }) => id);
     }
@@ -49,7 +49,7 @@ export class GapFiller {
     return filled.flat();
   }
 
-  private async fill(job: ListedJob, { from, runs }: UndoneWork): Promise<void> {
+  private async fill(job: ListedJob, { from, runs }: PendingWork): Promise<void> {
     const { adder } = this;
     const { job_id: id, status } = job;
     const isRepeatable = ({ kind }: WaitingRun): boolean =>

@@ -2,7 +2,7 @@
 
 import { hash } from "node:crypto";
 import type { Client } from "../../client/index.ts";
-import { backfillerOf, isAboutOneJob, type Backfiller, type BackfillPeriod } from "../operations/backfiller.ts";
+import { createBackfiller, isPerJobError, type Backfiller, type BackfillPeriod } from "../operations/backfiller.ts";
 import type { Context } from "../context.ts";
 import { refusalText } from "../format/error-messages.ts";
 
@@ -22,7 +22,7 @@ export class RunAdder {
   constructor(clusterId: string, takeover: Takeover) {
     this.clusterId = clusterId;
     this.takeover = takeover;
-    this.backfiller = backfillerOf(takeover.client, takeover.context);
+    this.backfiller = createBackfiller(takeover.client, takeover.context);
   }
 
   /** The cluster's time just after it resumed. Backfills that began earlier belong to a previous run of this command. */
@@ -49,7 +49,7 @@ export class RunAdder {
       await this.takeover.client.deadLetters.redrive(id, { idempotencyKey: this.keyOf(id) });
       this.added++;
     } catch (error) {
-      if (!isAboutOneJob(error)) throw error;
+      if (!isPerJobError(error)) throw error;
       this.takeover.report(id, refusalText(error));
     }
   }

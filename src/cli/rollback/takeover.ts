@@ -2,17 +2,17 @@
 // It uses only routes that older releases have, because the restored cluster may run one.
 // (T1) Whatever in the backup would repeat work is cancelled or paused before anything can start.
 
-import { atOnce } from "../../base/concurrency.ts";
+import { forEachLimited } from "../../base/concurrency.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { Client, Cluster } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
-import { isAboutOneJob } from "../operations/backfiller.ts";
+import { isPerJobError } from "../operations/backfiller.ts";
 import type { Context } from "../context.ts";
 import { plain } from "../output.ts";
-import { isActiveJob, jobsWhere, metOf, waitingRuns, type Backlog, type WaitingRun } from "./backlog.ts";
+import { isActiveJob, jobsWhere, metUpstreams, waitingRuns, type Backlog, type WaitingRun } from "./backlog.ts";
 import { catchUp } from "./catch-up.ts";
-import { GapFiller, type UndoneWork } from "./gap-filler.ts";
-import { hazardsOf, type RestoredJob } from "./hazards.ts";
+import { GapFiller, type PendingWork } from "./gap-filler.ts";
+import { findHazards, type RestoredJob } from "./hazards.ts";
 import { RunAdder, type ReportProblem } from "./run-adder.ts";
 
 export type TakeoverProblem = { readonly job_id: string; readonly text: string };
@@ -27,7 +27,7 @@ const ALREADY_RUNNING = "note: if the cluster was restored without --paused, the
 
 export async function takeOver(backlog: Backlog, client: Client, context: Context): Promise<TakeoverResult> {
   const cluster = await client.cluster.status();
-  await refuseUnrestored(cluster, backlog, client);
+  await requireRestored(cluster, backlog, client);
   const problems: TakeoverProblem[] = [];
   // Print each problem immediately, because a rerun after an interruption might not find it again.
   const report: ReportProblem = (id, text) => {
@@ -36,15 +36,15 @@ export async function takeOver(backlog: Backlog, client: Client, context: Contex
   };
   if (!cluster.paused) context.io.stderr.write(ALREADY_RUNNING);
   const cancelled = cluster.paused ? await stopRepeats(backlog, cluster.paused.at, client, report) : 0;
-  const undone = await undoneByJob(backlog, client);
+  const pending = await pendingByJob(backlog, client);
   if (cluster.paused) await client.cluster.resume();
   const takeover = { client, context, report };
   const adder = new RunAdder(cluster.cluster_id, takeover);
-  await catchUp(await new GapFiller(adder, takeover).fillAll(undone), adder, takeover);
+  await catchUp(await new GapFiller(adder, takeover).fillAll(pending), adder, takeover);
   return { wasPaused: Boolean(cluster.paused), cancelled, added: adder.added, problems };
 }
 
-async function refuseUnrestored({ cluster_id: id, paused }: Cluster, backlog: Backlog, { executions }: Client): Promise<void> {
+async function requireRestored({ cluster_id: id, paused }: Cluster, backlog: Backlog, { executions }: Client): Promise<void> {
   if (id === backlog.cluster_id) {
     throw new PawlError("conflict", "this is the cluster that was saved, not a restored one; resume it without --from");
   }
@@ -70,14 +70,14 @@ async function stopRepeats(backlog: Backlog, restoredAt: string, client: Client,
   // A backup has no history, so every unknown run was recorded by the restore.
   for await (const { job_id: id, execution_id: run } of client.executions.list({ status: "unknown" })) if (run) interrupted.add(id);
   const jobs: RestoredJob[] = [];
-  for (const job of await jobsWhere(isActiveJob, client)) jobs.push({ ...job, met: await metOf(job, client) });
+  for (const job of await jobsWhere(isActiveJob, client)) jobs.push({ ...job, met: await metUpstreams(job, client) });
   const paused = new Set<string>();
-  for (const { job_id: id, text, mustPause } of hazardsOf(backlog, { jobs, restoredAt, interrupted })) {
+  for (const { job_id: id, text, mustPause } of findHazards(backlog, { jobs, restoredAt, interrupted })) {
     try {
       if (mustPause) await client.jobs.pause(id).then(() => paused.add(id));
       report(id, text);
     } catch (error) {
-      if (!isAboutOneJob(error)) throw error;
+      if (!isPerJobError(error)) throw error;
       // Pausing a job first records its overdue runs, which may finish the job.
       if (isActiveJob(await client.jobs.get(id))) throw error;
     }
@@ -85,19 +85,19 @@ async function stopRepeats(backlog: Backlog, restoredAt: string, client: Client,
   // Pausing a job can also queue runs.
   const isQueuedByPause = ({ execution_id: id, job_id: job }: WaitingRun): boolean => !kept.has(id) && paused.has(job.split("@")[0] ?? job);
   const finished = (await waitingRuns(client)).filter((run) => isFinished(run) || isQueuedByPause(run));
-  await atOnce(finished, limits.backfillJobsAtOnce, async ({ execution_id: id }) => void (await client.executions.cancel(id)));
+  await forEachLimited(finished, limits.backfillJobsAtOnce, async ({ execution_id: id }) => void (await client.executions.cancel(id)));
   return finished.length;
 }
 
-async function undoneByJob({ jobs, waiting }: Backlog, client: Client): Promise<Map<string, UndoneWork>> {
-  const undone = new Map(jobs.map(({ job_id: id, next_run: from }): [string, UndoneWork] => [id, { from, runs: [] }]));
-  await atOnce(waiting, limits.backfillJobsAtOnce, async (run) => {
+async function pendingByJob({ jobs, waiting }: Backlog, client: Client): Promise<Map<string, PendingWork>> {
+  const pending = new Map(jobs.map(({ job_id: id, next_run: from }): [string, PendingWork] => [id, { from, runs: [] }]));
+  await forEachLimited(waiting, limits.backfillJobsAtOnce, async (run) => {
     if (await isRestored(run, client)) return;
-    const ofJob = undone.get(run.job_id) ?? { from: null, runs: [] };
-    ofJob.runs.push(run);
-    undone.set(run.job_id, ofJob);
+    const work = pending.get(run.job_id) ?? { from: null, runs: [] };
+    work.runs.push(run);
+    pending.set(run.job_id, work);
   });
-  return undone;
+  return pending;
 }
 
 /** A restore marks the waiting runs of at-most-once jobs as unknown. */

@@ -7,11 +7,11 @@ import { join } from "node:path";
 import { isObject } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { Client, Execution, NewJob, TakeAnswer, TakeRequest } from "../../client/index.ts";
-import { openRelay, type Relay, type RelayedAnswer, type RelayedRequest } from "../../net/relay.ts";
+import { openRelay, type Relay, type RelayedResponse, type RelayedRequest } from "../../net/relay.ts";
 import type { System } from "../../system.ts";
 import type { RunningDevNode } from "../dev/nodes.ts";
 
-export type CheckSetting = {
+export type CheckSetup = {
   readonly command: readonly string[];
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly workerToken: string;
@@ -24,20 +24,20 @@ export type CheckSetting = {
 
 export type WorkerUnderTest = { ended: string | undefined; mayEnd: boolean; kill(signal: NodeJS.Signals): void };
 /** `answer` is the cluster's parsed response, if the status was 200. */
-export type PassedCall = RelayedAnswer & { readonly answer?: TakeAnswer };
-export type PassOn = (changes?: Partial<TakeRequest>) => Promise<PassedCall>;
+export type ForwardedCall = RelayedResponse & { readonly answer?: TakeAnswer };
+export type ForwardCall = (changes?: Partial<TakeRequest>) => Promise<ForwardedCall>;
 /** Intercepts a call. Returning undefined drops the connection. */
-export type CallFault = (call: Partial<TakeRequest>, passOn: PassOn) => Promise<PassedCall | undefined>;
+export type CallFault = (call: Partial<TakeRequest>, forward: ForwardCall) => Promise<ForwardedCall | undefined>;
 export type CheckPayload = { readonly sleep_ms?: number; readonly error?: string; readonly checkpoint?: unknown };
 
-const PATIENCE_MS = 20_000;
-const LOOK_MS = 100;
+const TIMEOUT_MS = 20_000;
+const POLL_MS = 100;
 const OUTPUT_KEPT_CHARS = 600;
-const ENDINGS = ["completed", "failed", "cancelled", "unknown"];
+const FINAL_STATUSES = ["completed", "failed", "cancelled", "unknown"];
 
-export class Stage {
+export class CaseHarness {
   readonly name: string;
-  readonly setting: CheckSetting;
+  readonly setting: CheckSetup;
   fault: CallFault | undefined;
   callCount = 0;
   hasWaited = false;
@@ -51,7 +51,7 @@ export class Stage {
   private relay: Relay | undefined;
   private turn = 0;
 
-  constructor(name: string, setting: CheckSetting) {
+  constructor(name: string, setting: CheckSetup) {
     this.name = name;
     this.setting = setting;
   }
@@ -62,7 +62,7 @@ export class Stage {
     const worker = this.startWorker();
     const isUp = async (): Promise<boolean> =>
       (await this.setting.client.nodes.list()).some(({ node_id: id, types }) => id === this.name && types?.includes("check"));
-    await this.until("the worker offers the type `check`", async () => this.callCount > 0 && isUp(), 2 * PATIENCE_MS);
+    await this.until("the worker offers the type `check`", async () => this.callCount > 0 && isUp(), 2 * TIMEOUT_MS);
     return worker;
   }
 
@@ -102,22 +102,22 @@ export class Stage {
     return worker;
   }
 
-  private async relayed(request: RelayedRequest): Promise<RelayedAnswer | undefined> {
-    const call = request.path.endsWith("/take") ? objectIn(request.body) : undefined;
+  private async relayed(request: RelayedRequest): Promise<RelayedResponse | undefined> {
+    const call = request.path.endsWith("/take") ? parseObject(request.body) : undefined;
     if (call === undefined) return this.send(request, request.body);
     this.callCount++;
     this.hasWaited ||= /[1-9]/.test(String(call.wait));
-    const passOn: PassOn = async (changes) => {
+    const forward: ForwardCall = async (changes) => {
       const sent = await this.send(request, JSON.stringify({ ...call, tags: [this.name], lost_after: "15s", ...changes }));
       return sent.status === 200 ? { ...sent, answer: JSON.parse(sent.body) as TakeAnswer } : sent;
     };
-    const exchange = await (this.fault === undefined ? passOn() : this.fault(call, passOn));
+    const exchange = await (this.fault === undefined ? forward() : this.fault(call, forward));
     for (const token of exchange?.answer?.confirmed ?? []) this.confirmed.add(token);
     this.wasToldToLeave ||= exchange?.answer?.leave === true;
     return exchange;
   }
 
-  private async send({ method, path, headers, signal }: RelayedRequest, body: string): Promise<RelayedAnswer> {
+  private async send({ method, path, headers, signal }: RelayedRequest, body: string): Promise<RelayedResponse> {
     const { nodes } = this.setting;
     const { api } = nodes[this.turn++ % nodes.length] as RunningDevNode;
     const response = await fetch(`${api}${path}`, { method, headers, signal, redirect: "manual", ...(body !== "" && { body }) });
@@ -171,7 +171,7 @@ export class Stage {
   async ended(jobId: string, status: string, starts: number): Promise<Execution> {
     const run = await this.until(`the job ends as ${status}`, async () => {
       const found = await this.runOf(jobId);
-      return found !== undefined && ENDINGS.includes(found.status) && found;
+      return found !== undefined && FINAL_STATUSES.includes(found.status) && found;
     });
     expect(run.status === status, `the job ended as ${run.status}${run.error ? ` (${run.error})` : ""}, not as ${status}`);
     const count = this.startsOf(jobId).length;
@@ -185,17 +185,17 @@ export class Stage {
     return run;
   }
 
-  async until<T>(what: string, look: () => T | Promise<T>, withinMs = PATIENCE_MS): Promise<Exclude<T, false | undefined>> {
+  async until<T>(what: string, poll: () => T | Promise<T>, withinMs = TIMEOUT_MS): Promise<Exclude<T, false | undefined>> {
     const { system, signal } = this.setting;
     const endMs = system.monotonicMs() + withinMs;
     for (;;) {
-      const found = await Promise.resolve(look()).catch(whileElecting);
+      const found = await Promise.resolve(poll()).catch(ignoreElectionErrors);
       if (found !== false && found !== undefined) return found as Exclude<T, false | undefined>;
       const dead = this.workers.find(({ ended, mayEnd }) => ended !== undefined && !mayEnd);
       expect(dead === undefined, `the worker ${dead?.ended}`);
       expect(!signal.aborted, "interrupted");
       expect(system.monotonicMs() < endMs, `expected within ${withinMs / 1_000} s: ${what}`);
-      await this.pause(LOOK_MS);
+      await this.pause(POLL_MS);
     }
   }
 
@@ -204,16 +204,16 @@ export class Stage {
   }
 }
 
-export function expect(isSo: boolean, otherwise: string): asserts isSo {
-  if (!isSo) throw new PawlError("conflict", otherwise);
+export function expect(condition: boolean, message: string): asserts condition {
+  if (!condition) throw new PawlError("conflict", message);
 }
 
-function whileElecting(error: unknown): undefined {
+function ignoreElectionErrors(error: unknown): undefined {
   if (!(error instanceof PawlError) || !["no_quorum", "not_leader", "unavailable", "timeout"].includes(error.code)) throw error;
 }
 
 /** Returns undefined unless the body is a JSON object. Invalid bodies are forwarded for the cluster to reject. */
-function objectIn(text: string): Partial<TakeRequest> | undefined {
+function parseObject(text: string): Partial<TakeRequest> | undefined {
   try {
     const value: unknown = JSON.parse(text);
     return isObject(value) ? value : undefined;

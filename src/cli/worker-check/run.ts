@@ -9,7 +9,7 @@ import { planDev } from "../dev/plan.ts";
 import { exitCodes } from "../exitcodes.ts";
 import { onStopSignal } from "../daemon/stop-signals.ts";
 import { LAST_CASE, workerCases, type WorkerCase } from "./cases.ts";
-import { Stage, type CheckSetting } from "./harness.ts";
+import { CaseHarness, type CheckSetup } from "./harness.ts";
 
 export type WorkerCheckOptions = { readonly only?: string; readonly skip?: string; readonly json?: boolean | undefined };
 type CaseVerdict = {
@@ -25,29 +25,29 @@ const ANY_PORT = 0;
 
 export async function checkWorker(command: readonly string[], options: WorkerCheckOptions, context: Context): Promise<void> {
   const { io, out } = context;
-  const skipped = casesIn(options.skip, "--skip") ?? [];
-  const names = (casesIn(options.only, "--only") ?? Object.keys(workerCases)).filter((name) => !skipped.includes(name));
+  const skipped = parseCases(options.skip, "--skip") ?? [];
+  const names = (parseCases(options.only, "--only") ?? Object.keys(workerCases)).filter((name) => !skipped.includes(name));
   if (names.length === 0) throw new PawlError("config", "--skip: no cases are left to run");
-  const ending = new AbortController();
-  onStopSignal(context, () => ending.abort());
+  const controller = new AbortController();
+  onStopSignal(context, () => controller.abort());
   const verdicts: CaseVerdict[] = [];
-  await withCluster(command, context, ending.signal, async (setting) => {
+  await withCluster(command, context, controller.signal, async (setting) => {
     for (const group of [names.filter((name) => name !== LAST_CASE), names.filter((name) => name === LAST_CASE)]) {
-      if (ending.signal.aborted) return;
+      if (controller.signal.aborted) return;
       for (const running of group.map((name) => runCase(name, setting))) {
         verdicts.push(await running);
-        if (options.json !== true && !ending.signal.aborted) for (const line of linesOf(await running)) out.line(line);
+        if (options.json !== true && !controller.signal.aborted) for (const line of formatVerdict(await running)) out.line(line);
       }
     }
   });
-  if (ending.signal.aborted) return context.exit(exitCodes.refused);
+  if (controller.signal.aborted) return context.exit(exitCodes.refused);
   const failed = verdicts.filter(({ passed }) => !passed).length;
   if (options.json === true) out.json(verdicts);
   else io.stdout.write(`${verdicts.length - failed} passed, ${failed} failed\n`);
   if (failed > 0) context.exit(exitCodes.refused);
 }
 
-function casesIn(list: string | undefined, flag: string): string[] | undefined {
+function parseCases(list: string | undefined, flag: string): string[] | undefined {
   const names = list?.split(",").map((name) => name.trim());
   const unknown = names?.find((name) => !Object.hasOwn(workerCases, name));
   if (unknown === undefined) return names && [...new Set(names)];
@@ -58,7 +58,7 @@ async function withCluster(
   command: readonly string[],
   { io: { env, system } }: Context,
   signal: AbortSignal,
-  use: (setting: CheckSetting) => Promise<void>,
+  use: (setting: CheckSetup) => Promise<void>,
 ): Promise<void> {
   const plan = await planDev({ nodes: 3, port: ANY_PORT, shell: false });
   const nodes = startNodes(plan, env);
@@ -74,21 +74,21 @@ async function withCluster(
   }
 }
 
-async function runCase(name: string, setting: CheckSetting): Promise<CaseVerdict> {
-  const stage = new Stage(name, setting);
+async function runCase(name: string, setting: CheckSetup): Promise<CaseVerdict> {
+  const harness = new CaseHarness(name, setting);
   try {
-    await (workerCases[name] as WorkerCase)(stage, await stage.open());
+    await (workerCases[name] as WorkerCase)(harness, await harness.open());
     return { case: name, passed: true };
   } catch (error) {
     if (!(error instanceof PawlError)) throw error;
-    const { refusal, output } = stage;
+    const { refusal, output } = harness;
     return { case: name, passed: false, why: error.message, ...(refusal && { refusal }), ...(output && { output }) };
   } finally {
-    stage.close();
+    harness.close();
   }
 }
 
-function linesOf({ case: name, passed, why, refusal, output }: CaseVerdict): string[] {
+function formatVerdict({ case: name, passed, why, refusal, output }: CaseVerdict): string[] {
   if (passed) return [`pass  ${name}`];
   const printed =
     output

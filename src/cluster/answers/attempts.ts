@@ -18,7 +18,7 @@ const endings: Readonly<Partial<Record<StoredEvent["type"], AttemptView["status"
 };
 
 /** Events carry log entry times. For the last attempt, use the times measured by its node instead, to match list responses. */
-function asRecorded(attempt: AttemptView, { attempt: last, startAtMs, endAtMs }: ExecutionView): AttemptView {
+function withRecordedTimes(attempt: AttemptView, { attempt: last, startAtMs, endAtMs }: ExecutionView): AttemptView {
   const isRecorded = attempt.attempt === last && attempt.status !== "retried" && attempt.status !== "running";
   return isRecorded && startAtMs !== undefined && endAtMs !== undefined ? { ...attempt, startAtMs, endAtMs } : attempt;
 }
@@ -45,9 +45,9 @@ export class Attempts {
     while (!(await read.run(step)));
     const attempts = this.attemptsIn(found.reverse());
     const last = attempts.at(-1);
-    const isOfLast = last?.endAtMs !== undefined && !hadLosses && (last.status === "retried" || last.status === "failed");
-    if (last && isOfLast && last.error === undefined) attempts[attempts.length - 1] = { ...last, error: execution.error };
-    return { ...execution, attempts: attempts.map((each) => asRecorded(each, execution)) };
+    const isErrorFromLast = last?.endAtMs !== undefined && !hadLosses && (last.status === "retried" || last.status === "failed");
+    if (last && isErrorFromLast && last.error === undefined) attempts[attempts.length - 1] = { ...last, error: execution.error };
+    return { ...execution, attempts: attempts.map((each) => withRecordedTimes(each, execution)) };
   }
 
   private attemptsIn(events: readonly StoredEvent[]): AttemptView[] {

@@ -7,29 +7,29 @@ import type { Page, Query } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { ColdPages } from "./stores.ts";
 
-type Asked = Extract<Query, { kind: "audit" }>;
+type AuditQuery = Extract<Query, { kind: "audit" }>;
 
 const MINUTE_MS = 60_000;
 
 /** A page can be short or even empty and still have a cursor. */
-export async function auditPage(cold: ColdPages, lastOf: (book: Book) => number, asked: Asked): Promise<Page<StoredAuditRecord>> {
-  const { book, limit, cursor, principal, atMs: exactlyMs, fromMs = 0, toMs = Infinity, namespaces } = asked;
+export async function auditPage(cold: ColdPages, lastOf: (book: Book) => number, query: AuditQuery): Promise<Page<StoredAuditRecord>> {
+  const { book, limit, cursor, principal, atMs: exactlyMs, fromMs = 0, toMs = Infinity, namespaces } = query;
   if (exactlyMs !== undefined) return { items: await recordsAt(cold, book, lastOf(book), exactlyMs, limit) };
-  if (asked.minuteOfMs !== undefined) return { items: await minuteUpTo(cold, book, lastOf(book), asked.minuteOfMs, limit) };
+  if (query.minuteOfMs !== undefined) return { items: await minuteUpTo(cold, book, lastOf(book), query.minuteOfMs, limit) };
   const below = cursor === undefined ? lastOf(book) + 1 : Number(cursor) || 0;
   const from = Math.max(1, below - limits.pageMax);
   const range = { gte: coldKeys.audit(book, from), lt: coldKeys.audit(book, below), limit: limits.pageMax };
   const rows = below <= 1 ? [] : await cold.page(range);
   const records = rows.map(([, value]) => JSON.parse(utf8Text(value)) as StoredAuditRecord).reverse();
-  const fits = ({ at, principal: by, namespace = "*" }: StoredAuditRecord): boolean => {
+  const matches = ({ at, principal: by, namespace = "*" }: StoredAuditRecord): boolean => {
     if (namespaces?.includes(namespace) === false) return false;
     const atMs = Date.parse(at);
     return atMs >= fromMs && atMs < toMs && (principal === undefined || by === principal);
   };
-  const items = records.filter(fits).slice(0, limit);
+  const items = records.filter(matches).slice(0, limit);
   const last = items.length === limit ? (items.at(-1)?.number ?? from) : from;
-  const isOver = rows.length === 0 || last <= 1 || Date.parse(records.at(-1)?.at ?? "") < fromMs;
-  return isOver ? { items } : { items, cursor: String(last) };
+  const isDone = rows.length === 0 || last <= 1 || Date.parse(records.at(-1)?.at ?? "") < fromMs;
+  return isDone ? { items } : { items, cursor: String(last) };
 }
 
 async function recordsAt(cold: ColdPages, book: Book, last: number, atMs: number, limit: number): Promise<StoredAuditRecord[]> {

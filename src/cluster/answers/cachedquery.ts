@@ -4,17 +4,17 @@ import type { System } from "../../system.ts";
 
 export type TimedValue<T> = { readonly value: T; readonly spentMs: number };
 
-export class Rested<T> {
+export class CachedQuery<T> {
   private readonly system: Pick<System, "monotonicMs">;
   private readonly rest: number;
   private readonly find: () => Promise<TimedValue<T>>;
   private found: { readonly value: T; readonly untilMs: number } | undefined;
   private finding: Promise<T> | undefined;
 
-  constructor(system: Pick<System, "monotonicMs">, rest: number, find: () => Promise<TimedValue<T>>) {
+  constructor(system: Pick<System, "monotonicMs">, ttlFactor: number, compute: () => Promise<TimedValue<T>>) {
     this.system = system;
-    this.rest = rest;
-    this.find = find;
+    this.rest = ttlFactor;
+    this.find = compute;
   }
 
   newest(): Promise<T> {

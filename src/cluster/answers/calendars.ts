@@ -7,12 +7,12 @@ import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import type { Answer } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 
-type Answered = Extract<Answer, { kind: "calendars" }>["calendars"];
+type CalendarViews = Extract<Answer, { kind: "calendars" }>["calendars"];
 
-export function calendarsOf(state: State, name: string | undefined): Answered {
+export function calendarsOf(state: State, name: string | undefined): CalendarViews {
   const { calendars, clockMs } = state;
-  const stopped = stoppedIn(state);
-  const shown = (calendar: CalendarRow): Answered[number] => {
+  const stopped = stoppedJobsByCalendar(state);
+  const toView = (calendar: CalendarRow): CalendarViews[number] => {
     const jobs = stopped.get(calendar.name) ?? [];
     return {
       ...calendar,
@@ -24,17 +24,17 @@ export function calendarsOf(state: State, name: string | undefined): Answered {
   };
   if (name !== undefined) {
     const calendar = calendars.rows.get(name);
-    return calendar === undefined ? [] : [shown(calendar)];
+    return calendar === undefined ? [] : [toView(calendar)];
   }
   const today = new Date(clockMs).toISOString().slice(0, 10);
   const rows = [...calendars.rows.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
   return rows.map((calendar) => {
     const next = calendar.dates.filter(({ date }) => date >= today).slice(0, limits.holidaysShown);
-    return { ...shown(calendar), dates: next };
+    return { ...toView(calendar), dates: next };
   });
 }
 
-function stoppedIn(state: State): ReadonlyMap<string, readonly number[]> {
+function stoppedJobsByCalendar(state: State): ReadonlyMap<string, readonly number[]> {
   const found = new Map<string, number[]>();
   for (const job of state.calendars.stopped) {
     if (!state.jobs.pool.has(job) || !isStopped(state, job)) continue;

@@ -27,7 +27,7 @@ export async function dueTimes(
   state: State,
   history: Pick<HistoryReader, "record">,
   slices: Slices,
-  { jobId, fromMs, toMs: asked, isAll }: DueTimesAsked,
+  { jobId, fromMs, toMs: requestedToMs, isAll }: DueTimesAsked,
 ): Promise<DueTimesView | undefined> {
   const job = findJob(state, jobId);
   if (job === 0) return undefined;
@@ -44,12 +44,12 @@ export async function dueTimes(
   }
   const { jobs, clockMs } = state;
   const dueMs = jobs.dueAtMs[job] as number;
-  const toMs = Math.min(asked, clockMs, dueMs === 0 ? clockMs : dueMs - 1);
-  const ran = isAll ? new Set<number>() : await whatRan(state, history, slices, job, fromMs);
-  return { uid: definition.uid, ...(await missing(scheduleOfJob(schedule, jobs.idHash[job] as number), slices, fromMs, toMs, ran)) };
+  const toMs = Math.min(requestedToMs, clockMs, dueMs === 0 ? clockMs : dueMs - 1);
+  const ran = isAll ? new Set<number>() : await coveredTimes(state, history, slices, job, fromMs);
+  return { uid: definition.uid, ...(await missingTimes(scheduleOfJob(schedule, jobs.idHash[job] as number), slices, fromMs, toMs, ran)) };
 }
 
-async function whatRan(
+async function coveredTimes(
   state: State,
   history: Pick<HistoryReader, "record">,
   slices: Slices,
@@ -59,8 +59,8 @@ async function whatRan(
   const keptFromMs = state.historyFromDay * DAY_MS;
   if (fromMs < keptFromMs) {
     const from = formatInstant(keptFromMs);
-    const way = 'start there, or run all of them with "only": "all"';
-    throw new PawlError("unprocessable", `from: the history starts at ${from}, so earlier runs are unknown; ${way}`, { field: "from" });
+    const hint = 'start there, or run all of them with "only": "all"';
+    throw new PawlError("unprocessable", `from: the history starts at ${from}, so earlier runs are unknown; ${hint}`, { field: "from" });
   }
   const { jobs, live } = state;
   const ran = new Set<number>();
@@ -81,7 +81,7 @@ async function whatRan(
 }
 
 /** Returns the oldest missing times, and a capped total count. */
-async function missing(
+async function missingTimes(
   schedule: DueTimes,
   slices: Slices,
   fromMs: number,

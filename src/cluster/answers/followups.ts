@@ -17,27 +17,27 @@ import { findEnded } from "../../jobs/tables/endedrows.ts";
 import type { AlertView, DeadLetterQuery, DeadLetterView, FailureView, Page } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
-import { Rested, type TimedValue } from "./cachedquery.ts";
+import { CachedQuery, type TimedValue } from "./cachedquery.ts";
 import type { Read, Slices } from "./slices.ts";
 import type { ColdPages } from "./stores.ts";
 
 const PREFIX = coldKeys.deadLetters;
 
 /** `namespaces` is set if the caller can only see some namespaces. */
-type SeenFilter = DeadLetterQuery & { readonly namespaces?: readonly string[] | undefined };
+type ScopedFilter = DeadLetterQuery & { readonly namespaces?: readonly string[] | undefined };
 type Group = { readonly error: string; count: number; newestAtMs: number; readonly jobs: string[] };
 
 export class FollowUps {
   private readonly state: State;
   private readonly cold: ColdPages;
   private readonly slices: Slices;
-  private readonly counted: Rested<ReadonlyMap<string, number>>;
+  private readonly counted: CachedQuery<ReadonlyMap<string, number>>;
 
   constructor(state: State, cold: ColdPages, slices: Slices, system: Pick<System, "monotonicMs">) {
     this.state = state;
     this.cold = cold;
     this.slices = slices;
-    this.counted = new Rested(system, limits.countsRest, () => this.count());
+    this.counted = new CachedQuery(system, limits.countsRest, () => this.count());
   }
 
   async lettersIn(namespaces: readonly string[] | undefined): Promise<number> {
@@ -55,7 +55,7 @@ export class FollowUps {
     return { value: counts, spentMs: limits.readSpendMs - read.leftMs };
   }
 
-  async deadLetters(read: Read, filter: SeenFilter, limit: number, cursor = ""): Promise<Page<DeadLetterView>> {
+  async deadLetters(read: Read, filter: ScopedFilter, limit: number, cursor = ""): Promise<Page<DeadLetterView>> {
     const items: DeadLetterView[] = [];
     const take = (letter: DeadLetterView): boolean => items.push(letter) < limit;
     let after = await this.each(read, filter, cursor, take);
@@ -63,10 +63,10 @@ export class FollowUps {
     return after === undefined ? { items } : { items, cursor: after };
   }
 
-  async failures(read: Read, filter: SeenFilter): Promise<FailureView[]> {
+  async failures(read: Read, filter: ScopedFilter): Promise<FailureView[]> {
     const groups = new Map<string, Group>();
     const count = ({ error, endedAtMs, jobId }: DeadLetterView): boolean => {
-      const kind = kindOf(error);
+      const kind = normalizeError(error);
       const group = groups.get(kind) ?? { error, count: 0, newestAtMs: 0, jobs: [] };
       if (groups.size < limits.errorKindsMax) groups.set(kind, group);
       group.count++;
@@ -81,28 +81,28 @@ export class FollowUps {
   /** Calls `take` for each match after the given id, until it returns false. Returns the next cursor, or undefined at the end. */
   private async each(
     read: Read,
-    filter: SeenFilter,
+    filter: ScopedFilter,
     after: string,
     take: (letter: DeadLetterView) => boolean,
   ): Promise<string | undefined> {
     const { prefix = "" } = filter;
     const from = after >= prefix ? { gt: PREFIX + after } : { gte: PREFIX + prefix };
     const rows = await this.cold.page({ ...from, lt: `${PREFIX}${prefix}\u{10ffff}`, limit: limits.pageMax });
-    let looked = 0;
-    let goesOn = true;
+    let scanned = 0;
+    let wantsMore = true;
     const step = (): boolean => {
-      const [key, value] = rows[looked++] as [string, Uint8Array];
+      const [key, value] = rows[scanned++] as [string, Uint8Array];
       const letter = this.show(key.slice(PREFIX.length), value, filter);
-      if (letter !== undefined) goesOn = take(letter);
-      return !goesOn || looked === rows.length;
+      if (letter !== undefined) wantsMore = take(letter);
+      return !wantsMore || scanned === rows.length;
     };
     // Finish the page even if the read budget runs out, because error summaries need every row.
     while (rows.length > 0 && !(await read.run(step)));
-    if (looked === rows.length && rows.length < limits.pageMax) return undefined;
-    return (rows[looked - 1] as [string, Uint8Array])[0].slice(PREFIX.length);
+    if (scanned === rows.length && rows.length < limits.pageMax) return undefined;
+    return (rows[scanned - 1] as [string, Uint8Array])[0].slice(PREFIX.length);
   }
 
-  private show(jobId: string, value: Uint8Array, filter: SeenFilter): DeadLetterView | undefined {
+  private show(jobId: string, value: Uint8Array, filter: ScopedFilter): DeadLetterView | undefined {
     const { error: part, namespace, namespaces } = filter;
     const { sequence, ending, ...letter } = decodeDeadLetter(value);
     if (part !== undefined && !letter.error.toLowerCase().includes(part.toLowerCase())) return undefined;
@@ -149,6 +149,6 @@ export class FollowUps {
 }
 
 /** Masks numbers and ids so that similar errors group together. HTTP statuses and exit codes are kept. */
-export function kindOf(error: string): string {
+export function normalizeError(error: string): string {
   return error.replace(/\b((?:HTTP|exit code) \d+)|[0-9a-f]{8,}|\d+/gi, (_, cause?: string) => cause ?? "#");
 }

@@ -4,9 +4,9 @@ import { utf8Bytes } from "../../base/bytes.ts";
 import { PawlError } from "../../base/errors.ts";
 import { specFrom } from "../../definition/stored.ts";
 import { everything, type Rights } from "../../jobs/access.ts";
-import { standingOf } from "../../jobs/apply/applymanaged.ts";
+import { itemState } from "../../jobs/apply/applymanaged.ts";
 import { EVERYWHERE } from "../../jobs/managed.ts";
-import type { ClassRoom, ItemKind, ItemLook, ItemStanding, ManagedAnswer, ManagedQuestion } from "../../jobs/managed.ts";
+import type { ClassHeadroom, ItemKind, ItemLookup, ManagedItemState, ManagedAnswer, ManagedQuestion } from "../../jobs/managed.ts";
 import type { State } from "../../jobs/state.ts";
 import { findSet, listPrefix, sourceIn } from "../../jobs/tables/managedrows.ts";
 import { limits } from "../../limits.ts";
@@ -15,15 +15,15 @@ import type { ColdPages } from "./stores.ts";
 import type { ClassSpec } from "../../definition/spec.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
 import { runsMade } from "../../jobs/apply/applyreplace.ts";
-import { selects } from "../../jobs/everynode.ts";
+import { selectsNode } from "../../jobs/everynode.ts";
 import { jobFlags } from "../../jobs/tables/jobtable.ts";
-import { copiesWithOwnSkips, skipsAhead } from "../../jobs/apply/copyskips.ts";
+import { copiesWithOwnSkips, upcomingSkips } from "../../jobs/apply/copyskips.ts";
 
 const ROWS_PER_STEP = 32;
 
-type Asked = ManagedQuestion & { readonly reader?: number | undefined };
+type ScopedQuery = ManagedQuestion & { readonly reader?: number | undefined };
 
-export async function managedAnswer(state: State, cold: ColdPages, read: Read, query: Asked): Promise<ManagedAnswer> {
+export async function managedAnswer(state: State, cold: ColdPages, read: Read, query: ScopedQuery): Promise<ManagedAnswer> {
   const { reader = 0, set } = query;
   const rights = reader === 0 ? everything : state.principals.rightsOf(reader);
   if (rights === undefined) throw new PawlError("unauthorized", "this token is unknown, expired or revoked");
@@ -31,8 +31,8 @@ export async function managedAnswer(state: State, cold: ColdPages, read: Read, q
   if (row?.counts.some(([namespace]) => !rights.may("jobs:read", namespace)) === true) {
     throw new PawlError("forbidden", `the name ${set} manages objects that you can't access; choose another name`);
   }
-  if (query.kind === "managed_items") return { kind: query.kind, looks: await looksOf(state, read, query, rights) };
-  if (query.kind === "managed_room") return roomFor(state, query.classes);
+  if (query.kind === "managed_items") return { kind: query.kind, looks: await inspectItems(state, read, query, rights) };
+  if (query.kind === "managed_room") return capacityFor(state, query.classes);
   const prefix = listPrefix(set);
   const rows = await cold.page({ gt: prefix + (query.cursor ?? ""), lt: `${prefix}~`, limit: query.limit });
   const mayCompare = row?.counts.every(([namespace]) => namespace === EVERYWHERE || rights.may("jobs:payload", namespace)) === true;
@@ -50,7 +50,7 @@ export async function managedAnswer(state: State, cold: ColdPages, read: Read, q
   return { kind: query.kind, row, stateVersion: state.version, items, cursor };
 }
 
-function roomFor({ jobs, jobsMax, everyNode, alerts, links, groups, nodes }: State, classes: readonly ClassSpec[]): ManagedAnswer {
+function capacityFor({ jobs, jobsMax, everyNode, alerts, links, groups, nodes }: State, classes: readonly ClassSpec[]): ManagedAnswer {
   const cluster = {
     jobs: jobsMax - jobs.pool.count,
     everyNodeJobs: limits.everyNodeJobsMax - everyNode.parents.size,
@@ -58,49 +58,49 @@ function roomFor({ jobs, jobsMax, everyNode, alerts, links, groups, nodes }: Sta
     dependencies: limits.dependenciesMax - links.count,
   };
   const spaces = new Map(groups.spacesInUse().map((space) => [space.name, space]));
-  const ofClass = (spec: ClassSpec): ClassRoom => {
+  const classCapacity = (spec: ClassSpec): ClassHeadroom => {
     const space = spaces.get(spec.namespace ?? "default");
-    const copies = spec.everyNode === true ? nodes.rows.filter((node) => node.session !== 0 && selects(spec, node)).length : 0;
+    const copies = spec.everyNode === true ? nodes.rows.filter((node) => node.session !== 0 && selectsNode(spec, node)).length : 0;
     return { jobs: space?.jobs ?? 0, jobsMax: space?.jobsMax ?? null, copies };
   };
-  return { kind: "managed_room", cluster, classes: classes.map(ofClass) };
+  return { kind: "managed_room", cluster, classes: classes.map(classCapacity) };
 }
 
-function withArrangements(state: State, jobId: string, standing: ItemStanding): ItemStanding {
-  const job = standing.job === undefined ? 0 : findJob(state, jobId);
-  if (standing.job === undefined || job === 0) return standing;
+function withRuntimeState(state: State, jobId: string, current: ManagedItemState): ManagedItemState {
+  const job = current.job === undefined ? 0 : findJob(state, jobId);
+  if (current.job === undefined || job === 0) return current;
   const { jobs, alerts, everyNode, clockMs } = state;
   const copies = everyNode.copiesOf(job);
   const arranged = {
-    skipCount: skipsAhead(state, job).length,
+    skipCount: upcomingSkips(state, job).length,
     ownSkipsCopyCount: copiesWithOwnSkips(state, job).length,
     isMuted: (alerts.rows.get(job)?.mutedUntilMs ?? 0) > clockMs,
     runCount: runsMade(state, job),
     hasDeadLetter: [job, ...copies].some((each) => jobs.has(each, jobFlags.dead)),
-    pausedCopyCount: standing.job.isPaused ? 0 : copies.filter((copy) => jobs.has(copy, jobFlags.paused)).length,
+    pausedCopyCount: current.job.isPaused ? 0 : copies.filter((copy) => jobs.has(copy, jobFlags.paused)).length,
     rowCount: 1 + copies.length,
   };
-  return { ...standing, job: { ...standing.job, arranged } };
+  return { ...current, job: { ...current.job, arranged } };
 }
 
-async function looksOf(
+async function inspectItems(
   state: State,
   read: Read,
-  { set, items }: Extract<Asked, { kind: "managed_items" }>,
+  { set, items }: Extract<ScopedQuery, { kind: "managed_items" }>,
   rights: Rights,
-): Promise<ItemLook[]> {
-  const looks: ItemLook[] = [];
+): Promise<ItemLookup[]> {
+  const looks: ItemLookup[] = [];
   const seesAll = rights.may("jobs:payload", EVERYWHERE) && rights.may("jobs:read", EVERYWHERE);
   let chars = 0;
   await read.run(() => {
     const item = items[looks.length];
     if (item === undefined) return true;
-    const standing = standingOf(state, item);
-    const { row, text, isManaged, job } = standing;
-    if (!seesAll && !maySee(rights, item.kind, standing)) looks.push("hidden");
+    const current = itemState(state, item);
+    const { row, text, isManaged, job } = current;
+    if (!seesAll && !maySee(rights, item.kind, current)) looks.push("hidden");
     else if (isManaged && row?.set === set && text === item.text && row.text === text && job?.isPaused !== true) looks.push("same");
     else {
-      looks.push(withArrangements(state, item.id, standing));
+      looks.push(withRuntimeState(state, item.id, current));
       chars += (text?.length ?? 0) + (row?.text.length ?? 0);
     }
     return chars > limits.applyAnswerMaxChars;
@@ -108,7 +108,7 @@ async function looksOf(
   return looks;
 }
 
-function maySee(rights: Rights, kind: ItemKind, { row, text }: ItemStanding): boolean {
+function maySee(rights: Rights, kind: ItemKind, { row, text }: ManagedItemState): boolean {
   if (kind !== "job") return rights.may("jobs:read", EVERYWHERE);
   const spaces = [row?.namespace, text === undefined ? undefined : specFrom(utf8Bytes(text)).namespace];
   return spaces.every((space) => space === undefined || (rights.may("jobs:read", space) && rights.may("jobs:payload", space)));

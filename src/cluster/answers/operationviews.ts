@@ -8,13 +8,13 @@ import { limits } from "../../limits.ts";
 export function operationViews(state: State, number: number | undefined): OperationView[] {
   const { operations, clockMs } = state;
   const shown = [...operations.rows.values()].filter((operation) => {
-    const isNew = operation.endedAtMs === 0 || clockMs - operation.endedAtMs < limits.operationShownMs;
-    return isNew && (number === undefined || operation.number === number);
+    const isRecent = operation.endedAtMs === 0 || clockMs - operation.endedAtMs < limits.operationShownMs;
+    return isRecent && (number === undefined || operation.number === number);
   });
-  return shown.sort((a, b) => b.number - a.number).map((operation) => ({ ...operation, left: leftOf(state, operation) }));
+  return shown.sort((a, b) => b.number - a.number).map((operation) => ({ ...operation, left: remainingCount(state, operation) }));
 }
 
-function leftOf(state: State, { endedAtMs, action, backfill, at, end }: OperationRow): number {
+function remainingCount(state: State, { endedAtMs, action, backfill, at, end }: OperationRow): number {
   if (endedAtMs !== 0) return 0;
   if (backfill !== undefined) return backfill.count - Number(at);
   if (action === "redrive") return state.deadLetters;

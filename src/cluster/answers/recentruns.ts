@@ -14,7 +14,7 @@ import type { HistoryReader } from "./stores.ts";
 const STEP_CHAINS = 16;
 
 /** Returns a job's row number (0 if the job has ended) and its newest record. */
-export type ChainOf = (jobId: string) => { readonly job: number; readonly newest: number } | undefined;
+export type ChainLookup = (jobId: string) => { readonly job: number; readonly newest: number } | undefined;
 
 /** One job's live executions, the records read so far, and the next record's ordinal (0 at the end). */
 type Chain = { readonly live: readonly number[]; readonly ended: number[]; readonly newest: number; next: number };
@@ -22,11 +22,11 @@ type Chain = { readonly live: readonly number[]; readonly ended: number[]; reado
 export class RecentRuns {
   private readonly state: State;
   private readonly history: HistoryReader;
-  private readonly chainOf: ChainOf;
+  private readonly chainOf: ChainLookup;
   /** Cached chains, keyed by newest ordinal and requested count (R3). */
   private readonly kept = new Kept<number, readonly number[]>(limits.recentKeptMax);
 
-  constructor(state: State, history: HistoryReader, chainOf: ChainOf) {
+  constructor(state: State, history: HistoryReader, chainOf: ChainLookup) {
     this.state = state;
     this.history = history;
     this.chainOf = chainOf;
@@ -70,19 +70,19 @@ export class RecentRuns {
   /** Reads one record, or takes the rest of the chain from the cache (R3). */
   private follow(chain: Chain, count: number): void {
     const { ended, next, newest } = chain;
-    const room = count * RUN_NUMBERS - ended.length;
-    const known = next === 0 ? [] : this.kept.get(keyOf(next, count));
-    if (known !== undefined) {
-      ended.push(...known.slice(0, room));
+    const remaining = count * RUN_NUMBERS - ended.length;
+    const cached = next === 0 ? [] : this.kept.get(cacheKey(next, count));
+    if (cached !== undefined) {
+      ended.push(...cached.slice(0, remaining));
       chain.next = 0;
     } else {
       const row = this.history.record(next);
-      chain.next = row === undefined || room === RUN_NUMBERS ? 0 : row.previous;
+      chain.next = row === undefined || remaining === RUN_NUMBERS ? 0 : row.previous;
       // The record has expired or hasn't been fetched yet. It may arrive later, so don't cache this chain.
       if (row === undefined) return;
       pushEnded(ended, row);
     }
-    if (chain.next === 0 && newest !== 0) this.kept.add(keyOf(newest, count), ended);
+    if (chain.next === 0 && newest !== 0) this.kept.add(cacheKey(newest, count), ended);
   }
 
   private live(job: number, count: number): number[] {
@@ -95,6 +95,6 @@ export class RecentRuns {
   }
 }
 
-function keyOf(ordinal: number, count: number): number {
+function cacheKey(ordinal: number, count: number): number {
   return ordinal * (limits.recentMax + 1) + count;
 }

@@ -10,71 +10,71 @@ import type { PeerTransport } from "../transport.ts";
 
 type Io = { readonly post: (message: CoreToFace) => void; readonly send: (to: string, message: readonly unknown[]) => boolean };
 
-type Question = Extract<FaceToCore, { kind: "logs" }>;
+type LogsRequest = Extract<FaceToCore, { kind: "logs" }>;
 
 /** Each message has an optional fourth element that older versions ignore: the attempt in a request, a busy flag in a response. */
-const ASK = "logs?";
-const TOLD = "logs!";
+const REQUEST = "logs?";
+const RESPONSE = "logs!";
 
 export class RemoteLogs {
   private readonly io: Io;
-  private readonly asked = new Map<number, Question>();
-  private waiting: Question[] = [];
+  private readonly asked = new Map<number, LogsRequest>();
+  private waiting: LogsRequest[] = [];
   private last = 0;
 
   constructor(io: Io) {
     this.io = io;
   }
 
-  ask(question: Question): void {
-    const { node, executionId, attempt } = question;
+  ask(request: LogsRequest): void {
+    const { node, executionId, attempt } = request;
     if ([...this.asked.values()].filter((each) => each.node === node).length >= limits.outputQuestionsOpenMax) {
-      if (this.waiting.length < limits.outputQuestionsWaitingMax) this.waiting.push(question);
-      else this.away(question);
+      if (this.waiting.length < limits.outputQuestionsWaitingMax) this.waiting.push(request);
+      else this.away(request);
       return;
     }
     const number = ++this.last;
-    if (this.io.send(node, [ASK, number, executionId, ...(attempt === undefined ? [] : [attempt])])) this.asked.set(number, question);
-    else this.away(question);
+    if (this.io.send(node, [REQUEST, number, executionId, ...(attempt === undefined ? [] : [attempt])])) this.asked.set(number, request);
+    else this.away(request);
   }
 
   found({ peer, id, parts, isAway }: Extract<FaceToCore, { kind: "logs_found" }>): void {
-    this.io.send(peer, [TOLD, id, parts ? JSON.stringify(parts) : null, ...(isAway === true ? [true] : [])]);
+    this.io.send(peer, [RESPONSE, id, parts ? JSON.stringify(parts) : null, ...(isAway === true ? [true] : [])]);
   }
 
   /** Handles a peer's message. Returns false if it isn't about output. */
   take(from: string, [kind, number, text, extra]: readonly unknown[]): boolean {
     const only = typeof extra === "number" ? { attempt: extra } : {};
-    if (kind === ASK) this.io.post({ kind: "find_logs", peer: from, id: Number(number), executionId: String(text), ...only });
-    if (kind === TOLD) this.came(from, Number(number), text, extra === true);
-    return kind === ASK || kind === TOLD;
+    if (kind === REQUEST) this.io.post({ kind: "find_logs", peer: from, id: Number(number), executionId: String(text), ...only });
+    if (kind === RESPONSE) this.came(from, Number(number), text, extra === true);
+    return kind === REQUEST || kind === RESPONSE;
   }
 
   private came(from: string, number: number, text: unknown, isAway: boolean): void {
-    const asked = this.asked.get(number);
-    if (asked?.node !== from) return;
+    const pending = this.asked.get(number);
+    if (pending?.node !== from) return;
     this.asked.delete(number);
     const parts = typeof text === "string" ? (JSON.parse(text) as readonly LogPart[]) : undefined;
-    this.io.post({ kind: "logs", id: asked.id, parts, isAway });
-    for (const question of this.takeWaiting(from)) this.ask(question);
+    this.io.post({ kind: "logs", id: pending.id, parts, isAway });
+    for (const request of this.takeWaiting(from)) this.ask(request);
   }
 
   lost(peer: string): void {
-    for (const [number, asked] of this.asked) {
-      if (asked.node !== peer) continue;
+    for (const [number, pending] of this.asked) {
+      if (pending.node !== peer) continue;
       this.asked.delete(number);
-      this.away(asked);
+      this.away(pending);
     }
-    for (const question of this.takeWaiting(peer)) this.away(question);
+    for (const request of this.takeWaiting(peer)) this.away(request);
   }
 
-  private takeWaiting(peer: string): readonly Question[] {
+  private takeWaiting(peer: string): readonly LogsRequest[] {
     const taken = this.waiting.filter(({ node }) => node === peer);
     this.waiting = this.waiting.filter(({ node }) => node !== peer);
     return taken;
   }
 
-  private away({ id }: Question): void {
+  private away({ id }: LogsRequest): void {
     this.io.post({ kind: "logs", id, parts: undefined, isAway: true });
   }
 }
@@ -90,7 +90,7 @@ export function passBeat(
   return { kind: "cluster_changed", id, error: sendable(new PawlError("unavailable", text)) };
 }
 
-type Known = {
+type ReplicaView = {
   readonly id: string;
   readonly state: { readonly nodes: { find(id: string): { readonly worker: unknown } | undefined } };
   readonly raft: { circle(): { readonly ids: ReadonlySet<string> } };
@@ -99,7 +99,7 @@ type Known = {
 /** Returns the send function for `passBeat`. A worker's heartbeats are broadcast, since only its own member knows what it runs. */
 export function reaching(
   { transport, post }: { readonly transport: PeerTransport; post(message: CoreToFace): void },
-  replica: Known | undefined,
+  replica: ReplicaView | undefined,
 ): (to: string, message: readonly unknown[]) => boolean {
   return (to, message) => {
     if (replica?.state.nodes.find(to)?.worker === undefined) return transport.send(to, "control", message);

@@ -7,18 +7,21 @@ import type { Page, Query, SecretView } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { ColdPages } from "./stores.ts";
 
-type Asked = Extract<Query, { kind: "secrets" }>;
+type SecretsQuery = Extract<Query, { kind: "secrets" }>;
 
-export async function secretPage(cold: ColdPages, { namespace, name: only, limit, cursor, namespaces }: Asked): Promise<Page<SecretView>> {
+export async function secretPage(
+  cold: ColdPages,
+  { namespace, name: only, limit, cursor, namespaces }: SecretsQuery,
+): Promise<Page<SecretView>> {
   const { secrets } = coldKeys;
   const prefix = namespace === undefined ? secrets : `${secrets}${namespace}/`;
   const from = cursor === undefined ? { gte: prefix } : { gt: secrets + cursor };
   const items: SecretView[] = [];
   let range = only === undefined ? { ...from, lt: `${prefix}\u{10ffff}` } : { gte: prefix + only, lt: `${prefix}${only}\0` };
   // There are few enough secrets to scan them all for a caller with restricted access.
-  const atOnce = namespaces === undefined ? limit : limits.pageMax;
+  const batchSize = namespaces === undefined ? limit : limits.pageMax;
   for (;;) {
-    const rows = await cold.page({ ...range, limit: atOnce });
+    const rows = await cold.page({ ...range, limit: batchSize });
     for (const [key, value] of rows) {
       const [space = "", name = ""] = key.slice(secrets.length).split("/");
       if (namespaces?.includes(space) === false) continue;
@@ -26,7 +29,7 @@ export async function secretPage(cold: ColdPages, { namespace, name: only, limit
       if (items.length === limit) return { items, cursor: key.slice(secrets.length) };
     }
     const last = rows.at(-1)?.[0];
-    if (last === undefined || rows.length < atOnce) return { items };
+    if (last === undefined || rows.length < batchSize) return { items };
     range = { gt: last, lt: range.lt };
   }
 }

@@ -7,14 +7,14 @@ import type { FiguresView } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { Assembled } from "../assemble.ts";
 
-export type Counted = { readonly replica: { readonly state: State }; readonly wheel: Assembled["wheel"] };
+export type StatsSource = { readonly replica: { readonly state: State }; readonly wheel: Assembled["wheel"] };
 
-export function figuresOf({ replica, wheel }: Counted): FiguresView {
+export function liveStatsOf({ replica, wheel }: StatsSource): FiguresView {
   const { live, events, jobs, version, deadLetters } = replica.state;
   const count = (state: keyof typeof liveState): number => live.counts[liveState[state]] as number;
   return {
     running: count("running") + count("cancelling"),
-    slots: slotsIn(replica.state),
+    slots: totalSlots(replica.state),
     queued: count("queued"),
     retrying: count("retrying"),
     dueWaiting: dueWaiting(wheel),
@@ -22,16 +22,16 @@ export function figuresOf({ replica, wheel }: Counted): FiguresView {
     failing: jobs.failing,
     ...(version > 1 && { deadLetters }),
     started: events.counts[eventCode["execution.started"]] as number,
-    lateMs: lateIn(replica.state),
+    lateMs: startDelayP99Ms(replica.state),
   };
 }
 
-export function slotsIn({ nodes }: State): number {
+export function totalSlots({ nodes }: State): number {
   return nodes.rows.reduce((sum, { session, slots }) => sum + (session === 0 ? 0 : slots), 0);
 }
 
 /** Returns the p99 start delay over the last minute, optionally for the given namespace numbers only. */
-export function lateIn({ events, clockMs }: State, spaces?: ReadonlySet<number>): number | undefined {
+export function startDelayP99Ms({ events, clockMs }: State, spaces?: ReadonlySet<number>): number | undefined {
   const lateness = events.lateness(clockMs - 60_000, limits.latenessLookedAt, spaces);
   return lateness.sort()[Math.ceil(lateness.length * 0.99) - 1];
 }

@@ -63,13 +63,13 @@ export class Lookout {
     for (const name of this.since.keys()) if (!found.has(name)) this.since.delete(name);
     const from = state.settings.get(settingNames.trouble);
     const known = new Set((from === "" ? [] : (JSON.parse(from) as Trouble[])).map(({ name }) => name));
-    const lasting: Trouble[] = [];
+    const persistent: Trouble[] = [];
     for (const [name, text] of found) {
       if (!this.since.has(name)) this.since.set(name, nowMs);
-      if (known.has(name) || nowMs - (this.since.get(name) as number) >= pace.troubleMs) lasting.push({ name, text });
+      if (known.has(name) || nowMs - (this.since.get(name) as number) >= pace.troubleMs) persistent.push({ name, text });
     }
-    if (lasting.length === known.size && lasting.every(({ name }) => known.has(name))) return;
-    const text = lasting.length === 0 ? "" : JSON.stringify(lasting);
+    if (persistent.length === known.size && persistent.every(({ name }) => known.has(name))) return;
+    const text = persistent.length === 0 ? "" : JSON.stringify(persistent);
     this.propose({ kind: "put", key: undefined, name: settingNames.trouble, text, from });
   }
 

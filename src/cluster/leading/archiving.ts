@@ -8,7 +8,7 @@ import type { Pace } from "../time/pace.ts";
 
 type ArchivePace = Pick<Pace, "archiveCalmMs" | "archiveBusyItems" | "archiveDelayMaxMs" | "archiveJobs">;
 /** An entry's number of starts and results, its bytes of client changes, and the number of jobs it archives, if any. */
-type Proposed = { readonly planItems: number; readonly changeBytes: number; readonly archived?: number | undefined };
+type EntryStats = { readonly planItems: number; readonly changeBytes: number; readonly archived?: number | undefined };
 
 export class Archiving {
   private readonly state: State;
@@ -39,7 +39,7 @@ export class Archiving {
   }
 
   /** Called for each proposed entry. A large batch of new jobs also counts as a peak. */
-  proposed(nowMs: number, { planItems, changeBytes, archived }: Proposed): void {
+  proposed(nowMs: number, { planItems, changeBytes, archived }: EntryStats): void {
     if (planItems >= this.pace.archiveBusyItems || changeBytes >= limits.archiveBusyBytes) this.busyAtMs = nowMs;
     if (archived !== undefined) this.entriesInFlight++;
   }

@@ -30,7 +30,7 @@ export class VersionCheck {
   /** Strips the fields that older members don't know (G3). */
   fitted(change: Change | Order): Change | Order {
     const isOld = this.state.version === 1 && this.state.clusterId !== "";
-    return isOld ? withoutAsker(withoutQueues(change)) : change;
+    return isOld ? withoutAuthor(withoutQueues(change)) : change;
   }
 
   /** Returns an error if the change can't be forwarded to this leader. */
@@ -42,7 +42,7 @@ export class VersionCheck {
 }
 
 /** A change's author is only recorded from version 2 onward. */
-function withoutAsker(change: Change | Order): Change | Order {
+function withoutAuthor(change: Change | Order): Change | Order {
   return "by" in change ? { ...change, by: undefined } : change;
 }
 

@@ -58,9 +58,9 @@ export class Whereabouts {
 /** Returns the addresses to dial. The log's membership overrides local settings, unless it is the initial one (index 0). */
 export function peersOf(places: ReadonlyMap<string, string>, listed: readonly PeerAddress[], index: number): PeerAddress[] {
   return [...places].flatMap(([id, text]) => {
-    const own = listed.find((member) => member.id === id);
-    const told = readAddress(decodePlace(text)?.peer);
-    const [first, second] = index === 0 ? [own ?? told, told] : [told ?? own, own];
+    const configured = listed.find((member) => member.id === id);
+    const fromLog = readAddress(decodePlace(text)?.peer);
+    const [first, second] = index === 0 ? [configured ?? fromLog, fromLog] : [fromLog ?? configured, configured];
     if (first === undefined) return [];
     const { host, port } = first;
     return [{ id, host, port, also: second === undefined || isSameAddress(first, second) ? [] : [second] }];

@@ -3,7 +3,7 @@
 import type { CertificateEnd } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 
-const TOLD = "tls";
+const MESSAGE_KIND = "tls";
 
 export class CertificateTerms {
   private own: CertificateEnd | undefined;
@@ -35,12 +35,12 @@ export class CertificateTerms {
   }
 
   private tell(id: string): void {
-    if (this.own !== undefined) this.send(id, [TOLD, this.own.file, this.own.expiresAtMs]);
+    if (this.own !== undefined) this.send(id, [MESSAGE_KIND, this.own.file, this.own.expiresAtMs]);
   }
 
   /** Handles a peer's message. Returns false if it is of another kind. */
   take(from: string, [kind, file, expiresAtMs]: readonly unknown[]): boolean {
-    if (kind !== TOLD) return false;
+    if (kind !== MESSAGE_KIND) return false;
     if ((file !== "ca.pem" && file !== "node.pem") || typeof expiresAtMs !== "number" || !Number.isSafeInteger(expiresAtMs)) return true;
     this.told.delete(from);
     this.told.set(from, { file, expiresAtMs });

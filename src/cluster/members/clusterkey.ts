@@ -16,15 +16,15 @@ import { limits } from "../../limits.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { System } from "../../system.ts";
 
-const ASK = "key?";
-const TOLD = "key!";
+const REQUEST = "key?";
+const RESPONSE = "key!";
 const OFFER = "key+";
-const KEPT = "key=";
+const STORED = "key=";
 
 /** This node's keys on disk, newest first. */
 export type KeyFile = { read(): readonly string[]; write(keys: readonly string[]): void; draw(): string };
 
-type Keeper = {
+type ReplicaView = {
   readonly state: Pick<State, "clusterId" | "version" | "settings">;
   readonly raft: Pick<Raft, "circle">;
   readonly leads: boolean;
@@ -35,7 +35,7 @@ export type ClusterKeyParts = {
   readonly system: System;
   readonly self: string;
   readonly file: KeyFile;
-  keeper(): Keeper | undefined;
+  keeper(): ReplicaView | undefined;
   send(to: string, message: readonly unknown[]): boolean;
   /** Called with the active key followed by older keys, or with an empty list if this node lacks the active key. */
   changed(keys: readonly string[]): void;
@@ -44,7 +44,7 @@ export type ClusterKeyParts = {
 type Done = (error?: PawlError) => void;
 type Offer = { readonly key: string; readonly from: string; readonly by: Set<string>; isOrdered: boolean; done?: Done };
 /** `forgotten` lists the fingerprints of unneeded old keys. They are named explicitly, since a new key may be in flight. */
-type InForce = { readonly fingerprint: string; readonly forgotten?: readonly string[] };
+type KeySetting = { readonly fingerprint: string; readonly forgotten?: readonly string[] };
 
 export function fingerprintOf(key: string): string {
   return digest(key).slice(0, 16);
@@ -86,62 +86,62 @@ export class ClusterKey {
 
   /** Called after entries are applied, since the active key may have changed. */
   applied(): void {
-    const said = this.parts.keeper()?.state.settings.get(settingNames.key) ?? this.seen;
-    if (said === this.seen || this.timer === undefined) return;
-    this.seen = said;
+    const setting = this.parts.keeper()?.state.settings.get(settingNames.key) ?? this.seen;
+    if (setting === this.seen || this.timer === undefined) return;
+    this.seen = setting;
     this.settled = "";
     this.start();
   }
 
   private look(): void {
-    const keeper = this.parts.keeper();
-    if (keeper === undefined || keeper.state.clusterId === "" || keeper.state.version < 2) return;
-    const said = keeper.state.settings.get(settingNames.key);
-    if (said !== "" && said === this.settled && this.offered === undefined && this.awaited === undefined) return;
-    const { fingerprint: inForce, forgotten = [] } = inForceIn(keeper);
+    const replica = this.parts.keeper();
+    if (replica === undefined || replica.state.clusterId === "" || replica.state.version < 2) return;
+    const setting = replica.state.settings.get(settingNames.key);
+    if (setting !== "" && setting === this.settled && this.offered === undefined && this.awaited === undefined) return;
+    const { fingerprint: active, forgotten = [] } = readKeySetting(replica);
     const needed = this.keys.filter((key) => !forgotten.includes(fingerprintOf(key)));
-    if (needed.length < this.keys.length && this.find(inForce) !== undefined) this.write(needed);
-    this.tell(keeper);
-    if (this.offered !== undefined) return this.offer(keeper, this.offered);
-    if (this.find(inForce) !== undefined) {
-      this.settled = said;
+    if (needed.length < this.keys.length && this.find(active) !== undefined) this.write(needed);
+    this.tell(replica);
+    if (this.offered !== undefined) return this.offer(replica, this.offered);
+    if (this.find(active) !== undefined) {
+      this.settled = setting;
       return;
     }
-    const others = this.others(keeper);
-    if (inForce !== "") for (const id of others) this.parts.send(id, [ASK, inForce]);
-    const isLost = inForce !== "" && others.every((id) => this.lacking.has(`${inForce} ${id}`));
-    if (keeper.leads && (inForce === "" || isLost)) this.begin(keeper, inForce === "" ? this.keys[0] : undefined);
+    const others = this.others(replica);
+    if (active !== "") for (const id of others) this.parts.send(id, [REQUEST, active]);
+    const isLost = active !== "" && others.every((id) => this.lacking.has(`${active} ${id}`));
+    if (replica.leads && (active === "" || isLost)) this.begin(replica, active === "" ? this.keys[0] : undefined);
   }
 
-  private begin(keeper: Keeper, key = this.parts.file.draw(), done: Done = () => undefined): void {
+  private begin(replica: ReplicaView, key = this.parts.file.draw(), done: Done = () => undefined): void {
     this.keep([key]);
-    this.offered = { key, from: keeper.state.settings.get(settingNames.key), by: new Set(), isOrdered: false, done };
-    this.offer(keeper, this.offered);
+    this.offered = { key, from: replica.state.settings.get(settingNames.key), by: new Set(), isOrdered: false, done };
+    this.offer(replica, this.offered);
   }
 
   /** The two steps of key rotation: replace the key, then drop the old keys once nothing needs them (K3). */
   renew(step: "replace" | "drop_earlier", done: Done): void {
-    const keeper = this.parts.keeper();
-    const inForce = keeper && inForceIn(keeper).fingerprint;
-    if (keeper !== undefined && keeper.state.version < 2) {
+    const replica = this.parts.keeper();
+    const active = replica && readKeySetting(replica).fingerprint;
+    if (replica !== undefined && replica.state.version < 2) {
       return done(new PawlError("upgrade_pending", "there is no cluster key until every member runs the same newer version of Pawl"));
     }
-    if (keeper === undefined || !inForce || this.offered !== undefined) {
+    if (replica === undefined || !active || this.offered !== undefined) {
       return done(new PawlError("unavailable", "the members are still agreeing on a key; retry shortly"));
     }
-    const timer = this.parts.system.after(limits.proposalTimeoutMs, () => this.giveUp(keeper, done));
+    const timer = this.parts.system.after(limits.proposalTimeoutMs, () => this.giveUp(replica, done));
     const ended: Done = (error) => {
       timer.cancel();
       done(error);
     };
-    if (step === "replace") return this.begin(keeper, undefined, ended);
-    const forgotten = this.keys.map(fingerprintOf).filter((each) => each !== inForce);
-    this.order(keeper, { fingerprint: inForce, forgotten }, keeper.state.settings.get(settingNames.key), ended);
+    if (step === "replace") return this.begin(replica, undefined, ended);
+    const forgotten = this.keys.map(fingerprintOf).filter((each) => each !== active);
+    this.order(replica, { fingerprint: active, forgotten }, replica.state.settings.get(settingNames.key), ended);
   }
 
-  private giveUp(keeper: Keeper, done: Done): void {
+  private giveUp(replica: ReplicaView, done: Done): void {
     const { by, isOrdered = true } = this.offered ?? {};
-    const missing = this.others(keeper)
+    const missing = this.others(replica)
       .filter((id) => by?.has(id) !== true)
       .join(", ");
     if (isOrdered) return done(new PawlError("timeout", "timed out; the key may or may not have been replaced", { outcome: "unknown" }));
@@ -150,31 +150,31 @@ export class ClusterKey {
   }
 
   /** Sends the key to every member, then proposes it once all have stored it (K1, K2). */
-  private offer(keeper: Keeper, offer: Offer): void {
+  private offer(replica: ReplicaView, offer: Offer): void {
     const { key, from, by } = offer;
     // Once proposed, the change may be our own, applied before its response arrived. Let the response decide.
-    if (!offer.isOrdered && keeper.state.settings.get(settingNames.key) !== from) {
+    if (!offer.isOrdered && replica.state.settings.get(settingNames.key) !== from) {
       this.offered = undefined;
       return offer.done?.(new PawlError("conflict", "someone else replaced the key in the meantime"));
     }
-    const missing = this.others(keeper).filter((id) => !by.has(id));
+    const missing = this.others(replica).filter((id) => !by.has(id));
     for (const id of missing) this.parts.send(id, [OFFER, key]);
     if (missing.length > 0 || offer.isOrdered) return;
     offer.isOrdered = true;
-    this.order(keeper, { fingerprint: fingerprintOf(key) }, from, (error) => offer.done?.(error));
+    this.order(replica, { fingerprint: fingerprintOf(key) }, from, (error) => offer.done?.(error));
   }
 
   /** Calls `done` once this node has applied the change, so its main thread encrypts with the new key from then on. */
-  private order(keeper: Keeper, value: InForce, from: string, done: Done): void {
-    keeper.submit({ kind: "set", name: settingNames.key, value, what: "secrets", from }, undefined, 0, (outcome) => {
+  private order(replica: ReplicaView, value: KeySetting, from: string, done: Done): void {
+    replica.submit({ kind: "set", name: settingNames.key, value, what: "secrets", from }, undefined, 0, (outcome) => {
       this.offered = undefined;
       if (outcome instanceof PawlError) return done(outcome);
       this.awaited = { text: JSON.stringify(value), done };
-      this.tell(keeper);
+      this.tell(replica);
     });
   }
 
-  private others({ raft }: Keeper): string[] {
+  private others({ raft }: ReplicaView): string[] {
     return [...raft.circle().ids].filter((id) => id !== this.parts.self);
   }
 
@@ -194,16 +194,16 @@ export class ClusterKey {
     if (this.timer !== undefined) this.lookLater();
   }
 
-  private tell(keeper: Keeper): void {
-    this.tellKeys(inForceIn(keeper).fingerprint);
+  private tell(replica: ReplicaView): void {
+    this.tellKeys(readKeySetting(replica).fingerprint);
     const { awaited } = this;
-    if (awaited?.text !== keeper.state.settings.get(settingNames.key)) return;
+    if (awaited?.text !== replica.state.settings.get(settingNames.key)) return;
     this.awaited = undefined;
     awaited.done();
   }
 
-  private tellKeys(inForce: string): void {
-    const first = this.find(inForce);
+  private tellKeys(active: string): void {
+    const first = this.find(active);
     const keys = first === undefined ? [] : [first, ...this.keys.filter((key) => key !== first)];
     const now = keys.join();
     if (now === this.told) return;
@@ -212,25 +212,25 @@ export class ClusterKey {
   }
 
   /** Handles a peer's message, or returns false if it isn't about keys. Messages from non-members are ignored. */
-  take(from: string, [kind, text, told]: readonly unknown[]): boolean {
-    if (kind !== ASK && kind !== TOLD && kind !== OFFER && kind !== KEPT) return false;
-    const keeper = this.parts.keeper();
-    if (keeper === undefined || typeof text !== "string" || !keeper.raft.circle().ids.has(from)) return true;
-    if (kind === ASK) this.parts.send(from, [TOLD, text, this.find(text) === undefined ? "" : this.keys.join(" ")]);
+  take(from: string, [kind, text, payload]: readonly unknown[]): boolean {
+    if (kind !== REQUEST && kind !== RESPONSE && kind !== OFFER && kind !== STORED) return false;
+    const replica = this.parts.keeper();
+    if (replica === undefined || typeof text !== "string" || !replica.raft.circle().ids.has(from)) return true;
+    if (kind === REQUEST) this.parts.send(from, [RESPONSE, text, this.find(text) === undefined ? "" : this.keys.join(" ")]);
     if (kind === OFFER) {
       this.keep([text]);
-      this.parts.send(from, [KEPT, fingerprintOf(text)]);
+      this.parts.send(from, [STORED, fingerprintOf(text)]);
     }
-    if (kind === KEPT && this.offered !== undefined && fingerprintOf(this.offered.key) === text) this.offered.by.add(from);
-    if (kind === TOLD && told === "") this.lacking.add(`${text} ${from}`);
-    const keys = kind === TOLD && typeof told === "string" ? told.split(" ") : [];
+    if (kind === STORED && this.offered !== undefined && fingerprintOf(this.offered.key) === text) this.offered.by.add(from);
+    if (kind === RESPONSE && payload === "") this.lacking.add(`${text} ${from}`);
+    const keys = kind === RESPONSE && typeof payload === "string" ? payload.split(" ") : [];
     if (keys.some((key) => fingerprintOf(key) === text)) this.keep(keys);
-    if (kind === TOLD || kind === KEPT) this.look();
+    if (kind === RESPONSE || kind === STORED) this.look();
     return true;
   }
 }
 
-function inForceIn({ state }: Keeper): InForce {
+function readKeySetting({ state }: ReplicaView): KeySetting {
   const text = state.settings.get(settingNames.key);
-  return text === "" ? { fingerprint: "" } : (JSON.parse(text) as InForce);
+  return text === "" ? { fingerprint: "" } : (JSON.parse(text) as KeySetting);
 }

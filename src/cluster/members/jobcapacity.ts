@@ -3,7 +3,7 @@
 // (R2) A member that joins later without the capacity is never promoted: it exits when it learns the limit, which would cost a vote.
 
 import { PawlError } from "../../base/errors.ts";
-import { ROOM_SETTING, roomIn } from "../../jobs/capacity.ts";
+import { CAPACITY_SETTING, roomIn } from "../../jobs/capacity.ts";
 import type { State } from "../../jobs/state.ts";
 import { GROW_VERSION } from "../../jobs/versions.ts";
 import type { Capabilities } from "../../net/identity.ts";
@@ -32,8 +32,8 @@ export function growthRefusal(parts: RoomParts, jobs: number): PawlError | undef
   const { voters, learners } = parts.raft.membership().membership;
   const lacking = [...new Set([...voters.flat(), ...learners])].sort().filter((id) => (roomOf(parts, id) ?? 0) < jobs);
   if (lacking.length > 0)
-    return lackOfRoom(
-      lacking.map((id) => lackOf(parts, id)),
+    return capacityError(
+      lacking.map((id) => describeShortfall(parts, id)),
       jobs,
     );
   if (parts.state.version >= GROW_VERSION) return undefined;
@@ -42,19 +42,19 @@ export function growthRefusal(parts: RoomParts, jobs: number): PawlError | undef
 
 export function oldLeaderRefusal(leader: string, capabilities: Capabilities | undefined, jobs: number): PawlError | undefined {
   if (capabilities?.jobRoom !== undefined) return undefined;
-  return lackOfRoom([silenceOf(leader, capabilities)], jobs);
+  return capacityError([describeUnknown(leader, capabilities)], jobs);
 }
 
-function lackOf(parts: RoomParts, id: string): string {
+function describeShortfall(parts: RoomParts, id: string): string {
   const room = roomOf(parts, id);
-  return room === undefined ? silenceOf(id, parts.capabilitiesOf(id)) : `${id} has room for ${room}`;
+  return room === undefined ? describeUnknown(id, parts.capabilitiesOf(id)) : `${id} has room for ${room}`;
 }
 
-function silenceOf(id: string, capabilities: Capabilities | undefined): string {
+function describeUnknown(id: string, capabilities: Capabilities | undefined): string {
   return capabilities === undefined ? `${id} is unreachable` : `${id} needs a newer Pawl`;
 }
 
-function lackOfRoom(lacks: readonly string[], jobs: number): PawlError {
-  const next = `Set ${ROOM_SETTING} to at least ${jobs} on each, and restart them one at a time`;
-  return new PawlError("conflict", `every member needs room for ${jobs} jobs, but ${lacks.join(", ")}. ${next}`);
+function capacityError(reasons: readonly string[], jobs: number): PawlError {
+  const next = `Set ${CAPACITY_SETTING} to at least ${jobs} on each, and restart them one at a time`;
+  return new PawlError("conflict", `every member needs room for ${jobs} jobs, but ${reasons.join(", ")}. ${next}`);
 }

@@ -8,8 +8,8 @@ export class PrincipalFeed {
   private state: State | undefined;
   private seen = 0;
 
-  constructor(tell: (rows: readonly Principal[]) => void) {
-    this.tell = tell;
+  constructor(publish: (rows: readonly Principal[]) => void) {
+    this.tell = publish;
   }
 
   /** Called after each entry. Sends the full list, since it is small and rarely changes. */

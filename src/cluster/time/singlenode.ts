@@ -8,9 +8,9 @@ import { formatInstant } from "../../base/time.ts";
 import { limits } from "../../limits.ts";
 
 /** The newest entry's time, and how long ago that was by the monotonic clock. */
-export type Since = { readonly baseMs: number; readonly elapsedMs: number };
+export type TimeBase = { readonly baseMs: number; readonly elapsedMs: number };
 
-export function timeAlone({ baseMs, elapsedMs }: Since, wallMs: number, isConfirmed: boolean): number {
+export function timeAlone({ baseMs, elapsedMs }: TimeBase, wallMs: number, isConfirmed: boolean): number {
   const fromMs = Math.max(baseMs, limits.clockFirstMs);
   const ownMs = Math.floor(fromMs + elapsedMs);
   if (wallMs > ownMs) {
@@ -25,10 +25,10 @@ export function timeAlone({ baseMs, elapsedMs }: Since, wallMs: number, isConfir
 export function clockDoubt(nowMs: number, wallMs: number): string | undefined {
   const at = (ms: number): string => formatInstant(ms).replace(/\.\d+Z/, "Z");
   if (wallMs - nowMs > limits.clockAgreementMs) {
-    const ask = "if the clock is correct, run: pawl cluster confirm-clock";
-    return `this machine's clock is at ${at(wallMs)}, more than 400 days ahead: scheduling continues from ${at(nowMs)}; ${ask}`;
+    const hint = "if the clock is correct, run: pawl cluster confirm-clock";
+    return `this machine's clock is at ${at(wallMs)}, more than 400 days ahead: scheduling continues from ${at(nowMs)}; ${hint}`;
   }
   if (nowMs - wallMs <= limits.clockBehindToldMs) return undefined;
-  const heals = nowMs - wallMs <= limits.clockMeetsMaxMs ? "10% slower until the clock catches up" : "until the clock is corrected";
-  return `this machine's clock is at ${at(wallMs)}, behind this node's last known time: scheduling continues from ${at(nowMs)}, ${heals}`;
+  const recovery = nowMs - wallMs <= limits.clockMeetsMaxMs ? "10% slower until the clock catches up" : "until the clock is corrected";
+  return `this machine's clock is at ${at(wallMs)}, behind this node's last known time: scheduling continues from ${at(nowMs)}, ${recovery}`;
 }

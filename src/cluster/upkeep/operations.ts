@@ -9,7 +9,7 @@ import { backfilling } from "../../jobs/apply/applyoperations.ts";
 import type { Command } from "../../jobs/command.ts";
 import { decodeDefinition, specOf, type Definition } from "../../jobs/definition.ts";
 import { endings } from "../../jobs/history.ts";
-import { encodeLetters, RunWriter, type Letter } from "../../jobs/operationitems.ts";
+import { encodeLetters, JobRangeWriter, type RedriveStepItem } from "../../jobs/operationitems.ts";
 import type { State } from "../../jobs/state.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
 import { decodeDeadLetter, type DeadLetterRow } from "../../jobs/tables/deadletters.ts";
@@ -25,24 +25,28 @@ import { jobStatus } from "../../jobs/views/show.ts";
 import { limits } from "../../limits.ts";
 import { settleItems } from "../../planner/changes.ts";
 import type { Served } from "../../planner/misfire.ts";
-import { ResumedDue, resumedAt } from "../../planner/operations.ts";
+import { ResumedDue, refreshResumeStep } from "../../planner/operations.ts";
 import type { ScheduleBook } from "../../planner/schedulebook.ts";
 import type { System } from "../../system.ts";
 import type { ColdPages } from "../answers/stores.ts";
 import { hasTraits, TableSearch } from "../answers/search/tablesearch.ts";
 
 /** A prepared step. `jobs` lists the jobs that may become due before it is proposed. */
-type Lot = { readonly command: Extract<Command, { kind: "step" | "finish" }>; readonly jobs: readonly number[]; readonly count: number };
-type Gathered = {
+type PreparedStep = {
+  readonly command: Extract<Command, { kind: "step" | "finish" }>;
+  readonly jobs: readonly number[];
+  readonly count: number;
+};
+type PartialStep = {
   readonly number: number;
   readonly at: string;
   readonly since: number;
   next: number;
-  readonly runs: RunWriter;
+  readonly runs: JobRangeWriter;
   readonly jobs: number[];
   readonly sinceMs: number;
 };
-type Judge = { readonly rights: Rights; readonly since: number };
+type Initiator = { readonly rights: Rights; readonly since: number };
 
 const perStep: Readonly<Record<OperationFields["action"], number>> = {
   pause: limits.pausedPerStepMax,
@@ -62,8 +66,8 @@ export class OperationRunner {
   private readonly book: ScheduleBook;
   private readonly system: Pick<System, "monotonicMs">;
   private readonly failed: (error: unknown) => void;
-  private gathered: Gathered | undefined;
-  private lot: Lot | undefined;
+  private gathered: PartialStep | undefined;
+  private lot: PreparedStep | undefined;
   /** The latest time used to compute the next step's due times. */
   private computedAtMs = 0;
   private isSent = false;
@@ -117,7 +121,7 @@ export class OperationRunner {
     this.computedAtMs = this.gathered === undefined ? clockMs : Math.max(this.computedAtMs, clockMs);
     this.lot = this.lotOf(operation, nowMs, clockMs);
     this.lookedMs = this.system.monotonicMs() - nowMs;
-    this.restsUntilMs = nowMs + this.lookedMs + restOf(this.lookedMs);
+    this.restsUntilMs = nowMs + this.lookedMs + pauseAfterMs(this.lookedMs);
   }
 
   /** Operations can also end without a step, by being cancelled. */
@@ -128,17 +132,17 @@ export class OperationRunner {
 
   /** Picks the next runnable operation, round-robin (P1). */
   private nextOne(nowMs: number): OperationRow | undefined {
-    const going = [...this.state.operations.rows.values()].filter(({ number, endedAtMs }) => {
+    const runnable = [...this.state.operations.rows.values()].filter(({ number, endedAtMs }) => {
       return endedAtMs === 0 && (this.waits.get(number) ?? 0) <= nowMs;
     });
-    going.sort((a, b) => a.number - b.number);
-    return going.find(({ number }) => number > this.last) ?? going[0];
+    runnable.sort((a, b) => a.number - b.number);
+    return runnable.find(({ number }) => number > this.last) ?? runnable[0];
   }
 
   /** Returns the step's commands for the next entry, preceded by records for due times that have passed (H1f). */
   take(clockMs: number, servedSinceMs: Served): Command[] {
     if (!this.isReady) return [];
-    const { command, jobs } = this.lot as Lot;
+    const { command, jobs } = this.lot as PreparedStep;
     const action = command.kind === "step" ? this.state.operations.rows.get(command.number)?.action : undefined;
     const isResuming = command.kind === "step" && action === "resume";
     // The leader's clock moved backward. Discard the step, or a due time in between would be skipped without a record.
@@ -159,7 +163,7 @@ export class OperationRunner {
       bytes += items.length;
       settled.push({ kind: "plan", items });
     }
-    return [...settled, isResuming ? { ...command, items: resumedAt(this.state, command.items, clockMs) } : command];
+    return [...settled, isResuming ? { ...command, items: refreshResumeStep(this.state, command.items, clockMs) } : command];
   }
 
   /** Called when the step's entry has been applied or lost (P2). */
@@ -169,7 +173,7 @@ export class OperationRunner {
     this.isSent = false;
     if (lot === undefined) return;
     const nowMs = this.system.monotonicMs();
-    this.restsUntilMs = nowMs + restOf(this.lookedMs + appliedInMs);
+    this.restsUntilMs = nowMs + pauseAfterMs(this.lookedMs + appliedInMs);
     const { number } = lot.command;
     const operation = state.operations.rows.get(number);
     if (operation?.endedAtMs === 0 && operation.rate !== undefined) {
@@ -178,20 +182,20 @@ export class OperationRunner {
     }
   }
 
-  private lotOf(operation: OperationRow, nowMs: number, clockMs: number): Lot | undefined {
+  private lotOf(operation: OperationRow, nowMs: number, clockMs: number): PreparedStep | undefined {
     const { number, by, action, backfill, isDry } = operation;
     const rights = by.number === 0 ? everything : this.state.principals.rightsOf(by.number);
     if (rights === undefined) {
       const reason = `${by.principal}, who started it, no longer exists`;
       return { command: { kind: "finish", key: undefined, number, reason }, jobs: [], count: 0 };
     }
-    const judge = { rights, since: by.number === 0 ? 0 : this.state.principals.indexOf(by.number) };
+    const initiator = { rights, since: by.number === 0 ? 0 : this.state.principals.indexOf(by.number) };
     const makesWork = backfill !== undefined || action === "trigger" || action === "redrive";
     const { live, capacity } = this.state;
     if (makesWork && isDry !== true && live.pool.count > capacity.liveMax * limits.operationLiveShare) return this.wait(operation, nowMs);
-    if (backfill !== undefined) return this.backfillLot(operation, judge, nowMs);
-    if (action === "redrive") return this.readLetters(operation, judge);
-    return this.tableLot(operation, judge, nowMs, clockMs);
+    if (backfill !== undefined) return this.backfillLot(operation, initiator, nowMs);
+    if (action === "redrive") return this.readLetters(operation, initiator);
+    return this.tableLot(operation, initiator, nowMs, clockMs);
   }
 
   private wait({ number }: OperationRow, nowMs: number): undefined {
@@ -200,71 +204,71 @@ export class OperationRunner {
 
   /** The maximum number of jobs in a step. With a rate limit, that is a tenth of a second's worth. */
   private mostOf({ action, isDry, rate = Number.POSITIVE_INFINITY }: OperationRow): number {
-    const most = isDry === true ? limits.countedPerStepMax : perStep[action];
-    return Math.min(most, Math.max(1, Math.floor(rate / limits.operationStepsPerSecond)));
+    const max = isDry === true ? limits.countedPerStepMax : perStep[action];
+    return Math.min(max, Math.max(1, Math.floor(rate / limits.operationStepsPerSecond)));
   }
 
   /** Continues collecting jobs for the next step. Returns undefined until the step is full, the scan ends or enough time passes. */
-  private tableLot(operation: OperationRow, judge: Judge, nowMs: number, clockMs: number): Lot | undefined {
+  private tableLot(operation: OperationRow, initiator: Initiator, nowMs: number, clockMs: number): PreparedStep | undefined {
     const { number, at } = operation;
-    const isSame = this.gathered?.number === number && this.gathered.at === at && this.gathered.since === judge.since;
-    const fresh = { number, at, since: judge.since, next: Number(at), runs: new RunWriter(), jobs: [], sinceMs: nowMs };
-    const gathered = isSame ? (this.gathered as Gathered) : fresh;
-    const most = this.mostOf(operation);
-    const isOver = this.gather(gathered, operation, judge.rights, most, nowMs + limits.operationSliceMs, clockMs);
-    const { runs, jobs, next, sinceMs } = gathered;
-    const isFull = runs.count >= most || runs.bytes >= limits.stepMaxBytes;
+    const isSame = this.gathered?.number === number && this.gathered.at === at && this.gathered.since === initiator.since;
+    const fresh = { number, at, since: initiator.since, next: Number(at), runs: new JobRangeWriter(), jobs: [], sinceMs: nowMs };
+    const partial = isSame ? (this.gathered as PartialStep) : fresh;
+    const max = this.mostOf(operation);
+    const isOver = this.gather(partial, operation, initiator.rights, max, nowMs + limits.operationSliceMs, clockMs);
+    const { runs, jobs, next, sinceMs } = partial;
+    const isFull = runs.count >= max || runs.bytes >= limits.stepMaxBytes;
     const waitsMs = runs.count === 0 ? limits.operationQuietMs : limits.operationWaitMs;
-    this.gathered = gathered;
+    this.gathered = partial;
     if (!isOver && !isFull && nowMs - sinceMs < waitsMs) return undefined;
     this.gathered = undefined;
     const { count } = runs;
-    const step = { kind: "step", number, at, next: String(next), isLast: isOver, rights: judge.since, items: runs.take() } as const;
+    const step = { kind: "step", number, at, next: String(next), isLast: isOver, rights: initiator.since, items: runs.take() } as const;
     return { command: step, jobs, count };
   }
 
   /** Returns whether the end was reached. */
-  private gather(gathered: Gathered, operation: OperationRow, rights: Rights, most: number, untilMs: number, clockMs: number): boolean {
+  private gather(partial: PartialStep, operation: OperationRow, rights: Rights, max: number, untilMs: number, clockMs: number): boolean {
     const { state } = this;
-    const { runs, jobs } = gathered;
-    const finder = new Finder(state, operation, rights);
-    if (finder.filter.namespaces?.length === 0) return true;
-    const search = new TableSearch(state, finder.filter, gathered.next);
+    const { runs, jobs } = partial;
+    const selector = new JobSelector(state, operation, rights);
+    if (selector.filter.namespaces?.length === 0) return true;
+    const search = new TableSearch(state, selector.filter, partial.next);
     const resumed = new ResumedDue(state, clockMs);
     let isOver = false;
-    for (let checkAt = gathered.next + CHECK_EVERY; !isOver && runs.count < most && runs.bytes < limits.stepMaxBytes;) {
+    for (let checkAt = partial.next + CHECK_EVERY; !isOver && runs.count < max && runs.bytes < limits.stepMaxBytes;) {
       const job = search.step();
       isOver = search.isOver || job >= operation.end;
-      if (job !== 0 && job < operation.end && finder.fits(job)) {
-        const isForbidden = !finder.mayChange(job);
+      if (job !== 0 && job < operation.end && selector.fits(job)) {
+        const isForbidden = !selector.mayChange(job);
         const dueMs = operation.action === "resume" && !isForbidden ? resumed.of({ job }) : 0;
         runs.add(job, state.jobs.generation[job] as number, state.jobs.revision[job] as number, dueMs, isForbidden);
         if (!isForbidden && operation.isDry !== true) jobs.push(job);
       }
       // Check the time after slow steps: an empty step scanned many rows, and a text search may have read many definitions.
-      const wasLong = job === 0 || finder.filter.search !== undefined;
+      const wasLong = job === 0 || selector.filter.search !== undefined;
       if (job < checkAt && !wasLong) continue;
       if (this.system.monotonicMs() >= untilMs) break;
       checkAt = job + CHECK_EVERY;
     }
-    gathered.next = search.close() + 1;
+    partial.next = search.close() + 1;
     return isOver;
   }
 
   /** Adds as many backfill runs as the concurrency limit allows. */
-  private backfillLot(operation: OperationRow, judge: Judge, nowMs: number): Lot | undefined {
+  private backfillLot(operation: OperationRow, initiator: Initiator, nowMs: number): PreparedStep | undefined {
     const { number, at, backfill } = operation;
     const { job, generation, most, count } = backfill as NonNullable<OperationRow["backfill"]>;
     const { jobs } = this.state;
-    const isThere = jobs.pool.has(job) && jobs.generation[job] === generation && !jobs.has(job, jobFlags.deleted);
-    const free = isThere ? Math.min(most - backfilling(this.state, job), count - Number(at), this.mostOf(operation)) : 0;
-    if (isThere && (free <= 0 || jobs.has(job, jobFlags.paused))) return this.wait(operation, nowMs);
+    const exists = jobs.pool.has(job) && jobs.generation[job] === generation && !jobs.has(job, jobFlags.deleted);
+    const free = exists ? Math.min(most - backfilling(this.state, job), count - Number(at), this.mostOf(operation)) : 0;
+    if (exists && (free <= 0 || jobs.has(job, jobFlags.paused))) return this.wait(operation, nowMs);
     const items = Uint8Array.of(free);
-    return { command: { kind: "step", number, at, next: at, isLast: true, rights: judge.since, items }, jobs: [], count: free };
+    return { command: { kind: "step", number, at, next: at, isLast: true, rights: initiator.since, items }, jobs: [], count: free };
   }
 
   /** Reads dead letters from the database in id order, which also covers jobs that have ended. */
-  private readLetters(operation: OperationRow, judge: Judge): undefined {
+  private readLetters(operation: OperationRow, initiator: Initiator): undefined {
     const { number, at } = operation;
     const limit = Math.min(this.mostOf(operation), limits.cancelledPerStepMax);
     this.isReading = true;
@@ -272,34 +276,39 @@ export class OperationRunner {
       (rows) => {
         this.isReading = false;
         const isOpen = this.state.operations.rows.get(number)?.endedAtMs === 0;
-        if (isOpen && this.lot === undefined) this.lot = this.letterLot(operation, judge, rows, rows.length < limit);
+        if (isOpen && this.lot === undefined) this.lot = this.letterLot(operation, initiator, rows, rows.length < limit);
       },
       (error: unknown) => this.failed(error),
     );
   }
 
-  private letterLot(operation: OperationRow, judge: Judge, rows: readonly (readonly [string, Uint8Array])[], isLast: boolean): Lot {
+  private letterLot(
+    operation: OperationRow,
+    initiator: Initiator,
+    rows: readonly (readonly [string, Uint8Array])[],
+    isLast: boolean,
+  ): PreparedStep {
     const { number, at } = operation;
-    const finder = new Finder(this.state, operation, judge.rights);
-    const letters: Letter[] = [];
+    const selector = new JobSelector(this.state, operation, initiator.rights);
+    const letters: RedriveStepItem[] = [];
     let next = at;
     for (const [key, value] of rows) {
       next = key.slice(coldKeys.deadLetter("").length);
-      const letter = finder.letter(next, decodeDeadLetter(value));
+      const letter = selector.letter(next, decodeDeadLetter(value));
       if (letter !== undefined) letters.push(letter);
     }
     const items = encodeLetters(letters);
-    return { command: { kind: "step", number, at, next, isLast, rights: judge.since, items }, jobs: [], count: letters.length };
+    return { command: { kind: "step", number, at, next, isLast, rights: initiator.since, items }, jobs: [], count: letters.length };
   }
 }
 
 /** The pause is capped, because on a busy machine every step appears slow. */
-function restOf(tookMs: number): number {
+function pauseAfterMs(tookMs: number): number {
   return Math.min(limits.operationRestMaxMs, tookMs * limits.operationRestTimes);
 }
 
 /** Decides which jobs an operation applies to. */
-class Finder {
+class JobSelector {
   readonly filter: JobFilter;
   private readonly state: State;
   private readonly operation: OperationRow;
@@ -312,8 +321,8 @@ class Finder {
   constructor(state: State, operation: OperationRow, rights: Rights) {
     const { namespace, labels = {}, prefix, search, status, queue, jobType, lastStatus, owner, due } = operation.select;
     const [label, ...moreLabels] = Object.entries(labels).map(([key, value]) => ({ key, value }));
-    const seen = rights.where("jobs:read");
-    const wanted = namespace === undefined ? seen && [...seen] : [namespace].filter((name) => seen?.has(name) ?? true);
+    const visible = rights.where("jobs:read");
+    const wanted = namespace === undefined ? visible && [...visible] : [namespace].filter((name) => visible?.has(name) ?? true);
     this.state = state;
     this.operation = operation;
     this.rights = rights;
@@ -385,7 +394,7 @@ class Finder {
   }
 
   /** Returns the redrive item for a dead letter, or undefined if it isn't selected. */
-  letter(jobId: string, { sequence, ending }: DeadLetterRow): Letter | undefined {
+  letter(jobId: string, { sequence, ending }: DeadLetterRow): RedriveStepItem | undefined {
     const { state, filter, operation } = this;
     const job = findJob(state, jobId);
     const ended = job === 0 ? findEnded(state, jobId) : undefined;
@@ -394,8 +403,8 @@ class Finder {
     const spec = specOf(definition);
     const status = ended === undefined ? jobStatus(state, job) : ended.status;
     const statuses: readonly string[] = [status, endings[ending] as string];
-    const isSeen = filter.namespaces?.includes(spec.namespace) ?? true;
-    if (!isSeen || !isSelected(operation, jobId, spec, this.rights) || definition.uid > operation.index) return undefined;
+    const isVisible = filter.namespaces?.includes(spec.namespace) ?? true;
+    if (!isVisible || !isSelected(operation, jobId, spec, this.rights) || definition.uid > operation.index) return undefined;
     if (filter.lastStatus !== undefined && filter.lastStatus !== endings[ending]) return undefined;
     if (filter.status !== undefined && !statuses.includes(filter.status)) return undefined;
     return { isForbidden: !this.mayIn(spec.namespace), jobId, sequence };

@@ -1,25 +1,25 @@
 // The account menu: the current user's name, links to the access and settings pages, and a logout button.
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { place, to } from "../app/router.ts";
+import { currentRoute, to } from "../app/router.ts";
 import { me, signOut } from "../app/session.ts";
 import { confirmLeaving } from "../app/unsaved-changes.ts";
 
 type AccountProps = { readonly pages: readonly { readonly path: readonly string[]; readonly title?: string }[] };
 
-export function Account({ pages }: AccountProps) {
+export function AccountMenu({ pages }: AccountProps) {
   const box = useRef<HTMLDetailsElement>(null);
-  const [isOpen, open] = useState(false);
-  const [here = ""] = place.value.parts;
-  useEffect(() => open(false), [place.value]);
+  const [isOpen, setOpen] = useState(false);
+  const [here = ""] = currentRoute.value.parts;
+  useEffect(() => setOpen(false), [currentRoute.value]);
   useEffect(() => {
     if (!isOpen) return undefined;
     const outside = ({ target }: Event): void => {
-      if (!(target instanceof Node && box.current?.contains(target) === true)) open(false);
+      if (!(target instanceof Node && box.current?.contains(target) === true)) setOpen(false);
     };
     const escape = ({ key }: KeyboardEvent): void => {
       if (key !== "Escape") return;
-      open(false);
+      setOpen(false);
       box.current?.querySelector("summary")?.focus();
     };
     addEventListener("pointerdown", outside);
@@ -33,7 +33,7 @@ export function Account({ pages }: AccountProps) {
   }, [isOpen]);
   const name = me.value?.name ?? "";
   return (
-    <details ref={box} class="account" open={isOpen} onToggle={({ currentTarget: { open: now } }) => open(now)}>
+    <details ref={box} class="account" open={isOpen} onToggle={({ currentTarget: { open: now } }) => setOpen(now)}>
       <summary title={`Logged in as ${name}`}>{name}</summary>
       <nav aria-label={`Logged in as ${name}`}>
         {pages.map(({ path, title }) => (

@@ -1,17 +1,17 @@
 // Dashboard actions for users, tokens and secrets.
 
-import type { Action, Done } from "../actions/actions.ts";
-import { mayWords } from "./grants.ts";
+import type { Action, ActionResult } from "../actions/actions.ts";
+import { explainGrants } from "./grants.ts";
 import { change } from "../app/api.ts";
-import { grantsIn } from "./permissions.ts";
+import { parseGrants } from "./permissions.ts";
 import type { AccessToken, Secret, User } from "../app/types.ts";
 
-const user = (name: string): string => `/users/${encodeURIComponent(name)}`;
+const userPath = (name: string): string => `/users/${encodeURIComponent(name)}`;
 
-type MadeCode = { readonly name: string; readonly code: string | null };
+type CodeResponse = { readonly name: string; readonly code: string | null };
 
 /** Shows the link and the command for a user's first login. */
-export function toldCode({ name, code }: MadeCode, origin: string): Done {
+export function loginCodeNotice({ name, code }: CodeResponse, origin: string): ActionResult {
   if (code === null) return { text: `${name} has a new code, but the response that contained it was lost. Create another one.` };
   return {
     text: `${name} can log in with this link once, within an hour`,
@@ -23,7 +23,7 @@ export function toldCode({ name, code }: MadeCode, origin: string): Done {
   };
 }
 
-const OF_GRANTS =
+const GRANTS_HELP =
   "Roles are viewer, submitter, operator and admin. Enter one per namespace, or use @* for all, like submitter@reports viewer@*";
 
 export function userActions({ name: own, grants }: User): { readonly set: Action; readonly code: Action; readonly remove: Action } {
@@ -33,13 +33,13 @@ export function userActions({ name: own, grants }: User): { readonly set: Action
       label: "Edit grants",
       title: "Edit the grants of",
       permission: "access:admin",
-      asks: [{ name: "grants", label: "Grants", value: grants.join(" "), hint: "submitter@reports", says: mayWords }],
-      about: `${OF_GRANTS}. These replace all of ${own}'s current grants immediately.`,
-      command: (name, typed) => ["pawl", "user", "set", name, ...grantOptions(typed?.["grants"] ?? grants.join(" "))],
-      call: async (name, typed = {}) => {
-        const next = grantsIn(typed["grants"] ?? "");
-        await change(`Updating ${name}`, "PUT", user(name), { grants: next });
-        return { text: `${name} ${mayWords(next.join(" ")).replace(/^M/, "m")}.` };
+      asks: [{ name: "grants", label: "Grants", value: grants.join(" "), hint: "submitter@reports", says: explainGrants }],
+      about: `${GRANTS_HELP}. These replace all of ${own}'s current grants immediately.`,
+      command: (name, values) => ["pawl", "user", "set", name, ...grantOptions(values?.["grants"] ?? grants.join(" "))],
+      call: async (name, values = {}) => {
+        const next = parseGrants(values["grants"] ?? "");
+        await change(`Updating ${name}`, "PUT", userPath(name), { grants: next });
+        return { text: `${name} ${explainGrants(next.join(" ")).replace(/^M/, "m")}.` };
       },
     },
     code: {
@@ -47,7 +47,8 @@ export function userActions({ name: own, grants }: User): { readonly set: Action
       label: "New code",
       permission: "access:admin",
       command: (name) => ["pawl", "user", "code", name],
-      call: async (name) => toldCode(await change<MadeCode>(`Creating a code for ${name}`, "POST", `${user(name)}/code`), location.origin),
+      call: async (name) =>
+        loginCodeNotice(await change<CodeResponse>(`Creating a code for ${name}`, "POST", `${userPath(name)}/code`), location.origin),
     },
     remove: {
       name: "delete-user",
@@ -56,7 +57,7 @@ export function userActions({ name: own, grants }: User): { readonly set: Action
       warning: "This user and their personal tokens lose access. The jobs they created are kept.",
       command: (name) => ["pawl", "user", "rm", name],
       call: async (name) => {
-        await change(`Deleting ${name}`, "DELETE", user(name));
+        await change(`Deleting ${name}`, "DELETE", userPath(name));
         return { text: `${name} was deleted.` };
       },
     },
@@ -69,7 +70,7 @@ function grantOptions(text: string): readonly string[] {
 }
 
 /** Users can always delete their own tokens. */
-export function removingToken({ owner }: AccessToken, me: string | undefined): Action {
+export function deleteTokenAction({ owner }: AccessToken, me: string | undefined): Action {
   return {
     name: "delete-token",
     label: "Delete",
@@ -84,7 +85,7 @@ export function removingToken({ owner }: AccessToken, me: string | undefined): A
 }
 
 /** Strips the trailing newline, which isn't stored as part of a secret. */
-export function secretIn(text: string): string {
+export function trimSecret(text: string): string {
   return text.replace(/\r?\n$/, "");
 }
 
@@ -97,8 +98,8 @@ export function secretActions({ namespace }: Pick<Secret, "namespace">): { reado
       asks: [{ name: "value", label: "New value", note: "It can't be viewed after you save it", isNeeded: true, isHidden: true }],
       about: "Jobs use the new value from their next attempt.",
       command: (name) => ["pawl", "secret", "set", name, "--namespace", namespace],
-      call: async (name, typed = {}) => {
-        const value = secretIn(typed["value"] ?? "");
+      call: async (name, values = {}) => {
+        const value = trimSecret(values["value"] ?? "");
         await change(`Setting ${name}`, "PUT", `/secrets/${encodeURIComponent(name)}`, { namespace, value });
         return { text: `${name} has a new value.` };
       },

@@ -1,73 +1,75 @@
 // Formats audit records as sentences, and builds the API query from the page's filters.
 
 import { typeable } from "../../base/values.ts";
-import { auditWords } from "../../client/audit-labels.ts";
+import { auditLabels } from "../../client/audit-labels.ts";
 import { offsetMinutes } from "../format/timestamps.ts";
-import { grantWords, listed } from "./permissions.ts";
+import { describeGrant, joinWithAnd } from "./permissions.ts";
 import type { AuditRecord } from "../app/types.ts";
 
 export const BOOKS = { access: "access", work: "jobs" } as const;
 export const PAGE = 100;
 
 const grantsOf = (value: unknown): readonly string[] => (Array.isArray(value) ? value.map(String) : []);
-const mays = (grants: readonly string[]): string => (grants.length === 0 ? "may not do anything" : listed(grants.map(grantWords)));
+const describeGrants = (grants: readonly string[]): string =>
+  grants.length === 0 ? "may not do anything" : joinWithAnd(grants.map(describeGrant));
 
 /** Describes a record's action, like "changed the grants of carla; now: ...; before: ...". */
-export function whatWords({ action, target = "", namespace, count = 1, until, change = {} }: AuditRecord): string {
+export function describeAction({ action, target = "", namespace, count = 1, until, change = {} }: AuditRecord): string {
   const [before, after] = (change["grants"] ?? []).map(grantsOf);
-  if (action === "group.update") return `updated the group ${target}${after === undefined ? "" : `, whose members ${mays(after)}`}`;
+  if (action === "group.update")
+    return `updated the group ${target}${after === undefined ? "" : `, whose members ${describeGrants(after)}`}`;
   if (/^(user|token)\.update$/.test(action)) {
     if (before?.join() === after?.join()) return `changed how ${target} logs in`;
-    return `changed the grants of ${target}; now: ${mays(after ?? [])}; before: ${mays(before ?? [])}`;
+    return `changed the grants of ${target}; now: ${describeGrants(after ?? [])}; before: ${describeGrants(before ?? [])}`;
   }
-  const done = `${auditWords[action] ?? action} ${target}`.trim();
-  if (action === "group.create") return `${done}, whose members ${mays(after ?? [])}`;
+  const done = `${auditLabels[action] ?? action} ${target}`.trim();
+  if (action === "group.create") return `${done}, whose members ${describeGrants(after ?? [])}`;
   if (action.endsWith(".create") && after !== undefined)
-    return `${done}, who ${mays(after)}`.replace(/^created the token (.*), who /, "created the token $1, which ");
+    return `${done}, who ${describeGrants(after)}`.replace(/^created the token (.*), who /, "created the token $1, which ");
   // For users and tokens, the namespace only controls who can read the record, so it isn't shown.
   const where = namespace === undefined || /^(user|token)\./.test(action) ? "" : ` in ${namespace}`;
   return count > 1 ? `${done} to ${until} (${count.toLocaleString("en")} in total)${where}` : `${done}${where}`;
 }
 
-type LinkedWords = {
+type LinkedText = {
   readonly before: string;
   readonly after: string;
   readonly path: readonly string[];
   readonly query: Readonly<Record<string, string>>;
 };
 
-function pathOf(action: string, target: string): readonly string[] | undefined {
-  const [sort = ""] = action.split(".");
-  if (sort === "job" || sort === "alert") return ["jobs", target];
-  if (sort === "execution") return ["executions", target];
-  if (sort === "drain") return ["nodes", target];
-  if (action.endsWith(".delete") && sort !== "queue") return undefined;
-  const page = { user: "people", token: "people", group: "people", secret: "secrets", queue: "queues", member: "cluster" }[sort];
+function targetPath(action: string, target: string): readonly string[] | undefined {
+  const [kind = ""] = action.split(".");
+  if (kind === "job" || kind === "alert") return ["jobs", target];
+  if (kind === "execution") return ["executions", target];
+  if (kind === "drain") return ["nodes", target];
+  if (action.endsWith(".delete") && kind !== "queue") return undefined;
+  const page = { user: "people", token: "people", group: "people", secret: "secrets", queue: "queues", member: "cluster" }[kind];
   return page === undefined ? undefined : [page];
 }
 
 /** Splits the description around its target, with a link to the target's page. Undefined if there is none, as for "500 jobs". */
-export function linkedWords(record: AuditRecord): LinkedWords | undefined {
+export function linkedDescription(record: AuditRecord): LinkedText | undefined {
   const { action, target = "", namespace } = record;
-  const path = target === "" || /^\d+ jobs$/.test(target) ? undefined : pathOf(action, target);
+  const path = target === "" || /^\d+ jobs$/.test(target) ? undefined : targetPath(action, target);
   // Use a placeholder, since the target's name could also appear elsewhere in the sentence.
-  const [before = "", after] = whatWords({ ...record, target: "\0" }).split("\0");
+  const [before = "", after] = describeAction({ ...record, target: "\0" }).split("\0");
   if (path === undefined || after === undefined) return undefined;
   return { before, after, path, query: path[0] === "secrets" && namespace !== undefined ? { namespace } : {} };
 }
 
 /** Like "login from 10.0.0.9 on node-b". */
-export function wayWords({ via, from, node }: AuditRecord): string {
+export function describeOrigin({ via, from, node }: AuditRecord): string {
   return [via ?? "admin token", from === undefined ? "" : `from ${from}`, node === undefined ? "" : `on ${node}`]
     .filter((part) => part !== "")
     .join(" ");
 }
 
 export function auditQuery(query: URLSearchParams, cursor = query.get("cursor") ?? "", limit = PAGE): URLSearchParams {
-  const asked = new URLSearchParams({ limit: String(limit) });
+  const params = new URLSearchParams({ limit: String(limit) });
   const fields = { book: query.get("book"), principal: query.get("who"), from: query.get("from"), to: query.get("to"), cursor };
-  for (const [name, value] of Object.entries(fields)) if (value !== null && value !== "") asked.set(name, value);
-  return asked;
+  for (const [name, value] of Object.entries(fields)) if (value !== null && value !== "") params.set(name, value);
+  return params;
 }
 
 export function auditCommand(query: URLSearchParams): string {
@@ -80,7 +82,7 @@ export function auditCommand(query: URLSearchParams): string {
 }
 
 /** Formats an instant for a datetime-local input, or returns "" if there is none. */
-export function fieldOf(instant: string | null, zone: string): string {
+export function toDateTimeInput(instant: string | null, zone: string): string {
   const atMs = Date.parse(instant ?? "");
   return Number.isNaN(atMs) ? "" : new Date(atMs + offsetMinutes(atMs, zone) * 60_000).toISOString().slice(0, 16);
 }

@@ -3,7 +3,7 @@
 
 import { useEffect, useRef } from "preact/hooks";
 
-export function HandOver({ address }: { readonly address: string }) {
+export function CliLoginConsent({ address }: { readonly address: string }) {
   const dialog = useRef<HTMLDialogElement>(null);
   useEffect(() => dialog.current?.showModal(), []);
   const cancel = (): void => location.replace("/");

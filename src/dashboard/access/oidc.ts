@@ -1,8 +1,8 @@
 // OIDC login in the browser: the redirect to the provider and back, and silent renewal of an expired session.
 
 import { signal } from "@preact/signals";
-import { ask } from "../app/api.ts";
-import { keep, kept } from "../app/preferences.ts";
+import { fetchApi } from "../app/api.ts";
+import { writeStored, readStored } from "../app/preferences.ts";
 import type { Me } from "../app/types.ts";
 
 const RETURN_PATH = "/login/company";
@@ -15,27 +15,27 @@ const CLOCK_SLACK_MS = 60_000;
 const BACK_MAX_CHARS = 512;
 
 /** The dashboard URL registered with the provider, or undefined if OIDC is off on this node. */
-export const companyUrl = signal<string | undefined>(undefined);
+export const oidcUrl = signal<string | undefined>(undefined);
 
 /** The callback URL of `pawl login`, set while the page asks for consent. */
-export const handOverTo = signal<string | undefined>(undefined);
+export const cliCallbackUrl = signal<string | undefined>(undefined);
 
-let typedAt: string | undefined;
+let dirtyPath: string | undefined;
 
-const here = (): string => `${location.pathname}${location.search}`;
+const currentPath = (): string => `${location.pathname}${location.search}`;
 
 export function hasUnsavedInput(): boolean {
-  return typedAt === location.pathname;
+  return dirtyPath === location.pathname;
 }
 
 export function watchInput(): void {
   addEventListener("input", ({ target }) => {
-    if (target instanceof Element && target.closest("form") !== null && target.closest(".signin") === null) typedAt = location.pathname;
+    if (target instanceof Element && target.closest("form") !== null && target.closest(".signin") === null) dirtyPath = location.pathname;
   });
 }
 
 export function rememberSession(me: Me | undefined): void {
-  keep(EXPIRES, me?.company === true ? (me.expires_at ?? "") : "");
+  writeStored(EXPIRES, me?.company === true ? (me.expires_at ?? "") : "");
 }
 
 export function onSessionInOtherTab(run: () => void): void {
@@ -45,44 +45,44 @@ export function onSessionInOtherTab(run: () => void): void {
 }
 
 export async function goToProvider(isSilent = false): Promise<void> {
-  if (hasUnsavedInput()) return void open(`${companyUrl.value}/${START}`, "_blank", "noopener");
+  if (hasUnsavedInput()) return void open(`${oidcUrl.value}/${START}`, "_blank", "noopener");
   // The pending login's cookie must be set on the origin that the provider redirects back to.
-  if (location.origin !== companyUrl.value) return location.assign(`${companyUrl.value}${here()}${START}`);
-  const body = { flow: "dashboard", silent: isSilent, back: here().length > BACK_MAX_CHARS ? "/" : here() };
-  location.assign((await ask<{ url: string }>("/auth/company/begin", { method: "POST", body })).body.url);
+  if (location.origin !== oidcUrl.value) return location.assign(`${oidcUrl.value}${currentPath()}${START}`);
+  const body = { flow: "dashboard", silent: isSilent, back: currentPath().length > BACK_MAX_CHARS ? "/" : currentPath() };
+  location.assign((await fetchApi<{ url: string }>("/auth/company/begin", { method: "POST", body })).body.url);
 }
 
 /** Removes the `START` fragment from the URL, and returns whether it was there. */
 export function takeStartMark(): boolean {
   if (location.hash !== START) return false;
-  history.replaceState(null, "", here());
+  history.replaceState(null, "", currentPath());
   return true;
 }
 
 /** Called when nobody is logged in. Redirects to the provider at most once per session, so it can't loop. */
-export async function offerCompany(isAsked: boolean): Promise<void> {
-  const offer = await ask<{ dashboard_url?: string }>("/auth/company").catch(() => undefined);
-  companyUrl.value = offer?.body.dashboard_url;
-  const hasExpired = Date.parse(kept(EXPIRES) ?? "") - CLOCK_SLACK_MS <= Date.now();
-  if (companyUrl.value === undefined || !(isAsked || hasExpired) || hasUnsavedInput()) return;
+export async function offerOidcLogin(isRequested: boolean): Promise<void> {
+  const offer = await fetchApi<{ dashboard_url?: string }>("/auth/company").catch(() => undefined);
+  oidcUrl.value = offer?.body.dashboard_url;
+  const hasExpired = Date.parse(readStored(EXPIRES) ?? "") - CLOCK_SLACK_MS <= Date.now();
+  if (oidcUrl.value === undefined || !(isRequested || hasExpired) || hasUnsavedInput()) return;
   rememberSession(undefined);
-  await goToProvider(!isAsked);
+  await goToProvider(!isRequested);
 }
 
 export function isBackFromProvider(): boolean {
   return location.pathname === RETURN_PATH;
 }
 
-/** Removes the provider's response from the URL and redeems it. Returns false if it is for `pawl login` (see `handOverTo`). */
-export async function finishCompanyLogin(): Promise<boolean> {
+/** Removes the provider's response from the URL and redeems it. Returns false if it is for `pawl login` (see `cliCallbackUrl`). */
+export async function finishOidcLogin(): Promise<boolean> {
   const answer = location.search;
   history.replaceState(null, "", "/");
   const port = /^[\w-]+\.(\d{4,5})$/.exec(new URLSearchParams(answer).get("state") ?? "")?.[1];
   if (port !== undefined) {
-    handOverTo.value = `http://127.0.0.1:${port}/pawl-login${answer}`;
+    cliCallbackUrl.value = `http://127.0.0.1:${port}/pawl-login${answer}`;
     return false;
   }
-  const { body } = await ask<{ back: string }>("/auth/company/finish", { method: "POST", body: { answer } });
+  const { body } = await fetchApi<{ back: string }>("/auth/company/finish", { method: "POST", body: { answer } });
   history.replaceState(null, "", body.back);
   dispatchEvent(new PopStateEvent("popstate"));
   return true;

@@ -1,28 +1,28 @@
 // The form for changing the current user's password.
 
 import { useState } from "preact/hooks";
-import { textOf } from "../app/api.ts";
+import { errorMessage } from "../app/api.ts";
 import { notice } from "../actions/run-action.ts";
 import { changePassword, me } from "../app/session.ts";
 import { Command } from "../ui/copy-command.tsx";
 import { ErrorText } from "../ui/page-layout.tsx";
 
-export function NewPassword() {
-  const [typed, type] = useState({ present: "", next: "" });
-  const [error, fail] = useState<string>();
-  const [isBusy, busy] = useState(false);
+export function PasswordForm() {
+  const [typed, setForm] = useState({ present: "", next: "" });
+  const [error, setError] = useState<string>();
+  const [isBusy, setBusy] = useState(false);
   const save = async (): Promise<void> => {
-    if (typed.present === "" || typed.next === "") return fail("Enter your current password and a new one.");
-    busy(true);
+    if (typed.present === "" || typed.next === "") return setError("Enter your current password and a new one.");
+    setBusy(true);
     try {
       await changePassword(typed.present, typed.next);
-      type({ present: "", next: "" });
-      fail(undefined);
+      setForm({ present: "", next: "" });
+      setError(undefined);
       notice.value = { text: "Your password was changed. You are logged out everywhere else." };
     } catch (failure) {
-      fail(textOf(failure));
+      setError(errorMessage(failure));
     }
-    busy(false);
+    setBusy(false);
   };
   const submit = (event: Event): void => {
     event.preventDefault();
@@ -39,7 +39,7 @@ export function NewPassword() {
             type="password"
             autocomplete="current-password"
             value={typed.present}
-            onInput={({ currentTarget: { value } }) => type((was) => ({ ...was, present: value }))}
+            onInput={({ currentTarget: { value } }) => setForm((previous) => ({ ...previous, present: value }))}
           />
         </label>
         <label class="field">
@@ -48,7 +48,7 @@ export function NewPassword() {
             type="password"
             autocomplete="new-password"
             value={typed.next}
-            onInput={({ currentTarget: { value } }) => type((was) => ({ ...was, next: value }))}
+            onInput={({ currentTarget: { value } }) => setForm((previous) => ({ ...previous, next: value }))}
           />
           <small class="soft">10 characters or more</small>
         </label>

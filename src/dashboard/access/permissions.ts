@@ -1,30 +1,30 @@
 // Checks permissions in the browser with the server's rules (jobs/access.ts), and describes grants in plain English.
 
-import { Rights, grantIn, permissions, type Permission } from "../../jobs/access.ts";
+import { Rights, parseGrant, permissions, type Permission } from "../../jobs/access.ts";
 
 export type { Permission };
-/** The namespaces that an action affects: `EVERY` for all of them, or undefined if unknown. */
+/** The namespaces that an action affects: `ALL_NAMESPACES` for all of them, or undefined if unknown. */
 export type Spaces = string | readonly string[] | undefined;
 
-export const EVERY = "*";
+export const ALL_NAMESPACES = "*";
 /** The fallback for older nodes, where the only user is the admin. */
-const OF_ADMIN: readonly string[] = ["admin@*"];
+const ADMIN_GRANTS: readonly string[] = ["admin@*"];
 
 export function rightsOf(me: { readonly grants?: readonly string[] } | undefined): Rights {
-  return new Rights(me === undefined ? [] : (me.grants ?? OF_ADMIN));
+  return new Rights(me === undefined ? [] : (me.grants ?? ADMIN_GRANTS));
 }
 
 /** Returns a message like "Needs jobs:write in reports", or undefined if the user has the permission. */
-export function lacking(rights: Rights, permission: Permission, spaces?: Spaces): string | undefined {
+export function missingPermission(rights: Rights, permission: Permission, spaces?: Spaces): string | undefined {
   const known = [...new Set([spaces ?? []].flat())];
   if (known.length === 0) return rights.mayAnywhere(permission) ? undefined : `Needs ${permission}`;
   const missing = known.filter((space) => !rights.may(permission, space));
   if (missing.length === 0) return undefined;
-  return `Needs ${permission} in ${missing.includes(EVERY) ? "all namespaces" : listed(missing)}`;
+  return `Needs ${permission} in ${missing.includes(ALL_NAMESPACES) ? "all namespaces" : joinWithAnd(missing)}`;
 }
 
 /** "a, b and c" */
-export function listed(words: readonly string[]): string {
+export function joinWithAnd(words: readonly string[]): string {
   return words.length < 2 ? words.join("") : `${words.slice(0, -1).join(", ")} and ${words.at(-1)}`;
 }
 
@@ -35,7 +35,7 @@ const ROLES: Readonly<Record<string, string>> = {
   admin: "may manage access and do everything with jobs",
 };
 /** Descriptions for `admin@*` and `operator@*`, which also have cluster-wide permissions. */
-const OF_ALL: Readonly<Record<string, string>> = {
+const GLOBAL_ROLES: Readonly<Record<string, string>> = {
   operator: "may edit and run jobs everywhere, set secrets, pause queues and drain nodes",
   admin: "may do everything",
 };
@@ -66,18 +66,18 @@ const PERMISSIONS: Readonly<Record<Permission, string>> = {
 };
 
 /** Describes a grant, like "may edit jobs in reports". Invalid grants are returned unchanged. */
-export function grantWords(text: string): string {
-  const grant = grantIn(text);
+export function describeGrant(text: string): string {
+  const grant = parseGrant(text);
   if (grant === undefined) return text;
   const { what, namespace } = grant;
-  if (namespace === EVERY && OF_ALL[what] !== undefined) return OF_ALL[what];
-  return `${ROLES[what] ?? PERMISSIONS[what as Permission]} in ${namespace === EVERY ? "all namespaces" : namespace}`;
+  if (namespace === ALL_NAMESPACES && GLOBAL_ROLES[what] !== undefined) return GLOBAL_ROLES[what];
+  return `${ROLES[what] ?? PERMISSIONS[what as Permission]} in ${namespace === ALL_NAMESPACES ? "all namespaces" : namespace}`;
 }
 
 /** Parses input like "submitter@reports viewer@*". Throws an error with a suggested fix if it is invalid. */
-export function grantsIn(text: string): readonly string[] {
+export function parseGrants(text: string): readonly string[] {
   const grants = text.split(/[\s,]+/).filter((each) => each !== "");
-  const wrong = grants.find((each) => grantIn(each) === undefined);
+  const wrong = grants.find((each) => parseGrant(each) === undefined);
   if (wrong === undefined) return [...new Set(grants)];
   const [what = "", namespace] = wrong.split("@");
   const isKnown = Object.hasOwn(ROLES, what) || (permissions as readonly string[]).includes(what);
@@ -86,7 +86,7 @@ export function grantsIn(text: string): readonly string[] {
   throw new Error(`${wrong}: enter a role and a namespace, like submitter@reports; roles are ${Object.keys(ROLES).join(", ")}`);
 }
 
-export function grantObstacle(rights: Rights, grants: readonly string[]): string | undefined {
+export function whyCannotGrant(rights: Rights, grants: readonly string[]): string | undefined {
   const beyond = grants.find((each) => !rights.mayGrant(each));
   return beyond === undefined ? undefined : `You can't grant or revoke ${beyond}: it includes permissions that you don't have`;
 }

@@ -1,24 +1,34 @@
 // The login dialog, shown over the current page so unsaved input survives. Accepts a password, a one-time code or the admin token.
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { textOf } from "../app/api.ts";
-import { companyUrl, goToProvider, hasUnsavedInput } from "./oidc.ts";
-import { invitation, me, refusal, signIn, type Proof } from "../app/session.ts";
-import { keep, kept } from "../app/preferences.ts";
+import { errorMessage } from "../app/api.ts";
+import { oidcUrl, goToProvider, hasUnsavedInput } from "./oidc.ts";
+import { invitation, me, loginError, signIn, type SignInRequest } from "../app/session.ts";
+import { writeStored, readStored } from "../app/preferences.ts";
 
-type Way = "token" | "password" | "code";
-type Typed = { readonly token: string; readonly name: string; readonly password: string; readonly code: string; readonly next: string };
+type LoginMethod = "token" | "password" | "code";
+type FormValues = {
+  readonly token: string;
+  readonly name: string;
+  readonly password: string;
+  readonly code: string;
+  readonly next: string;
+};
 
-const OTHERS: Readonly<Record<Way, string>> = { token: "the admin token", password: "name and password", code: "a one-time code" };
-const SHORTEST = 10;
+const METHOD_LABELS: Readonly<Record<LoginMethod, string>> = {
+  token: "the admin token",
+  password: "name and password",
+  code: "a one-time code",
+};
+const PASSWORD_MIN_CHARS = 10;
 
-function firstWay(): Way {
+function initialMethod(): LoginMethod {
   if (invitation.value !== undefined) return "code";
-  return kept("pawl.name") === null ? "token" : "password";
+  return readStored("pawl.name") === null ? "token" : "password";
 }
 
 /** Returns the credentials to send, or a validation message. */
-function proofOf(way: Way, { token, name, password, code, next }: Typed): Proof | string {
+function toCredentials(way: LoginMethod, { token, name, password, code, next }: FormValues): SignInRequest | string {
   if (way === "token") return token.trim() === "" ? "Enter the admin token." : { token: token.trim() };
   if (way === "password") {
     if (name.trim() === "") return "Enter your name.";
@@ -26,42 +36,44 @@ function proofOf(way: Way, { token, name, password, code, next }: Typed): Proof 
   }
   const given = invitation.value?.code ?? code.trim();
   if (given === "") return "Enter your one-time code.";
-  return next.length < SHORTEST ? `Choose a password of ${SHORTEST} characters or more.` : { code: given, password: next };
+  return next.length < PASSWORD_MIN_CHARS
+    ? `Choose a password of ${PASSWORD_MIN_CHARS} characters or more.`
+    : { code: given, password: next };
 }
 
 export function SignIn({ again }: { readonly again: boolean }) {
   const dialog = useRef<HTMLDialogElement>(null);
-  const [way, go] = useState<Way>(firstWay);
-  const [typed, type] = useState<Typed>({ token: "", name: kept("pawl.name") ?? "", password: "", code: "", next: "" });
-  const [missing, miss] = useState<string>();
-  const [isAsking, asking] = useState(false);
+  const [way, go] = useState<LoginMethod>(initialMethod);
+  const [typed, setTyped] = useState<FormValues>({ token: "", name: readStored("pawl.name") ?? "", password: "", code: "", next: "" });
+  const [missing, setMissing] = useState<string>();
+  const [isBusy, setBusy] = useState(false);
   useEffect(() => dialog.current?.showModal(), []);
-  const put = (changes: Partial<Typed>): void => type((was) => ({ ...was, ...changes }));
+  const put = (changes: Partial<FormValues>): void => setTyped((previous) => ({ ...previous, ...changes }));
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
-    if (isAsking) return;
-    const proof = proofOf(way, typed);
-    miss(typeof proof === "string" ? proof : undefined);
-    if (typeof proof === "string") return;
-    asking(true);
-    await signIn(proof);
-    asking(false);
+    if (isBusy) return;
+    const credentials = toCredentials(way, typed);
+    setMissing(typeof credentials === "string" ? credentials : undefined);
+    if (typeof credentials === "string") return;
+    setBusy(true);
+    await signIn(credentials);
+    setBusy(false);
     const { value: now } = me;
-    if (refusal.value === undefined && now !== undefined && way !== "token") keep("pawl.name", now.name);
+    if (loginError.value === undefined && now !== undefined && way !== "token") writeStored("pawl.name", now.name);
   };
-  const turn = (other: Way): void => {
+  const switchMethod = (other: LoginMethod): void => {
     go(other);
-    miss(undefined);
-    refusal.value = undefined;
+    setMissing(undefined);
+    loginError.value = undefined;
     invitation.value = undefined;
   };
-  const wrong = missing ?? refusal.value;
+  const wrong = missing ?? loginError.value;
   return (
     <dialog ref={dialog} class="signin" aria-labelledby="signin" onCancel={(event) => event.preventDefault()}>
       <form onSubmit={(event) => void submit(event)}>
         <h2 id="signin">{invitation.value !== undefined ? "Choose a password" : again ? "You are logged out" : "Log in to Pawl"}</h2>
-        <CompanyButton />
-        <p class="soft">{aboutWay(way, again).replace(/^With/, companyUrl.value === undefined ? "With" : "Or with")}</p>
+        <OidcButton />
+        <p class="soft">{methodHint(way, again).replace(/^With/, oidcUrl.value === undefined ? "With" : "Or with")}</p>
         {wrong === undefined ? null : (
           <p class="failed" role="alert">
             {wrong}
@@ -69,11 +81,11 @@ export function SignIn({ again }: { readonly again: boolean }) {
         )}
         <Fields way={way} typed={typed} put={put} />
         <div class="acts">
-          <button class={companyUrl.value === undefined ? "first" : undefined} aria-disabled={isAsking}>
-            {isAsking ? "Logging in…" : "Log in"}
+          <button class={oidcUrl.value === undefined ? "first" : undefined} aria-disabled={isBusy}>
+            {isBusy ? "Logging in…" : "Log in"}
           </button>
           {me.value === undefined || again ? null : (
-            <button type="button" onClick={() => turn(way)}>
+            <button type="button" onClick={() => switchMethod(way)}>
               Stay logged in as {me.value.name}
             </button>
           )}
@@ -81,13 +93,13 @@ export function SignIn({ again }: { readonly again: boolean }) {
         <p class="soft">{help[way]}</p>
         <p class="soft">
           Or log in with{" "}
-          {(Object.keys(OTHERS) as Way[])
+          {(Object.keys(METHOD_LABELS) as LoginMethod[])
             .filter((other) => other !== way)
             .map((other, i) => (
               <span key={other}>
                 {i === 0 ? "" : " or "}
-                <button type="button" class="link" onClick={() => turn(other)}>
-                  {OTHERS[other]}
+                <button type="button" class="link" onClick={() => switchMethod(other)}>
+                  {METHOD_LABELS[other]}
                 </button>
               </span>
             ))}
@@ -97,9 +109,9 @@ export function SignIn({ again }: { readonly again: boolean }) {
   );
 }
 
-function CompanyButton() {
-  if (companyUrl.value === undefined || invitation.value !== undefined) return null;
-  const go = (): void => void goToProvider().catch((error: unknown) => (refusal.value = textOf(error)));
+function OidcButton() {
+  if (oidcUrl.value === undefined || invitation.value !== undefined) return null;
+  const go = (): void => void goToProvider().catch((error: unknown) => (loginError.value = errorMessage(error)));
   return (
     <div class="acts">
       <button type="button" class="first" onClick={go}>
@@ -109,7 +121,7 @@ function CompanyButton() {
   );
 }
 
-function aboutWay(way: Way, again: boolean): string {
+function methodHint(way: LoginMethod, again: boolean): string {
   if (invitation.value !== undefined) return "Your link is valid. From now on, log in with your name and this password.";
   if (again) return "This page won't update until you log in again.";
   if (way === "token") return "With the cluster's admin token. You only need to enter it once in this browser.";
@@ -134,7 +146,7 @@ const help = {
   ),
 };
 
-type FieldsProps = { readonly way: Way; readonly typed: Typed; readonly put: (changes: Partial<Typed>) => void };
+type FieldsProps = { readonly way: LoginMethod; readonly typed: FormValues; readonly put: (changes: Partial<FormValues>) => void };
 
 function Fields({ way, typed, put }: FieldsProps) {
   if (way === "token") return <Field label="Admin token" name="token" of="current-password" typed={typed} put={put} />;
@@ -148,14 +160,14 @@ function Fields({ way, typed, put }: FieldsProps) {
   return (
     <>
       {invitation.value === undefined ? <Field label="Code" name="code" of="one-time-code" typed={typed} put={put} isShown /> : null}
-      <Field label="New password" name="next" of="new-password" typed={typed} put={put} note={`${SHORTEST} characters or more`} />
+      <Field label="New password" name="next" of="new-password" typed={typed} put={put} note={`${PASSWORD_MIN_CHARS} characters or more`} />
     </>
   );
 }
 
 type FieldProps = Omit<FieldsProps, "way"> & {
   readonly label: string;
-  readonly name: keyof Typed;
+  readonly name: keyof FormValues;
   /** The autocomplete hint for password managers. */
   readonly of: "username" | "current-password" | "new-password" | "one-time-code";
   readonly isShown?: boolean;

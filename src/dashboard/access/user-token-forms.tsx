@@ -3,58 +3,66 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { option } from "../ui/filter.tsx";
-import { toldCode } from "./actions.ts";
-import { ROLES, grantOf, mayWords, tokenBody, tokenCommand, userBody, userCommand } from "./grants.ts";
-import type { Granted, NewToken, NewUser } from "./grants.ts";
-import { change, textOf } from "../app/api.ts";
-import { notice, obstacle, type Notice } from "../actions/run-action.ts";
-import { EVERY, grantObstacle } from "./permissions.ts";
+import { loginCodeNotice } from "./actions.ts";
+import { ROLES, grantOf, explainGrants, tokenBody, tokenCommand, userBody, userCommand } from "./grants.ts";
+import type { GrantInput, NewToken, NewUser } from "./grants.ts";
+import { change, errorMessage } from "../app/api.ts";
+import { notice, disabledReason, type Notice } from "../actions/run-action.ts";
+import { ALL_NAMESPACES, whyCannotGrant } from "./permissions.ts";
 import { me, rights } from "../app/session.ts";
 import { Command } from "../ui/copy-command.tsx";
 import { Text } from "../editor/text-field.tsx";
 import { ErrorText, Section } from "../ui/page-layout.tsx";
 
 type AfterProps = { readonly after: () => void };
-type MadeToken = { readonly name: string; readonly token: string | null };
+type TokenResponse = { readonly name: string; readonly token: string | null };
 
 /** Returns the first namespace where the user can grant access, or "" for all namespaces. */
-export function ownSpace(): string {
+export function defaultNamespace(): string {
   const [first = ""] = rights.value.where("access:admin") ?? [];
   return first;
 }
 
 export function AddUser({ after }: AfterProps) {
-  const [typed, type] = useState<NewUser>({ name: "", role: "submitter", space: ownSpace() });
-  const put = (changes: Partial<NewUser>): void => type((was) => ({ ...was, ...changes }));
+  const [typed, setForm] = useState<NewUser>({ name: "", role: "submitter", space: defaultNamespace() });
+  const put = (changes: Partial<NewUser>): void => setForm((previous) => ({ ...previous, ...changes }));
   const add = async (): Promise<Notice> => {
-    const made = await change<{ name: string; code: string | null }>("Creating the user", "POST", "/users", userBody(typed));
+    const created = await change<{ name: string; code: string | null }>("Creating the user", "POST", "/users", userBody(typed));
     put({ name: "" });
-    return toldCode(made, location.origin);
+    return loginCodeNotice(created, location.origin);
   };
   return (
-    <Making title="Add a user" id="add-user" label="Add the user" add={add} after={after} why={cannot(typed)} command={userCommand(typed)}>
+    <CreateForm
+      title="Add a user"
+      id="add-user"
+      label="Add the user"
+      add={add}
+      after={after}
+      why={grantError(typed)}
+      command={userCommand(typed)}
+    >
       <Text label="Name" hint="anna" value={typed.name} set={(name) => put({ name })} />
-      <Grant granted={typed} put={put} />
-    </Making>
+      <GrantFields granted={typed} put={put} />
+    </CreateForm>
   );
 }
 
 export function AddToken({ after }: AfterProps) {
   const isUser = me.value?.via === "login" && me.value.company !== true;
-  const mayGive = obstacle({ permission: "access:admin" }) === undefined;
-  const first: NewToken = { name: "", role: "submitter", space: ownSpace(), ends: "90d", isOwn: isUser && !mayGive };
-  const [typed, type] = useState(first);
-  const put = (changes: Partial<NewToken>): void => type((was) => ({ ...was, ...changes }));
+  const mayGive = disabledReason({ permission: "access:admin" }) === undefined;
+  const first: NewToken = { name: "", role: "submitter", space: defaultNamespace(), ends: "90d", isOwn: isUser && !mayGive };
+  const [typed, setForm] = useState(first);
+  const put = (changes: Partial<NewToken>): void => setForm((previous) => ({ ...previous, ...changes }));
   const add = async (): Promise<Notice> => {
-    const { name, token } = await change<MadeToken>("Creating the token", "POST", "/tokens", tokenBody(typed));
+    const { name, token } = await change<TokenResponse>("Creating the token", "POST", "/tokens", tokenBody(typed));
     put({ name: "" });
     if (token === null)
       return { text: `${name} was created, but the response that contained it was lost. Delete it and create another one.`, isBad: true };
     return { text: `The token ${name} was created`, once: { name: "The token", secret: token } };
   };
-  const why = typed.isOwn ? undefined : cannot(typed);
+  const why = typed.isOwn ? undefined : grantError(typed);
   return (
-    <Making title="Add a token" id="add-token" label="Add the token" add={add} after={after} why={why} command={tokenCommand(typed)}>
+    <CreateForm title="Add a token" id="add-token" label="Add the token" add={add} after={after} why={why} command={tokenCommand(typed)}>
       {isUser && mayGive ? (
         <label class="field">
           <span>For</span>
@@ -65,18 +73,18 @@ export function AddToken({ after }: AfterProps) {
         </label>
       ) : null}
       <Text label="Name" hint={typed.isOwn ? "laptop" : "ci"} value={typed.name} set={(name) => put({ name })} />
-      {typed.isOwn ? null : <Grant granted={typed} put={put} />}
+      {typed.isOwn ? null : <GrantFields granted={typed} put={put} />}
       <Text label="Expires after" hint="365d" value={typed.ends} set={(ends) => put({ ends })} />
-    </Making>
+    </CreateForm>
   );
 }
 
-export function cannot(granted: Granted): string | undefined {
-  const space = granted.space.trim() || EVERY;
-  return obstacle({ permission: "access:admin" }, space) ?? grantObstacle(rights.value, [grantOf(granted)]);
+export function grantError(granted: GrantInput): string | undefined {
+  const space = granted.space.trim() || ALL_NAMESPACES;
+  return disabledReason({ permission: "access:admin" }, space) ?? whyCannotGrant(rights.value, [grantOf(granted)]);
 }
 
-export function Grant({ granted, put }: { readonly granted: Granted; readonly put: (changes: Partial<Granted>) => void }) {
+export function GrantFields({ granted, put }: { readonly granted: GrantInput; readonly put: (changes: Partial<GrantInput>) => void }) {
   return (
     <>
       <label class="field">
@@ -84,14 +92,14 @@ export function Grant({ granted, put }: { readonly granted: Granted; readonly pu
         <select value={granted.role} onChange={(event) => put({ role: event.currentTarget.value })}>
           {ROLES.map((role) => option([role, role]))}
         </select>
-        <small class="soft">{mayWords(grantOf(granted))}</small>
+        <small class="soft">{explainGrants(grantOf(granted))}</small>
       </label>
       <Text label="Namespace" hint="all" value={granted.space} set={(space) => put({ space })} />
     </>
   );
 }
 
-type MakingProps = AfterProps & {
+type CreateFormProps = AfterProps & {
   readonly title: string;
   readonly id: string;
   readonly label: string;
@@ -102,7 +110,7 @@ type MakingProps = AfterProps & {
 };
 
 /** A form that explains why its submit button is disabled, and shows the equivalent command. */
-export function Making({ title, id, label, add, after, why, command, children }: MakingProps) {
+export function CreateForm({ title, id, label, add, after, why, command, children }: CreateFormProps) {
   const { error, isBusy, submit } = useAddForm(add, after, why);
   return (
     <Section title={title} id={id}>
@@ -123,22 +131,22 @@ export function Making({ title, id, label, add, after, why, command, children }:
 
 /** Submits one request at a time. Submitting is disabled while `why` is set. */
 export function useAddForm(add: () => Promise<Notice>, after: () => void, why: string | undefined) {
-  const [error, fail] = useState<string>();
-  const [isBusy, busy] = useState(false);
+  const [error, setError] = useState<string>();
+  const [isBusy, setBusy] = useState(false);
   const make = async (): Promise<void> => {
-    fail(undefined);
+    setError(undefined);
     try {
       notice.value = await add();
       after();
     } catch (failure) {
-      fail(textOf(failure));
+      setError(errorMessage(failure));
     }
   };
   const submit = (event: Event): void => {
     event.preventDefault();
     if (isBusy || why !== undefined) return;
-    busy(true);
-    void make().finally(() => busy(false));
+    setBusy(true);
+    void make().finally(() => setBusy(false));
   };
   return { error, isBusy, submit };
 }

@@ -3,31 +3,31 @@
 
 import { typeable } from "../../base/values.ts";
 import { change } from "../app/api.ts";
-import { redriveMany, toPutAside, toRedrive, type Seen } from "../runs/dead-letters.ts";
+import { redriveMany, setAsideParams, redriveParams, type SeenFailures } from "../runs/dead-letters.ts";
 import { tookMs } from "../jobs/last-run.ts";
-import { managedText, type OfManaged } from "../jobs/drift-notice.ts";
-import { queueChange, queueOptions, settingsOf, type Typed } from "../cluster/queues.ts";
+import { managedText, type ManagedResult } from "../jobs/drift-notice.ts";
+import { queueChange, queueOptions, queueFormValues, type DialogValues } from "../cluster/queues.ts";
 import type { Permission } from "../access/permissions.ts";
 import { to } from "../app/router.ts";
 import type { Execution, ListedJob, Queue } from "../app/types.ts";
 import { duration } from "../format/humanize.ts";
 
-export type Done = {
+export type ActionResult = {
   readonly text: string;
   readonly link?: { readonly text: string; readonly address: string };
-  readonly once?: OnlyOnce;
+  readonly once?: OneTimeSecret;
   /** The run that the action started, so the job's page can show it. */
   readonly started?: { readonly jobId: string; readonly executionId: string };
 };
 /** A secret that is only shown once, and other ways to use it. */
-export type OnlyOnce = {
+export type OneTimeSecret = {
   readonly name: string;
   readonly secret: string;
   readonly others?: readonly { readonly label: string; readonly text: string }[];
 };
 
 /** An input field in an action's dialog. */
-export type Blank = {
+export type PromptField = {
   readonly name: string;
   readonly label: string;
   readonly value?: string;
@@ -52,17 +52,17 @@ export type Action = {
   /** Describes the irreversible effect. If set, the user must confirm by typing the name (D2). */
   readonly warning?: string;
   /** Fields to prompt for (D2), shown below the `about` text. An empty list gives a plain confirmation dialog. */
-  readonly asks?: readonly Blank[];
+  readonly asks?: readonly PromptField[];
   readonly about?: string;
-  readonly command: (id: string, typed?: Typed) => readonly string[];
-  readonly call: (id: string, typed?: Typed) => Promise<Done>;
+  readonly command: (id: string, values?: DialogValues) => readonly string[];
+  readonly call: (id: string, values?: DialogValues) => Promise<ActionResult>;
   /** The batch version of `call`, if the API has one. Reports progress and returns an error message for each rejected id. */
-  readonly callMany?: (ids: readonly string[], tell: (done: number) => void) => Promise<readonly string[]>;
+  readonly callMany?: (ids: readonly string[], onProgress: (done: number) => void) => Promise<readonly string[]>;
 };
 
-const job = (id: string): string => `/jobs/${encodeURIComponent(id)}`;
+const jobPath = (id: string): string => `/jobs/${encodeURIComponent(id)}`;
 
-export function startedRun(jobId: string, executionId: string, text = `Started a run of ${jobId}.`): Done {
+export function startedRun(jobId: string, executionId: string, text = `Started a run of ${jobId}.`): ActionResult {
   return { text, link: { text: "View run", address: to(["executions", executionId]) }, started: { jobId, executionId } };
 }
 
@@ -74,7 +74,7 @@ export const jobActions = {
     key: "r",
     command: (id) => ["pawl", "job", "trigger", id],
     call: async (id) => {
-      const { execution_id: started } = await change<{ execution_id: string }>(`Running ${id}`, "POST", `${job(id)}/trigger`);
+      const { execution_id: started } = await change<{ execution_id: string }>(`Running ${id}`, "POST", `${jobPath(id)}/trigger`);
       return startedRun(id, started);
     },
   },
@@ -85,7 +85,7 @@ export const jobActions = {
     key: "p",
     command: (id) => ["pawl", "job", "pause", id],
     call: async (id) => {
-      const done = await change<OfManaged>(`Pausing ${id}`, "POST", `${job(id)}/pause`);
+      const done = await change<ManagedResult>(`Pausing ${id}`, "POST", `${jobPath(id)}/pause`);
       return { text: `${id} is paused. It misses its scheduled runs until you resume it.${managedText(done)}` };
     },
   },
@@ -96,7 +96,7 @@ export const jobActions = {
     key: "p",
     command: (id) => ["pawl", "job", "resume", id],
     call: async (id) => {
-      const done = await change<OfManaged>(`Resuming ${id}`, "POST", `${job(id)}/resume`);
+      const done = await change<ManagedResult>(`Resuming ${id}`, "POST", `${jobPath(id)}/resume`);
       return { text: `${id} was resumed and will run when it is due.${managedText(done)}` };
     },
   },
@@ -107,7 +107,7 @@ export const jobActions = {
     warning: "The job won't run again, and its queued runs are cancelled. Runs in progress can finish.",
     command: (id) => ["pawl", "job", "rm", id],
     call: async (id) => {
-      const done = await change<OfManaged>(`Deleting ${id}`, "DELETE", job(id));
+      const done = await change<ManagedResult>(`Deleting ${id}`, "DELETE", jobPath(id));
       return { text: `${id} was deleted.${managedText(done)}` };
     },
   },
@@ -187,16 +187,16 @@ export const memberActions = {
   },
 } satisfies Record<string, Action>;
 
-const why: readonly Blank[] = [
+const reasonFields: readonly PromptField[] = [
   { name: "reason", label: "Reason", hint: "the warehouse is down", note: "Shown to anyone who checks why a run is waiting" },
 ];
 
-function reasonIn({ reason = "" }: Typed = {}): { readonly option: readonly string[]; readonly body: { readonly reason?: string } } {
+function reasonIn({ reason = "" }: DialogValues = {}): { readonly option: readonly string[]; readonly body: { readonly reason?: string } } {
   const text = reason.trim();
   return text === "" ? { option: [], body: {} } : { option: ["--reason", text], body: { reason: text } };
 }
 
-const queue = (name: string): string => `/queues/${encodeURIComponent(name)}`;
+const queuePath = (name: string): string => `/queues/${encodeURIComponent(name)}`;
 
 export const queueActions = {
   pause: {
@@ -204,11 +204,11 @@ export const queueActions = {
     label: "Pause",
     permission: "settings:write",
     isOfAll: true,
-    asks: why,
+    asks: reasonFields,
     about: "No runs start in this queue until you resume it. Runs in progress continue, and new ones wait.",
-    command: (name, typed) => ["pawl", "queue", "pause", name, ...reasonIn(typed).option],
-    call: async (name, typed) => {
-      await change(`Pausing ${name}`, "POST", `${queue(name)}/pause`, reasonIn(typed).body);
+    command: (name, values) => ["pawl", "queue", "pause", name, ...reasonIn(values).option],
+    call: async (name, values) => {
+      await change(`Pausing ${name}`, "POST", `${queuePath(name)}/pause`, reasonIn(values).body);
       return { text: `${name} is paused. Its runs will wait.` };
     },
   },
@@ -219,14 +219,14 @@ export const queueActions = {
     isOfAll: true,
     command: (name) => ["pawl", "queue", "resume", name],
     call: async (name) => {
-      await change(`Resuming ${name}`, "POST", `${queue(name)}/resume`);
+      await change(`Resuming ${name}`, "POST", `${queuePath(name)}/resume`);
       return { text: `${name} was resumed.` };
     },
   },
 } satisfies Record<string, Action>;
 
-export function settingQueue(present: Queue): Action {
-  const { weight = "", most = "", rate = "", burst = "" } = settingsOf(present);
+export function updateQueueAction(current: Queue): Action {
+  const { weight = "", most = "", rate = "", burst = "" } = queueFormValues(current);
   return {
     name: "set-queue",
     label: "Update",
@@ -238,17 +238,17 @@ export function settingQueue(present: Queue): Action {
       { name: "rate", label: "Rate limit", value: rate, hint: "no limit", note: "Maximum starts per period, like 100/1m" },
       { name: "burst", label: "Burst", value: burst, hint: "none", note: "Extra starts allowed at once after an idle period" },
     ],
-    command: (name, typed = {}) => ["pawl", "queue", "set", name, ...queueOptions(present, typed)],
-    call: async (name, typed = {}) => {
-      const changes = queueChange(present, typed);
+    command: (name, values = {}) => ["pawl", "queue", "set", name, ...queueOptions(current, values)],
+    call: async (name, values = {}) => {
+      const changes = queueChange(current, values);
       if (Object.keys(changes).length === 0) return { text: `No changes to ${name}.` };
-      await change(`Updating ${name}`, "PUT", queue(name), changes);
+      await change(`Updating ${name}`, "PUT", queuePath(name), changes);
       return { text: `${name} was updated.` };
     },
   };
 }
 
-const node = (id: string): string => `/nodes/${encodeURIComponent(id)}`;
+const nodePath = (id: string): string => `/nodes/${encodeURIComponent(id)}`;
 
 export const nodeActions = {
   drain: {
@@ -256,11 +256,11 @@ export const nodeActions = {
     label: "Drain",
     permission: "cluster:operate",
     isOfAll: true,
-    asks: why,
+    asks: reasonFields,
     about: "The node gets no new runs and hands over leadership. Runs in progress continue. Stop the node once they have finished.",
-    command: (id, typed) => ["pawl", "node", "drain", id, ...reasonIn(typed).option],
-    call: async (id, typed) => {
-      await change(`Draining ${id}`, "POST", `${node(id)}/drain`, reasonIn(typed).body);
+    command: (id, values) => ["pawl", "node", "drain", id, ...reasonIn(values).option],
+    call: async (id, values) => {
+      await change(`Draining ${id}`, "POST", `${nodePath(id)}/drain`, reasonIn(values).body);
       return { text: `${id} gets no new runs.` };
     },
   },
@@ -271,7 +271,7 @@ export const nodeActions = {
     isOfAll: true,
     command: (id) => ["pawl", "node", "resume", id],
     call: async (id) => {
-      await change(`Resuming ${id}`, "POST", `${node(id)}/resume`);
+      await change(`Resuming ${id}`, "POST", `${nodePath(id)}/resume`);
       return { text: `${id} is accepting runs again.` };
     },
   },
@@ -285,11 +285,11 @@ export const clusterActions = {
     title: "Pause everything in",
     permission: "cluster:operate",
     isOfAll: true,
-    asks: why,
+    asks: reasonFields,
     about: "No runs start until you resume the cluster. Runs in progress continue, and new ones wait.",
-    command: (_, typed) => ["pawl", "cluster", "pause", ...reasonIn(typed).option],
-    call: async (_, typed) => {
-      await change("Pausing the cluster", "POST", "/cluster/pause", reasonIn(typed).body);
+    command: (_, values) => ["pawl", "cluster", "pause", ...reasonIn(values).option],
+    call: async (_, values) => {
+      await change("Pausing the cluster", "POST", "/cluster/pause", reasonIn(values).body);
       return { text: "The cluster is paused. No runs will start." };
     },
   },
@@ -306,10 +306,10 @@ export const clusterActions = {
   },
 } satisfies Record<string, Action>;
 
-const letter = (id: string): string => `/dead-letters/${encodeURIComponent(id)}`;
+const deadLetterPath = (id: string): string => `/dead-letters/${encodeURIComponent(id)}`;
 
 /** Actions on dead letters. They only apply to the failures that the user saw on the page. */
-export function letterActions(seen: Seen): { readonly redrive: Action; readonly putAside: Action } {
+export function deadLetterActions(seen: SeenFailures): { readonly redrive: Action; readonly putAside: Action } {
   return {
     redrive: {
       name: "redrive",
@@ -317,11 +317,16 @@ export function letterActions(seen: Seen): { readonly redrive: Action; readonly 
       permission: "jobs:trigger",
       command: (id) => ["pawl", "dead-letter", "redrive", id],
       call: async (id) => {
-        const path = `${letter(id)}/redrive`;
-        const { execution_id: started } = await change<{ execution_id: string }>(`Running ${id} again`, "POST", path, toRedrive(id, seen));
+        const path = `${deadLetterPath(id)}/redrive`;
+        const { execution_id: started } = await change<{ execution_id: string }>(
+          `Running ${id} again`,
+          "POST",
+          path,
+          redriveParams(id, seen),
+        );
         return startedRun(id, started, `${id} is running again. Jobs waiting for it will follow.`);
       },
-      callMany: (ids, tell) => redriveMany(ids, seen, tell),
+      callMany: (ids, onProgress) => redriveMany(ids, seen, onProgress),
     },
     putAside: {
       name: "put-aside",
@@ -331,17 +336,17 @@ export function letterActions(seen: Seen): { readonly redrive: Action; readonly 
         { name: "reason", label: "Reason", hint: "the supplier sent the prices again", note: "Shown on the failed run", isNeeded: true },
       ],
       about: "This marks the failure as handled. The job keeps running on its schedule.",
-      command: (id, typed) => ["pawl", "dead-letter", "aside", id, "--reason", typed?.["reason"]?.trim() || "..."],
-      call: async (id, typed) => {
-        const query = new URLSearchParams({ ...reasonIn(typed).body, ...toPutAside(id, seen) }).toString();
-        await change(`Setting ${id} aside`, "DELETE", `${letter(id)}${query === "" ? "" : `?${query}`}`);
+      command: (id, values) => ["pawl", "dead-letter", "aside", id, "--reason", values?.["reason"]?.trim() || "..."],
+      call: async (id, values) => {
+        const query = new URLSearchParams({ ...reasonIn(values).body, ...setAsideParams(id, seen) }).toString();
+        await change(`Setting ${id} aside`, "DELETE", `${deadLetterPath(id)}${query === "" ? "" : `?${query}`}`);
         return { text: `The failure of ${id} was set aside.` };
       },
     },
   };
 }
 
-const alert = (id: string): string => `/alerts/${encodeURIComponent(id)}`;
+const alertPath = (id: string): string => `/alerts/${encodeURIComponent(id)}`;
 
 export const alertActions = {
   test: {
@@ -350,7 +355,7 @@ export const alertActions = {
     permission: "jobs:trigger",
     command: (id) => ["pawl", "alert", "test", id],
     call: async (id) => {
-      const { execution_id: started } = await change<{ execution_id: string }>(`Testing ${id}`, "POST", `${alert(id)}/test`);
+      const { execution_id: started } = await change<{ execution_id: string }>(`Testing ${id}`, "POST", `${alertPath(id)}/test`);
       return { text: `${id} is sending a test message.`, link: { text: "Did it arrive?", address: to(["executions", started]) } };
     },
   },
@@ -360,7 +365,7 @@ export const alertActions = {
     permission: "settings:write",
     command: (id) => ["pawl", "alert", "mute", id, "1h"],
     call: async (id) => {
-      await change(`Muting ${id}`, "POST", `${alert(id)}/mute`, { for: "PT1H" });
+      await change(`Muting ${id}`, "POST", `${alertPath(id)}/mute`, { for: "PT1H" });
       return { text: `${id} is muted for an hour. Events during that time are dropped.` };
     },
   },
@@ -370,7 +375,7 @@ export const alertActions = {
     permission: "settings:write",
     command: (id) => ["pawl", "alert", "unmute", id],
     call: async (id) => {
-      await change(`Unmuting ${id}`, "POST", `${alert(id)}/mute`, { for: null });
+      await change(`Unmuting ${id}`, "POST", `${alertPath(id)}/mute`, { for: null });
       return { text: `${id} is no longer muted.` };
     },
   },
@@ -382,6 +387,6 @@ export function actionsOf({ status, schedule, copy_of: parent }: Pick<ListedJob,
   return [jobActions.trigger, status === "paused" ? jobActions.resume : jobActions.pause, ...(parent ? [] : [jobActions.delete])];
 }
 
-export function commandText(action: Action, id: string, typed?: Typed): string {
-  return typeable(action.command(id, typed));
+export function commandText(action: Action, id: string, values?: DialogValues): string {
+  return typeable(action.command(id, values));
 }

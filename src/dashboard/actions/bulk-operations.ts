@@ -28,7 +28,7 @@ export type Selection = {
   readonly owner?: string;
   readonly start_time?: string;
 };
-export type ManyAction = "pause" | "resume" | "cancel" | "trigger";
+export type BulkVerb = "pause" | "resume" | "cancel" | "trigger";
 
 const DUE_MS: Readonly<Record<string, number>> = { hour: 3_600_000, day: 86_400_000, week: 604_800_000 };
 
@@ -49,11 +49,11 @@ export function selectionOf(filters: Filters, nowMs: number): Selection | undefi
   return name === undefined ? undefined : { labels: { [name]: value }, ...others };
 }
 
-export function requestOf(action: ManyAction, select: Selection, isDry = false): object {
+export function bulkRequest(action: BulkVerb, select: Selection, isDry = false): object {
   return { action, select, ...(Object.keys(select).length === 0 ? { all: true } : {}), ...(isDry ? { dry_run: true } : {}) };
 }
 
-export function manyCommand(action: ManyAction, select: Selection): string {
+export function bulkCommand(action: BulkVerb, select: Selection): string {
   const { labels = {}, prefix, search, namespace, status, queue, job_type: type, last_status: last, owner, start_time: start } = select;
   const pairs = Object.entries(labels).flatMap(([name, value]) => ["--select", `${name}=${value}`]);
   const others = Object.entries({ prefix, search, namespace, status, queue, type, "last-status": last, owner, "next-run": start });
@@ -62,7 +62,7 @@ export function manyCommand(action: ManyAction, select: Selection): string {
 }
 
 /** Like "jobs with team=a, in queue etl", or "all jobs". */
-export function selectionWords(select: Operation["select"]): string {
+export function describeSelection(select: Operation["select"]): string {
   const { labels, prefix, search, status, queue, job_type: type, namespace, owner } = select as Selection;
   const { last_status: last, start_time: start } = select as Selection;
   const [from, to] = start?.split("/").map((at) => at && `${at.slice(0, 16).replace("T", " ")} UTC`) ?? [];
@@ -98,39 +98,39 @@ export function actionWords(action: Operation["action"]): readonly [string, stri
 }
 
 /** Describes an operation's target, its progress or result, and any rejections. */
-export function toldOf(operation: Operation): Readonly<Record<"state" | "text" | "far" | "refused", string>> {
+export function describeOperation(operation: Operation): Readonly<Record<"state" | "text" | "far" | "refused", string>> {
   const { action, select, status, done, left, refused, refusals, reason, backfill } = operation;
   const [, doing, did] = WORDS[action];
-  const whom = backfill === undefined ? selectionWords(select) : `past runs of ${backfill.job_id}`;
-  const one = backfill === undefined ? "job" : "run";
-  const number = done === 0 ? `no ${one}s` : count(done, one);
+  const target = backfill === undefined ? describeSelection(select) : `past runs of ${backfill.job_id}`;
+  const noun = backfill === undefined ? "job" : "run";
+  const number = done === 0 ? `no ${noun}s` : count(done, noun);
   const [first] = refusals;
   const why = first === undefined ? "" : `${refused === 1 ? ":" : ", starting with"} ${first.job_id}: ${first.message}`;
   const end = reason === null ? "" : `. It ended early: ${reason}`;
-  const isGoing = status === "running";
+  const isRunning = status === "running";
   return {
     state: status === "done" ? (done === 0 && refused > 0 ? "failed" : "completed") : status,
-    text: isGoing ? `${doing} ${whom}` : `${did} ${number}${end}`,
-    far: isGoing ? `${done.toLocaleString("en")} done, ${left.toLocaleString("en")} left to check` : whom.replace(/^jobs /, ""),
+    text: isRunning ? `${doing} ${target}` : `${did} ${number}${end}`,
+    far: isRunning ? `${done.toLocaleString("en")} done, ${left.toLocaleString("en")} left to check` : target.replace(/^jobs /, ""),
     refused: refused === 0 ? "" : `${refused.toLocaleString("en")} rejected${why}`,
   };
 }
 
 const SHOWN_MS = 600_000;
-const TOLD_MS = 86_400_000;
+const PROBLEM_SHOWN_MS = 86_400_000;
 
 /** Keeps running and recently finished operations. Those that had rejections or ended early are kept for a day. */
-export function worthTelling(operations: readonly Operation[], nowMs: number, hidden: ReadonlySet<string>): readonly Operation[] {
+export function visibleOperations(operations: readonly Operation[], nowMs: number, hidden: ReadonlySet<string>): readonly Operation[] {
   return operations.filter((operation) => {
     const { dry_run: isDry, status, ended_at: end, refused, reason } = operation;
     if (isDry) return false;
     if (status === "running" || end === null) return true;
-    const forMs = refused > 0 || reason !== null ? TOLD_MS : SHOWN_MS;
-    return !hidden.has(nameOf(operation)) && nowMs - Date.parse(end) < forMs;
+    const forMs = refused > 0 || reason !== null ? PROBLEM_SHOWN_MS : SHOWN_MS;
+    return !hidden.has(operationKey(operation)) && nowMs - Date.parse(end) < forMs;
   });
 }
 
 /** Includes the start time, because ids restart if a new cluster is set up at the same URL. */
-export function nameOf({ operation_id: id, began_at: at }: Operation): string {
+export function operationKey({ operation_id: id, began_at: at }: Operation): string {
   return `${id}@${at}`;
 }

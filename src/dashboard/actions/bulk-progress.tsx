@@ -2,24 +2,24 @@
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { operationActions } from "./actions.ts";
-import { useAnswer } from "../app/use-query.ts";
-import { useSameRows, useStill } from "../app/stable-list.ts";
+import { useQuery } from "../app/use-query.ts";
+import { useFrozenRows, useFreeze } from "../app/stable-list.ts";
 import { nowMs } from "../app/live-stats.ts";
-import { nameOf, toldOf, worthTelling } from "./bulk-operations.ts";
+import { operationKey, describeOperation, visibleOperations } from "./bulk-operations.ts";
 import { rights } from "../app/session.ts";
-import { keep, kept } from "../app/preferences.ts";
+import { writeStored, readStored } from "../app/preferences.ts";
 import type { Operation } from "../app/types.ts";
-import { Act } from "./buttons.tsx";
+import { ActionButton } from "./buttons.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
 
-const RUNNING_EVERY_MS = 1_000;
-const EVERY_MS = 5_000;
+const RUNNING_POLL_MS = 1_000;
+const POLL_MS = 5_000;
 const HIDDEN = "pawl.hidden-operations";
 const HIDDEN_MAX = 256;
 const SHOWN_MAX = 4;
 
-export type Shown = {
+export type OperationsState = {
   readonly operations: readonly Operation[];
   /** Call after the user starts or stops an operation, to show the change immediately. */
   readonly begun: () => void;
@@ -28,17 +28,17 @@ export type Shown = {
 };
 
 /** Other users' operations don't appear or disappear while the pointer is over the job list, so its rows don't shift. */
-export function useOperations(): Shown {
-  const [isQuick, hurry] = useState(false);
-  const [hidden, setHidden] = useState(() => (kept(HIDDEN) ?? "").split(" "));
+export function useOperations(): OperationsState {
+  const [isFast, setFast] = useState(false);
+  const [hidden, setHidden] = useState(() => (readStored(HIDDEN) ?? "").split(" "));
   const mayRead = rights.value.mayAnywhere("jobs:read");
-  const { body, again } = useAnswer<Operation[]>(mayRead ? "/operations" : undefined, isQuick ? RUNNING_EVERY_MS : EVERY_MS);
+  const { body, again } = useQuery<Operation[]>(mayRead ? "/operations" : undefined, isFast ? RUNNING_POLL_MS : POLL_MS);
   const isRunning = body?.some(({ status, dry_run: isDry }) => status === "running" && !isDry) ?? false;
-  useEffect(() => hurry(isRunning), [isRunning]);
-  const { isStill, moved } = useStill();
+  useEffect(() => setFast(isRunning), [isRunning]);
+  const { isStill, moved } = useFreeze();
   const isOwn = useRef(false);
-  const now = body && worthTelling(body, nowMs.value, new Set(hidden));
-  const operations = useSameRows(now, isStill && !isOwn.current, nameOf) ?? [];
+  const now = body && visibleOperations(body, nowMs.value, new Set(hidden));
+  const operations = useFrozenRows(now, isStill && !isOwn.current, operationKey) ?? [];
   useEffect(() => {
     isOwn.current = false;
   }, [body, hidden]);
@@ -48,16 +48,16 @@ export function useOperations(): Shown {
   };
   const hide = (operation: Operation): void => {
     isOwn.current = true;
-    const names = [...hidden, nameOf(operation)].slice(-HIDDEN_MAX);
-    keep(HIDDEN, names.join(" "));
+    const names = [...hidden, operationKey(operation)].slice(-HIDDEN_MAX);
+    writeStored(HIDDEN, names.join(" "));
     setHidden(names);
   };
   return { operations, begun, moved, hide };
 }
 
-export function Operations({ operations, begun, hide }: Shown) {
+export function Operations({ operations, begun, hide }: OperationsState) {
   if (operations.length === 0) return null;
-  const row = (operation: Operation) => <Row key={nameOf(operation)} operation={operation} begun={begun} hide={hide} />;
+  const row = (operation: Operation) => <Row key={operationKey(operation)} operation={operation} begun={begun} hide={hide} />;
   const others = operations.slice(SHOWN_MAX);
   return (
     <section class="operations" aria-label="Bulk operations">
@@ -72,9 +72,9 @@ export function Operations({ operations, begun, hide }: Shown) {
   );
 }
 
-function Row({ operation, begun, hide }: Pick<Shown, "begun" | "hide"> & { readonly operation: Operation }) {
+function Row({ operation, begun, hide }: Pick<OperationsState, "begun" | "hide"> & { readonly operation: Operation }) {
   const { operation_id: id, status, began_by: by, began_at: at, refusals } = operation;
-  const { state, text, far, refused } = toldOf(operation);
+  const { state, text, far, refused } = describeOperation(operation);
   return (
     <li>
       <State state={state} word={text} />
@@ -82,7 +82,7 @@ function Row({ operation, begun, hide }: Pick<Shown, "begun" | "hide"> & { reado
         {far} · by {by} <Time at={at} worded />
       </span>
       {status === "running" ? (
-        <Act action={operationActions.stop} ids={[id]} look="small" after={begun} />
+        <ActionButton action={operationActions.stop} ids={[id]} look="small" after={begun} />
       ) : (
         <button type="button" class="small plain" onClick={() => hide(operation)}>
           Hide

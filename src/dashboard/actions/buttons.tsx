@@ -1,16 +1,16 @@
 // The UI for actions: buttons, confirmation dialogs, result notices and the equivalent CLI commands.
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { commandText, type Action, type OnlyOnce } from "./actions.ts";
-import { notice, obstacle, progress, question, run, start, type Question } from "./run-action.ts";
+import { commandText, type Action, type OneTimeSecret } from "./actions.ts";
+import { notice, disabledReason, progress, pendingAction, run, start, type PendingAction } from "./run-action.ts";
 import { needsTyping } from "./confirmation-level.ts";
 import type { Spaces } from "../access/permissions.ts";
 import { count } from "../format/humanize.ts";
-import { Blanks } from "./prompt-dialog.tsx";
+import { PromptDialog } from "./prompt-dialog.tsx";
 import { Command } from "../ui/copy-command.tsx";
 import { FormDialog } from "./confirm-dialog.tsx";
 
-type ActProps = {
+type ActionButtonProps = {
   readonly action: Action;
   readonly ids: readonly string[];
   readonly after?: () => void;
@@ -21,8 +21,8 @@ type ActProps = {
   readonly spaces?: Spaces;
 };
 
-export function Act({ action, ids, after, look = "", label = action.label, over, spaces }: ActProps) {
-  const why = over ?? obstacle(action, spaces);
+export function ActionButton({ action, ids, after, look = "", label = action.label, over, spaces }: ActionButtonProps) {
+  const why = over ?? disabledReason(action, spaces);
   const title = why ?? (ids.length === 1 ? commandText(action, ids[0] ?? "") : `For each: ${commandText(action, "JOB")}`);
   const press = (): void => {
     // Touch screens have no tooltips, so a disabled button shows its reason as a notice.
@@ -56,37 +56,37 @@ export function Commands({
   );
 }
 
-export function Questions() {
-  const asked = question.value;
-  if (asked === undefined) return null;
-  const key = `${asked.action.name} ${asked.ids.join()}`;
-  return asked.action.asks === undefined ? <Sure key={key} {...asked} /> : <Blanks key={key} asked={asked} />;
+export function ActionDialogs() {
+  const pending = pendingAction.value;
+  if (pending === undefined) return null;
+  const key = `${pending.action.name} ${pending.ids.join()}`;
+  return pending.action.asks === undefined ? <ConfirmDialog key={key} {...pending} /> : <PromptDialog key={key} asked={pending} />;
 }
 
-function Sure(asked: Question) {
-  const { action, ids } = asked;
-  const [typed, type] = useState("");
-  const wanted = ids.length === 1 ? (ids[0] ?? "") : String(ids.length);
-  const target = ids.length === 1 ? wanted : count(ids.length, "job");
+function ConfirmDialog(pending: PendingAction) {
+  const { action, ids } = pending;
+  const [typed, setTyped] = useState("");
+  const expected = ids.length === 1 ? (ids[0] ?? "") : String(ids.length);
+  const target = ids.length === 1 ? expected : count(ids.length, "job");
   // The target goes before an adverb: "Run 6 jobs again?"
   const title = `${action.label.replace(/(?= now$| again$)|$/, () => ` ${target}`)}?`;
   const isTyped = needsTyping(action.name, ids.length);
   return (
     <FormDialog
       title={title}
-      command={ids.length === 1 ? commandText(action, wanted) : undefined}
+      command={ids.length === 1 ? commandText(action, expected) : undefined}
       label={action.label}
-      isReady={!isTyped || typed.trim() === wanted}
-      submit={() => run(asked)}
-      close={() => (question.value = undefined)}
+      isReady={!isTyped || typed.trim() === expected}
+      submit={() => run(pending)}
+      close={() => (pendingAction.value = undefined)}
     >
       <p>{isTyped ? `${action.warning} This can't be undone.` : action.warning}</p>
       {isTyped ? (
         <label class="field">
           <span>
-            Type <b>{wanted}</b> to confirm
+            Type <b>{expected}</b> to confirm
           </span>
-          <input type="text" value={typed} autocomplete="off" spellcheck={false} onInput={(event) => type(event.currentTarget.value)} />
+          <input type="text" value={typed} autocomplete="off" spellcheck={false} onInput={(event) => setTyped(event.currentTarget.value)} />
         </label>
       ) : null}
     </FormDialog>
@@ -94,18 +94,18 @@ function Sure(asked: Question) {
 }
 
 /** Success notices close automatically after this long. */
-const SAID_MS = 10_000;
+const NOTICE_MS = 10_000;
 
 export function Notices() {
   const on = progress.value;
-  const said = notice.value;
+  const current = notice.value;
   useEffect(() => {
-    if (said === undefined || said.isBad === true || said.once !== undefined) return undefined;
+    if (current === undefined || current.isBad === true || current.once !== undefined) return undefined;
     const timer = setTimeout(() => {
-      if (notice.value === said) notice.value = undefined;
-    }, SAID_MS);
+      if (notice.value === current) notice.value = undefined;
+    }, NOTICE_MS);
     return () => clearTimeout(timer);
-  }, [said]);
+  }, [current]);
   return (
     <div class="notices" role="status">
       {on === undefined || on.of < 2 ? null : (
@@ -113,9 +113,9 @@ export function Notices() {
           {on.done} of {on.of} done. Keep this page open…
         </p>
       )}
-      {said === undefined || said.once !== undefined ? null : (
-        <p class={said.isBad === true ? "notice bad" : "notice"}>
-          <span>{said.text}</span> {said.link === undefined ? null : <a href={said.link.address}>{said.link.text}</a>}
+      {current === undefined || current.once !== undefined ? null : (
+        <p class={current.isBad === true ? "notice bad" : "notice"}>
+          <span>{current.text}</span> {current.link === undefined ? null : <a href={current.link.address}>{current.link.text}</a>}
           <button type="button" class="plain" aria-label="Close this message" onClick={() => (notice.value = undefined)}>
             Close
           </button>
@@ -126,12 +126,12 @@ export function Notices() {
 }
 
 /** Shows a newly created secret until the user dismisses it. */
-export function ToldOnce() {
+export function SecretNotice() {
   const once = notice.value?.once;
-  return once === undefined ? null : <Once key={once.secret} {...once} text={notice.value?.text ?? ""} />;
+  return once === undefined ? null : <SecretDialog key={once.secret} {...once} text={notice.value?.text ?? ""} />;
 }
 
-function Once({ text, name, secret, others = [] }: OnlyOnce & { readonly text: string }) {
+function SecretDialog({ text, name, secret, others = [] }: OneTimeSecret & { readonly text: string }) {
   const dialog = useRef<HTMLDialogElement>(null);
   useEffect(() => dialog.current?.showModal(), []);
   const close = (): void => {

@@ -2,11 +2,11 @@
 
 import { startedRun, type Action } from "./actions.ts";
 import { change } from "../app/api.ts";
-import type { Typed } from "../cluster/queues.ts";
+import type { DialogValues } from "../cluster/queues.ts";
 import type { Job } from "../app/types.ts";
-import { isoWords } from "../format/humanize.ts";
+import { formatIsoDuration } from "../format/humanize.ts";
 
-const pathOf = (id: string): string => `/jobs/${encodeURIComponent(id)}`;
+const jobPath = (id: string): string => `/jobs/${encodeURIComponent(id)}`;
 
 export function setOptions(values: readonly (readonly [string, string])[]): readonly string[] {
   return values.flatMap((pair) => ["--set", pair.join("=")]);
@@ -16,10 +16,12 @@ export function setOptions(values: readonly (readonly [string, string])[]): read
 export function runWith({ inputs = {} }: Pick<Job, "inputs">, earlier: Job["inputs"] = {}): Action | undefined {
   const declared = Object.entries(inputs);
   if (declared.length === 0) return undefined;
-  const offered = Object.fromEntries(declared.map(([name, usual]) => [name, Object.hasOwn(earlier, name) ? (earlier[name] ?? "") : usual]));
+  const offered = Object.fromEntries(
+    declared.map(([name, fallback]) => [name, Object.hasOwn(earlier, name) ? (earlier[name] ?? "") : fallback]),
+  );
   // An empty field is omitted, unless it overrides a default.
-  const valuesIn = (typed: Typed = offered): (readonly [string, string])[] => {
-    return declared.flatMap(([name, usual]) => (usual === "" && !typed[name] ? [] : [[name, typed[name] ?? ""] as const]));
+  const valuesIn = (typed: DialogValues = offered): (readonly [string, string])[] => {
+    return declared.flatMap(([name, fallback]) => (fallback === "" && !typed[name] ? [] : [[name, typed[name] ?? ""] as const]));
   };
   return {
     name: "run-with",
@@ -31,7 +33,7 @@ export function runWith({ inputs = {} }: Pick<Job, "inputs">, earlier: Job["inpu
     command: (id, typed) => ["pawl", "job", "trigger", id, ...setOptions(valuesIn(typed))],
     call: async (id, typed) => {
       const body = { inputs: Object.fromEntries(valuesIn(typed)) };
-      const { execution_id: started } = await change<{ execution_id: string }>(`Running ${id}`, "POST", `${pathOf(id)}/trigger`, body);
+      const { execution_id: started } = await change<{ execution_id: string }>(`Running ${id}`, "POST", `${jobPath(id)}/trigger`, body);
       return startedRun(id, started);
     },
   };
@@ -39,7 +41,7 @@ export function runWith({ inputs = {} }: Pick<Job, "inputs">, earlier: Job["inpu
 
 /** Skips the next run unless `at` is given. */
 export function skipRun(at?: string): Action {
-  const reasonIn = ({ reason = "" }: Typed = {}): string => reason.trim();
+  const reasonIn = ({ reason = "" }: DialogValues = {}): string => reason.trim();
   return {
     name: `skip ${at ?? "next"}`,
     label: at === undefined ? "Skip next run" : "Skip",
@@ -49,7 +51,7 @@ export function skipRun(at?: string): Action {
     asks: [{ name: "reason", label: "Reason", hint: "disk swap", note: "Shown with the job and kept in its history" }],
     command: (id, typed) => ["pawl", "job", "skip", id, ...atOption(at), ...(reasonIn(typed) === "" ? [] : ["--reason", reasonIn(typed)])],
     call: async (id, typed) => {
-      await change(`Skipping a run of ${id}`, "POST", `${pathOf(id)}/skip`, { at, reason: reasonIn(typed) });
+      await change(`Skipping a run of ${id}`, "POST", `${jobPath(id)}/skip`, { at, reason: reasonIn(typed) });
       return { text: `${id} will skip that run.` };
     },
   };
@@ -63,7 +65,7 @@ export function undoSkip(at?: string): Action {
     permission: "jobs:write",
     command: (id) => ["pawl", "job", "skip", id, "--undo", ...atOption(at)],
     call: async (id) => {
-      await change(`Undoing a skip of ${id}`, "DELETE", `${pathOf(id)}/skip${at === undefined ? "" : `?at=${encodeURIComponent(at)}`}`);
+      await change(`Undoing a skip of ${id}`, "DELETE", `${jobPath(id)}/skip${at === undefined ? "" : `?at=${encodeURIComponent(at)}`}`);
       return { text: `${id} will run as scheduled.` };
     },
   };
@@ -74,9 +76,9 @@ function atOption(at: string | undefined): readonly string[] {
 }
 
 /** The text shown after a job's headline when it has no next run. */
-export function lastWords({ schedule, running, skips, executions_made: made = 0 }: Job): string {
-  const goesOn = schedule?.after_end === true && running > 0 && made < (schedule.max_executions ?? Infinity);
-  if (goesOn) return `It is due again ${isoWords(schedule.every ?? "")} after this run ends.`;
+export function noNextRunText({ schedule, running, skips, executions_made: made = 0 }: Job): string {
+  const willRepeat = schedule?.after_end === true && running > 0 && made < (schedule.max_executions ?? Infinity);
+  if (willRepeat) return `It is due again ${formatIsoDuration(schedule.every ?? "")} after this run ends.`;
   return skips === undefined ? "It won't run again." : "Its last run will be skipped.";
 }
 
@@ -85,7 +87,7 @@ export function inputLines(inputs: Job["inputs"] = {}): readonly string[] {
   return Object.entries(inputs).map(([name, value]) => (value === "" ? name : `${name}=${value}`));
 }
 
-export function inputsOf(text: string): Readonly<Record<string, string>> | undefined {
+export function parseInputs(text: string): Readonly<Record<string, string>> | undefined {
   const found = text
     .split("\n")
     .filter((line) => line.trim() !== "")

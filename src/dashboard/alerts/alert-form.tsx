@@ -4,27 +4,27 @@ import { useState } from "preact/hooks";
 import { useAddForm } from "../access/user-token-forms.tsx";
 import { option } from "../ui/filter.tsx";
 import { alertWarnings } from "../../client/alert-channels.ts";
-import { kinds, type AlertKind } from "./channels.ts";
+import { alertChannels, type AlertKind } from "./channels.ts";
 import { change } from "../app/api.ts";
-import { obstacle, type Notice } from "../actions/run-action.ts";
-import { EVENTS, FIRST, alertCommand, definitionOf, nameFor, type NewAlert as Typed } from "./describe.ts";
+import { disabledReason, type Notice } from "../actions/run-action.ts";
+import { EVENTS, DEFAULT_ALERT, alertCommand, alertDefinition, defaultAlertName, type NewAlert as Typed } from "./describe.ts";
 import { Command } from "../ui/copy-command.tsx";
 import { Text } from "../editor/text-field.tsx";
 import { ErrorText, Section } from "../ui/page-layout.tsx";
 
-type NewAlertProps = { readonly taken: readonly string[]; readonly after: () => void };
+type AddAlertProps = { readonly taken: readonly string[]; readonly after: () => void };
 
-export function NewAlert({ taken, after }: NewAlertProps) {
-  const [typed, type] = useState<Typed>(FIRST);
+export function AddAlertForm({ taken, after }: AddAlertProps) {
+  const [typed, setTyped] = useState<Typed>(DEFAULT_ALERT);
   const needed = ["jobs:write", "settings:write", ...(typed.kind === "command" ? (["shell:write"] as const) : [])] as const;
-  const why = needed.map((permission) => obstacle({ permission })).find((each) => each !== undefined);
-  const put = (changes: Partial<Typed>): void => type((was) => ({ ...was, ...changes }));
-  const { asks, hint } = kinds[typed.kind];
-  const name = nameFor(typed.kind, taken);
+  const why = needed.map((permission) => disabledReason({ permission })).find((each) => each !== undefined);
+  const put = (changes: Partial<Typed>): void => setTyped((previous) => ({ ...previous, ...changes }));
+  const { asks, hint } = alertChannels[typed.kind];
+  const name = defaultAlertName(typed.kind, taken);
   const add = async (): Promise<Notice> => {
-    const definition = definitionOf({ ...typed, id: typed.id.trim() || name });
+    const definition = alertDefinition({ ...typed, id: typed.id.trim() || name });
     const { job_id: id } = await change<{ job_id: string }>("Creating the alert", "POST", "/jobs", definition);
-    type({ ...FIRST, kind: typed.kind });
+    setTyped({ ...DEFAULT_ALERT, kind: typed.kind });
     return { text: `${id} was created. Click Test to check that its messages arrive.` };
   };
   const { error, isBusy, submit } = useAddForm(add, after, why);
@@ -35,7 +35,7 @@ export function NewAlert({ taken, after }: NewAlertProps) {
           <label class="field">
             <span>Notify by</span>
             <select value={typed.kind} onChange={(event) => put({ kind: event.currentTarget.value as AlertKind })}>
-              {Object.entries(kinds).map(([kind, { label }]) => option([kind, label]))}
+              {Object.entries(alertChannels).map(([kind, { label }]) => option([kind, label]))}
             </select>
           </label>
           <Text label={asks} hint={hint} value={typed.target} set={(target) => put({ target })} />
@@ -67,14 +67,15 @@ function Warnings({ typed: { kind, target, on } }: { readonly typed: Typed }) {
 }
 
 function Events({ on, put }: { readonly on: Typed["on"]; readonly put: (changes: Partial<Typed>) => void }) {
-  const flip = (event: string): void =>
+  const toggle = (event: string): void =>
     put({ on: Object.keys(EVENTS).filter((each) => (each === event ? !on.includes(each) : on.includes(each))) });
   return (
     <fieldset class="events">
       <legend>When a job</legend>
       {Object.entries(EVENTS).map(([event, words]) => (
         <label key={event}>
-          <input type="checkbox" checked={on.includes(event)} onChange={() => flip(event)} /> {event === "cluster" ? `or ${words}` : words}
+          <input type="checkbox" checked={on.includes(event)} onChange={() => toggle(event)} />{" "}
+          {event === "cluster" ? `or ${words}` : words}
         </label>
       ))}
     </fieldset>

@@ -5,7 +5,7 @@ import type { alertForms } from "../../client/alert-channels.ts";
 export type AlertKind = keyof typeof alertForms;
 
 /** The keys match the options of `pawl alert add`. */
-export const kinds: Readonly<Record<AlertKind, { readonly label: string; readonly asks: string; readonly hint: string }>> = {
+export const alertChannels: Readonly<Record<AlertKind, { readonly label: string; readonly asks: string; readonly hint: string }>> = {
   email: { label: "Email", asks: "Email address", hint: "ops@example.com" },
   slack: { label: "Slack", asks: "Webhook URL", hint: "https://hooks.slack.com/services/…" },
   teams: { label: "Teams", asks: "Webhook URL", hint: "https://…" },

@@ -2,10 +2,10 @@
 
 import { isObject, typeable } from "../../base/values.ts";
 import { alertForms } from "../../client/alert-channels.ts";
-import { kinds, type AlertKind } from "./channels.ts";
-import { isoOf, lineOf, textIn } from "../editor/draft.ts";
+import { alertChannels, type AlertKind } from "./channels.ts";
+import { toIsoDuration, shellScriptOf, textIn } from "../editor/draft.ts";
 import type { Alert } from "../app/types.ts";
-import { isoWords } from "../format/humanize.ts";
+import { formatIsoDuration } from "../format/humanize.ts";
 
 export const EVENTS: Readonly<Record<string, string>> = {
   failed: "fails its last attempt",
@@ -24,7 +24,7 @@ const HOSTS: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Describes the recipient without revealing the secret part of a webhook URL. */
-export function whom(type: string, payload: unknown): string {
+export function describeRecipient(type: string, payload: unknown): string {
   if (type === "email") {
     const to = isObject(payload) ? payload["to"] : undefined;
     return Array.isArray(to) ? to.join(", ") : textIn(payload, "to");
@@ -34,21 +34,23 @@ export function whom(type: string, payload: unknown): string {
     return HOSTS.find(([host]) => host.test(url?.hostname ?? ""))?.[1] ?? url?.host ?? "";
   }
   const argv = isObject(payload) && Array.isArray(payload["argv"]) ? payload["argv"].map(String) : [];
-  return lineOf(payload) ?? (textIn(payload, "command") || undefined) ?? (argv.length === 0 ? type : typeable(argv));
+  return shellScriptOf(payload) ?? (textIn(payload, "command") || undefined) ?? (argv.length === 0 ? type : typeable(argv));
 }
 
 /** Like "etl-* in prod with tier=1". */
-export function matchWords({ job_id: id, namespace, labels = {} }: NonNullable<Alert["match"]>): string {
+export function describeMatch({ job_id: id, namespace, labels = {} }: NonNullable<Alert["match"]>): string {
   const pairs = Object.entries(labels).map(([name, value]) => `${name}=${value}`);
   const parts = [id ?? "any job", namespace === undefined ? "" : `in ${namespace}`, pairs.length === 0 ? "" : `with ${pairs.join(", ")}`];
   return parts.filter((part) => part !== "").join(" ");
 }
 
-export function eventWords({ on, after }: Pick<Alert, "on" | "after">): string {
-  return on.map((event) => (event === "overdue" && after !== null ? `is ${isoWords(after)} overdue` : (EVENTS[event] ?? event))).join(", ");
+export function describeEvents({ on, after }: Pick<Alert, "on" | "after">): string {
+  return on
+    .map((event) => (event === "overdue" && after !== null ? `is ${formatIsoDuration(after)} overdue` : (EVENTS[event] ?? event)))
+    .join(", ");
 }
 
-export function standingOf({ error, paused, muted_until: muted, pending, told_at: told, late }: Alert): {
+export function alertStatus({ error, paused, muted_until: muted, pending, told_at: sentAt, late }: Alert): {
   readonly state: string;
   readonly word: string;
 } {
@@ -57,7 +59,7 @@ export function standingOf({ error, paused, muted_until: muted, pending, told_at
   if (muted !== null) return { state: "paused", word: "Muted" };
   if (late !== undefined) return { state: "missed", word: "Delivered late" };
   if (pending > 0) return { state: "queued", word: `${pending} to send` };
-  return told === null ? { state: "scheduled", word: "Nothing sent yet" } : { state: "completed", word: "Ready" };
+  return sentAt === null ? { state: "scheduled", word: "Nothing sent yet" } : { state: "completed", word: "Ready" };
 }
 
 /** The alert form's values. An empty string means unset. */
@@ -70,20 +72,20 @@ export type NewAlert = {
   readonly id: string;
 };
 
-export const FIRST: NewAlert = { kind: "email", target: "", on: ["failed", "recovered"], after: "30m", pattern: "", id: "" };
+export const DEFAULT_ALERT: NewAlert = { kind: "email", target: "", on: ["failed", "recovered"], after: "30m", pattern: "", id: "" };
 
 /** Returns the default name, chosen the same way as in the CLI. */
-export function nameFor(kind: AlertKind, taken: readonly string[]): string {
+export function defaultAlertName(kind: AlertKind, taken: readonly string[]): string {
   const names = Array.from({ length: taken.length + 1 }, (_, i) => `alert-${kind}${i === 0 ? "" : `-${i + 1}`}`);
   return names.find((name) => !taken.includes(name)) ?? "";
 }
 
 /** Builds the alert's job definition. Throws if a field is missing or invalid. */
-export function definitionOf({ kind, target, on, after, pattern, id }: NewAlert): object {
-  if (target.trim() === "") throw new Error(`${kinds[kind].asks} is required`);
+export function alertDefinition({ kind, target, on, after, pattern, id }: NewAlert): object {
+  if (target.trim() === "") throw new Error(`${alertChannels[kind].asks} is required`);
   if (on.length === 0) throw new Error("Choose at least one event");
   const isOverdue = on.includes("overdue");
-  const iso = isoOf(after);
+  const iso = toIsoDuration(after);
   if (isOverdue && iso === undefined) throw new Error("Overdue after: enter a duration, like 30m or 1h 30m");
   return {
     ...(id.trim() === "" ? {} : { job_id: id.trim() }),
@@ -97,7 +99,7 @@ export function alertCommand({ kind, target, on, after, pattern, id }: NewAlert)
     ...["--on", on.join(",")],
     ...(on.includes("overdue") ? ["--after", after.replaceAll(" ", "")] : []),
     ...(pattern.trim() === "" ? [] : ["--match", pattern.trim()]),
-    ...[`--${kind}`, target.trim() || kinds[kind].hint],
+    ...[`--${kind}`, target.trim() || alertChannels[kind].hint],
   ];
   return typeable(["pawl", "alert", "add", ...(id.trim() === "" ? [] : [id.trim()]), ...options]);
 }

@@ -6,10 +6,10 @@
 import { signal } from "@preact/signals";
 import type { ProblemBody } from "./types.ts";
 
-const ANSWER_MAX_MS = 30_000;
-const AGAIN_FOR_MS = 5 * 60_000;
-const AGAIN_FIRST_MS = 500;
-const AGAIN_MOST_MS = 4_000;
+const TIMEOUT_MS = 30_000;
+const RETRY_FOR_MS = 5 * 60_000;
+const RETRY_MIN_MS = 500;
+const RETRY_MAX_MS = 4_000;
 const SLOW_MS = 2_000;
 /** The number of retries for a change that finds no leader. Their combined delay is longer than an election. */
 const ELECTION_RETRIES = 4;
@@ -36,13 +36,13 @@ export class Problem extends Error {
 /** Set when a request returns 401. */
 export const signedOut = signal(false);
 /** A change that hasn't been confirmed yet. `isLost` means its response was lost and it is being retried. */
-export const doubtful = signal<{ readonly what: string; readonly isLost: boolean } | undefined>(undefined);
+export const unconfirmedChange = signal<{ readonly what: string; readonly isLost: boolean } | undefined>(undefined);
 /** The time that stale responses date from, while there is no majority (D4). */
 export const asOfMs = signal<number | undefined>(undefined);
 
-export type Answer<T> = { readonly body: T; readonly next: string | undefined; readonly etag: string | undefined };
+export type FetchResult<T> = { readonly body: T; readonly next: string | undefined; readonly etag: string | undefined };
 
-type Sent = {
+type FetchOptions = {
   readonly method?: string;
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
@@ -50,26 +50,26 @@ type Sent = {
 };
 
 /** For background polling: accepts a cached response up to `maxAgeS` seconds old. */
-export function sharing(maxAgeS: number): Pick<Sent, "headers"> {
+export function allowCached(maxAgeS: number): Pick<FetchOptions, "headers"> {
   return { headers: { "cache-control": `max-age=${maxAgeS}` } };
 }
 
 /** Routes that wait for a majority unless a stale read is requested. */
 const TAKES_STALE = /^\/(jobs|executions|nodes|queues|cluster|operations)\b(?!.*\/logs)/;
 
-export async function ask<T>(path: string, sent: Sent = {}): Promise<Answer<T>> {
-  if ((sent.method ?? "GET") !== "GET" || !TAKES_STALE.test(path)) return once(path, sent);
+export async function fetchApi<T>(path: string, options: FetchOptions = {}): Promise<FetchResult<T>> {
+  if ((options.method ?? "GET") !== "GET" || !TAKES_STALE.test(path)) return fetchOnce(path, options);
   const stale = `${path}${path.includes("?") ? "&" : "?"}consistency=stale`;
-  if (asOfMs.value !== undefined) return once(stale, sent);
+  if (asOfMs.value !== undefined) return fetchOnce(stale, options);
   try {
-    return await once(path, sent);
+    return await fetchOnce(path, options);
   } catch (error) {
-    if (error instanceof Problem && error.code === "no_quorum") return once(stale, sent);
+    if (error instanceof Problem && error.code === "no_quorum") return fetchOnce(stale, options);
     throw error;
   }
 }
 
-type Paging<T> = Sent & {
+type Paging<T> = FetchOptions & {
   readonly cursor?: string | undefined;
   /** Stops paging once at least this many items have been fetched. */
   readonly most?: number;
@@ -80,23 +80,23 @@ type Paging<T> = Sent & {
 };
 
 /** Follows a list's cursor. A page may be short, or empty, before the end. `path` must have a query, and may depend on the page. */
-export async function askPages<T>(path: string | ((page: number) => string), paging: Paging<T>): Promise<Omit<Answer<T[]>, "etag">> {
+export async function askPages<T>(path: string | ((page: number) => string), paging: Paging<T>): Promise<Omit<FetchResult<T[]>, "etag">> {
   const { most = Infinity, pagesMax = Infinity, isEnough, onProgress } = paging;
   const body: T[] = [];
   let next = paging.cursor;
   for (let page = 0; page < pagesMax && body.length < most; page++) {
     const cursor = next === undefined ? "" : `&cursor=${encodeURIComponent(next)}`;
-    const answer = await ask<T[]>((typeof path === "string" ? path : path(page)) + cursor, paging);
-    body.push(...answer.body);
-    next = isEnough?.(answer.body) ? undefined : answer.next;
+    const result = await fetchApi<T[]>((typeof path === "string" ? path : path(page)) + cursor, paging);
+    body.push(...result.body);
+    next = isEnough?.(result.body) ? undefined : result.next;
     if (next === undefined) break;
-    if (answer.body.length > 0 && body.length < most) onProgress?.([...body], next);
+    if (result.body.length > 0 && body.length < most) onProgress?.([...body], next);
   }
   return { body, next };
 }
 
-async function once<T>(path: string, { method = "GET", body, headers = {}, signal: stop }: Sent): Promise<Answer<T>> {
-  const timeout = AbortSignal.timeout(ANSWER_MAX_MS);
+async function fetchOnce<T>(path: string, { method = "GET", body, headers = {}, signal: stop }: FetchOptions): Promise<FetchResult<T>> {
+  const timeout = AbortSignal.timeout(TIMEOUT_MS);
   const response = await fetch(`/api/v1${path}`, {
     method,
     headers: { accept: "application/json", ...(body === undefined ? {} : { "content-type": "application/json" }), ...headers },
@@ -105,23 +105,23 @@ async function once<T>(path: string, { method = "GET", body, headers = {}, signa
     credentials: "same-origin",
   });
   // An error response may have no JSON body, but a truncated success response counts as a failure.
-  const told = (await response.json().catch((error: unknown) => {
+  const parsed = (await response.json().catch((error: unknown) => {
     if (response.ok) throw error;
     return {};
   })) as T & Partial<ProblemBody>;
   if (response.status === 401 && !path.startsWith("/auth/")) {
     signedOut.value = true;
-    throw new Problem(401, { ...told, detail: "you are logged out" });
+    throw new Problem(401, { ...parsed, detail: "you are logged out" });
   }
-  if (!response.ok) throw new Problem(response.status, told);
+  if (!response.ok) throw new Problem(response.status, parsed);
   const age = response.headers.get("pawl-staleness-ms");
   if (age !== null) asOfMs.value = Date.now() - Number(age);
   const cursor = /[?&]cursor=([^&>]+)/.exec(response.headers.get("link") ?? "")?.[1];
-  return { body: told, next: cursor && decodeURIComponent(cursor), etag: response.headers.get("etag") ?? undefined };
+  return { body: parsed, next: cursor && decodeURIComponent(cursor), etag: response.headers.get("etag") ?? undefined };
 }
 
 /** Idempotency keys of changes with an unknown outcome, by request (D1). */
-const open = new Map<string, string>();
+const pendingKeys = new Map<string, string>();
 
 function newKey(): string {
   return [...crypto.getRandomValues(new Uint8Array(16))].map((byte) => byte.toString(16).padStart(2, "0")).join("");
@@ -130,7 +130,7 @@ function newKey(): string {
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** Error codes for temporary failures. */
-const PASSING = new Set(["no_quorum", "not_leader", "unavailable", "timeout", "overloaded", "history_incomplete", "unauthorized"]);
+const TRANSIENT_CODES = new Set(["no_quorum", "not_leader", "unavailable", "timeout", "overloaded", "history_incomplete", "unauthorized"]);
 
 /** Sends a change, retrying until its outcome is known (D1). `what` is shown to the user in the meantime. */
 export async function change<T>(
@@ -141,43 +141,43 @@ export async function change<T>(
   headers: Readonly<Record<string, string>> = {},
 ): Promise<T> {
   const name = JSON.stringify([method, path, body, headers]);
-  const key = open.get(name) ?? newKey();
-  let isMaybeDone = open.has(name);
-  open.set(name, key);
-  const untilMs = Date.now() + AGAIN_FOR_MS;
-  const slow = setTimeout(() => (doubtful.value ??= { what, isLost: false }), SLOW_MS);
+  const key = pendingKeys.get(name) ?? newKey();
+  let isMaybeDone = pendingKeys.has(name);
+  pendingKeys.set(name, key);
+  const untilMs = Date.now() + RETRY_FOR_MS;
+  const slow = setTimeout(() => (unconfirmedChange.value ??= { what, isLost: false }), SLOW_MS);
   try {
     for (let retries = 0; ; retries++) {
       try {
-        const { body: answer } = await ask<T>(path, { method, body, headers: { "idempotency-key": key, ...headers } });
-        open.delete(name);
-        return answer;
+        const { body: result } = await fetchApi<T>(path, { method, body, headers: { "idempotency-key": key, ...headers } });
+        pendingKeys.delete(name);
+        return result;
       } catch (error) {
         isMaybeDone ||= !(error instanceof Problem) || error.isUnknown;
-        const isPassing = !(error instanceof Problem) || error.isUnknown || PASSING.has(error.code);
+        const isTransient = !(error instanceof Problem) || error.isUnknown || TRANSIENT_CODES.has(error.code);
         const awaitsLeader = error instanceof Problem && ["no_quorum", "not_leader"].includes(error.code) && retries < ELECTION_RETRIES;
         // If an earlier attempt may have succeeded, a transient error proves nothing, because the node didn't get to check the key.
-        if (!(isMaybeDone && isPassing) && !awaitsLeader) {
-          open.delete(name);
+        if (!(isMaybeDone && isTransient) && !awaitsLeader) {
+          pendingKeys.delete(name);
           throw error;
         }
         if (Date.now() > untilMs) throw new Error("Pawl couldn't confirm this change. You can safely send it again.");
-        doubtful.value = { what, isLost: isMaybeDone };
-        await pause(Math.min(AGAIN_MOST_MS, AGAIN_FIRST_MS * 2 ** retries));
+        unconfirmedChange.value = { what, isLost: isMaybeDone };
+        await pause(Math.min(RETRY_MAX_MS, RETRY_MIN_MS * 2 ** retries));
       }
     }
   } finally {
     clearTimeout(slow);
-    doubtful.value = undefined;
+    unconfirmedChange.value = undefined;
   }
 }
 
 /** Whether the request got no response at all. The connection banner reports these errors. */
-export function isSilence(error: unknown): boolean {
+export function isNetworkError(error: unknown): boolean {
   return error instanceof TypeError || error instanceof SyntaxError || (error instanceof DOMException && error.name === "TimeoutError");
 }
 
-export function textOf(error: unknown): string {
-  if (isSilence(error)) return "no connection to the node";
+export function errorMessage(error: unknown): string {
+  if (isNetworkError(error)) return "no connection to the node";
   return error instanceof Error ? error.message : String(error);
 }

@@ -3,13 +3,13 @@
 import { render } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { abortableAfter } from "./use-query.ts";
-import { textOf } from "./api.ts";
-import { SEARCH_MAX_CHARS, TYPING_MS } from "../jobs/search.ts";
+import { errorMessage } from "./api.ts";
+import { SEARCH_MAX_CHARS, DEBOUNCE_MS } from "../jobs/search.ts";
 import { lookUp, matching, nodesAndQueues, type Destination, type Hit } from "./palette-search.ts";
-import { returns } from "./live-stats.ts";
-import { go, to } from "./router.ts";
+import { refreshCount } from "./live-stats.ts";
+import { navigate, to } from "./router.ts";
 import { count } from "../format/humanize.ts";
-import { Act } from "../actions/buttons.tsx";
+import { ActionButton } from "../actions/buttons.tsx";
 import { State } from "../ui/status-badge.tsx";
 
 /** Pages to offer even if the navigation bar doesn't link to them. */
@@ -34,17 +34,17 @@ export function openPalette(listed: readonly Destination[]): void {
 type Results = { readonly text: string; readonly hits: readonly Hit[]; readonly isDone: boolean; readonly error?: string };
 
 function useResults(text: string, pages: readonly Hit[]): Results & { readonly isStale: boolean } {
-  const [results, show] = useState<Results>({ text: "", hits: [], isDone: true });
+  const [results, setResults] = useState<Results>({ text: "", hits: [], isDone: true });
   const others = useRef<Promise<readonly Hit[]>>(undefined);
   useEffect(() => {
     if (text === "") return undefined;
-    return abortableAfter(TYPING_MS, (signal) => {
+    return abortableAfter(DEBOUNCE_MS, (signal) => {
       others.current ??= nodesAndQueues(new AbortController().signal).then((hits) => [...pages, ...hits]);
-      const tell = (hits: readonly Hit[], isDone: boolean): void => void (signal.aborted || show({ text, hits, isDone }));
+      const tell = (hits: readonly Hit[], isDone: boolean): void => void (signal.aborted || setResults({ text, hits, isDone }));
       lookUp({ text, others: others.current, signal, tell }).catch((error: unknown) => {
         if (signal.aborted) return;
         others.current = undefined;
-        show({ text, hits: matching(pages, text), isDone: true, error: textOf(error) });
+        setResults({ text, hits: matching(pages, text), isDone: true, error: errorMessage(error) });
       });
     });
   }, [text]);
@@ -63,10 +63,10 @@ function statusOf({ text, hits, isDone, error }: Results): string {
 
 function Palette({ pages, close }: { readonly pages: readonly Hit[]; readonly close: () => void }) {
   const dialog = useRef<HTMLDialogElement>(null);
-  const [typed, type] = useState("");
+  const [typed, setTyped] = useState("");
   const [chosen, choose] = useState<string>();
   // The user may press Enter before the results arrive.
-  const [isEntered, enter] = useState(false);
+  const [isEntered, setEntered] = useState(false);
   const results = useResults(typed.trim(), pages);
   const { hits, isStale, isDone } = results;
   const chosenAt = hits.findIndex(({ address }) => address === chosen);
@@ -74,7 +74,7 @@ function Palette({ pages, close }: { readonly pages: readonly Hit[]; readonly cl
   const hit = hits[at];
   const open = ({ address }: Hit): void => {
     close();
-    go(address);
+    navigate(address);
   };
   useLayoutEffect(() => dialog.current?.showModal(), []);
   useEffect(() => document.getElementById(`hit-${at}`)?.scrollIntoView({ block: "nearest" }), [at]);
@@ -82,21 +82,21 @@ function Palette({ pages, close }: { readonly pages: readonly Hit[]; readonly cl
     if (!isEntered || (isStale && chosen === undefined)) return;
     // Preact may run an effect in the middle of the next render, where the palette must not be unmounted.
     if (hit !== undefined) queueMicrotask(() => open(hit));
-    else if (isDone) enter(false);
+    else if (isDone) setEntered(false);
   }, [isEntered, isStale, isDone, hit]);
   const onKeyDown = (event: KeyboardEvent): void => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-    const isAgain = event.key === "k" && (event.ctrlKey || event.metaKey);
-    if (event.isComposing || (step === undefined && event.key !== "Enter" && !isAgain)) return;
+    const isToggle = event.key === "k" && (event.ctrlKey || event.metaKey);
+    if (event.isComposing || (step === undefined && event.key !== "Enter" && !isToggle)) return;
     event.preventDefault();
     if (step !== undefined) choose(hits.at((at + step) % hits.length)?.address);
-    else if (!isAgain) enter(true);
+    else if (!isToggle) setEntered(true);
     else if (!event.repeat) close();
   };
   const onInput = (text: string): void => {
-    type(text);
+    setTyped(text);
     choose(undefined);
-    enter(false);
+    setEntered(false);
   };
   return (
     <dialog ref={dialog} class="palette" aria-label="Find" onClose={close} onClick={({ target }) => target === dialog.current && close()}>
@@ -157,7 +157,7 @@ function Option({ hit, id, isChosen, open, choose }: OptionProps) {
 }
 
 function refresh(): void {
-  returns.value++;
+  refreshCount.value++;
 }
 
 /** Every button closes the palette, which would otherwise cover the action's dialog or result. */
@@ -172,7 +172,7 @@ function Buttons({ hit, close }: { readonly hit: Hit | undefined; readonly close
         </span>
       )}
       {actions.map((action) => (
-        <Act key={`${hit?.address} ${action.name}`} action={action} ids={[name]} spaces={namespace} after={refresh} look="small" />
+        <ActionButton key={`${hit?.address} ${action.name}`} action={action} ids={[name]} spaces={namespace} after={refresh} look="small" />
       ))}
       <button type="button" class="plain leave">
         Close

@@ -2,14 +2,14 @@
 // while typing in a field, and no shortcut works while a dialog is open.
 
 import { effect, signal } from "@preact/signals";
-import { go, to } from "./router.ts";
-import { keep, kept, otherZone } from "./preferences.ts";
+import { navigate, to } from "./router.ts";
+import { writeStored, readStored, cycleZone } from "./preferences.ts";
 import { shortcutOf } from "./shortcuts.ts";
 
 /** Whether shortcuts without a modifier work. WCAG 2.1.4 requires a way to turn them off. */
-export const hasSingleKeys = signal(kept("pawl.single-keys") !== "off");
+export const hasSingleKeys = signal(readStored("pawl.single-keys") !== "off");
 
-export const ways: Readonly<Record<string, readonly string[]>> = {
+export const goToPaths: Readonly<Record<string, readonly string[]>> = {
   o: [],
   j: ["jobs"],
   e: ["executions"],
@@ -22,10 +22,10 @@ export const ways: Readonly<Record<string, readonly string[]>> = {
   s: ["settings"],
 };
 
-const WITHIN_MS = 1_500;
+const CHORD_MS = 1_500;
 /** A key pressed this soon after an unbound key is treated as stray typing, not a shortcut. */
 const WORD_MS = 1_000;
-let wentMs = 0;
+let prefixAtMs = 0;
 let typedMs = 0;
 
 function isTyping(target: EventTarget | null): boolean {
@@ -50,25 +50,25 @@ function press(tag: "a" | "button", key: string): boolean {
 }
 
 const keys: Readonly<Record<string, () => void>> = {
-  g: () => (wentMs = Date.now()),
+  g: () => (prefixAtMs = Date.now()),
   j: () => move(1),
   k: () => move(-1),
   x: () => document.activeElement?.closest("tr")?.querySelector<HTMLElement>("input[type=checkbox]")?.click(),
-  n: () => go(to(["new"])),
-  "?": () => go(to(["settings"])),
+  n: () => navigate(to(["new"])),
+  "?": () => navigate(to(["settings"])),
 };
 
 /** Returns whether the key was handled. */
-function single(key: string): boolean {
-  const way = Date.now() - wentMs < WITHIN_MS ? ways[key] : undefined;
-  wentMs = 0;
-  const does = way === undefined ? keys[key] : () => go(to(way));
+function handleSingleKey(key: string): boolean {
+  const path = Date.now() - prefixAtMs < CHORD_MS ? goToPaths[key] : undefined;
+  prefixAtMs = 0;
+  const handler = path === undefined ? keys[key] : () => navigate(to(path));
   const isInWord = Date.now() - typedMs < WORD_MS;
   // The space after a word must not press a button that happens to have the focus.
   if (key === " ") return isInWord;
   if (!isInWord) {
-    does?.();
-    if (does !== undefined || press("a", key)) return true;
+    handler?.();
+    if (handler !== undefined || press("a", key)) return true;
   }
   typedMs = Date.now();
   return false;
@@ -87,15 +87,15 @@ function handle(event: KeyboardEvent, { findJob, findAnything }: Finders): boole
   if (kind === "find") findAnything();
   else if (isTyping(event.target) || (kind === "single" && !hasSingleKeys.value)) return false;
   else if (kind === "single" && key === "/") findJob();
-  else if (kind === "act" && key === "t") otherZone();
-  else return kind === "single" ? single(key) : press("button", key);
+  else if (kind === "act" && key === "t") cycleZone();
+  else return kind === "single" ? handleSingleKey(key) : press("button", key);
   return true;
 }
 
 export function listenToKeys(finders: Finders): void {
   effect(() => {
     const state = hasSingleKeys.value ? "on" : "off";
-    keep("pawl.single-keys", state);
+    writeStored("pawl.single-keys", state);
     document.documentElement.dataset["keys"] = state;
   });
   addEventListener("keydown", (event) => {

@@ -9,29 +9,29 @@ import { isMajority } from "../overview/health.ts";
 
 /** The node sends a frame every second. */
 const SILENT_MS = 3_500;
-const AGAIN_FIRST_MS = 400;
-const AGAIN_MOST_MS = 5_000;
+const RETRY_MIN_MS = 400;
+const RETRY_MAX_MS = 5_000;
 /** An open connection that is silent for this long is considered dead and reopened. */
 const DEAD_MS = 8_000;
 /** A leaderless period shorter than this is a normal election, not worth a warning. */
 const ELECTION_MS = 6_000;
 /** For users without access to statistics: the poll interval, and the number of polls before retrying the stream (L1). */
-const ASKING_MS = 2_000;
-const ASKED_IN_A_ROW = 30;
+const POLL_MS = 2_000;
+const POLLS_PER_RETRY = 30;
 
 /** A placeholder leader id during an election. It is never a valid node id. */
 export const ELECTING = " ";
 
 export const live = signal<Live | undefined>(undefined);
 /** True if the user isn't allowed to see statistics (L1). */
-export const isWithheld = signal(false);
-type Standing = { readonly leaderId: string | null; readonly paused: Halt | null; readonly hasMajority: boolean };
+export const areStatsForbidden = signal(false);
+type LeaderStatus = { readonly leaderId: string | null; readonly paused: Halt | null; readonly hasMajority: boolean };
 /** The leader and pause state, or undefined until known. `leaderId` is null only if an election is taking too long. */
-export const standing = signal<Standing | undefined>(undefined);
+export const leaderStatus = signal<LeaderStatus | undefined>(undefined);
 /** When the connection was lost, or undefined while connected. */
 export const lostSinceMs = signal<number | undefined>(undefined);
 /** Counts reconnections. Queries refetch whenever it changes. */
-export const returns = signal(0);
+export const refreshCount = signal(0);
 export const nowMs = signal(Date.now());
 
 let heardMs = Date.now();
@@ -43,25 +43,25 @@ let attempt: { readonly stop: AbortController; readonly sinceMs: number } | unde
 
 /** Keeps the stream open, reconnecting with jittered backoff so that clients don't all return at once. */
 async function listen(stop: AbortSignal): Promise<void> {
-  let waitMs = AGAIN_FIRST_MS;
+  let waitMs = RETRY_MIN_MS;
   while (!stop.aborted) {
     const beforeMs = heardMs;
     // Errors are ignored, because connection status depends only on when the last frame arrived.
     attempt = { stop: new AbortController(), sinceMs: Date.now() };
-    await frames(AbortSignal.any([stop, attempt.stop.signal])).catch(() => undefined);
-    if (signedOut.value) return follow(false);
-    waitMs = heardMs > beforeMs ? AGAIN_FIRST_MS : Math.min(AGAIN_MOST_MS, 1.6 * waitMs);
+    await readFrames(AbortSignal.any([stop, attempt.stop.signal])).catch(() => undefined);
+    if (signedOut.value) return setLiveUpdates(false);
+    waitMs = heardMs > beforeMs ? RETRY_MIN_MS : Math.min(RETRY_MAX_MS, 1.6 * waitMs);
     const pauseMs = waitMs * (0.5 + Math.random() / 2);
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
 }
 
-async function frames(stop: AbortSignal): Promise<void> {
+async function readFrames(stop: AbortSignal): Promise<void> {
   const headers = { accept: "text/event-stream" };
   const { status, ok, body } = await fetch("/api/v1/live", { headers, signal: stop, credentials: "same-origin" });
   if (status === 401) signedOut.value = true;
-  isWithheld.value = status === 403;
-  if (status === 403) return withoutFigures(stop);
+  areStatsForbidden.value = status === 403;
+  if (status === 403) return pollStatus(stop);
   if (!ok || body === null) return;
   const reader = body.pipeThrough(new TextDecoderStream()).getReader();
   let text = "";
@@ -70,29 +70,29 @@ async function frames(stop: AbortSignal): Promise<void> {
     text = parts.pop() ?? "";
     for (const part of parts) {
       const data = /^data: (.*)$/m.exec(part)?.[1];
-      if (data !== undefined) hear(JSON.parse(data) as Live);
+      if (data !== undefined) onFrame(JSON.parse(data) as Live);
     }
   }
 }
 
 /** Polls the cluster's status for users who can't read the stream (L1). */
-async function withoutFigures(stop: AbortSignal): Promise<void> {
-  for (let asked = 0; asked < ASKED_IN_A_ROW && !stop.aborted; asked++) {
+async function pollStatus(stop: AbortSignal): Promise<void> {
+  for (let polls = 0; polls < POLLS_PER_RETRY && !stop.aborted; polls++) {
     const response = await fetch("/api/v1/cluster?consistency=stale", { signal: stop, credentials: "same-origin" });
     if (response.status === 401) signedOut.value = true;
     if (response.status === 401 || response.status >= 500) return;
-    const unseen = { leader_id: "", paused: null, members: [] };
-    const { leader_id: leaderId, paused, members } = response.ok ? ((await response.json()) as Cluster) : unseen;
-    stand(leaderId, paused, isMajority({ healthy: members.filter(({ healthy }) => healthy).length, all: members.length }));
-    await new Promise((resolve) => setTimeout(resolve, ASKING_MS));
+    const fallback = { leader_id: "", paused: null, members: [] };
+    const { leader_id: leaderId, paused, members } = response.ok ? ((await response.json()) as Cluster) : fallback;
+    updateStatus(leaderId, paused, isMajority({ healthy: members.filter(({ healthy }) => healthy).length, all: members.length }));
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
 }
 
 /** Called on every response from the node. */
-function stand(leaderId: string | null, paused: Halt | null, hasMajority: boolean): void {
+function updateStatus(leaderId: string | null, paused: Halt | null, hasMajority: boolean): void {
   heardMs = Date.now();
   if (firstHeardMs === 0 || lostSinceMs.value !== undefined) firstHeardMs = heardMs;
-  if (lostSinceMs.value !== undefined) returns.value++;
+  if (lostSinceMs.value !== undefined) refreshCount.value++;
   lostSinceMs.value = undefined;
   if (leaderId !== null) {
     ledMs = heardMs;
@@ -100,23 +100,23 @@ function stand(leaderId: string | null, paused: Halt | null, hasMajority: boolea
   }
   // A page that opens during an election has never seen a leader.
   const isElection = heardMs - (hasMajority ? Math.max(ledMs, firstHeardMs) : ledMs) < ELECTION_MS;
-  standing.value = { leaderId: leaderId ?? (isElection ? ELECTING : null), paused, hasMajority };
+  leaderStatus.value = { leaderId: leaderId ?? (isElection ? ELECTING : null), paused, hasMajority };
 }
 
 export function heardAtMs(): number {
   return lostSinceMs.value ?? heardMs;
 }
 
-function hear(frame: Live): void {
-  stand(frame.leader_id, frame.paused ?? null, isMajority(frame.members));
-  live.value = { ...frame, leader_id: standing.value?.leaderId ?? null };
+function onFrame(frame: Live): void {
+  updateStatus(frame.leader_id, frame.paused ?? null, isMajority(frame.members));
+  live.value = { ...frame, leader_id: leaderStatus.value?.leaderId ?? null };
 }
 
 /** Clears the previous user's data when a different user logs in. */
-export function forget(): void {
+export function resetLiveStats(): void {
   live.value = undefined;
-  standing.value = undefined;
-  isWithheld.value = false;
+  leaderStatus.value = undefined;
+  areStatsForbidden.value = false;
 }
 
 function open(): void {
@@ -131,7 +131,7 @@ function close(): void {
   listening = undefined;
 }
 
-function look(): void {
+function tick(): void {
   nowMs.value = Date.now();
   if (listening === undefined) return;
   if (nowMs.value - heardMs > SILENT_MS) lostSinceMs.value ??= heardMs;
@@ -140,17 +140,17 @@ function look(): void {
   if (attempt !== undefined && nowMs.value - Math.max(heardMs, attempt.sinceMs) > DEAD_MS) attempt.stop.abort();
 }
 
-export function follow(wanted: boolean): void {
+export function setLiveUpdates(wanted: boolean): void {
   isWanted = wanted;
   if (wanted) open();
   else close();
 }
 
 export function startClock(): void {
-  setInterval(look, 1000);
+  setInterval(tick, 1000);
   document.addEventListener("visibilitychange", () => {
     if (document.hidden) return close();
     open();
-    look();
+    tick();
   });
 }

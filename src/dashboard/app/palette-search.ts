@@ -1,8 +1,8 @@
 // Searches jobs, runs, nodes, queues and pages for the palette. Late results are only appended, so items don't move under the pointer.
 
-import { actionsOf, cancelRun, nodeActions, queueActions, settingQueue, type Action } from "../actions/actions.ts";
-import { ask, Problem } from "./api.ts";
-import { walk, type Found } from "../jobs/search.ts";
+import { actionsOf, cancelRun, nodeActions, queueActions, updateQueueAction, type Action } from "../actions/actions.ts";
+import { fetchApi, Problem } from "./api.ts";
+import { fetchJobPages, type JobResults } from "../jobs/search.ts";
 import { isOpen, lastRun, type LastRun } from "../jobs/last-run.ts";
 import { nowMs } from "./live-stats.ts";
 import { runWith, skipRun } from "../actions/trigger-skip.ts";
@@ -26,11 +26,11 @@ const RUN_ID = /^[a-z0-9]{1,16}-[a-z0-9]{1,11}$/;
 
 function jobHit(job: ListedJob): Hit {
   const { job_id: name, namespace, description } = job;
-  const usual = actionsOf(job);
+  const standard = actionsOf(job);
   const canSkip = job.next_run !== null && job.skips === undefined;
-  const oneRun = usual.length === 0 ? [] : [runWith(job) ?? [], canSkip ? skipRun() : []].flat();
+  const oneRun = standard.length === 0 ? [] : [runWith(job) ?? [], canSkip ? skipRun() : []].flat();
   const detail = [namespace === "default" ? "" : namespace, description].filter(Boolean).join(" · ");
-  const actions = usual.toSpliced(2, 0, ...oneRun);
+  const actions = standard.toSpliced(2, 0, ...oneRun);
   return { kind: "Job", name, address: to(["jobs", name]), detail, state: lastRun(job), namespace, actions };
 }
 
@@ -41,9 +41,9 @@ function runHit(name: string, run: Execution): Hit {
 }
 
 /** Returns undefined if the resource doesn't exist or the user can't see it. */
-async function ifThere<T>(path: string, signal: AbortSignal): Promise<T | undefined> {
+async function fetchOptional<T>(path: string, signal: AbortSignal): Promise<T | undefined> {
   try {
-    return (await ask<T>(path, { signal })).body;
+    return (await fetchApi<T>(path, { signal })).body;
   } catch (error) {
     if (error instanceof Problem && [400, 403, 404, 422].includes(error.status)) return undefined;
     throw error;
@@ -51,14 +51,17 @@ async function ifThere<T>(path: string, signal: AbortSignal): Promise<T | undefi
 }
 
 export async function nodesAndQueues(signal: AbortSignal): Promise<readonly Hit[]> {
-  const [nodes = [], queues = []] = await Promise.all([ifThere<WorkerNode[]>("/nodes", signal), ifThere<Queue[]>("/queues", signal)]);
+  const [nodes = [], queues = []] = await Promise.all([
+    fetchOptional<WorkerNode[]>("/nodes", signal),
+    fetchOptional<Queue[]>("/queues", signal),
+  ]);
   return [
     ...nodes.map(({ node_id: name, kind, tags, draining }): Hit => {
       const actions = [draining === null ? nodeActions.drain : nodeActions.resume];
       return { kind: "Node", name, address: to(["nodes", name]), detail: [kind, ...tags].join(" · "), actions };
     }),
     ...queues.map((queue): Hit => {
-      const actions = [queue.paused === null ? queueActions.pause : queueActions.resume, settingQueue(queue)];
+      const actions = [queue.paused === null ? queueActions.pause : queueActions.resume, updateQueueAction(queue)];
       return { kind: "Queue", name: queue.name, address: to(["jobs"], { queue: queue.name }), actions };
     }),
   ];
@@ -92,14 +95,14 @@ export type Lookup = {
 export async function lookUp({ text, others, signal, tell }: Lookup): Promise<void> {
   // Search results aren't ranked, so look up an exact id match separately.
   const [exact = [], run, named] = await Promise.all([
-    JOB_ID.test(text) ? ifThere<ListedJob[]>(`/jobs?job_ids=${encodeURIComponent(text)}&recent=1`, signal) : undefined,
-    RUN_ID.test(text) ? ifThere<Execution>(`/executions/${text}`, signal) : undefined,
+    JOB_ID.test(text) ? fetchOptional<ListedJob[]>(`/jobs?job_ids=${encodeURIComponent(text)}&recent=1`, signal) : undefined,
+    RUN_ID.test(text) ? fetchOptional<Execution>(`/executions/${text}`, signal) : undefined,
     others,
   ]);
   const first = [...exact.map(jobHit), ...(run === undefined ? [] : [runHit(text, run)])];
   let hits = [...first, ...ranked(matching(named, text), text).slice(0, OTHERS_MAX)];
   if (hits.length > 0) tell(hits, false);
-  const add = ({ jobs }: Found): void => {
+  const add = ({ jobs }: JobResults): void => {
     const fresh = jobs
       .slice(0, JOBS_MAX)
       .map(jobHit)
@@ -108,7 +111,7 @@ export async function lookUp({ text, others, signal, tell }: Lookup): Promise<vo
     tell(hits, false);
   };
   const query = new URLSearchParams({ search: text, limit: String(JOBS_MAX), recent: "1" });
-  const found = await walk({ query, most: JOBS_MAX, signal, tell: add }).catch((error: unknown): Found => {
+  const found = await fetchJobPages({ query, most: JOBS_MAX, signal, tell: add }).catch((error: unknown): JobResults => {
     if (error instanceof Problem && error.status === 403) return { jobs: [], next: undefined };
     throw error;
   });

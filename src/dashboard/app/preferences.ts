@@ -8,7 +8,7 @@ export type Theme = "system" | "light" | "dark";
 export type ZoneChoice = "UTC" | "local" | "job";
 
 /** Browsers can block local storage, in which case preferences only last until the page is reloaded. */
-export function kept(name: string): string | null {
+export function readStored(name: string): string | null {
   try {
     return localStorage.getItem(name);
   } catch {
@@ -16,7 +16,7 @@ export function kept(name: string): string | null {
   }
 }
 
-export function keep(name: string, value: string): void {
+export function writeStored(name: string, value: string): void {
   try {
     localStorage.setItem(name, value);
   } catch {
@@ -25,8 +25,8 @@ export function keep(name: string, value: string): void {
 }
 
 /** Earlier versions stored their default, UTC, under "pawl.zone", so only "job" counts as a choice there. */
-const zoneKept = kept("pawl.times") ?? (kept("pawl.zone") === "job" ? "job" : "local");
-export const zoneChoice = signal<ZoneChoice>(zoneKept === "UTC" || zoneKept === "job" ? zoneKept : "local");
+const storedZone = readStored("pawl.times") ?? (readStored("pawl.zone") === "job" ? "job" : "local");
+export const zoneChoice = signal<ZoneChoice>(storedZone === "UTC" || storedZone === "job" ? storedZone : "local");
 const browserZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
 export const localZone = typeof browserZone === "string" && isZone(browserZone) ? browserZone : "UTC";
 export const jobZone = signal<string | undefined>(undefined);
@@ -38,21 +38,21 @@ export const zone = computed(() => {
 });
 /** Like `zone`, with "local" resolved to a zone name. */
 export const zoneName = computed(() => (zone.value === "local" ? localZone : zone.value));
-export const zoneWord = computed(() => (zone.value === "local" ? "Local time" : zone.value.replace(/^.*\//, "").replaceAll("_", " ")));
+export const zoneLabel = computed(() => (zone.value === "local" ? "Local time" : zone.value.replace(/^.*\//, "").replaceAll("_", " ")));
 
-const themeKept = kept("pawl.theme");
-export const theme = signal<Theme>(themeKept === "light" || themeKept === "dark" ? themeKept : "system");
+const storedTheme = readStored("pawl.theme");
+export const theme = signal<Theme>(storedTheme === "light" || storedTheme === "dark" ? storedTheme : "system");
 
 export function applySettings(): void {
-  effect(() => keep("pawl.times", zoneChoice.value));
+  effect(() => writeStored("pawl.times", zoneChoice.value));
   effect(() => {
-    keep("pawl.theme", theme.value);
+    writeStored("pawl.theme", theme.value);
     if (theme.value === "system") delete document.documentElement.dataset["theme"];
     else document.documentElement.dataset["theme"] = theme.value;
   });
 }
 
-export function otherZone(): void {
+export function cycleZone(): void {
   const choices: readonly ZoneChoice[] = (jobZone.value ?? "UTC") === "UTC" ? ["local", "UTC"] : ["local", "UTC", "job"];
   zoneChoice.value = choices[(choices.indexOf(zoneChoice.value) + 1) % choices.length] ?? "UTC";
 }

@@ -1,33 +1,33 @@
 // Client-side routing. View state lives in the URL, so links can be shared and the Back button works.
 
 import { signal } from "@preact/signals";
-import { placeOf, to, type Place, type Query } from "./url.ts";
+import { parseRoute, to, type PageRoute, type Query } from "./url.ts";
 import { confirmLeaving, watchDrafts } from "./unsaved-changes.ts";
 
 export { to };
 
-export const place = signal<Place>(placeOf(""));
+export const currentRoute = signal<PageRoute>(parseRoute(""));
 
 /** The URL of the rendered page. After Back, it differs from the browser's URL until the user agrees to leave a form. */
-let shown = "";
+let renderedUrl = "";
 
-const here = (): string => `${location.pathname}${location.search}`;
+const currentUrl = (): string => `${location.pathname}${location.search}`;
 
-function read(): void {
-  shown = here();
-  const before = place.value.parts.join("/");
-  place.value = placeOf(shown);
+function syncRoute(): void {
+  renderedUrl = currentUrl();
+  const before = currentRoute.value.parts.join("/");
+  currentRoute.value = parseRoute(renderedUrl);
   // The focused element is gone, so move focus to the top of the new page for keyboard and screen reader users.
-  if (place.value.parts.join("/") !== before) document.getElementById("main")?.focus({ preventScroll: true });
+  if (currentRoute.value.parts.join("/") !== before) document.getElementById("main")?.focus({ preventScroll: true });
 }
 
 /** Intercepts internal links, so they navigate without a page load. */
-export function followAddress(): void {
+export function startRouter(): void {
   watchDrafts();
   // Back can't be prevented, so restore the form's URL if the user chooses to stay.
   addEventListener("popstate", () => {
-    if (here() === shown) read();
-    else confirmLeaving(read, { stay: () => history.pushState(null, "", shown) });
+    if (currentUrl() === renderedUrl) syncRoute();
+    else confirmLeaving(syncRoute, { stay: () => history.pushState(null, "", renderedUrl) });
   });
   addEventListener("click", (event) => {
     const { target, button, ctrlKey, metaKey, shiftKey, altKey, defaultPrevented } = event;
@@ -37,27 +37,27 @@ export function followAddress(): void {
     // Leave in-page anchors to the browser.
     if (link.getAttribute("href")?.startsWith("#") === true) return;
     event.preventDefault();
-    go(`${link.pathname}${link.search}`);
+    navigate(`${link.pathname}${link.search}`);
   });
-  read();
+  syncRoute();
 }
 
 /** Asks first if a form on this page has unsaved input. */
-export function go(address: string): void {
-  if (address === shown) goSaved(address);
-  else confirmLeaving(() => goSaved(address));
+export function navigate(address: string): void {
+  if (address === renderedUrl) navigateAfterSave(address);
+  else confirmLeaving(() => navigateAfterSave(address));
 }
 
 /** Navigates without the unsaved-input check, for a form that has just been saved. */
-export function goSaved(address: string): void {
+export function navigateAfterSave(address: string): void {
   history.pushState(null, "", address);
-  read();
+  syncRoute();
   scrollTo(0, 0);
 }
 
 /** Updates the page's filters. Uses replaceState, so typing doesn't add a history entry per keystroke. */
-export function refine(changes: Query): void {
-  const { parts, query } = place.value;
+export function updateQuery(changes: Query): void {
+  const { parts, query } = currentRoute.value;
   history.replaceState(null, "", to(parts, { ...Object.fromEntries(query), ...changes }));
-  read();
+  syncRoute();
 }

@@ -3,16 +3,16 @@
 import { options } from "preact";
 import { plain } from "../format/sanitize.ts";
 
-function plainIn(value: unknown): unknown {
+function sanitizeChildren(value: unknown): unknown {
   if (typeof value === "string") return plain(value);
-  return Array.isArray(value) ? value.map(plainIn) : value;
+  return Array.isArray(value) ? value.map(sanitizeChildren) : value;
 }
 
-export function showPlain(): void {
+export function installSanitizer(): void {
   const before = options.vnode;
   options.vnode = (vnode): void => {
     const props = vnode.props as { children?: unknown; title?: unknown };
-    if (props.children !== undefined) props.children = plainIn(props.children);
+    if (props.children !== undefined) props.children = sanitizeChildren(props.children);
     if (typeof props.title === "string") props.title = plain(props.title);
     before?.(vnode);
   };

@@ -1,56 +1,56 @@
 // The current user and their permissions. A one-time code arrives in the URL fragment, and is removed before anything else runs.
 
 import { computed, signal } from "@preact/signals";
-import { Problem, ask, signedOut, textOf } from "./api.ts";
+import { Problem, fetchApi, signedOut, errorMessage } from "./api.ts";
 import * as company from "../access/oidc.ts";
-import { follow, forget } from "./live-stats.ts";
+import { setLiveUpdates, resetLiveStats } from "./live-stats.ts";
 import { rightsOf } from "../access/permissions.ts";
 import type { Me } from "./types.ts";
 
-const AGAIN_MS = 1_000;
-const RIGHTS_EVERY_MS = 30_000;
+const RETRY_MS = 1_000;
+const RIGHTS_POLL_MS = 30_000;
 
 export const me = signal<Me | undefined>(undefined);
 export const rights = computed(() => rightsOf(me.value));
 /** False until the initial session check has finished. */
-export const isKnown = signal(false);
+export const isSessionLoaded = signal(false);
 /** The last login or logout error. */
-export const refusal = signal<string | undefined>(undefined);
+export const loginError = signal<string | undefined>(undefined);
 /** The code from an invitation link, held until the user has chosen a password. */
 export const invitation = signal<{ readonly code: string } | undefined>(undefined);
 
-export type Proof =
+export type SignInRequest =
   | { readonly token: string }
   | { readonly code: string }
   | { readonly code: string; readonly password: string }
   | { readonly name: string; readonly password: string };
 
 export async function startSession(): Promise<void> {
-  const isToSignIn = location.pathname === "/login";
-  const code = (isToSignIn ? /^#(?:code=)?([^&]+)$/ : /^#code=([^&]+)$/).exec(location.hash)?.[1];
-  if (isToSignIn || code !== undefined) history.replaceState(null, "", isToSignIn ? "/" : `${location.pathname}${location.search}`);
+  const isLoginPage = location.pathname === "/login";
+  const code = (isLoginPage ? /^#(?:code=)?([^&]+)$/ : /^#code=([^&]+)$/).exec(location.hash)?.[1];
+  if (isLoginPage || code !== undefined) history.replaceState(null, "", isLoginPage ? "/" : `${location.pathname}${location.search}`);
   if (code !== undefined) {
     await signIn({ code: decodeURIComponent(code) });
   } else if (company.isBackFromProvider()) {
-    const outcome = await company.finishCompanyLogin().catch(textOf);
+    const outcome = await company.finishOidcLogin().catch(errorMessage);
     if (outcome === false) return;
     await whoAmI();
-    if (outcome !== true) refusal.value = outcome;
+    if (outcome !== true) loginError.value = outcome;
   } else await whoAmI();
-  await followCompanySession();
-  isKnown.value = true;
-  setInterval(() => void lookAgain(), RIGHTS_EVERY_MS);
+  await watchOidcSession();
+  isSessionLoaded.value = true;
+  setInterval(() => void refreshUser(), RIGHTS_POLL_MS);
 }
 
 /** Renews an OIDC session when it expires. One tab redirects to the provider, and the others pick up the new session. */
-async function followCompanySession(): Promise<void> {
-  const offer = (isAsked: boolean): Promise<void> => {
-    return company.offerCompany(isAsked).catch((error: unknown) => void (refusal.value = textOf(error)));
+async function watchOidcSession(): Promise<void> {
+  const offer = (needsLogin: boolean): Promise<void> => {
+    return company.offerOidcLogin(needsLogin).catch((error: unknown) => void (loginError.value = errorMessage(error)));
   };
-  const isAsked = company.takeStartMark();
+  const needsLogin = company.takeStartMark();
   company.watchInput();
   company.onSessionInOtherTab(() => void (signedOut.value && whoAmI()));
-  if (signedOut.value) await offer(isAsked);
+  if (signedOut.value) await offer(needsLogin);
   let wasOut = signedOut.value;
   signedOut.subscribe((isOut) => {
     if (isOut && !wasOut) void offer(false);
@@ -58,10 +58,10 @@ async function followCompanySession(): Promise<void> {
   });
 }
 
-async function lookAgain(): Promise<void> {
+async function refreshUser(): Promise<void> {
   if (me.value === undefined || signedOut.value || document.hidden) return;
   try {
-    const { body } = await ask<Me>("/auth/me");
+    const { body } = await fetchApi<Me>("/auth/me");
     if (JSON.stringify(body) !== JSON.stringify(me.value)) me.value = body;
   } catch (error) {
     // Network errors are reported by the connection banner.
@@ -69,63 +69,63 @@ async function lookAgain(): Promise<void> {
   }
 }
 
-export async function signIn(proof: Proof): Promise<void> {
-  refusal.value = undefined;
-  let refused: string | undefined;
+export async function signIn(credentials: SignInRequest): Promise<void> {
+  loginError.value = undefined;
+  let failure: string | undefined;
   try {
-    await ask("/auth/login", { method: "POST", body: "password" in proof ? { ...proof, cookie: true } : proof });
+    await fetchApi("/auth/login", { method: "POST", body: "password" in credentials ? { ...credentials, cookie: true } : credentials });
     invitation.value = undefined;
   } catch (error) {
-    refused = textOf(error);
+    failure = errorMessage(error);
     const needsPassword = error instanceof Problem && error.field === "password";
-    if (needsPassword && "code" in proof && !("password" in proof)) {
-      invitation.value = { code: proof.code };
-      refused = undefined;
+    if (needsPassword && "code" in credentials && !("password" in credentials)) {
+      invitation.value = { code: credentials.code };
+      failure = undefined;
     }
   }
   // A user who opens an already used link may still be logged in.
-  if (refused === undefined || ("code" in proof && !("password" in proof))) await whoAmI();
-  const isAsked = me.value === undefined || signedOut.value || invitation.value !== undefined;
-  if (refused !== undefined && isAsked) refusal.value = refused;
+  if (failure === undefined || ("code" in credentials && !("password" in credentials))) await whoAmI();
+  const needsLogin = me.value === undefined || signedOut.value || invitation.value !== undefined;
+  if (failure !== undefined && needsLogin) loginError.value = failure;
 }
 
 /** Retries until the node responds, since it may still be starting. */
 async function whoAmI(): Promise<void> {
   for (;;) {
     try {
-      const { body } = await ask<Me>("/auth/me");
-      if (body.name !== me.value?.name) forget();
+      const { body } = await fetchApi<Me>("/auth/me");
+      if (body.name !== me.value?.name) resetLiveStats();
       me.value = body;
       company.rememberSession(body);
       signedOut.value = false;
-      refusal.value = undefined;
-      return follow(true);
+      loginError.value = undefined;
+      return setLiveUpdates(true);
     } catch (error) {
       if (error instanceof Problem && error.status === 401) {
         signedOut.value = true;
         return;
       }
-      refusal.value = textOf(error);
-      await new Promise((resolve) => setTimeout(resolve, AGAIN_MS));
+      loginError.value = errorMessage(error);
+      await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
     }
   }
 }
 
 /** Ends all of the user's sessions and starts a new one in this browser. */
 export async function changePassword(password: string, next: string): Promise<void> {
-  await ask("/auth/password", { method: "POST", body: { password, new_password: next } });
+  await fetchApi("/auth/password", { method: "POST", body: { password, new_password: next } });
   await whoAmI();
 }
 
 export async function signOut(): Promise<void> {
-  refusal.value = undefined;
+  loginError.value = undefined;
   try {
-    await ask("/auth/logout", { method: "POST" });
-    follow(false);
+    await fetchApi("/auth/logout", { method: "POST" });
+    setLiveUpdates(false);
     company.rememberSession(undefined);
     me.value = undefined;
     signedOut.value = true;
   } catch (error) {
-    refusal.value = `You are still logged in: ${textOf(error)}`;
+    loginError.value = `You are still logged in: ${errorMessage(error)}`;
   }
 }

@@ -4,7 +4,7 @@ import type { RefObject } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { nowMs } from "./live-stats.ts";
 
-export type Held<T> = {
+export type StableList<T> = {
   readonly rows: readonly T[] | undefined;
   /** The number of new rows not shown yet. */
   readonly fresh: number;
@@ -14,22 +14,22 @@ export type Held<T> = {
 };
 
 /** `key` identifies the query. The list resets when it changes. */
-export function useHeld<T>(items: readonly T[] | undefined, key: string, idOf: (item: T) => string): Held<T> {
-  const [held, hold] = useState<{ readonly key: string; readonly rows: readonly T[] }>();
+export function useStableList<T>(items: readonly T[] | undefined, key: string, idOf: (item: T) => string): StableList<T> {
+  const [held, setHeld] = useState<{ readonly key: string; readonly rows: readonly T[] }>();
   const isNew = items !== undefined && (held === undefined || held.key !== key || held.rows.length === 0);
   useEffect(() => {
-    if (isNew) hold({ key, rows: items });
+    if (isNew) setHeld({ key, rows: items });
   }, [isNew, key, items]);
-  const now = new Map(items?.map((item) => [idOf(item), item]));
-  const rows = isNew ? items : held?.key === key ? held.rows.map((row) => now.get(idOf(row)) ?? row) : undefined;
+  const latest = new Map(items?.map((item) => [idOf(item), item]));
+  const rows = isNew ? items : held?.key === key ? held.rows.map((row) => latest.get(idOf(row)) ?? row) : undefined;
   const known = new Set(rows?.map(idOf));
   const fresh = items?.filter((item) => !known.has(idOf(item))).length ?? 0;
-  const gone = new Set(items === undefined ? [] : [...known].filter((id) => !now.has(id)));
-  return { rows, fresh, gone, show: () => items !== undefined && hold({ key, rows: items }) };
+  const gone = new Set(items === undefined ? [] : [...known].filter((id) => !latest.has(id)));
+  return { rows, fresh, gone, show: () => items !== undefined && setHeld({ key, rows: items }) };
 }
 
 /** Returns a function to call after the user's own change, so the next response updates the list immediately. */
-export function useOwnChange({ show }: Pick<Held<unknown>, "show">, items: unknown): () => void {
+export function useOwnChange({ show }: Pick<StableList<unknown>, "show">, items: unknown): () => void {
   const isOwn = useRef(false);
   useEffect(() => {
     if (isOwn.current) show();
@@ -40,10 +40,10 @@ export function useOwnChange({ show }: Pick<Held<unknown>, "show">, items: unkno
   };
 }
 
-const STILL_MS = 10_000;
+const FREEZE_MS = 10_000;
 
 /** `isStill` is true while the pointer or focus is in `box`. Rows must not be added or removed during that time. */
-export function useStill(): { readonly isStill: boolean; readonly box: RefObject<HTMLDivElement | null>; readonly moved: () => void } {
+export function useFreeze(): { readonly isStill: boolean; readonly box: RefObject<HTMLDivElement | null>; readonly moved: () => void } {
   const box = useRef<HTMLDivElement>(null);
   const movedMs = useRef(0);
   const focus = box.current?.contains(document.activeElement) === true ? document.activeElement : null;
@@ -51,15 +51,15 @@ export function useStill(): { readonly isStill: boolean; readonly box: RefObject
   const moved = (): void => {
     movedMs.current = Date.now();
   };
-  return { isStill: hasFocus || nowMs.value - movedMs.current < STILL_MS, box, moved };
+  return { isStill: hasFocus || nowMs.value - movedMs.current < FREEZE_MS, box, moved };
 }
 
 /** Returns up-to-date rows, but keeps the same set and order while `isStill` is true. */
-export function useSameRows<T>(items: readonly T[] | undefined, isStill: boolean, idOf: (item: T) => string): readonly T[] | undefined {
+export function useFrozenRows<T>(items: readonly T[] | undefined, isStill: boolean, idOf: (item: T) => string): readonly T[] | undefined {
   const shown = useRef<readonly T[] | undefined>(undefined);
   if (items !== undefined) {
-    const now = new Map(items.map((item) => [idOf(item), item]));
-    shown.current = isStill && shown.current !== undefined ? shown.current.map((row) => now.get(idOf(row)) ?? row) : items;
+    const latest = new Map(items.map((item) => [idOf(item), item]));
+    shown.current = isStill && shown.current !== undefined ? shown.current.map((row) => latest.get(idOf(row)) ?? row) : items;
   }
   return shown.current;
 }

@@ -1,21 +1,21 @@
 // Parses and builds dashboard URLs like /jobs/ID?status=failed. api/dashboard.ts lists the paths that the node serves.
 
-export type Place = { readonly parts: readonly string[]; readonly query: URLSearchParams };
+export type PageRoute = { readonly parts: readonly string[]; readonly query: URLSearchParams };
 export type Query = Readonly<Record<string, string | number | undefined>>;
 
-export function placeOf(address: string): Place {
+export function parseRoute(address: string): PageRoute {
   const [path = "", search = ""] = address.split(/\?(.*)/s, 2);
   return {
     parts: path
       .split("/")
       .filter((part) => part !== "")
-      .map(decoded),
+      .map(safeDecode),
     query: new URLSearchParams(search),
   };
 }
 
 /** A hand-typed URL may contain a stray %. */
-function decoded(part: string): string {
+function safeDecode(part: string): string {
   try {
     return decodeURIComponent(part);
   } catch {

@@ -1,10 +1,10 @@
 // Fetches a page's data and polls while the tab is visible. Existing data is kept if a request fails, and is refetched on reconnect.
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { ask, isSilence, sharing, textOf, type Answer } from "./api.ts";
-import { returns } from "./live-stats.ts";
+import { fetchApi, isNetworkError, allowCached, errorMessage, type FetchResult } from "./api.ts";
+import { refreshCount } from "./live-stats.ts";
 
-export type Asked<T> = {
+export type QueryResult<T> = {
   readonly body: T | undefined;
   readonly next: string | undefined;
   readonly etag: string | undefined;
@@ -13,50 +13,50 @@ export type Asked<T> = {
   readonly again: () => void;
 };
 
-const EVERY_MS = 5_000;
+const POLL_MS = 5_000;
 /** The maximum cache age as a fraction of the poll interval, so a cached response is still newer than the previous one. */
-const AGE_SHARE = 0.8;
+const MAX_AGE_RATIO = 0.8;
 
-type Kept<T> = { path: string | undefined; answer?: Answer<T>; error?: string; status?: number };
+type QueryState<T> = { path: string | undefined; answer?: FetchResult<T>; error?: string; status?: number };
 
-/** An undefined `path` disables the query, and `everyMs` 0 disables polling. `keeps` shows the old path's data while loading. */
-export function useAnswer<T>(path: string | undefined, everyMs = EVERY_MS, keeps = false): Asked<T> {
-  const [kept, keep] = useState<Kept<T>>({ path });
-  const again = useRef<() => void>(() => undefined);
+/** An undefined `path` disables the query, and `pollMs` 0 disables polling. `keepPrevious` shows the old path's data while loading. */
+export function useQuery<T>(path: string | undefined, pollMs = POLL_MS, keepPrevious = false): QueryResult<T> {
+  const [state, setState] = useState<QueryState<T>>({ path });
+  const refetch = useRef<() => void>(() => undefined);
   useEffect(() => {
     if (path === undefined) return undefined;
     const stop = new AbortController();
     let timer: ReturnType<typeof setTimeout> | undefined;
-    const shared = sharing(Math.floor((AGE_SHARE * everyMs) / 1_000));
-    const once = async (isLookingOn = false): Promise<void> => {
+    const shared = allowCached(Math.floor((MAX_AGE_RATIO * pollMs) / 1_000));
+    const load = async (isPoll = false): Promise<void> => {
       clearTimeout(timer);
       try {
         if (!document.hidden) {
-          const answer = await ask<T>(path, { signal: stop.signal, ...(isLookingOn ? shared : {}) });
-          keep({ path, answer });
+          const answer = await fetchApi<T>(path, { signal: stop.signal, ...(isPoll ? shared : {}) });
+          setState({ path, answer });
         }
       } catch (error) {
         if (stop.signal.aborted) return;
         const status = error !== null && typeof error === "object" && "status" in error ? Number(error.status) : undefined;
-        keep((was) => {
-          const there: Kept<T> = keeps || was.path === path ? was : { path };
+        setState((previous) => {
+          const base: QueryState<T> = keepPrevious || previous.path === path ? previous : { path };
           // The connection banner reports network errors, so leave the page as it is.
-          if (isSilence(error) && there.answer !== undefined) return { ...there, path };
-          return { ...there, path, error: textOf(error), ...(status === undefined ? {} : { status }) };
+          if (isNetworkError(error) && base.answer !== undefined) return { ...base, path };
+          return { ...base, path, error: errorMessage(error), ...(status === undefined ? {} : { status }) };
         });
       }
-      if (everyMs > 0 && !stop.signal.aborted) timer = setTimeout(() => void once(true), everyMs);
+      if (pollMs > 0 && !stop.signal.aborted) timer = setTimeout(() => void load(true), pollMs);
     };
-    again.current = () => void once();
-    void once();
+    refetch.current = () => void load();
+    void load();
     return () => {
       stop.abort();
       clearTimeout(timer);
     };
-  }, [path, everyMs, returns.value]);
-  const own = keeps || kept.path === path ? kept : undefined;
-  const { body, next, etag } = own?.answer ?? {};
-  return { body, next, etag, error: own?.error, status: own?.status, again: () => again.current() };
+  }, [path, pollMs, refreshCount.value]);
+  const current = keepPrevious || state.path === path ? state : undefined;
+  const { body, next, etag } = current?.answer ?? {};
+  return { body, next, etag, error: current?.error, status: current?.status, again: () => refetch.current() };
 }
 
 /** Starts `work` after a delay. Returns an effect's cleanup, which cancels or aborts it. */

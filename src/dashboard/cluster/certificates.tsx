@@ -4,15 +4,15 @@ import type { Cluster } from "../app/types.ts";
 import { Command } from "../ui/copy-command.tsx";
 import { Time } from "../ui/timestamp.tsx";
 
-export function EndingCertificates({ cluster }: { readonly cluster: Cluster | undefined }) {
+export function ExpiringCertificates({ cluster }: { readonly cluster: Cluster | undefined }) {
   const { members = [] } = cluster ?? {};
-  const ending = members.flatMap(({ id, certificate }) => (certificate?.expires_soon === true ? [{ id, ...certificate }] : []));
+  const expiring = members.flatMap(({ id, certificate }) => (certificate?.expires_soon === true ? [{ id, ...certificate }] : []));
   // One command renews every node's certificate.
-  const [first] = ending;
+  const [first] = expiring;
   if (first === undefined) return null;
   return (
     <div class="why">
-      {ending.map(({ id, file, expires_at: at }) => (
+      {expiring.map(({ id, file, expires_at: at }) => (
         <p key={id}>
           <b>
             {file === "ca.pem" ? "The CA certificate on" : "The certificate of"} {id} expires

@@ -2,24 +2,24 @@
 
 import type { Action } from "../actions/actions.ts";
 import { change } from "../app/api.ts";
-import { useAnswer } from "../app/use-query.ts";
+import { useQuery } from "../app/use-query.ts";
 import type { Namespace } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
-import { Act } from "../actions/buttons.tsx";
+import { ActionButton } from "../actions/buttons.tsx";
 import { DataTable } from "../ui/data-table.tsx";
-import { Section, Waiting } from "../ui/page-layout.tsx";
+import { Section, QueryStatus } from "../ui/page-layout.tsx";
 
-function limiting({ jobs_max: most }: Namespace): Action {
+function limitAction({ jobs_max: max }: Namespace): Action {
   return {
     name: "set-namespace",
     label: "Limit",
     permission: "access:admin",
     isOfAll: true,
-    asks: [{ name: "jobs", label: "Job limit", value: most === null ? "" : String(most), hint: "no limit" }],
+    asks: [{ name: "jobs", label: "Job limit", value: max === null ? "" : String(max), hint: "no limit" }],
     about: "Existing jobs are kept. New jobs over the limit are rejected.",
-    command: (name, typed) => ["pawl", "namespace", "set", name, "--jobs", typed?.["jobs"]?.trim() || "none"],
-    call: async (name, typed = {}) => {
-      const text = typed["jobs"]?.trim() ?? "";
+    command: (name, values) => ["pawl", "namespace", "set", name, "--jobs", values?.["jobs"]?.trim() || "none"],
+    call: async (name, values = {}) => {
+      const text = values["jobs"]?.trim() ?? "";
       if (!/^\d*$/.test(text)) throw new Error("Job limit: enter a number, or leave it empty for no limit");
       const next = text === "" ? null : Number(text);
       await change(`Limiting ${name}`, "PUT", `/namespaces/${encodeURIComponent(name)}`, { jobs_max: next });
@@ -29,12 +29,12 @@ function limiting({ jobs_max: most }: Namespace): Action {
 }
 
 export function Namespaces() {
-  const asked = useAnswer<Namespace[]>("/namespaces");
+  const query = useQuery<Namespace[]>("/namespaces");
   return (
     <Section title="Namespaces" note="Job counts and limits">
-      <Waiting asked={asked} what="Namespaces" />
+      <QueryStatus asked={query} what="Namespaces" />
       <DataTable class="stack" ascending="Namespace" names={["Namespace", "Jobs"]} hasActions>
-        {asked.body?.map((space) => (
+        {query.body?.map((space) => (
           <tr key={space.name}>
             <td class="name">
               <b>{space.name}</b>
@@ -44,7 +44,7 @@ export function Namespaces() {
               {space.jobs_max === null ? "" : ` of ${space.jobs_max.toLocaleString("en")}`}
             </td>
             <td class="fit num">
-              <Act action={limiting(space)} ids={[space.name]} after={asked.again} look="small" />
+              <ActionButton action={limitAction(space)} ids={[space.name]} after={query.again} look="small" />
             </td>
           </tr>
         ))}

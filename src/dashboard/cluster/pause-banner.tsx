@@ -1,13 +1,13 @@
 // Shows who paused something, when and why. The cluster-wide banner overlays the page, so the layout doesn't shift.
 
 import { clusterActions } from "../actions/actions.ts";
-import { standing } from "../app/live-stats.ts";
+import { leaderStatus } from "../app/live-stats.ts";
 import { me } from "../app/session.ts";
 import type { Halt } from "../app/types.ts";
-import { Act } from "../actions/buttons.tsx";
+import { ActionButton } from "../actions/buttons.tsx";
 import { Time } from "../ui/timestamp.tsx";
 
-export function Halted({ halt: { by, at, reason } }: { readonly halt: Halt }) {
+export function PauseDetails({ halt: { by, at, reason } }: { readonly halt: Halt }) {
   return (
     <>
       by {by} <Time at={at} worded />
@@ -17,15 +17,15 @@ export function Halted({ halt: { by, at, reason } }: { readonly halt: Halt }) {
 }
 
 export function ClusterPause() {
-  const halt = standing.value?.paused ?? undefined;
+  const halt = leaderStatus.value?.paused ?? undefined;
   return (
     <div class="pauses" role="status">
       {halt === undefined ? null : (
         <div class="pause">
           <p title={halt.reason}>
-            <b>No runs are starting.</b> The cluster was paused <Halted halt={halt} />
+            <b>No runs are starting.</b> The cluster was paused <PauseDetails halt={halt} />
           </p>
-          <Act
+          <ActionButton
             action={clusterActions.resume}
             ids={[me.value?.cluster.name ?? ""]}
             label="Resume"

@@ -1,11 +1,11 @@
 // Describes what is waiting in a queue, and parses the queue settings form.
 // (D5) An update only includes edited fields, so it doesn't overwrite someone else's concurrent change.
 
-import { isoOf } from "../editor/draft.ts";
+import { toIsoDuration } from "../editor/draft.ts";
 import type { Queue } from "../app/types.ts";
-import { count, isoWords, spelled } from "../format/humanize.ts";
+import { count, formatIsoDuration, spellUnits } from "../format/humanize.ts";
 
-export type Typed = Readonly<Record<string, string>>;
+export type DialogValues = Readonly<Record<string, string>>;
 type Reason = { readonly reason: string; readonly count: number };
 
 const reasons: Readonly<Record<string, string>> = {
@@ -35,77 +35,77 @@ export function reasonsIn(queues: readonly Queue[]): readonly Reason[] {
 }
 
 /** Like "for a free slot", or "10 for a free slot, 2 for a pause to end". */
-export function reasonWords(found: readonly Reason[]): string {
-  const told = found.map(({ reason, count: many }) => [many.toLocaleString("en"), reasons[reason] ?? reason] as const);
-  return told.length === 1 ? (told[0]?.[1] ?? "") : told.map((words) => words.join(" ")).join(", ");
+export function describeReasons(found: readonly Reason[]): string {
+  const parts = found.map(({ reason, count: many }) => [many.toLocaleString("en"), reasons[reason] ?? reason] as const);
+  return parts.length === 1 ? (parts[0]?.[1] ?? "") : parts.map((words) => words.join(" ")).join(", ");
 }
 
-export function rateWords(rate: Queue["rate_limit"]): string {
+export function describeRate(rate: Queue["rate_limit"]): string {
   if (rate === null) return "";
   const burst = rate.burst === 0 ? "" : `, burst ${rate.burst}`;
-  return `${rate.count.toLocaleString("en")} per ${spelled(isoWords(rate.per))}${burst}`;
+  return `${rate.count.toLocaleString("en")} per ${spellUnits(formatIsoDuration(rate.per))}${burst}`;
 }
 
 /** Formats a queue's settings for the form and the CLI. An empty string means unset. */
-export function settingsOf({ weight, max_concurrent: most, rate_limit: rate }: Queue): Typed {
+export function queueFormValues({ weight, max_concurrent: max, rate_limit: rate }: Queue): DialogValues {
   return {
     weight: String(weight),
-    most: most === null ? "" : String(most),
-    rate: rate === null ? "" : `${rate.count}/${typedTime(rate.per)}`,
+    most: max === null ? "" : String(max),
+    rate: rate === null ? "" : `${rate.count}/${shortDuration(rate.per)}`,
     burst: rate === null || rate.burst === 0 ? "" : String(rate.burst),
   };
 }
 
 /** Converts PT1H30M to "1h30m". */
-function typedTime(iso: string): string {
+function shortDuration(iso: string): string {
   const short = iso.replace(/[PT]/g, "").toLowerCase();
-  return isoOf(short) === iso ? short : iso;
+  return toIsoDuration(short) === iso ? short : iso;
 }
 
 /** Returns only the edited settings (D5). Throws an error that names the field if one is invalid. */
-export function queueChange(queue: Queue, typed: Typed): Record<string, unknown> {
-  const was = settingsOf(queue);
-  const anew = (name: string): string | undefined => {
-    const text = (typed[name] ?? "").trim();
-    return text === was[name] ? undefined : text;
+export function queueChange(queue: Queue, values: DialogValues): Record<string, unknown> {
+  const original = queueFormValues(queue);
+  const edited = (name: string): string | undefined => {
+    const text = (values[name] ?? "").trim();
+    return text === original[name] ? undefined : text;
   };
-  const [weight, most, rate, burst] = ["weight", "most", "rate", "burst"].map(anew);
-  const isWithoutRate = (typed["rate"] ?? "").trim() === "";
+  const [weight, max, rate, burst] = ["weight", "most", "rate", "burst"].map(edited);
+  const isWithoutRate = (values["rate"] ?? "").trim() === "";
   if (isWithoutRate && burst !== undefined && burst !== "") throw new Error("Burst: set a rate limit first");
-  const more = burst === undefined || isWithoutRate ? {} : { burst: numberIn(burst, "Burst") };
+  const more = burst === undefined || isWithoutRate ? {} : { burst: parseNumber(burst, "Burst") };
   const changes = {
-    ...(weight === undefined ? {} : { weight: numberIn(weight, "Weight") }),
-    ...(most === undefined ? {} : { max_concurrent: numberIn(most, "Concurrency limit") }),
-    ...(rate === undefined ? (Object.keys(more).length === 0 ? {} : { rate_limit: more }) : { rate_limit: rateIn(rate, more) }),
+    ...(weight === undefined ? {} : { weight: parseNumber(weight, "Weight") }),
+    ...(max === undefined ? {} : { max_concurrent: parseNumber(max, "Concurrency limit") }),
+    ...(rate === undefined ? (Object.keys(more).length === 0 ? {} : { rate_limit: more }) : { rate_limit: parseRate(rate, more) }),
   };
   return changes;
 }
 
-function numberIn(text: string, label: string): number | null {
+function parseNumber(text: string, label: string): number | null {
   if (text === "") return null;
   if (/^\d{1,9}$/.test(text)) return Number(text);
   throw new Error(`${label}: enter a number, or leave it empty`);
 }
 
-function rateIn(text: string, more: object): object | null {
+function parseRate(text: string, more: object): object | null {
   if (text === "") return null;
   const [, starts, time = ""] = /^(\d{1,9})\s*\/\s*(.+)$/.exec(text) ?? [];
-  const per = isoOf(/^[\dPp]/.test(time) ? time : `1${time}`);
+  const per = toIsoDuration(/^[\dPp]/.test(time) ? time : `1${time}`);
   if (starts === undefined || per === undefined) throw new Error("Rate limit: enter a number and a period, like 100/1m");
   return { count: Number(starts), per, ...more };
 }
 
 const OPTIONS: Readonly<Record<string, string>> = { weight: "--weight", most: "--max-concurrent", rate: "--rate", burst: "--burst" };
 
-export function queueOptions(queue: Queue, typed: Typed): readonly string[] {
-  const was = settingsOf(queue);
-  const changed = Object.entries(OPTIONS).filter(([name]) => (typed[name] ?? was[name])?.trim() !== was[name]);
+export function queueOptions(queue: Queue, values: DialogValues): readonly string[] {
+  const original = queueFormValues(queue);
+  const changed = Object.entries(OPTIONS).filter(([name]) => (values[name] ?? original[name])?.trim() !== original[name]);
   const shown = changed.length === 0 ? [["weight", "--weight"] as const] : changed;
-  return shown.flatMap(([name, option]) => [option, (typed[name] ?? was[name] ?? "").trim().replace(/\s+/g, "") || "none"]);
+  return shown.flatMap(([name, option]) => [option, (values[name] ?? original[name] ?? "").trim().replace(/\s+/g, "") || "none"]);
 }
 
 /** Describes a concurrency limit, like "2 across all jobs with the key customer-7". */
-export function limitWords(most: number | undefined, key: string | undefined, overlap: string): string {
-  if (key !== undefined) return `${most ?? 1} across all jobs with the key ${key}`;
-  return most === undefined ? (overlap === "allow" ? "none" : "1") : count(most, "run");
+export function describeLimit(max: number | undefined, key: string | undefined, overlap: string): string {
+  if (key !== undefined) return `${max ?? 1} across all jobs with the key ${key}`;
+  return max === undefined ? (overlap === "allow" ? "none" : "1") : count(max, "run");
 }

@@ -1,17 +1,17 @@
 // The cluster page's capacity summary and worker list.
 
 import { nodeActions } from "../actions/actions.ts";
-import { useHeld } from "../app/stable-list.ts";
+import { useStableList } from "../app/stable-list.ts";
 import { to } from "../app/router.ts";
 import { byName } from "../ui/row-order.ts";
 import type { WorkerNode } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
-import { Act } from "../actions/buttons.tsx";
+import { ActionButton } from "../actions/buttons.tsx";
 import { DataTable } from "../ui/data-table.tsx";
 import { Command } from "../ui/copy-command.tsx";
 import { Section } from "../ui/page-layout.tsx";
 import { NodeState } from "./node-status.tsx";
-import { Fresh } from "../runs/run-table.tsx";
+import { UpdatesButton } from "../runs/run-table.tsx";
 import { Slots } from "./slots.tsx";
 
 const idOf = ({ node_id: id }: WorkerNode): string => id;
@@ -22,7 +22,7 @@ export function Workers({ nodes, again }: { readonly nodes: readonly WorkerNode[
     fresh,
     gone,
     show,
-  } = useHeld(
+  } = useStableList(
     byName(
       nodes.filter(({ kind }) => kind === "worker"),
       idOf,
@@ -32,7 +32,7 @@ export function Workers({ nodes, again }: { readonly nodes: readonly WorkerNode[
   );
   return (
     <Section title="Workers" note="They run jobs and store no data">
-      <Fresh fresh={fresh} gone={gone.size} show={show} />
+      <UpdatesButton fresh={fresh} gone={gone.size} show={show} />
       {rows.length === 0 ? null : <Table nodes={rows} gone={gone} again={again} />}
       <details class="commands">
         <summary>Add a worker</summary>
@@ -44,26 +44,27 @@ export function Workers({ nodes, again }: { readonly nodes: readonly WorkerNode[
 }
 
 /** An HTTP worker is the user's own program, so it has no Pawl version. */
-export function versionWords(version: string | null): string {
+export function versionLabel(version: string | null): string {
   return version === "http" ? "HTTP worker" : (version ?? "unknown");
 }
 
 export function capacity(nodes: readonly WorkerNode[]) {
-  const able = nodes.filter(({ state, draining }) => state === "up" && draining === null);
-  const workers = able.filter(({ kind }) => kind === "worker").length;
-  const members = count(able.length - workers, "member");
+  const available = nodes.filter(({ state, draining }) => state === "up" && draining === null);
+  const workers = available.filter(({ kind }) => kind === "worker").length;
+  const members = count(available.length - workers, "member");
   const busy = nodes.reduce((sum, { running }) => sum + running, 0);
-  const slots = able.reduce((sum, node) => sum + node.slots, 0);
-  if (able.length === 0)
+  const slots = available.reduce((sum, node) => sum + node.slots, 0);
+  if (available.length === 0)
     return (
       <>
         <b class="failed">No node is accepting runs.</b> <span>Nothing can start until one does.</span>
       </>
     );
-  const who = workers === 0 ? members : able.length === workers ? count(workers, "worker") : `${members} and ${count(workers, "worker")}`;
+  const who =
+    workers === 0 ? members : available.length === workers ? count(workers, "worker") : `${members} and ${count(workers, "worker")}`;
   return (
     <>
-      {who} {able.length === 1 ? "is" : "are"} accepting runs.{" "}
+      {who} {available.length === 1 ? "is" : "are"} accepting runs.{" "}
       <span>
         {count(busy, "run")} in progress, {count(slots, "slot")} in total.
       </span>
@@ -110,9 +111,9 @@ function Row({ node, isGone, again }: RowProps) {
       <td class="cut soft later" title={runs}>
         {runs}
       </td>
-      <td class="fit soft later">{versionWords(version)}</td>
+      <td class="fit soft later">{versionLabel(version)}</td>
       <td class="fit num">
-        <Act action={draining === null ? nodeActions.drain : nodeActions.resume} ids={[id]} after={again} look="small" />
+        <ActionButton action={draining === null ? nodeActions.drain : nodeActions.resume} ids={[id]} after={again} look="small" />
       </td>
     </tr>
   );

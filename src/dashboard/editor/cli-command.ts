@@ -2,7 +2,7 @@
 
 import { isObject, typeable } from "../../base/values.ts";
 import { allFields, groupNames, leavesOf } from "../../definition/table.ts";
-import { lineOf, wordsIn, type Fields } from "./draft.ts";
+import { shellScriptOf, containerArgs, type Fields } from "./draft.ts";
 
 type Upstreams = readonly { readonly job_id: string; readonly on?: string }[];
 
@@ -33,27 +33,21 @@ const SWITCHES = ["schedule.after_end", "schedule.at_boot"];
 
 /** `words` is the start of the command, like ["pawl", "job", "add"]. */
 export function definitionCommand(words: readonly string[], fields: Fields): string {
-  const options = optionsOf(fields);
+  const options = toFlags(fields);
   if (options !== undefined) return typeable([...words, ...options]);
   return `${typeable(["printf", "%s", JSON.stringify(fields)])} | ${typeable([...words, "--file", "-"])}`;
 }
 
 /** Returns undefined if any field has no matching flag. */
-function optionsOf({
-  payload: whole,
-  labels,
-  depends_on: upstreams = [],
-  job_type: type,
-  ...others
-}: Fields): readonly string[] | undefined {
-  const { argv, payload } = workOf(type, whole);
+function toFlags({ payload: whole, labels, depends_on: upstreams = [], job_type: type, ...others }: Fields): readonly string[] | undefined {
+  const { argv, payload } = splitPayload(type, whole);
   const isRequest = payload !== undefined;
   // There is no flag that clears all labels.
   const pairs = labels === undefined ? [] : isObject(labels) && Object.keys(labels).length > 0 ? Object.entries(labels) : undefined;
   if (pairs === undefined || (isRequest && !["http", "container", undefined].includes(type as string | undefined))) return undefined;
   // A command or URL implies the job type.
   const hasType = argv !== undefined || isRequest || type === undefined;
-  const named = flat({ ...(hasType ? {} : { job_type: type }), ...others, ...(isRequest ? { payload } : {}) });
+  const named = flatten({ ...(hasType ? {} : { job_type: type }), ...others, ...(isRequest ? { payload } : {}) });
   const options: string[] = [];
   for (const [name, value] of named) {
     const option = OPTIONS[name];
@@ -68,15 +62,15 @@ function optionsOf({
 }
 
 /** Splits the payload into the arguments after `--` and the fields that become flags. */
-function workOf(type: unknown, payload: unknown): { readonly argv?: readonly string[]; readonly payload?: unknown } {
-  const line = isObject(payload) && Object.keys(payload).length === 1 ? lineOf(payload) : undefined;
+function splitPayload(type: unknown, payload: unknown): { readonly argv?: readonly string[]; readonly payload?: unknown } {
+  const line = isObject(payload) && Object.keys(payload).length === 1 ? shellScriptOf(payload) : undefined;
   if (line !== undefined) return { argv: ["sh", "-c", line] };
   if (type !== "container" || !isObject(payload)) return { payload };
   const { command: _, ...others } = payload;
-  return { argv: wordsIn(payload), payload: others };
+  return { argv: containerArgs(payload), payload: others };
 }
 
-function flat(fields: Fields): readonly (readonly [string, unknown])[] {
+function flatten(fields: Fields): readonly (readonly [string, unknown])[] {
   return Object.entries(fields).flatMap(([name, value]): (readonly [string, unknown])[] => {
     if (!NESTED.includes(name) || !isObject(value)) return [[name, value]];
     return Object.entries(value).map(([part, each]) => [`${name}.${part}`, each]);

@@ -1,9 +1,9 @@
 // The job form's container fields. Mounts are only editable in the JSON view.
 
 import { isObject, typeable } from "../../base/values.ts";
-import { textIn, variablesIn, variablesOf, withField, withNeed, wordsIn, wordsOf, type Fields } from "./draft.ts";
-import { Numeral, Text, useTyped, type Change } from "./text-field.tsx";
-import { Lines } from "./multiline-field.tsx";
+import { textIn, formatEnv, parseEnv, withField, withResource, containerArgs, shellSplit, type Fields } from "./draft.ts";
+import { NumberField, Text, useFieldText, type Change } from "./text-field.tsx";
+import { MultilineField } from "./multiline-field.tsx";
 
 type ContainerProps = { readonly fields: Fields; readonly change: Change };
 
@@ -13,8 +13,8 @@ export function Container({ fields, change }: ContainerProps) {
     const { [name]: _, ...others } = payload;
     change({ payload: value === undefined ? others : { ...others, [name]: value } });
   };
-  const need = (name: string): unknown => (isObject(fields["resources"]) ? fields["resources"][name] : undefined) ?? payload[name];
-  const variables = variablesIn(payload);
+  const resource = (name: string): unknown => (isObject(fields["resources"]) ? fields["resources"][name] : undefined) ?? payload[name];
+  const variables = formatEnv(payload);
   const entrypoint = Array.isArray(payload["entrypoint"]) ? payload["entrypoint"].map(String) : [];
   const putWords =
     (name: string) =>
@@ -30,7 +30,7 @@ export function Container({ fields, change }: ContainerProps) {
         set={(text) => change({ payload: withField(payload, "image", text.trim()) })}
       />
       <Command isEntrypoint words={entrypoint} set={putWords("entrypoint")} />
-      <Command words={wordsIn(payload)} set={putWords("command")} />
+      <Command words={containerArgs(payload)} set={putWords("command")} />
       <Text
         label="Working directory"
         field="payload.cwd"
@@ -39,29 +39,29 @@ export function Container({ fields, change }: ContainerProps) {
         set={(text) => put("cwd", text.trim() === "" ? undefined : text)}
       />
       {variables === undefined ? null : (
-        <Lines
+        <MultilineField
           label="Environment variables"
           field="payload.env"
           hint="MODE=fast"
           told={variables}
-          read={variablesOf}
+          read={parseEnv}
           set={(env) => put("env", Object.keys(env).length === 0 ? undefined : env)}
           odd="Enter one per line, like MODE=fast"
         />
       )}
-      <Numeral
+      <NumberField
         label="Memory (MiB)"
         field="payload.memory_mb"
         hint="any"
-        value={need("memory_mb")}
-        set={(mib) => change(withNeed(fields, "memory_mb", mib))}
+        value={resource("memory_mb")}
+        set={(mib) => change(withResource(fields, "memory_mb", mib))}
       />
-      <Numeral
+      <NumberField
         label="CPUs"
         field="payload.cpu"
         hint="any"
-        value={need("cpu")}
-        set={(cpu) => change(withNeed(fields, "cpu", cpu))}
+        value={resource("cpu")}
+        set={(cpu) => change(withResource(fields, "cpu", cpu))}
         hasParts
       />
       <Text
@@ -80,15 +80,15 @@ type CommandProps = { readonly words: readonly string[]; readonly set: (words: r
 
 /** The form splits the line into arguments itself, because no shell is involved. */
 function Command({ words, set, isEntrypoint = false }: CommandProps & { readonly isEntrypoint?: boolean }) {
-  const told = typeable(words);
-  const [text, type] = useTyped(told, String, (typed) => {
-    const read = wordsOf(typed);
-    return read === undefined ? undefined : typeable(read);
+  const formatted = typeable(words);
+  const [text, setText] = useFieldText(formatted, String, (typed) => {
+    const parsed = shellSplit(typed);
+    return parsed === undefined ? undefined : typeable(parsed);
   });
   const put = (typed: string): void => {
-    type(typed);
-    const read = wordsOf(typed);
-    if (read !== undefined) set(read);
+    setText(typed);
+    const parsed = shellSplit(typed);
+    if (parsed !== undefined) set(parsed);
   };
   return (
     <Text
@@ -97,7 +97,7 @@ function Command({ words, set, isEntrypoint = false }: CommandProps & { readonly
       hint="the image's default"
       value={text}
       set={put}
-      odd={wordsOf(text) === undefined ? "A quotation mark is missing" : undefined}
+      odd={shellSplit(text) === undefined ? "A quotation mark is missing" : undefined}
       note={isEntrypoint ? "Also replaces the image's default command" : "For pipes and variables: sh -c '...'"}
     />
   );

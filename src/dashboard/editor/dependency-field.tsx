@@ -3,7 +3,7 @@
 import { useEffect, useState } from "preact/hooks";
 import { abortableAfter } from "../app/use-query.ts";
 import { option } from "../ui/filter.tsx";
-import { ask } from "../app/api.ts";
+import { fetchApi } from "../app/api.ts";
 import { to } from "../app/router.ts";
 import type { Job, ListedJob } from "../app/types.ts";
 import { Text, type Change } from "./text-field.tsx";
@@ -12,37 +12,37 @@ export type Upstreams = NonNullable<Job["depends_on"]>;
 type On = NonNullable<Upstreams[number]["on"]>;
 
 export const ENDS: Readonly<Record<On, string>> = { success: "has succeeded", failure: "has failed", completion: "has ended either way" };
-const FOUND_MAX = 20;
-const PAUSE_MS = 150;
-const SEARCHED = /^[\w.:-]{0,128}$/;
+const SUGGESTIONS_MAX = 20;
+const DEBOUNCE_MS = 150;
+const ID_PREFIX = /^[\w.:-]{0,128}$/;
 
 /** Returns the job ids that start with the input. */
-function useFound(typed: string): readonly string[] {
-  const [found, find] = useState<readonly string[]>([]);
+function useSuggestions(typed: string): readonly string[] {
+  const [suggestions, setSuggestions] = useState<readonly string[]>([]);
   useEffect(() => {
-    if (!SEARCHED.test(typed)) return find([]);
-    return abortableAfter(PAUSE_MS, (signal) => {
-      const path = `/jobs?limit=${FOUND_MAX}${typed === "" ? "" : `&prefix=${encodeURIComponent(typed)}`}`;
-      ask<ListedJob[]>(path, { signal }).then(
-        ({ body }) => find(body.map(({ job_id: id }) => id)),
+    if (!ID_PREFIX.test(typed)) return setSuggestions([]);
+    return abortableAfter(DEBOUNCE_MS, (signal) => {
+      const path = `/jobs?limit=${SUGGESTIONS_MAX}${typed === "" ? "" : `&prefix=${encodeURIComponent(typed)}`}`;
+      fetchApi<ListedJob[]>(path, { signal }).then(
+        ({ body }) => setSuggestions(body.map(({ job_id: id }) => id)),
         // Suggestions are optional; the user can still type the full id.
         () => undefined,
       );
     });
   }, [typed]);
-  return found;
+  return suggestions;
 }
 
 export function RunsAfter({ upstreams, change }: { readonly upstreams: Upstreams; readonly change: Change }) {
-  const [typed, type] = useState("");
-  const found = useFound(typed.trim());
+  const [typed, setTyped] = useState("");
+  const suggestions = useSuggestions(typed.trim());
   const named = new Set(upstreams.map(({ job_id: id }) => id));
   const label = upstreams.length === 0 ? "Runs after" : "And after";
   const put = (next: Upstreams): void => change({ depends_on: next });
   const add = (id: string): void => {
     if (id === "" || named.has(id)) return;
     put([...upstreams, { job_id: id, on: "success" }]);
-    type("");
+    setTyped("");
   };
   // Enter adds the typed id. It only submits the form if the field is empty.
   const onKeyDown = (event: KeyboardEvent): void => {
@@ -79,13 +79,13 @@ export function RunsAfter({ upstreams, change }: { readonly upstreams: Upstreams
       </ul>
       {/* Leaving the field also adds the typed id. */}
       <div class="ask" onFocusOut={() => add(typed.trim())} onKeyDown={onKeyDown}>
-        <Text label={label} field="depends_on" hint="job ID" list="upstreams" value={typed} set={type} />
+        <Text label={label} field="depends_on" hint="job ID" list="upstreams" value={typed} set={setTyped} />
         <button type="button" aria-disabled={typed.trim() === ""} onClick={() => add(typed.trim())}>
           Add
         </button>
       </div>
       <datalist id="upstreams">
-        {found
+        {suggestions
           .filter((id) => !named.has(id))
           .map((id) => (
             <option key={id} value={id} />
@@ -98,9 +98,9 @@ export function RunsAfter({ upstreams, change }: { readonly upstreams: Upstreams
 const SHOWN = 6;
 
 /** The read-only list of upstream jobs. */
-export function After({ upstreams }: { readonly upstreams: Upstreams }) {
-  const [isWhole, showAll] = useState(false);
-  const shown = isWhole || upstreams.length <= SHOWN + 1 ? upstreams : upstreams.slice(0, SHOWN);
+export function UpstreamList({ upstreams }: { readonly upstreams: Upstreams }) {
+  const [isExpanded, showAll] = useState(false);
+  const shown = isExpanded || upstreams.length <= SHOWN + 1 ? upstreams : upstreams.slice(0, SHOWN);
   return (
     <ul class="upstreams">
       {shown.map(({ job_id: id, on = "success" }) => (

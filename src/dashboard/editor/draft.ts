@@ -26,10 +26,10 @@ function isSame(a: unknown, b: unknown): boolean {
   return [...new Set([...Object.keys(a), ...Object.keys(b)])].every((name) => isSame(a[name], b[name]));
 }
 
-export function changesOf(was: Fields, now: Fields): Fields {
+export function changesOf(original: Fields, edited: Fields): Fields {
   const changes: Record<string, unknown> = {};
-  for (const name of new Set([...Object.keys(was), ...Object.keys(now)])) {
-    const [before, after] = [was[name], now[name]];
+  for (const name of new Set([...Object.keys(original), ...Object.keys(edited)])) {
+    const [before, after] = [original[name], edited[name]];
     if (isSame(before, after)) continue;
     changes[name] = MERGED.has(name) && isObject(before) && isObject(after) ? changesOf(before, after) : (after ?? null);
   }
@@ -39,7 +39,7 @@ export function changesOf(was: Fields, now: Fields): Fields {
 const KINDS = ["cron", "every", "any_of", "when", "at_boot"];
 
 /** Three-way merge. `mine` wins where both sides changed the same value. */
-export function rebased(was: Fields, mine: Fields, theirs: Fields): Fields {
+export function rebaseDraft(original: Fields, mine: Fields, theirs: Fields): Fields {
   const kindOf = ({ schedule }: Fields): unknown => isObject(schedule) && KINDS.find((name) => name in schedule);
   const differs = (of: (fields: Fields) => unknown): boolean => of(mine) !== of(theirs);
   // Different schedule kinds, or payloads of different job types, can't be merged key by key.
@@ -47,33 +47,33 @@ export function rebased(was: Fields, mine: Fields, theirs: Fields): Fields {
     ...(differs(kindOf) ? [["schedule", "schedule_time"]] : []),
     ...(differs((fields) => fields["job_type"]) ? [["job_type", "payload"]] : []),
   ];
-  const whole = groups.filter((names) => names.some((name) => !isSame(was[name], mine[name]))).flat();
-  const all = { ...(merged(was, mine, theirs) as Fields), ...Object.fromEntries(whole.map((name) => [name, mine[name]])) };
+  const whole = groups.filter((names) => names.some((name) => !isSame(original[name], mine[name]))).flat();
+  const all = { ...(merge(original, mine, theirs) as Fields), ...Object.fromEntries(whole.map((name) => [name, mine[name]])) };
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined));
 }
 
-function merged(was: unknown, mine: unknown, theirs: unknown): unknown {
-  if (isSame(was, mine)) return theirs;
+function merge(original: unknown, mine: unknown, theirs: unknown): unknown {
+  if (isSame(original, mine)) return theirs;
   if (!isObject(mine) || !isObject(theirs)) return mine;
-  const before = isObject(was) ? was : {};
-  const parts = Object.keys({ ...theirs, ...mine }).map((name) => [name, merged(before[name], mine[name], theirs[name])] as const);
+  const before = isObject(original) ? original : {};
+  const parts = Object.keys({ ...theirs, ...mine }).map((name) => [name, merge(before[name], mine[name], theirs[name])] as const);
   return Object.fromEntries(parts.filter(([, value]) => value !== undefined));
 }
 
 export type Difference = { readonly field: string; readonly was: string | undefined; readonly now: string | undefined };
 
-export function differences(was: unknown, now: unknown, field = ""): readonly Difference[] {
-  if (isSame(was, now)) return [];
-  if ((isObject(was) || was === undefined) && (isObject(now) || now === undefined)) {
-    const names = new Set([...Object.keys(was ?? {}), ...Object.keys(now ?? {})]);
-    return [...names].flatMap((name) => differences(was?.[name], now?.[name], field === "" ? name : `${field}.${name}`));
+export function differences(original: unknown, edited: unknown, field = ""): readonly Difference[] {
+  if (isSame(original, edited)) return [];
+  if ((isObject(original) || original === undefined) && (isObject(edited) || edited === undefined)) {
+    const names = new Set([...Object.keys(original ?? {}), ...Object.keys(edited ?? {})]);
+    return [...names].flatMap((name) => differences(original?.[name], edited?.[name], field === "" ? name : `${field}.${name}`));
   }
   const text = (value: unknown): string | undefined => (typeof value === "string" ? value : JSON.stringify(value));
-  return [{ field, was: text(was), now: text(now) }];
+  return [{ field, was: text(original), now: text(edited) }];
 }
 
 /** Converts "10m", "1h 30m", "1.5 s" or "500 ms" to an ISO 8601 duration. Returns undefined if the text is invalid. */
-export function isoOf(text: string): string | undefined {
+export function toIsoDuration(text: string): string | undefined {
   const plain = text.trim();
   if (/^PT?\d[\d.TWDHMS]*[WDHMS]$/i.test(plain)) return plain.toUpperCase();
   const amounts = durationAmounts(plain);
@@ -100,7 +100,7 @@ export function isZone(text: string): boolean {
 }
 
 /** Returns the script if the payload's argv is ["sh", "-c", script]. */
-export function lineOf(payload: unknown): string | undefined {
+export function shellScriptOf(payload: unknown): string | undefined {
   const words = isObject(payload) && Array.isArray(payload["argv"]) ? payload["argv"] : undefined;
   return words?.length === 3 && words[0] === "sh" && words[1] === "-c" && typeof words[2] === "string" ? words[2] : undefined;
 }
@@ -116,13 +116,13 @@ export function withField(value: unknown, name: string, text: string): Fields {
 }
 
 /** Like "team=billing, tier=1". */
-export function labelsIn(labels: unknown): string {
+export function formatLabels(labels: unknown): string {
   return Object.entries(isObject(labels) ? labels : {})
     .map(([name, value]) => `${name}=${String(value)}`)
     .join(", ");
 }
 
-export function labelsOf(text: string): Fields | undefined {
+export function parseLabels(text: string): Fields | undefined {
   const parts = text.split(",").filter((part) => part.trim() !== "");
   const pairs = parts.map((part) => /^\s*([^=\s]+)\s*=\s*(.*?)\s*$/.exec(part));
   if (pairs.some((pair) => pair === null)) return undefined;
@@ -130,35 +130,35 @@ export function labelsOf(text: string): Fields | undefined {
 }
 
 /** One header per line, like "x-team: billing". */
-export function headersIn(payload: unknown): string {
-  return partsIn(payload, "headers")
+export function formatHeaders(payload: unknown): string {
+  return entriesIn(payload, "headers")
     .map(([name, value]) => `${name}: ${valueText(value)}`)
     .join("\n");
 }
 
-export function headersOf(text: string): Fields | undefined {
-  return fieldsIn(text, /^\s*([^:\s]+)\s*:\s*(.*?)\s*$/);
+export function parseHeaders(text: string): Fields | undefined {
+  return parsePairs(text, /^\s*([^:\s]+)\s*:\s*(.*?)\s*$/);
 }
 
 /** One environment variable per line, like "MODE=fast". Returns undefined if a value contains a newline. */
-export function variablesIn(payload: unknown): string | undefined {
-  const lines = partsIn(payload, "env").map(([name, value]) => `${name}=${valueText(value)}`);
+export function formatEnv(payload: unknown): string | undefined {
+  const lines = entriesIn(payload, "env").map(([name, value]) => `${name}=${valueText(value)}`);
   return lines.some((line) => line.includes("\n")) ? undefined : lines.join("\n");
 }
 
-export function variablesOf(text: string): Fields | undefined {
-  return fieldsIn(text, /^\s*([A-Za-z_][A-Za-z0-9_]*)=(.*)$/);
+export function parseEnv(text: string): Fields | undefined {
+  return parsePairs(text, /^\s*([A-Za-z_][A-Za-z0-9_]*)=(.*)$/);
 }
 
-function partsIn(payload: unknown, name: string): readonly (readonly [string, unknown])[] {
+function entriesIn(payload: unknown, name: string): readonly (readonly [string, unknown])[] {
   return isObject(payload) && isObject(payload[name]) ? Object.entries(payload[name]) : [];
 }
 
-function fieldsIn(text: string, form: RegExp): Fields | undefined {
+function parsePairs(text: string, form: RegExp): Fields | undefined {
   const lines = text.split("\n").filter((line) => line.trim() !== "");
   const pairs = lines.map((line) => form.exec(line));
   if (pairs.some((pair) => pair === null)) return undefined;
-  return Object.fromEntries(pairs.map((pair) => [pair?.[1], valueIn(pair?.[2] ?? "")]));
+  return Object.fromEntries(pairs.map((pair) => [pair?.[1], parseValue(pair?.[2] ?? "")]));
 }
 
 /** Secret references are written as JSON, as in the API. */
@@ -166,7 +166,7 @@ function valueText(value: unknown): string {
   return typeof value === "string" ? value : JSON.stringify(value);
 }
 
-function valueIn(text: string): unknown {
+function parseValue(text: string): unknown {
   if (!/^\{\s*"(?:\$secret|prefix)"/.test(text)) return text;
   try {
     return JSON.parse(text) as unknown;
@@ -175,18 +175,18 @@ function valueIn(text: string): unknown {
   }
 }
 
-export function wordsIn(payload: unknown): readonly string[] {
+export function containerArgs(payload: unknown): readonly string[] {
   const words = isObject(payload) ? payload["command"] : undefined;
   return Array.isArray(words) ? words.map(String) : [];
 }
 
 /** Splits a line with shell quoting rules but no expansion. Returns undefined if a quote isn't closed. */
-export function wordsOf(text: string): readonly string[] | undefined {
+export function shellSplit(text: string): readonly string[] | undefined {
   const pieces = /(\s+)|'([^']*)'|"((?:[^"\\]|\\[^])*)"|\\([^])|([^\s'"\\]+)|([^])/g;
   const words: string[] = [];
   let isOpen = false;
-  for (const [, space, single, double, escaped, plain, odd] of text.matchAll(pieces)) {
-    if (odd !== undefined) return undefined;
+  for (const [, space, single, double, escaped, plain, stray] of text.matchAll(pieces)) {
+    if (stray !== undefined) return undefined;
     const piece = single ?? double?.replaceAll(/\\(["\\$`])/g, "$1") ?? escaped ?? plain ?? "";
     if (space === undefined) words.push((isOpen ? (words.pop() ?? "") : "") + piece);
     isOpen = space === undefined;
@@ -195,7 +195,7 @@ export function wordsOf(text: string): readonly string[] | undefined {
 }
 
 /** Sets a container's resource limit, and removes any conflicting value from its payload. */
-export function withNeed({ payload, resources }: Fields, name: "cpu" | "memory_mb", value: number | undefined): Fields {
+export function withResource({ payload, resources }: Fields, name: "cpu" | "memory_mb", value: number | undefined): Fields {
   const { [name]: _, ...work } = isObject(payload) ? payload : {};
   const { [name]: __, ...others } = isObject(resources) ? resources : {};
   const needs = value === undefined ? others : { ...others, [name]: value };

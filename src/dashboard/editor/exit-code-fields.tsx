@@ -3,7 +3,7 @@
 import { codeFields } from "../../definition/codes.ts";
 import { textIn, type Fields } from "./draft.ts";
 import type { Job } from "../app/types.ts";
-import { isoWords } from "../format/humanize.ts";
+import { formatIsoDuration } from "../format/humanize.ts";
 import type { FactRow } from "../ui/description-list.tsx";
 import { Text, type Change } from "./text-field.tsx";
 
@@ -18,13 +18,13 @@ export function Codes({ fields, change }: { readonly fields: Fields; readonly ch
 }
 
 /** Returns a patch that removes the code rules that don't apply to this job type. */
-export function misfitsOf(jobType: string): Fields {
+export function clearInvalidCodes(jobType: string): Fields {
   return Object.fromEntries(codeFields.filter(({ jobTypes }) => !jobTypes.includes(jobType)).map(({ name }) => [name, undefined]));
 }
 
-export function endRows(job: Job): readonly FactRow[] {
+export function outcomeRows(job: Job): readonly FactRow[] {
   const codes = codeFields.flatMap(({ name }): FactRow[] => {
     return job[name] === undefined ? [] : [[labels[name], <code key={name}>{job[name]}</code>]];
   });
-  return job.keep_output === undefined ? codes : [...codes, ["Output is kept for", isoWords(job.keep_output)]];
+  return job.keep_output === undefined ? codes : [...codes, ["Output is kept for", formatIsoDuration(job.keep_output)]];
 }

@@ -1,45 +1,45 @@
 // Maps the server's validation errors to form fields, and rewords them using the form's labels.
 
-import { isoWords } from "../format/humanize.ts";
+import { formatIsoDuration } from "../format/humanize.ts";
 
 export type FieldRefusal = { readonly field: string; readonly detail: string };
 /** Maps each visible field's API name to its label, in display order. */
 export type FieldLabels = ReadonlyMap<string, string>;
 
 /** API fields whose errors are shown at a differently named form field. */
-const OTHER_NAMES: Readonly<Record<string, string>> = {
+const FIELD_ALIASES: Readonly<Record<string, string>> = {
   "resources.cpu": "payload.cpu",
   "resources.memory_mb": "payload.memory_mb",
   "retry.max_delay": "retry.initial_delay",
 };
 
 /** Prefers the field itself, then its parent. Schedule errors fall back to the first schedule field. */
-function shownAs(field: string, labels: FieldLabels): string | undefined {
+function findFormField(field: string, labels: FieldLabels): string | undefined {
   const names = [...labels.keys()];
-  const own = names.find((name) => name === field || name === OTHER_NAMES[field]) ?? names.find((name) => field.startsWith(`${name}.`));
+  const own = names.find((name) => name === field || name === FIELD_ALIASES[field]) ?? names.find((name) => field.startsWith(`${name}.`));
   return own ?? (/^schedule(\.|$)/.test(field) ? names.find((name) => /^schedule[._]/.test(name)) : undefined);
 }
 
 /** `placed` has one message per visible field. `others` lists the errors that match no visible field. */
-export function placeRefusals(
-  refusals: readonly FieldRefusal[],
+export function assignErrors(
+  errors: readonly FieldRefusal[],
   labels: FieldLabels,
 ): { readonly placed: ReadonlyMap<string, string>; readonly others: readonly string[] } {
   const placed = new Map<string, string>();
   const others: string[] = [];
-  for (const { field, detail } of refusals) {
-    const name = shownAs(field, labels);
+  for (const { field, detail } of errors) {
+    const name = findFormField(field, labels);
     if (name === undefined) others.push(detail);
-    else if (!placed.has(name)) placed.set(name, reworded(field, detail, name, labels));
+    else if (!placed.has(name)) placed.set(name, reword(field, detail, name, labels));
   }
   return { placed, others };
 }
 
-function reworded(field: string, detail: string, name: string, labels: FieldLabels): string {
+function reword(field: string, detail: string, name: string, labels: FieldLabels): string {
   const why = detail.startsWith(`${field}: `) ? detail.slice(field.length + 2) : detail;
   // Quoted text is user input, so it is left unchanged.
   const text = why.replace(/"[^"]*"|\b[a-z]+(?:[._][a-z]+)+\b|\bPT?\d\w+/g, (word) => {
-    return labels.has(word) ? `“${labels.get(word)}”` : isoWords(word);
+    return labels.has(word) ? `“${labels.get(word)}”` : formatIsoDuration(word);
   });
   const part = field.startsWith(`${name}.`) ? field.slice(name.length + 1) : "";
   // Prefix the message with the header, label or input name, but not with a list index.

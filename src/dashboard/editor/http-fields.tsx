@@ -2,10 +2,10 @@
 
 import type { ComponentChildren } from "preact";
 import { isObject } from "../../base/values.ts";
-import { headersIn, headersOf, methodOf, textIn, withField, type Fields } from "./draft.ts";
+import { formatHeaders, parseHeaders, methodOf, textIn, withField, type Fields } from "./draft.ts";
 import { Choice } from "./policy-fields.tsx";
-import { Area, Text, type Change } from "./text-field.tsx";
-import { Lines } from "./multiline-field.tsx";
+import { TextArea, Text, type Change } from "./text-field.tsx";
+import { MultilineField } from "./multiline-field.tsx";
 
 const METHODS = ["GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "OPTIONS"];
 
@@ -29,24 +29,24 @@ export function Request({ fields, change }: { readonly fields: Fields; readonly 
     <>
       <Text label="URL" field="payload.url" type="url" hint="https://" value={textIn(payload, "url")} set={put("url")} />
       <Choice label="Method" field="payload.method" value={method} words={methods} set={put("method")} />
-      <Lines
+      <MultilineField
         label="Headers"
         field="payload.headers"
         hint="x-team: billing"
-        told={headersIn(payload)}
-        read={headersOf}
+        told={formatHeaders(payload)}
+        read={parseHeaders}
         set={putHeaders}
         odd="Enter one per line, like x-team: billing"
       />
       {body === "" && ["GET", "HEAD"].includes(method) ? null : (
-        <Area label="Body" field="payload.body" hint='{"month": 11}' value={body} set={putBody} note={bodyNote(body, payload)} />
+        <TextArea label="Body" field="payload.body" hint='{"month": 11}' value={body} set={putBody} note={bodyNote(body, payload)} />
       )}
     </>
   );
 }
 
 function bodyNote(body: string, payload: Fields): string | undefined {
-  if (body === "" || /^content-type:/im.test(headersIn(payload))) return undefined;
+  if (body === "" || /^content-type:/im.test(formatHeaders(payload))) return undefined;
   if (!/^\s*[[{]/.test(body)) return "Sent as plain text";
   try {
     JSON.parse(body);

@@ -4,21 +4,21 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useErrorBoundary, useState } from "preact/hooks";
 import { option } from "../ui/filter.tsx";
 import { isObject, typeable } from "../../base/values.ts";
-import { isJobId, lineOf, textIn, wordsOf, type Fields } from "./draft.ts";
-import { place } from "../app/router.ts";
+import { isJobId, shellScriptOf, textIn, shellSplit, type Fields } from "./draft.ts";
+import { currentRoute } from "../app/router.ts";
 import { rights } from "../app/session.ts";
 import { localZone } from "../app/preferences.ts";
 import type { Job } from "../app/types.ts";
-import { Care, Choice, Sharing } from "./policy-fields.tsx";
-import { misfitsOf } from "./exit-code-fields.tsx";
+import { RetryFields, Choice, PlacementFields } from "./policy-fields.tsx";
+import { clearInvalidCodes } from "./exit-code-fields.tsx";
 import { Container } from "./container-fields.tsx";
-import { Area, Instant, Text, forgetRefusals, type Change } from "./text-field.tsx";
+import { TextArea, Instant, Text, clearFieldErrors, type Change } from "./text-field.tsx";
 import { ErrorText, Section } from "../ui/page-layout.tsx";
-import { Lines } from "./multiline-field.tsx";
+import { MultilineField } from "./multiline-field.tsx";
 import { NextTimes } from "./schedule-preview.tsx";
 import { Request } from "./http-fields.tsx";
-import { Times } from "./schedule-fields.tsx";
-import { After, RunsAfter, type Upstreams } from "./dependency-field.tsx";
+import { ScheduleFields } from "./schedule-fields.tsx";
+import { UpstreamList, RunsAfter, type Upstreams } from "./dependency-field.tsx";
 import { InputsField } from "../jobs/upcoming-runs.tsx";
 
 type FormProps = { readonly fields: Fields; readonly set: (fields: Fields) => void; readonly isNew?: boolean };
@@ -26,42 +26,42 @@ type FormProps = { readonly fields: Fields; readonly set: (fields: Fields) => vo
 /** The save button is outside the form and refers to it by this id, so pressing Enter in a field still saves. */
 export const FORM_ID = "definition";
 
-export function Form({ fields, set, isNew = false, isChanged }: FormProps & { readonly isChanged: boolean }) {
+export function JobForm({ fields, set, isNew = false, isChanged }: FormProps & { readonly isChanged: boolean }) {
   const change: Change = (changes) =>
     set(Object.fromEntries(Object.entries({ ...fields, ...changes }).filter(([, value]) => value !== undefined)));
   // Fields hold their own text, so they are remounted after each JSON edit.
-  const [jsonEdits, countEdits] = useState(0);
+  const [jsonEdits, setJsonEdits] = useState(0);
   const setJson = (next: Fields): void => {
-    countEdits(jsonEdits + 1);
+    setJsonEdits(jsonEdits + 1);
     set(next);
   };
-  useEffect(() => forgetRefusals, []);
+  useEffect(() => clearFieldErrors, []);
   const text = (field: string) => {
     return { field, value: textIn(fields, field), set: (typed: string) => change({ [field]: typed || undefined }) };
   };
   const id = textIn(fields, "job_id");
-  const oddId = id === "" || isJobId(id) ? undefined : "Use up to 128 letters, digits and . _ : - without spaces";
+  const idError = id === "" || isJobId(id) ? undefined : "Use up to 128 letters, digits and . _ : - without spaces";
   return (
     <form id={FORM_ID} class="editor" data-draft={isChanged ? "" : undefined} onSubmit={(event) => event.preventDefault()}>
-      <Halves key={jsonEdits}>
+      <FieldColumns key={jsonEdits}>
         <Section title="What">
           {isNew ? (
             <div class="pair">
-              <Text label="ID" hint="generated if empty" odd={oddId} {...text("job_id")} />
-              <Text label="Namespace" hint={ownSpace()} {...text("namespace")} />
+              <Text label="ID" hint="generated if empty" odd={idError} {...text("job_id")} />
+              <Text label="Namespace" hint={impliedNamespace()} {...text("namespace")} />
             </div>
           ) : null}
-          <What fields={fields} change={change} />
+          <PayloadFields fields={fields} change={change} />
           <InputsField fields={fields} change={change} />
           <Text label="Description" {...text("description")} set={(description) => change({ description })} />
           <Text label="Owner" hint="who to contact" {...text("owner")} />
         </Section>
         <Section title="When">
-          <When fields={fields} change={change} isNew={isNew} />
+          <TriggerFields fields={fields} change={change} isNew={isNew} />
         </Section>
-        <Care fields={fields} change={change} />
-        <Sharing fields={fields} change={change} />
-      </Halves>
+        <RetryFields fields={fields} change={change} />
+        <PlacementFields fields={fields} change={change} />
+      </FieldColumns>
       <details class="commands">
         <summary>All fields as JSON</summary>
         <Json fields={fields} set={setJson} />
@@ -71,14 +71,14 @@ export function Form({ fields, set, isNew = false, isChanged }: FormProps & { re
 }
 
 /** An error boundary, since hand-edited JSON may have a shape that the fields can't render. */
-function Halves({ children }: { readonly children: ComponentChildren }) {
+function FieldColumns({ children }: { readonly children: ComponentChildren }) {
   const [error] = useErrorBoundary();
   if (error === undefined || error === null) return <div class="halves">{children}</div>;
   return <ErrorText error="The fields can't show this definition. Correct it under “All fields as JSON”." />;
 }
 
 /** The default is the user's only writable namespace if there is exactly one, and otherwise `default`. */
-function ownSpace(): string {
+function impliedNamespace(): string {
   const [first = "default", ...others] = rights.value.where("jobs:write") ?? [];
   return others.length === 0 ? first : "default";
 }
@@ -90,16 +90,16 @@ const PAYLOADS: Readonly<Record<string, unknown>> = {
 };
 const TYPES = ["http", "shell", "container", "noop"];
 
-function What({ fields, change }: { readonly fields: Fields; readonly change: Change }) {
+function PayloadFields({ fields, change }: { readonly fields: Fields; readonly change: Change }) {
   const type = textIn(fields, "job_type");
   const types = Object.fromEntries([...TYPES, type].map((each) => [each, each]));
-  const turn = (to: string): void => {
+  const switchTo = (to: string): void => {
     const hasOutput = to === "shell" || to === "container";
-    change({ job_type: to, payload: PAYLOADS[to], ...misfitsOf(to), ...(!hasOutput && { output_encoding: undefined }) });
+    change({ job_type: to, payload: PAYLOADS[to], ...clearInvalidCodes(to), ...(!hasOutput && { output_encoding: undefined }) });
   };
   return (
     <>
-      <Choice label="Type" field="job_type" value={type} words={types} set={turn} />
+      <Choice label="Type" field="job_type" value={type} words={types} set={switchTo} />
       {type === "http" ? <Request fields={fields} change={change} /> : null}
       {type === "container" ? <Container fields={fields} change={change} /> : null}
       {type === "shell" ? <Shell fields={fields} change={change} /> : null}
@@ -115,17 +115,19 @@ function Shell({ fields, change }: { readonly fields: Fields; readonly change: C
   const put = (part: Fields): void => change({ payload: { ...payload, ...part } });
   const shared = { label: "Command", hint: "bin/close --day yesterday" };
   // Decided once, so the field doesn't switch modes while the user types.
-  const [isWords] = useState(Array.isArray(argv) && lineOf(payload) === undefined);
+  const [isArgv] = useState(Array.isArray(argv) && shellScriptOf(payload) === undefined);
   if (typeof command === "string")
-    return <Area {...shared} field="payload.command" value={command} set={(text) => put({ command: text })} />;
-  if (!isWords)
-    return <Area {...shared} field="payload.argv" value={lineOf(payload) ?? ""} set={(text) => put({ argv: ["sh", "-c", text] })} />;
+    return <TextArea {...shared} field="payload.command" value={command} set={(text) => put({ command: text })} />;
+  if (!isArgv)
+    return (
+      <TextArea {...shared} field="payload.argv" value={shellScriptOf(payload) ?? ""} set={(text) => put({ argv: ["sh", "-c", text] })} />
+    );
   return (
-    <Lines
+    <MultilineField
       {...shared}
       field="payload.argv"
       told={typeable(Array.isArray(argv) ? argv.map(String) : [])}
-      read={wordsOf}
+      read={shellSplit}
       set={(words) => put({ argv: words })}
       note="It runs without a shell. For pipes and variables: sh -c '...'"
       odd="A quotation mark is missing"
@@ -139,7 +141,7 @@ function Encoding({ fields, change }: { readonly fields: Fields; readonly change
 }
 
 type Schedule = NonNullable<Job["schedule"]>;
-const ways = {
+const scheduleModes = {
   words: "In words",
   cron: "On a cron schedule",
   every: "At an interval",
@@ -148,9 +150,9 @@ const ways = {
   boot: "When a machine boots",
   several: "On several schedules",
 } as const;
-type Way = keyof typeof ways;
+type ScheduleMode = keyof typeof scheduleModes;
 
-function wayOf(schedule: Schedule | undefined, upstreams: Upstreams | undefined): Way {
+function modeOf(schedule: Schedule | undefined, upstreams: Upstreams | undefined): ScheduleMode {
   if (upstreams !== undefined) return "after";
   if (schedule === undefined) return "once";
   if (schedule.when !== undefined) return "words";
@@ -161,12 +163,12 @@ function wayOf(schedule: Schedule | undefined, upstreams: Upstreams | undefined)
 
 type WhenProps = { readonly fields: Fields; readonly change: Change; readonly isNew: boolean };
 
-function When({ fields, change, isNew }: WhenProps) {
+function TriggerFields({ fields, change, isNew }: WhenProps) {
   const schedule = fields["schedule"] as Schedule | undefined;
   const upstreams = fields["depends_on"] as Upstreams | undefined;
   const id = textIn(fields, "job_id");
-  const way = wayOf(schedule, upstreams);
-  const turn = (to: Way): void => {
+  const mode = modeOf(schedule, upstreams);
+  const switchTo = (to: ScheduleMode): void => {
     const none = { schedule: undefined, schedule_time: undefined, depends_on: undefined };
     const timezone = schedule?.timezone ?? localZone;
     if (to === "words") change({ ...none, schedule: { when: "weekdays at 9:00", timezone } });
@@ -181,22 +183,22 @@ function When({ fields, change, isNew }: WhenProps) {
     return (
       <>
         <p>It runs after these jobs. You can't change them, but you can copy it to a new job.</p>
-        <After upstreams={upstreams} />
+        <UpstreamList upstreams={upstreams} />
       </>
     );
   return (
     <>
       <label class="field">
         <span>How often</span>
-        <select value={way} onChange={(event) => turn(event.currentTarget.value as Way)}>
-          {Object.entries(ways)
-            .filter(([name]) => (isNew || name !== "after") && (name !== "several" || way === "several"))
+        <select value={mode} onChange={(event) => switchTo(event.currentTarget.value as ScheduleMode)}>
+          {Object.entries(scheduleModes)
+            .filter(([name]) => (isNew || name !== "after") && (name !== "several" || mode === "several"))
             .map(option)}
         </select>
       </label>
-      {schedule === undefined || way === "boot" ? null : <Times schedule={schedule} change={change} />}
+      {schedule === undefined || mode === "boot" ? null : <ScheduleFields schedule={schedule} change={change} />}
       {upstreams === undefined ? null : <RunsAfter upstreams={upstreams} change={change} />}
-      {way !== "once" ? null : (
+      {mode !== "once" ? null : (
         <Instant
           label="At"
           field="schedule_time"
@@ -205,10 +207,10 @@ function When({ fields, change, isNew }: WhenProps) {
           note="Leave empty to run it immediately"
         />
       )}
-      {schedule === undefined || way === "boot" ? null : (
+      {schedule === undefined || mode === "boot" ? null : (
         <>
           <h3 class="after">Next runs</h3>
-          <NextTimes schedule={schedule} job={isJobId(id) ? id : place.value.parts[1]} hasWords />
+          <NextTimes schedule={schedule} job={isJobId(id) ? id : currentRoute.value.parts[1]} hasWords />
         </>
       )}
     </>
@@ -217,19 +219,19 @@ function When({ fields, change, isNew }: WhenProps) {
 
 /** Edits are applied as soon as the text is valid JSON. */
 function Json({ fields, set }: FormProps) {
-  const told = JSON.stringify(fields, null, 2);
-  const [draft, type] = useState(told);
-  const [error, fail] = useState<string>();
-  const text = error !== undefined || isSameJson(draft, told) ? draft : told;
+  const serialized = JSON.stringify(fields, null, 2);
+  const [draft, type] = useState(serialized);
+  const [error, setError] = useState<string>();
+  const text = error !== undefined || isSameJson(draft, serialized) ? draft : serialized;
   const put = (typed: string): void => {
     type(typed);
     try {
       const value: unknown = JSON.parse(typed);
       if (!isObject(value)) throw new SyntaxError("a definition must be an object");
-      fail(undefined);
+      setError(undefined);
       set(value as Fields);
     } catch (failure) {
-      fail(failure instanceof Error ? failure.message : String(failure));
+      setError(failure instanceof Error ? failure.message : String(failure));
     }
   };
   return (
@@ -252,9 +254,9 @@ function Json({ fields, set }: FormProps) {
   );
 }
 
-function isSameJson(text: string, told: string): boolean {
+function isSameJson(text: string, serialized: string): boolean {
   try {
-    return JSON.stringify(JSON.parse(text), null, 2) === told;
+    return JSON.stringify(JSON.parse(text), null, 2) === serialized;
   } catch {
     return false;
   }

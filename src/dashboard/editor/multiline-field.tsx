@@ -1,9 +1,9 @@
 // A multi-line form field whose value is applied whenever its text parses.
 
 import { useState } from "preact/hooks";
-import { Area } from "./text-field.tsx";
+import { TextArea } from "./text-field.tsx";
 
-type LinesProps<T> = {
+type MultilineProps<T> = {
   readonly label: string;
   readonly field: string;
   readonly hint: string;
@@ -16,13 +16,13 @@ type LinesProps<T> = {
   readonly odd: string;
 };
 
-export function Lines<T>({ told, read, set, odd, ...others }: LinesProps<T>) {
-  const [text, type] = useState(told);
-  const isOdd = read(text) === undefined;
+export function MultilineField<T>({ told, read, set, odd, ...others }: MultilineProps<T>) {
+  const [text, setText] = useState(told);
+  const isInvalid = read(text) === undefined;
   const put = (typed: string): void => {
-    type(typed);
+    setText(typed);
     const value = read(typed);
     if (value !== undefined) set(value);
   };
-  return <Area {...others} value={text} set={put} odd={isOdd ? odd : undefined} />;
+  return <TextArea {...others} value={text} set={put} odd={isInvalid ? odd : undefined} />;
 }

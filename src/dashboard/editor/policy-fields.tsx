@@ -3,17 +3,17 @@
 import { useState } from "preact/hooks";
 import { option } from "../ui/filter.tsx";
 import { isObject } from "../../base/values.ts";
-import { isoOf, labelsIn, labelsOf, textIn, type Fields } from "./draft.ts";
-import { isoWords } from "../format/humanize.ts";
+import { toIsoDuration, formatLabels, parseLabels, textIn, type Fields } from "./draft.ts";
+import { formatIsoDuration } from "../format/humanize.ts";
 import { Codes } from "./exit-code-fields.tsx";
-import { Field, Numeral, Text, useTyped, type Change } from "./text-field.tsx";
+import { Field, NumberField, Text, useFieldText, type Change } from "./text-field.tsx";
 import { Section } from "../ui/page-layout.tsx";
 
-type CareProps = { readonly fields: Fields; readonly change: Change };
+type PolicyProps = { readonly fields: Fields; readonly change: Change };
 
 const OVERLAPS = { skip: "skip the new run", queue: "queue the new run", cancel_running: "cancel the previous run", allow: "run both" };
 
-export function Care({ fields, change }: CareProps) {
+export function RetryFields({ fields, change }: PolicyProps) {
   const retry = isObject(fields["retry"]) ? fields["retry"] : {};
   const bound = (field: string) => ({ field, value: textIn(fields, field), set: (iso?: string) => change({ [field]: iso }) });
   const setRetry = (name: string, value: unknown): void => {
@@ -24,22 +24,22 @@ export function Care({ fields, change }: CareProps) {
   return (
     <Section title="Retries and timeouts">
       <div class="fields">
-        <Numeral
+        <NumberField
           label="Attempts"
           hint="3"
           field="retry.max_attempts"
           value={retry["max_attempts"]}
           set={(attempts) => setRetry("max_attempts", attempts)}
         />
-        <Span
+        <DurationField
           label="First retry after"
           hint="1s"
           field="retry.initial_delay"
           value={textIn(retry, "initial_delay")}
           set={(iso) => setRetry("initial_delay", iso)}
         />
-        <Span label="Timeout per attempt" hint="1h" {...bound("timeout")} />
-        <Span label="Heartbeat timeout" hint="none" {...bound("heartbeat_timeout")} />
+        <DurationField label="Timeout per attempt" hint="1h" {...bound("timeout")} />
+        <DurationField label="Heartbeat timeout" hint="none" {...bound("heartbeat_timeout")} />
         <Choice
           label="If it is still running when due"
           field="overlap"
@@ -54,14 +54,14 @@ export function Care({ fields, change }: CareProps) {
           set={(delivery) => change({ delivery })}
         />
         <Codes fields={fields} change={change} />
-        <Span label="Keep output for" hint="as long as there is room" {...bound("keep_output")} />
+        <DurationField label="Keep output for" hint="as long as there is room" {...bound("keep_output")} />
         <Labels fields={fields} change={change} />
       </div>
     </Section>
   );
 }
 
-export function Sharing({ fields, change }: CareProps) {
+export function PlacementFields({ fields, change }: PolicyProps) {
   const isAtBoot = isObject(fields["schedule"]) && fields["schedule"]["at_boot"] === true;
   const bound = (field: string) => ({
     field,
@@ -71,12 +71,12 @@ export function Sharing({ fields, change }: CareProps) {
   return (
     <Section title="Limits and placement">
       <div class="fields">
-        <Numeral
+        <NumberField
           label="Concurrency limit"
           hint="1"
           field="max_concurrent"
           value={fields["max_concurrent"]}
-          set={(most) => change({ max_concurrent: most })}
+          set={(max) => change({ max_concurrent: max })}
         />
         <Text label="Concurrency key" note="Jobs with the same key share the limit" hint="customer-7" {...bound("concurrency_key")} />
         <Text label="Queue" hint="the namespace's queue" {...bound("queue")} />
@@ -99,12 +99,12 @@ export function Sharing({ fields, change }: CareProps) {
   );
 }
 
-function Tags({ fields, change }: CareProps) {
+function Tags({ fields, change }: PolicyProps) {
   const placement = isObject(fields["placement"]) ? fields["placement"] : {};
   const tags = Array.isArray(placement["tags"]) ? placement["tags"].join(", ") : "";
-  const [text, type] = useState(tags);
+  const [text, setText] = useState(tags);
   const put = (typed: string): void => {
-    type(typed);
+    setText(typed);
     const words = typed
       .split(",")
       .map((word) => word.trim())
@@ -115,7 +115,7 @@ function Tags({ fields, change }: CareProps) {
   return <Text label="Node tags" field="placement.tags" hint="any node" value={text} set={put} />;
 }
 
-type SpanProps = {
+type DurationProps = {
   readonly label: string;
   readonly hint: string;
   readonly value: string;
@@ -125,15 +125,15 @@ type SpanProps = {
 };
 
 /** Accepts durations like "1h 30m" and stores them in ISO 8601 format. */
-export function Span({ value, set, ...others }: SpanProps) {
-  const [text, type] = useTyped(value === "" ? undefined : value, isoWords, isoOf);
+export function DurationField({ value, set, ...others }: DurationProps) {
+  const [text, setText] = useFieldText(value === "" ? undefined : value, formatIsoDuration, toIsoDuration);
   const put = (typed: string): void => {
-    type(typed);
+    setText(typed);
     if (typed.trim() === "") set(undefined);
-    else if (isoOf(typed) !== undefined) set(isoOf(typed));
+    else if (toIsoDuration(typed) !== undefined) set(toIsoDuration(typed));
   };
-  const isOdd = text.trim() !== "" && isoOf(text) === undefined;
-  return <Text {...others} value={text} set={put} odd={isOdd ? "Enter a duration, like 10m or 1h 30m" : undefined} />;
+  const isInvalid = text.trim() !== "" && toIsoDuration(text) === undefined;
+  return <Text {...others} value={text} set={put} odd={isInvalid ? "Enter a duration, like 10m or 1h 30m" : undefined} />;
 }
 
 type ChoiceProps = {
@@ -153,13 +153,13 @@ export function Choice({ value, words, set, ...others }: ChoiceProps) {
   return <Field {...others} control={control} />;
 }
 
-function Labels({ fields, change }: CareProps) {
-  const [text, type] = useState(labelsIn(fields["labels"]));
+function Labels({ fields, change }: PolicyProps) {
+  const [text, setText] = useState(formatLabels(fields["labels"]));
   const put = (typed: string): void => {
-    type(typed);
-    const labels = labelsOf(typed);
+    setText(typed);
+    const labels = parseLabels(typed);
     if (labels !== undefined) change({ labels: Object.keys(labels).length === 0 && fields["labels"] === undefined ? undefined : labels });
   };
-  const odd = labelsOf(text) === undefined ? "Enter labels like team=billing" : undefined;
-  return <Text label="Labels" field="labels" hint="team=billing, tier=1" value={text} set={put} odd={odd} />;
+  const error = parseLabels(text) === undefined ? "Enter labels like team=billing" : undefined;
+  return <Text label="Labels" field="labels" hint="team=billing, tier=1" value={text} set={put} odd={error} />;
 }

@@ -1,12 +1,12 @@
 // The form fields for a recurring schedule: one or more cron or interval rules, and the options they share.
 
 import { useState } from "preact/hooks";
-import { useAnswer } from "../app/use-query.ts";
-import { isoOf, isZone } from "./draft.ts";
+import { useQuery } from "../app/use-query.ts";
+import { toIsoDuration, isZone } from "./draft.ts";
 import type { Job, ListedCalendar } from "../app/types.ts";
-import { isoWords } from "../format/humanize.ts";
-import { Choice, Span } from "./policy-fields.tsx";
-import { Instant, Numeral, Text, useTyped, type Change } from "./text-field.tsx";
+import { formatIsoDuration } from "../format/humanize.ts";
+import { Choice, DurationField } from "./policy-fields.tsx";
+import { Instant, NumberField, Text, useFieldText, type Change } from "./text-field.tsx";
 import { CountedFrom } from "../jobs/upcoming-runs.tsx";
 
 type Schedule = NonNullable<Job["schedule"]>;
@@ -16,11 +16,11 @@ type Part<T> = { readonly schedule: T; readonly set: (schedule: T) => void };
 type RulePart<T> = Part<T> & { readonly at?: number };
 
 /** Builds the field paths that the API uses in validation errors. */
-function namesOf(at: number | undefined): (name: string) => string {
+function fieldPaths(at: number | undefined): (name: string) => string {
   return (name) => (at === undefined ? `schedule.${name}` : `schedule.any_of.${at}.${name}`);
 }
 
-export function Times({ schedule, change }: { readonly schedule: Schedule; readonly change: Change }) {
+export function ScheduleFields({ schedule, change }: { readonly schedule: Schedule; readonly change: Change }) {
   const set = (next: Schedule): void => change({ schedule: next });
   const { any_of: several, cron, every, anchor, timezone, dst, ...forAll } = schedule;
   const own = { cron, every, anchor, timezone, dst };
@@ -28,7 +28,7 @@ export function Times({ schedule, change }: { readonly schedule: Schedule; reado
   const more: Rule = { cron: "0 12 * * SAT", timezone: several?.[0]?.timezone ?? timezone ?? "UTC" };
   const put = (rules: readonly Rule[]): void => set(rules.length === 1 ? { ...rules[0], ...forAll } : { any_of: rules, ...forAll });
   // The section starts open if any of its fields is set, and stays open if they are cleared.
-  const [isBound] = useState([...BOUNDS, "calendar" as const].some((name) => schedule[name] !== undefined));
+  const [hasBounds] = useState([...BOUNDS, "calendar" as const].some((name) => schedule[name] !== undefined));
   if (schedule.when !== undefined) return <Phrase schedule={schedule} set={set} />;
   return (
     <>
@@ -46,7 +46,7 @@ export function Times({ schedule, change }: { readonly schedule: Schedule; reado
       <button type="button" class="after" onClick={() => put([...(several ?? [first]), more])}>
         Add another schedule
       </button>
-      <details class="commands" open={isBound}>
+      <details class="commands" open={hasBounds}>
         <summary>Window, number of runs, spread, days off</summary>
         <Bounds schedule={schedule} set={set} />
       </details>
@@ -82,7 +82,7 @@ function RuleFields<T extends Rule>(part: RulePart<T>) {
 }
 
 function Cron<T extends Rule>({ schedule, set, at }: RulePart<T>) {
-  const own = namesOf(at);
+  const own = fieldPaths(at);
   const { cron = "", timezone = "UTC" } = schedule;
   return (
     <>
@@ -111,12 +111,12 @@ function Zones() {
 
 /** An interval of whole days can have a time zone, in which case it also needs a first run time. */
 function Every<T extends Rule>({ schedule, set, at }: RulePart<T>) {
-  const own = namesOf(at);
+  const own = fieldPaths(at);
   const { every = "", timezone, anchor } = schedule;
-  const [text, type] = useTyped(every, isoWords, isoOf);
+  const [text, setText] = useFieldText(every, formatIsoDuration, toIsoDuration);
   const put = (typed: string): void => {
-    type(typed);
-    const iso = isoOf(typed);
+    setText(typed);
+    const iso = toIsoDuration(typed);
     if (iso !== undefined) set({ ...schedule, every: iso });
   };
   const local = /^P[\dWD]+$/.test(every);
@@ -134,7 +134,7 @@ function Every<T extends Rule>({ schedule, set, at }: RulePart<T>) {
         hint="10m, 1h 30m, 2w"
         value={text}
         set={put}
-        odd={isoOf(text) === undefined ? "Enter a duration, like 10m or 1h 30m" : undefined}
+        odd={toIsoDuration(text) === undefined ? "Enter a duration, like 10m or 1h 30m" : undefined}
       />
       {local || timezone !== undefined ? (
         <Text label="In time zone" field={own("timezone")} hint="Europe/Berlin" list="zones" value={timezone ?? ""} set={setZone} />
@@ -172,15 +172,15 @@ function Bounds({ schedule, set }: Part<Schedule>) {
           set={(instant) => put(name, instant)}
         />
       ))}
-      <Numeral
+      <NumberField
         label="Number of runs"
         hint="no limit"
         field="schedule.max_executions"
         value={schedule.max_executions}
-        set={(most) => put("max_executions", most)}
+        set={(max) => put("max_executions", max)}
         note="The job finishes after this many runs"
       />
-      <Span
+      <DurationField
         label="Spread over"
         hint="5m"
         field="schedule.jitter"
@@ -195,7 +195,7 @@ function Bounds({ schedule, set }: Part<Schedule>) {
 
 function DaysOff({ schedule, set }: Part<Schedule>) {
   const { calendar, ...others } = schedule;
-  const { body: calendars = [] } = useAnswer<ListedCalendar[]>("/calendars", 0);
+  const { body: calendars = [] } = useQuery<ListedCalendar[]>("/calendars", 0);
   return (
     <>
       <Text

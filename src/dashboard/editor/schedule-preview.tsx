@@ -3,14 +3,14 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { abortableAfter } from "../app/use-query.ts";
-import { ask, isSilence } from "../app/api.ts";
+import { fetchApi, isNetworkError } from "../app/api.ts";
 import { clock, date, isZone, moment, nextClockChange } from "../format/timestamps.ts";
-import { nowMs, returns } from "../app/live-stats.ts";
+import { nowMs, refreshCount } from "../app/live-stats.ts";
 import type { FieldRefusal } from "./field-errors.ts";
 import { zoneName as chosen } from "../app/preferences.ts";
 import type { Job } from "../app/types.ts";
 import { duration, fromNow } from "../format/humanize.ts";
-import { refusalsIn, showUnplanned } from "./text-field.tsx";
+import { fieldErrorsOf, showPreviewErrors } from "./text-field.tsx";
 import { Time } from "../ui/timestamp.tsx";
 
 type Schedule = NonNullable<Job["schedule"]>;
@@ -33,7 +33,7 @@ type Times = {
 
 const SHOWN = 5;
 const AROUND_MS = 86_400_000;
-const PAUSE_MS = 200;
+const DEBOUNCE_MS = 200;
 
 /** `job` is the job id, which determines cron's H and the jitter offset. `hasWords` adds a description in English. */
 type NextTimesProps = {
@@ -47,33 +47,33 @@ type NextTimesProps = {
 export function NextTimes(props: NextTimesProps) {
   return (
     <div class="nexttimes">
-      <Told {...props} />
+      <Preview {...props} />
     </div>
   );
 }
 
-function Told({ schedule, job, hasWords = false, mark }: NextTimesProps) {
+function Preview({ schedule, job, hasWords = false, mark }: NextTimesProps) {
   const key = JSON.stringify([schedule, job]);
   const named = schedule.timezone ?? schedule.any_of?.find(({ timezone }) => timezone !== undefined)?.timezone ?? "UTC";
   // The previous times stay visible while the user types a zone, and formatting with a partial zone name would throw.
   const zone = isZone(named) ? named : "UTC";
-  const [times, tell] = useState<Times>();
+  const [times, setTimes] = useState<Times>();
   // Refetch once the first time has passed.
   const isPast = times?.next[0] !== undefined && Date.parse(times.next[0]) < nowMs.value;
   useEffect(() => {
-    return abortableAfter(PAUSE_MS, (signal) => {
-      timesOf(job === undefined ? schedule : { ...schedule, job_id: job }, zone, signal).then(
-        (found) => tell({ key, ...found }),
+    return abortableAfter(DEBOUNCE_MS, (signal) => {
+      fetchTimes(job === undefined ? schedule : { ...schedule, job_id: job }, zone, signal).then(
+        (found) => setTimes({ key, ...found }),
         // On a network error, keep the current times; the connection banner reports it.
-        (error: unknown) => signal.aborted || isSilence(error) || tell({ key, ...refusedTimes(error) }),
+        (error: unknown) => signal.aborted || isNetworkError(error) || setTimes({ key, ...errorResult(error) }),
       );
     });
-  }, [key, isPast, returns.value]);
-  const [isAtField, place] = useState(false);
+  }, [key, isPast, refreshCount.value]);
+  const [isAtField, setAtField] = useState(false);
   useEffect(() => {
     if (!hasWords) return undefined;
-    place(showUnplanned(times?.refusals ?? []));
-    return () => void showUnplanned([]);
+    setAtField(showPreviewErrors(times?.refusals ?? []));
+    return () => void showPreviewErrors([]);
   }, [times]);
   if (times === undefined) return <p class="note soft">Loading…</p>;
   if (times.refusals !== undefined)
@@ -109,13 +109,17 @@ function Told({ schedule, job, hasWords = false, mark }: NextTimesProps) {
   );
 }
 
-async function timesOf(schedule: Schedule & { readonly job_id?: string }, zone: string, signal: AbortSignal): Promise<Omit<Times, "key">> {
+async function fetchTimes(
+  schedule: Schedule & { readonly job_id?: string },
+  zone: string,
+  signal: AbortSignal,
+): Promise<Omit<Times, "key">> {
   const change = nextClockChange(Date.now(), zone);
-  const asked = [
+  const requests = [
     { ...schedule, count: SHOWN },
     ...(change === undefined ? [] : [{ ...schedule, after: new Date(change.atMs - AROUND_MS).toISOString(), count: SHOWN }]),
   ];
-  const { body } = await ask<{ results: Result[] }>("/schedules/preview", { method: "POST", body: { schedules: asked }, signal });
+  const { body } = await fetchApi<{ results: Result[] }>("/schedules/preview", { method: "POST", body: { schedules: requests }, signal });
   const [first, second] = body.results;
   const { next = [], notes = [], text, error } = first ?? {};
   const field = [undefined, "schedule"].includes(error?.field) ? "schedule" : `schedule.${error?.field}`;
@@ -124,9 +128,9 @@ async function timesOf(schedule: Schedule & { readonly job_id?: string }, zone: 
 }
 
 /** The preview API reports fields like schedules.0.cron, so convert them to the form's names. */
-function refusedTimes(error: unknown): Omit<Times, "key"> {
+function errorResult(error: unknown): Omit<Times, "key"> {
   const own = (text: string): string => text.replace(/^schedules\.\d+/, "schedule");
-  const refusals = refusalsIn(error).map(({ field, detail }) => ({ field: own(field), detail: own(detail) }));
+  const refusals = fieldErrorsOf(error).map(({ field, detail }) => ({ field: own(field), detail: own(detail) }));
   return { next: [], around: [], notes: [], refusals };
 }
 
@@ -135,17 +139,17 @@ function ClockChange({ zone, next, around }: Pick<Times, "next" | "around"> & { 
   if (change === undefined) return null;
   const after = around.find((at) => Date.parse(at) >= change.atMs);
   const before = [...next, ...around].findLast((at) => Date.parse(at) < change.atMs);
-  const way = change.minutes > 0 ? "forward" : "back";
+  const direction = change.minutes > 0 ? "forward" : "back";
   return (
     <p class="note soft">
-      On {date(change.atMs, zone)}, DST moves the clocks in that time zone {way} by {duration(Math.abs(change.minutes) * 60_000)}.
-      {after === undefined ? "" : ` ${becomes(after, before, zone)}`}
+      On {date(change.atMs, zone)}, DST moves the clocks in that time zone {direction} by {duration(Math.abs(change.minutes) * 60_000)}.
+      {after === undefined ? "" : ` ${describeDstEffect(after, before, zone)}`}
     </p>
   );
 }
 
 /** Describes the DST change's effect. Usually the local time stays the same and the UTC time shifts. */
-function becomes(after: string, before: string | undefined, zone: string): string {
+function describeDstEffect(after: string, before: string | undefined, zone: string): string {
   const [there, utc] = [zone, "UTC"].map((each) => clock(Date.parse(after), each));
   if (before !== undefined && clock(Date.parse(before), zone) === there && clock(Date.parse(before), "UTC") !== utc)
     return `The job stays at ${there} in that zone, which will be ${utc} UTC instead of ${clock(Date.parse(before), "UTC")}.`;

@@ -3,10 +3,10 @@
 import { signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect, useId, useState } from "preact/hooks";
-import { Problem, textOf } from "../app/api.ts";
+import { Problem, errorMessage } from "../app/api.ts";
 import type { Fields } from "./draft.ts";
-import { instantIn, offsetMinutes } from "../format/timestamps.ts";
-import { placeRefusals, type FieldRefusal } from "./field-errors.ts";
+import { parseLocalTime, offsetMinutes } from "../format/timestamps.ts";
+import { assignErrors, type FieldRefusal } from "./field-errors.ts";
 import { zoneName } from "../app/preferences.ts";
 
 /** Merges changes into the definition. An undefined value removes the field. */
@@ -15,65 +15,65 @@ export type Change = (changes: Fields) => void;
 type Texts = ReadonlyMap<string, string>;
 const NONE: Texts = new Map();
 /** Server errors by field. Each is cleared when its field is edited. */
-const refused = signal(NONE);
+const serverErrors = signal(NONE);
 /** Errors from the schedule preview, by field. */
-const unplanned = signal(NONE);
+const previewErrors = signal(NONE);
 
 const fieldsShown = (): readonly HTMLElement[] => [...document.querySelectorAll<HTMLElement>(".editor [data-field]")];
 const labelOf = (field: HTMLElement): string => field.closest("label")?.querySelector("span")?.textContent ?? "";
 
-function onScreen(refusals: readonly FieldRefusal[]): ReturnType<typeof placeRefusals> {
-  return placeRefusals(refusals, new Map(fieldsShown().map((each) => [each.dataset["field"] ?? "", labelOf(each)])));
+function onScreen(errors: readonly FieldRefusal[]): ReturnType<typeof assignErrors> {
+  return assignErrors(errors, new Map(fieldsShown().map((each) => [each.dataset["field"] ?? "", labelOf(each)])));
 }
 
-export function refusalsIn(failure: unknown): readonly FieldRefusal[] {
-  const detail = textOf(failure);
+export function fieldErrorsOf(failure: unknown): readonly FieldRefusal[] {
+  const detail = errorMessage(failure);
   if (!(failure instanceof Problem)) return [{ field: "", detail }];
   if (failure.code === "exists") return [{ field: "job_id", detail: "A job with this ID already exists" }];
   return failure.errors ?? [{ field: failure.field ?? "", detail }];
 }
 
 /** Shows each error at its field and focuses the first. Returns a summary that includes errors with no field. */
-export function refuse(refusals: readonly FieldRefusal[]): string | undefined {
-  const { placed, others } = onScreen(refusals);
-  refused.value = placed;
+export function showFieldErrors(errors: readonly FieldRefusal[]): string | undefined {
+  const { placed, others } = onScreen(errors);
+  serverErrors.value = placed;
   const wrong = fieldsShown().filter((each) => placed.has(each.dataset["field"] ?? ""));
-  goTo(wrong[0] ?? null);
+  focusField(wrong[0] ?? null);
   const named = wrong.length === 0 ? [] : [`Not saved. Check ${wrong.map((each) => `“${labelOf(each)}”`).join(", ")}.`];
   return [...named, ...others].join(" ") || undefined;
 }
 
 /** Shows schedule preview errors at their fields. Returns whether every error had a field. */
-export function showUnplanned(refusals: readonly FieldRefusal[]): boolean {
-  const { placed, others } = onScreen(refusals);
-  unplanned.value = placed;
+export function showPreviewErrors(errors: readonly FieldRefusal[]): boolean {
+  const { placed, others } = onScreen(errors);
+  previewErrors.value = placed;
   return others.length === 0;
 }
 
-export function forgetRefusals(): void {
-  refused.value = NONE;
+export function clearFieldErrors(): void {
+  serverErrors.value = NONE;
 }
 
 /** Focuses the first field with invalid input and returns an error message, or undefined if all fields are valid. */
-export function unreadable(): string | undefined {
+export function findInvalidInput(): string | undefined {
   const odd = document.querySelector<HTMLElement>(".editor [data-odd]");
   if (odd === null) return undefined;
-  goTo(odd);
+  focusField(odd);
   return `Not saved. “${odd.dataset["odd"]}” has an invalid value.`;
 }
 
-function goTo(element: HTMLElement | null): void {
+function focusField(element: HTMLElement | null): void {
   const details = element?.closest("details");
   if (details) details.open = true;
   element?.focus();
 }
 
 /** Keeps the text as typed, unless the value is changed elsewhere. `read` returns undefined for invalid text. */
-export function useTyped<T>(value: T | undefined, write: (value: T) => string, read: (text: string) => T | undefined) {
-  const told = value === undefined ? "" : write(value);
-  const [text, type] = useState(told);
+export function useFieldText<T>(value: T | undefined, write: (value: T) => string, read: (text: string) => T | undefined) {
+  const formatted = value === undefined ? "" : write(value);
+  const [text, type] = useState(formatted);
   useEffect(() => {
-    if (read(text) !== value) type(told);
+    if (read(text) !== value) type(formatted);
   }, [value]);
   return [text, type] as const;
 }
@@ -94,16 +94,17 @@ export function Field({ label, field, note, odd, text, control }: FieldProps) {
   const id = useId();
   const [first] = useState(text);
   // Only validate after an edit, so a stored value that this field can't represent doesn't block other changes.
-  const [isTouched, touch] = useState(false);
+  const [isTouched, setTouched] = useState(false);
   const wrong = isTouched ? odd : undefined;
-  const error = wrong ?? (field === undefined ? undefined : (refused.value.get(field) ?? unplanned.value.get(field)));
+  const error = wrong ?? (field === undefined ? undefined : (serverErrors.value.get(field) ?? previewErrors.value.get(field)));
   const below = error ?? note;
   const typed = (): void => {
-    touch(true);
-    if (field !== undefined && refused.value.has(field)) refused.value = new Map([...refused.value].filter(([name]) => name !== field));
+    setTouched(true);
+    if (field !== undefined && serverErrors.value.has(field))
+      serverErrors.value = new Map([...serverErrors.value].filter(([name]) => name !== field));
   };
   return (
-    <label class="field" onInput={typed} onKeyUp={({ key }) => /^\d$/.test(key) && touch(true)}>
+    <label class="field" onInput={typed} onKeyUp={({ key }) => /^\d$/.test(key) && setTouched(true)}>
       <span id={`${id}-label`}>{label}</span>
       {control({
         "aria-labelledby": `${id}-label`,
@@ -134,7 +135,7 @@ type TextProps = Pick<FieldProps, "label" | "field" | "note" | "odd"> & {
 
 export function Text({ value, set, hint, list, type = "text", odd, isHidden = false, ...others }: TextProps) {
   // Browsers report an empty value for a date without a time, so track that case separately.
-  const [isHalf, half] = useState(false);
+  const [isPartial, setPartial] = useState(false);
   const shared = {
     // Match the browser's format: setting different text for the same time would reset a partly typed year.
     value: type === "datetime-local" ? value.replace(/^(.{16}):00$/, "$1") : value,
@@ -143,7 +144,7 @@ export function Text({ value, set, hint, list, type = "text", odd, isHidden = fa
     autocomplete: "off",
     onInput: (event: { readonly currentTarget: { readonly value: string } }) => set(event.currentTarget.value),
   } as const;
-  const check = ({ currentTarget: it }: { readonly currentTarget: HTMLInputElement }): void => half(it.validity?.badInput);
+  const check = ({ currentTarget: it }: { readonly currentTarget: HTMLInputElement }): void => setPartial(it.validity?.badInput);
   // Enter submits the form without leaving the field.
   const checks = {
     onBlur: check,
@@ -155,12 +156,12 @@ export function Text({ value, set, hint, list, type = "text", odd, isHidden = fa
     ) : (
       <input {...attributes} {...shared} {...checks} type={type} list={list} />
     );
-  return <Field {...others} text={value} odd={odd ?? (isHalf ? "Enter both a date and a time" : undefined)} control={control} />;
+  return <Field {...others} text={value} odd={odd ?? (isPartial ? "Enter both a date and a time" : undefined)} control={control} />;
 }
 
 type AreaProps = Pick<TextProps, "label" | "field" | "note" | "odd" | "value" | "set" | "hint">;
 
-export function Area({ value, set, hint, ...others }: AreaProps) {
+export function TextArea({ value, set, hint, ...others }: AreaProps) {
   const control = (attributes: object): ComponentChildren => (
     <textarea
       {...attributes}
@@ -182,8 +183,8 @@ export function Instant(props: InstantProps) {
 
 function InstantIn({ zone, label, value, set, ...others }: InstantProps & { readonly zone: string }) {
   const write = (atMs: number): string => new Date(atMs + offsetMinutes(atMs, zone) * 60_000).toISOString().slice(0, 19);
-  const read = (typed: string): number | undefined => (/^[1-9]\d{3}-/.test(typed) ? instantIn(typed, zone) : undefined);
-  const [text, type] = useTyped(Number.isNaN(Date.parse(value)) ? undefined : Date.parse(value), write, read);
+  const read = (typed: string): number | undefined => (/^[1-9]\d{3}-/.test(typed) ? parseLocalTime(typed, zone) : undefined);
+  const [text, type] = useFieldText(Number.isNaN(Date.parse(value)) ? undefined : Date.parse(value), write, read);
   const put = (typed: string): void => {
     type(typed);
     const atMs = read(typed);
@@ -194,24 +195,26 @@ function InstantIn({ zone, label, value, set, ...others }: InstantProps & { read
   return <Text {...others} label={`${label} (${zone})`} type="datetime-local" value={text} set={put} odd={odd} />;
 }
 
-type NumeralProps = Pick<TextProps, "label" | "hint" | "note" | "field"> & {
+type NumberProps = Pick<TextProps, "label" | "hint" | "note" | "field"> & {
   readonly value: unknown;
   readonly set: (value: number | undefined) => void;
   /** Allows up to three decimal places. */
   readonly hasParts?: boolean;
 };
 
-const wholeOf = (text: string): number | undefined => (/^\s*\d{1,15}\s*$/.test(text) ? Number(text) : undefined);
+const parseInteger = (text: string): number | undefined => (/^\s*\d{1,15}\s*$/.test(text) ? Number(text) : undefined);
 
-const partsOf = (text: string): number | undefined => (/^\s*\d{1,9}(\.\d{1,3})?\s*$/.test(text) ? Number(text) : undefined);
+const parseDecimal = (text: string): number | undefined => (/^\s*\d{1,9}(\.\d{1,3})?\s*$/.test(text) ? Number(text) : undefined);
 
-export function Numeral({ value, set, hasParts = false, ...others }: NumeralProps) {
-  const read = hasParts ? partsOf : wholeOf;
-  const [text, type] = useTyped(typeof value === "number" ? value : undefined, String, read);
+export function NumberField({ value, set, hasParts = false, ...others }: NumberProps) {
+  const read = hasParts ? parseDecimal : parseInteger;
+  const [text, type] = useFieldText(typeof value === "number" ? value : undefined, String, read);
   const put = (typed: string): void => {
     type(typed);
     if (typed.trim() === "" || read(typed) !== undefined) set(read(typed));
   };
-  const isOdd = text.trim() !== "" && read(text) === undefined;
-  return <Text {...others} value={text} set={put} odd={isOdd ? `Enter a ${hasParts ? "number, like 0.5" : "whole number"}` : undefined} />;
+  const isInvalid = text.trim() !== "" && read(text) === undefined;
+  return (
+    <Text {...others} value={text} set={put} odd={isInvalid ? `Enter a ${hasParts ? "number, like 0.5" : "whole number"}` : undefined} />
+  );
 }

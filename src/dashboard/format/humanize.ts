@@ -29,7 +29,7 @@ export function isoMs(text: string): number | undefined {
   return /^P[\d.WD]*(?:T|$)/.test(text) ? typedDurationMs(text.replace(/[PT]/g, "").toLowerCase()) : undefined;
 }
 
-export function isoWords(text: string): string {
+export function formatIsoDuration(text: string): string {
   const ms = isoMs(text);
   return ms === undefined ? text : duration(ms);
 }
@@ -38,8 +38,8 @@ export function isoWords(text: string): string {
 export function fromNow(atMs: number, nowMs: number): string {
   const ms = atMs - nowMs;
   if (Math.abs(ms) < SECOND_MS) return "now";
-  const told = duration(Math.floor(Math.abs(ms) / SECOND_MS) * SECOND_MS).replace(/\.\d+/, "");
-  return ms > 0 ? `in ${told}` : `${told} ago`;
+  const span = duration(Math.floor(Math.abs(ms) / SECOND_MS) * SECOND_MS).replace(/\.\d+/, "");
+  return ms > 0 ? `in ${span}` : `${span} ago`;
 }
 
 const reasons: Readonly<Record<string, string>> = {
@@ -49,7 +49,7 @@ const reasons: Readonly<Record<string, string>> = {
   "its node was lost": "its node was lost during the run, so the outcome is unknown",
 };
 
-export function whyOf({ error, reason, warning }: Pick<Execution, "error" | "reason" | "warning">): string {
+export function outcomeText({ error, reason, warning }: Pick<Execution, "error" | "reason" | "warning">): string {
   return error ?? warning ?? (reason === null ? "" : (reasons[reason] ?? reason));
 }
 
@@ -62,21 +62,21 @@ type Schedule = NonNullable<Job["schedule"]>;
 const UNITS: Readonly<Record<string, string>> = { d: "day", h: "hour", min: "minute", s: "second", ms: "millisecond" };
 
 /** Spells out units: "10 min" becomes "10 minutes", and "1 h" becomes "hour". */
-export function spelled(short: string, hasOne = false): string {
+export function spellUnits(short: string, hasOne = false): string {
   const words = short.replace(/([\d.]+) ([a-z]+)/g, (_, n: string, unit: string) => `${n} ${UNITS[unit] ?? unit}${n === "1" ? "" : "s"}`);
   return hasOne ? words : words.replace(/^1 (?=[a-z]+$)/, "");
 }
 
-export function scheduleWords({ schedule, depends_on: upstreams, alert }: Pick<Job, "schedule" | "depends_on" | "alert">): string {
+export function scheduleSummary({ schedule, depends_on: upstreams, alert }: Pick<Job, "schedule" | "depends_on" | "alert">): string {
   if (alert !== undefined) return "Alert";
   if (upstreams !== undefined) return `After ${upstreams[0]?.job_id}${upstreams.length > 1 ? ` and ${upstreams.length - 1} more` : ""}`;
   if (schedule === null) return "Once";
   if (schedule.at_boot) return "At boot";
   if (schedule.any_of !== undefined) return count(schedule.any_of.length, "schedule");
-  if (schedule.after_end === true) return `${spelled(isoWords(schedule.every ?? ""), true)} after each run ends`;
-  if (schedule.every !== undefined) return `Every ${spelled(isoWords(schedule.every))}${zoneWords(schedule)}`;
+  if (schedule.after_end === true) return `${spellUnits(formatIsoDuration(schedule.every ?? ""), true)} after each run ends`;
+  if (schedule.every !== undefined) return `Every ${spellUnits(formatIsoDuration(schedule.every))}${zoneWords(schedule)}`;
   if (schedule.cron === undefined) return "Once";
-  return `${cronWords(schedule.cron) ?? schedule.cron}${zoneWords(schedule) || ", UTC"}`;
+  return `${cronSummary(schedule.cron) ?? schedule.cron}${zoneWords(schedule) || ", UTC"}`;
 }
 
 function zoneWords({ timezone }: Schedule): string {
@@ -84,7 +84,7 @@ function zoneWords({ timezone }: Schedule): string {
 }
 
 /** Returns undefined if older versions parse the expression differently, since job lists don't show which rules apply. */
-export function cronWords(expression: string): string | undefined {
+export function cronSummary(expression: string): string | undefined {
   try {
     const [fields, legacy] = [parseFields(expression), firstReading(expression)];
     return legacy === undefined || sameTimes(legacy, fields) ? cronInWords(fields) : undefined;

@@ -5,10 +5,10 @@ const formats = new Map<string, Intl.DateTimeFormat>();
 
 function format(atMs: number, zone: string, options: Intl.DateTimeFormatOptions): string {
   const key = `${zone} ${JSON.stringify(options)}`;
-  const known = formats.get(key);
-  const made = known ?? new Intl.DateTimeFormat("en-GB", { ...(zone === "local" ? {} : { timeZone: zone }), ...options });
-  if (known === undefined) formats.set(key, made);
-  return made.format(atMs);
+  const cached = formats.get(key);
+  const formatter = cached ?? new Intl.DateTimeFormat("en-GB", { ...(zone === "local" ? {} : { timeZone: zone }), ...options });
+  if (cached === undefined) formats.set(key, formatter);
+  return formatter.format(atMs);
 }
 
 const CLOCK = { hour: "2-digit", minute: "2-digit", hourCycle: "h23" } as const;
@@ -52,7 +52,7 @@ export function isZone(name: string): boolean {
 }
 
 /** Parses a local time like 2026-02-06T06:00 in `zone`. Returns undefined if it is invalid. */
-export function instantIn(text: string, zone: string): number | undefined {
+export function parseLocalTime(text: string, zone: string): number | undefined {
   const plainMs = Date.parse(`${text}Z`);
   if (Number.isNaN(plainMs)) return undefined;
   const firstMs = plainMs - offsetMinutes(plainMs, zone) * 60_000;

@@ -6,8 +6,8 @@ import { zone } from "../app/preferences.ts";
 
 export function waitText({ text }: { readonly text: string }): string {
   // Drop the suggested command, which is meant for CLI users.
-  const told = text
+  const sentence = text
     .replace(/: `[^`]+`[^`]*$/, "")
     .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, (at) => moment(Date.parse(at), nowMs.value, zone.value, true));
-  return told.startsWith("waits ") ? `It ${told}` : `${told.charAt(0).toUpperCase()}${told.slice(1)}`;
+  return sentence.startsWith("waits ") ? `It ${sentence}` : `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}`;
 }

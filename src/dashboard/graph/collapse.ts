@@ -4,24 +4,24 @@ import { neighbours, sidesFrom, type Side } from "./ranks.ts";
 import type { Graph } from "../app/types.ts";
 
 /** One or more jobs in a box, named after the first. `isFar` marks the box for all jobs beyond the visible ranks. */
-export type Folded = { readonly ids: readonly string[]; readonly rank: number; readonly side: Side; readonly isFar: boolean };
-export type Room = { readonly ranks: number; readonly abreast: number };
+export type JobGroup = { readonly ids: readonly string[]; readonly rank: number; readonly side: Side; readonly isFar: boolean };
+export type GridSize = { readonly ranks: number; readonly abreast: number };
 
-const LOUD_APART = 3;
+const FAILED_EXPANDED_MAX = 3;
 const weights: Readonly<Record<Side, number>> = { self: 8, before: 2, after: 2, beside: 0 };
 
-export function isLoud({ last_status: last }: Graph["nodes"][number]): boolean {
+export function isFailing({ last_status: last }: Graph["nodes"][number]): boolean {
   return last === "failed" || last === "unknown";
 }
 
-export function boxesIn(graph: Graph, ranks: ReadonlyMap<string, number>, self: string, room: Room): readonly Folded[] {
+export function collapseJobs(graph: Graph, ranks: ReadonlyMap<string, number>, self: string, size: GridSize): readonly JobGroup[] {
   const own = ranks.get(self) ?? 0;
   const last = Math.max(...ranks.values());
-  const [first, end] = windowOf(own, last, room.ranks);
+  const [first, end] = windowOf(own, last, size.ranks);
   const sides = sidesFrom(graph, self);
-  const loud = new Set(graph.nodes.filter(isLoud).map(({ job_id: id }) => id));
-  const weigh = (id: string): number => weights[sides.get(id) ?? "beside"] + (loud.has(id) ? 1 : 0);
-  const hanging = hangingOf(graph);
+  const failing = new Set(graph.nodes.filter(isFailing).map(({ job_id: id }) => id));
+  const weigh = (id: string): number => weights[sides.get(id) ?? "beside"] + (failing.has(id) ? 1 : 0);
+  const signature = edgeSignatures(graph);
   const rows = new Map<number, string[]>();
   for (const id of [...ranks.keys()].sort((a, b) => a.localeCompare(b, "en", { numeric: true }))) {
     const rank = Math.min(end, Math.max(first, ranks.get(id) ?? 0)) - first;
@@ -30,23 +30,23 @@ export function boxesIn(graph: Graph, ranks: ReadonlyMap<string, number>, self: 
   return [...rows].flatMap(([rank, ids]) => {
     // All jobs beyond either edge of the window share one box.
     const isFar = (rank === 0 && first > 0) || (rank === end - first && end < last);
-    const alike = (id: string): string => `${loud.has(id)} ${sides.get(id)} ${hanging(id)}`;
-    const groups = isFar ? [ids] : ids.length <= room.abreast ? ids.map((id) => [id]) : grouped(ids, alike, loud);
-    return fitting(groups, room.abreast, weigh).map((held) => {
+    const groupKey = (id: string): string => `${failing.has(id)} ${sides.get(id)} ${signature(id)}`;
+    const groups = isFar ? [ids] : ids.length <= size.abreast ? ids.map((id) => [id]) : groupSimilar(ids, groupKey, failing);
+    return mergeOverflow(groups, size.abreast, weigh).map((held) => {
       return { ids: held, rank, side: sides.get(held[0] ?? "") ?? "beside", isFar: isFar && held.length > 1 };
     });
   });
 }
 
 /** Returns the visible range of ranks, centered on `own` where possible. */
-function windowOf(own: number, last: number, most: number): readonly [number, number] {
-  const half = Math.floor((most - 1) / 2);
-  const first = Math.max(0, Math.min(own - half, last - most + 1));
-  return [first, Math.min(last, first + most - 1)];
+function windowOf(own: number, last: number, max: number): readonly [number, number] {
+  const half = Math.floor((max - 1) / 2);
+  const first = Math.max(0, Math.min(own - half, last - max + 1));
+  return [first, Math.min(last, first + max - 1)];
 }
 
 /** Returns a comparable key made from a job's upstream and downstream jobs. */
-function hangingOf(graph: Graph): (id: string) => string {
+function edgeSignatures(graph: Graph): (id: string) => string {
   const numbers = new Map(graph.nodes.map(({ job_id: id }, i) => [id, i]));
   const ends = [neighbours(graph, "from"), neighbours(graph, "to")];
   return (id) =>
@@ -61,15 +61,19 @@ function hangingOf(graph: Graph): (id: string) => string {
 }
 
 /** Small groups of failed jobs stay expanded, so each is shown by name. */
-function grouped(ids: readonly string[], alike: (id: string) => string, loud: ReadonlySet<string>): readonly (readonly string[])[] {
-  return [...Map.groupBy(ids, alike).values()].flatMap((group) => {
-    return group.length <= LOUD_APART && loud.has(group[0] ?? "") ? group.map((id) => [id]) : [group];
+function groupSimilar(
+  ids: readonly string[],
+  groupKey: (id: string) => string,
+  failing: ReadonlySet<string>,
+): readonly (readonly string[])[] {
+  return [...Map.groupBy(ids, groupKey).values()].flatMap((group) => {
+    return group.length <= FAILED_EXPANDED_MAX && failing.has(group[0] ?? "") ? group.map((id) => [id]) : [group];
   });
 }
 
 /** Keeps the most important groups separate and merges the rest. */
-function fitting(groups: readonly (readonly string[])[], most: number, weigh: (id: string) => number): readonly (readonly string[])[] {
-  if (groups.length <= most) return groups;
+function mergeOverflow(groups: readonly (readonly string[])[], max: number, weigh: (id: string) => number): readonly (readonly string[])[] {
+  if (groups.length <= max) return groups;
   const sorted = groups.toSorted((a, b) => weigh(b[0] ?? "") - weigh(a[0] ?? ""));
-  return [...sorted.slice(0, most - 1), sorted.slice(most - 1).flat()];
+  return [...sorted.slice(0, max - 1), sorted.slice(max - 1).flat()];
 }

@@ -1,21 +1,21 @@
 // Orders the boxes within each rank to reduce edge crossings, and routes long edges between them.
 
-import type { Folded } from "./collapse.ts";
+import type { JobGroup } from "./collapse.ts";
 import type { Graph } from "../app/types.ts";
 
 /** A box, or a gap through which a long line passes. */
-export type GraphSlot = { readonly key: string; readonly box?: Folded };
+export type GraphSlot = { readonly key: string; readonly box?: JobGroup };
 /** An edge between two boxes. `through` lists the keys of the slots along it. */
 export type Line = { readonly key: string; readonly through: readonly string[]; readonly isOnWay: boolean };
 
 const SWEEPS = 8;
 
-export function keyOf({ ids }: Pick<Folded, "ids">): string {
+export function boxKey({ ids }: Pick<JobGroup, "ids">): string {
   return ids[0] ?? "";
 }
 
 /** Returns one line per pair of boxes, however many jobs they hold. */
-export function linesIn({ edges }: Pick<Graph, "edges">, boxes: readonly Folded[]): readonly Line[] {
+export function linesIn({ edges }: Pick<Graph, "edges">, boxes: readonly JobGroup[]): readonly Line[] {
   const holders = new Map(boxes.flatMap((box) => box.ids.map((id) => [id, box])));
   const lines = new Map<string, Line>();
   for (const edge of edges) {
@@ -24,20 +24,20 @@ export function linesIn({ edges }: Pick<Graph, "edges">, boxes: readonly Folded[
     const key = lineKey(from, to);
     if (lines.has(key)) continue;
     // Long lines from the same box share a route for as long as possible.
-    const passed = Array.from({ length: Math.max(0, to.rank - from.rank - 1) }, (_, i) => `${keyOf(from)} ${from.rank + 1 + i}`);
+    const passed = Array.from({ length: Math.max(0, to.rank - from.rank - 1) }, (_, i) => `${boxKey(from)} ${from.rank + 1 + i}`);
     const isOnWay = ["before", "after"].some((side) => [from, to].every((box) => box.side === side || box.side === "self"));
-    lines.set(key, { key, through: [keyOf(from), ...passed, keyOf(to)], isOnWay });
+    lines.set(key, { key, through: [boxKey(from), ...passed, boxKey(to)], isOnWay });
   }
   return [...lines.values()];
 }
 
-export function lineKey(from: Pick<Folded, "ids">, to: Pick<Folded, "ids">): string {
-  return `${keyOf(from)} ${keyOf(to)}`;
+export function lineKey(from: Pick<JobGroup, "ids">, to: Pick<JobGroup, "ids">): string {
+  return `${boxKey(from)} ${boxKey(to)}`;
 }
 
-export function inOrder(boxes: readonly Folded[], lines: readonly Line[]): readonly (readonly GraphSlot[])[] {
+export function orderSlots(boxes: readonly JobGroup[], lines: readonly Line[]): readonly (readonly GraphSlot[])[] {
   const rows: GraphSlot[][] = Array.from({ length: 1 + Math.max(...boxes.map(({ rank }) => rank)) }, () => []);
-  for (const box of boxes) rows[box.rank]?.push({ key: keyOf(box), box });
+  for (const box of boxes) rows[box.rank]?.push({ key: boxKey(box), box });
   for (const key of new Set(lines.flatMap(({ through }) => through.slice(1, -1)))) rows[Number(/\d+$/.exec(key)?.[0])]?.push({ key });
   const [back, ahead] = [new Map<string, Set<string>>(), new Map<string, Set<string>>()];
   for (const { through } of lines)
@@ -49,7 +49,7 @@ export function inOrder(boxes: readonly Folded[], lines: readonly Line[]): reado
     const isBack = sweep % 2 === 0;
     for (let i = 1; i < rows.length; i++) {
       const rank = isBack ? i : rows.length - 1 - i;
-      rows[rank] = nearTo(rows[rank] ?? [], rows[rank + (isBack ? -1 : 1)] ?? [], isBack ? back : ahead);
+      rows[rank] = sortByBarycenter(rows[rank] ?? [], rows[rank + (isBack ? -1 : 1)] ?? [], isBack ? back : ahead);
     }
   }
   return rows;
@@ -60,7 +60,11 @@ function link(links: Map<string, Set<string>>, from: string, to: string): void {
 }
 
 /** Barycenter heuristic: sorts slots by the mean position of their neighbors. Slots without neighbors keep their position. */
-function nearTo(row: readonly GraphSlot[], other: readonly GraphSlot[], ties: ReadonlyMap<string, ReadonlySet<string>>): GraphSlot[] {
+function sortByBarycenter(
+  row: readonly GraphSlot[],
+  other: readonly GraphSlot[],
+  ties: ReadonlyMap<string, ReadonlySet<string>>,
+): GraphSlot[] {
   const at = new Map(other.map(({ key }, i) => [key, i - (other.length - 1) / 2]));
   const wanted = new Map(
     row.map(({ key }, i) => {

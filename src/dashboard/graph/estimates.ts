@@ -3,11 +3,16 @@
 import { isBad, isOpen, tookMs } from "../jobs/last-run.ts";
 import { sidesFrom } from "./ranks.ts";
 import type { Graph, ListedJob } from "../app/types.ts";
-import { usualOf, type Usual } from "../runs/usual-duration.ts";
+import { typicalDuration, type TypicalDuration } from "../runs/usual-duration.ts";
 
 export type ChainJob = Pick<ListedJob, "status" | "next_run" | "start_time" | "end_time" | "recent" | "waiting_for">;
 /** `ms` is the duration of the current run, or of the last run if none is in progress. */
-export type JobTime = { readonly id: string; readonly ms: number; readonly isRunning: boolean; readonly usual: Usual | undefined };
+export type JobTime = {
+  readonly id: string;
+  readonly ms: number;
+  readonly isRunning: boolean;
+  readonly usual: TypicalDuration | undefined;
+};
 /** `isUnderWay` means this job or an upstream one is running. `overdue` names one that is taking longer than usual. */
 export type Estimate = { readonly id: string; readonly atMs: number; readonly isUnderWay: boolean; readonly overdue: string | undefined };
 type Jobs = ReadonlyMap<string, ChainJob>;
@@ -18,7 +23,7 @@ export function jobTime(id: string, job: ChainJob | undefined, nowMs: number): J
   const last = job.recent?.find(({ took_ms: ms }) => ms !== null);
   const ms = isRunning ? tookMs(job, nowMs) : last?.took_ms;
   if (ms === undefined || ms === null) return undefined;
-  return { id, ms, isRunning, usual: usualOf(job.recent, isRunning ? undefined : last?.execution_id) };
+  return { id, ms, isRunning, usual: typicalDuration(job.recent, isRunning ? undefined : last?.execution_id) };
 }
 
 /** A run in progress counts as taking at least its usual time. */
@@ -28,7 +33,7 @@ export function slowestOf(times: readonly JobTime[]): JobTime | undefined {
 }
 
 /** The graph and the jobs are fetched separately, so they are inconsistent if a run started or ended in between. */
-export function isInStep({ nodes }: Graph, jobs: Jobs): boolean {
+export function isConsistent({ nodes }: Graph, jobs: Jobs): boolean {
   return nodes.every(({ job_id: id, running }) => (jobs.get(id)?.recent?.some(isOpen) ?? running > 0) === running > 0);
 }
 
@@ -40,8 +45,8 @@ export function estimateOf(graph: Graph, id: string, jobs: Jobs, nowMs: number):
   const sides = sidesFrom({ ...graph, edges }, id);
   const followed = new Set(edges.map(({ from }) => from));
   const endOf = estimator(graph, jobs, nowMs);
-  const lastOnes = [id, ...[...sides.keys()].filter((each) => sides.get(each) === "after")].filter((each) => !followed.has(each));
-  const ends = lastOnes.flatMap((each) => endOf(each) ?? []);
+  const leaves = [id, ...[...sides.keys()].filter((each) => sides.get(each) === "after")].filter((each) => !followed.has(each));
+  const ends = leaves.flatMap((each) => endOf(each) ?? []);
   return ends.toSorted((a, b) => Number(b.isUnderWay) - Number(a.isUnderWay) || b.atMs - a.atMs)[0];
 }
 
@@ -54,7 +59,7 @@ function estimator({ edges }: Graph, jobs: Jobs, nowMs: number): (id: string) =>
   };
   const compute = (id: string): Estimate | undefined => {
     const job = jobs.get(id);
-    const usual = usualOf(job?.recent);
+    const usual = typicalDuration(job?.recent);
     if (job === undefined || usual === undefined) return undefined;
     if (job.start_time !== null && job.end_time === null) {
       const atMs = Date.parse(job.start_time) + usual.ms;

@@ -1,9 +1,9 @@
 // Shows a job's upstream and downstream jobs as a graph and as a complete list.
 
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { chainWords, standings, together, type Standing } from "./job-states.ts";
-import { estimateOf, isInStep, jobTime, slowestOf, type Estimate, type JobTime } from "./estimates.ts";
-import { BOX_HIGH, pictureOf, type Box, type Picture } from "./layout.ts";
+import { graphCaption, graphStatuses, combineStatuses, type GraphStatus } from "./job-states.ts";
+import { estimateOf, isConsistent, jobTime, slowestOf, type Estimate, type JobTime } from "./estimates.ts";
+import { BOX_HEIGHT, layOutGraph, type Box, type GraphLayout } from "./layout.ts";
 import { nowMs } from "../app/live-stats.ts";
 import { sidesFrom } from "./ranks.ts";
 import { to } from "../app/router.ts";
@@ -16,41 +16,43 @@ import { Section } from "../ui/page-layout.tsx";
 import { State } from "../ui/status-badge.tsx";
 
 type GraphProps = { readonly graph: Graph; readonly id: string };
-type Of = ReadonlyMap<string, Standing & { readonly time: JobTime | undefined }>;
+type JobStates = ReadonlyMap<string, GraphStatus & { readonly time: JobTime | undefined }>;
 
 /** The fallback for when the container has no measurable width. */
-const USUAL_PX = 1_190;
+const DEFAULT_WIDTH_PX = 1_190;
 const TIMES_EVERY_MS = 5_000;
 
-export function Chain({ graph, id }: GraphProps) {
+export function DependencyGraph({ graph, id }: GraphProps) {
   const box = useRef<HTMLDivElement>(null);
-  const [wide, measure] = useState(0);
+  const [wide, setWidth] = useState(0);
   const [chosen, choose] = useState<readonly string[]>();
   useLayoutEffect(() => {
-    const look = (): void => measure(box.current?.clientWidth || USUAL_PX);
+    const look = (): void => setWidth(box.current?.clientWidth || DEFAULT_WIDTH_PX);
     look();
     addEventListener("resize", look);
     return () => removeEventListener("resize", look);
   }, []);
   // The layout depends only on the graph's shape, so status changes don't move anything.
   const shape = `${graph.nodes.map(({ job_id: each }) => each).join()} ${graph.edges.map(({ from, to: end }) => `${from}>${end}`).join()}`;
-  const picture = useMemo(() => (wide === 0 ? undefined : pictureOf(graph, id, wide)), [shape, id, wide]);
+  const picture = useMemo(() => (wide === 0 ? undefined : layOutGraph(graph, id, wide)), [shape, id, wide]);
   const jobs = useTimedJobs(
     graph.nodes.map(({ job_id: each }) => each),
     TIMES_EVERY_MS,
   );
-  const timed = [...standings(graph)].map(([each, own]) => [each, { ...own, time: jobTime(each, jobs.get(each), nowMs.value) }] as const);
-  const of: Of = new Map(timed);
+  const timed = [...graphStatuses(graph)].map(
+    ([each, own]) => [each, { ...own, time: jobTime(each, jobs.get(each), nowMs.value) }] as const,
+  );
+  const of: JobStates = new Map(timed);
   const slowest = slowestOf(timed.flatMap(([, { time }]) => time ?? []));
   const estimate = useRef<Estimate | undefined>(undefined);
-  if (isInStep(graph, jobs)) estimate.current = estimateOf(graph, id, jobs, nowMs.value);
+  if (isConsistent(graph, jobs)) estimate.current = estimateOf(graph, id, jobs, nowMs.value);
   // A truncated graph may omit the slowest job.
   const isAllKnown = graph.more === 0 && jobs.size >= graph.nodes.length;
   return (
-    <Section title="Dependencies" note={chainWords(graph, of)}>
+    <Section title="Dependencies" note={graphCaption(graph, of)}>
       <ChainTime estimate={estimate.current} slowest={isAllKnown ? slowest : undefined} />
       <div ref={box} class="chain">
-        {picture === undefined ? null : <Drawn picture={picture} graph={graph} of={of} choose={choose} />}
+        {picture === undefined ? null : <GraphSvg picture={picture} graph={graph} of={of} choose={choose} />}
       </div>
       {graph.more === 0 ? null : (
         <p class="soft">
@@ -64,15 +66,20 @@ export function Chain({ graph, id }: GraphProps) {
 
 type Choosing = { readonly choose: (ids: readonly string[] | undefined) => void };
 
-function Drawn({ picture, graph, of, choose }: Choosing & { readonly picture: Picture; readonly graph: Graph; readonly of: Of }) {
+function GraphSvg({
+  picture,
+  graph,
+  of,
+  choose,
+}: Choosing & { readonly picture: GraphLayout; readonly graph: Graph; readonly of: JobStates }) {
   const { boxes, ways, wide, high, boxWide } = picture;
   const holders = new Map(boxes.flatMap((each) => each.ids.map((id) => [id, each.ids[0]])));
   const open = new Map<string, { isOpen: boolean; on: string }>();
   for (const { from, to: end, met, on } of graph.edges) {
     const key = `${holders.get(from)} ${holders.get(end)}`;
     // An edge also reads as unmet after it has triggered a run, so it is only pending if its target is waiting.
-    const isToCome = !met && ["blocked", "waiting"].includes(of.get(end)?.state ?? "");
-    open.set(key, { isOpen: isToCome || open.get(key)?.isOpen === true, on });
+    const isPending = !met && ["blocked", "waiting"].includes(of.get(end)?.state ?? "");
+    open.set(key, { isOpen: isPending || open.get(key)?.isOpen === true, on });
   }
   return (
     <svg width={wide} height={high} viewBox={`0 0 ${wide} ${high}`} role="group" aria-label="Dependency graph">
@@ -90,25 +97,25 @@ function Drawn({ picture, graph, of, choose }: Choosing & { readonly picture: Pi
         );
       })}
       {boxes.map((each) => (
-        <foreignObject key={each.ids[0]} x={each.x} y={each.y} width={boxWide} height={BOX_HIGH}>
-          <Boxed box={each} of={of} choose={choose} />
+        <foreignObject key={each.ids[0]} x={each.x} y={each.y} width={boxWide} height={BOX_HEIGHT}>
+          <JobBox box={each} of={of} choose={choose} />
         </foreignObject>
       ))}
     </svg>
   );
 }
 
-function Boxed({ box: { ids, side, isFar }, of, choose }: Choosing & { readonly box: Box; readonly of: Of }) {
+function JobBox({ box: { ids, side, isFar }, of, choose }: Choosing & { readonly box: Box; readonly of: JobStates }) {
   const [id = ""] = ids;
   const own = ids.flatMap((each) => of.get(each) ?? []);
-  const standing = ids.length === 1 ? own[0] : together(own);
-  const look = `box ${standing?.state ?? ""}`;
+  const status = ids.length === 1 ? own[0] : combineStatuses(own);
+  const look = `box ${status?.state ?? ""}`;
   // A collapsed box shows the name and time of a failed job, or otherwise of its slowest job.
-  const hasFailed = standing?.state === "failed" || standing?.state === "unknown";
+  const hasFailed = status?.state === "failed" || status?.state === "unknown";
   const time = hasFailed ? own[0]?.time : slowestOf(own.flatMap((each) => each.time ?? []));
   const state = (
     <span class="timed">
-      {standing === undefined ? null : <State {...standing} />}
+      {status === undefined ? null : <State {...status} />}
       <Took time={time} />
     </span>
   );
@@ -121,7 +128,7 @@ function Boxed({ box: { ids, side, isFar }, of, choose }: Choosing & { readonly 
     );
   if (ids.length === 1)
     return (
-      <a class={look} data-side={side} href={to(["jobs", id])} title={`${id}: ${standing?.word}`}>
+      <a class={look} data-side={side} href={to(["jobs", id])} title={`${id}: ${status?.word}`}>
         <b>{id}</b>
         {state}
       </a>
@@ -151,10 +158,10 @@ function Took({ time }: { readonly time: JobTime | undefined }) {
   );
 }
 
-const HANGS: Readonly<Record<string, string>> = { success: "succeeds", failure: "fails", completion: "ends" };
+const CONDITION_LABELS: Readonly<Record<string, string>> = { success: "succeeds", failure: "fails", completion: "ends" };
 const TITLES = { before: "Upstream jobs", after: "Downstream jobs", beside: "Other jobs in the chain" } as const;
 
-type ListProps = Choosing & GraphProps & { readonly of: Of; readonly chosen: readonly string[] | undefined };
+type ListProps = Choosing & GraphProps & { readonly of: JobStates; readonly chosen: readonly string[] | undefined };
 
 /** Lists every job, for searching and for screen readers. */
 function List({ graph, id, of, chosen, choose }: ListProps) {
@@ -193,7 +200,7 @@ function List({ graph, id, of, chosen, choose }: ListProps) {
                       <Took time={of.get(each)?.time} />
                       {direct.has(each) ? (
                         <span class="soft">
-                          when {side === "before" ? "it" : id} {HANGS[direct.get(each) ?? ""]}
+                          when {side === "before" ? "it" : id} {CONDITION_LABELS[direct.get(each) ?? ""]}
                         </span>
                       ) : null}
                     </li>

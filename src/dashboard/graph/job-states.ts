@@ -1,17 +1,17 @@
 // Derives the status of each job in a graph, including which jobs are blocked by a failure.
 
-import { isLoud } from "./collapse.ts";
+import { isFailing } from "./collapse.ts";
 import type { Graph } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
 
-export type Standing = { readonly state: string; readonly word: string };
+export type GraphStatus = { readonly state: string; readonly word: string };
 type GraphNode = Graph["nodes"][number];
 
 const WORDS: Readonly<Record<string, string>> = { unknown: "Outcome unknown" };
 /** Most urgent first. */
 const ORDER = ["failed", "unknown", "blocked", "running", "paused", "waiting"];
 
-function capital(word: string): string {
+function capitalize(word: string): string {
   return `${word.charAt(0).toUpperCase()}${word.slice(1)}`;
 }
 
@@ -30,34 +30,34 @@ export function blockedBy(failed: readonly string[], { edges }: Pick<Graph, "edg
   return found;
 }
 
-function standingOf(node: GraphNode, blocker: string): Standing {
+function statusOf(node: GraphNode, blocker: string): GraphStatus {
   const { status, last_status: last, running } = node;
   if (running > 0) return { state: "running", word: "Running" };
-  if (isLoud(node)) return { state: last ?? status, word: WORDS[last ?? ""] ?? capital(last ?? status) };
+  if (isFailing(node)) return { state: last ?? status, word: WORDS[last ?? ""] ?? capitalize(last ?? status) };
   if (status === "paused") return { state: "paused", word: "Paused" };
   if (blocker !== "" && status === "waiting") return { state: "blocked", word: `Waiting for ${blocker}` };
-  if (last !== null) return { state: last, word: capital(last) };
+  if (last !== null) return { state: last, word: capitalize(last) };
   return status === "scheduled"
     ? { state: status, word: "Not yet run" }
-    : { state: status, word: status === "waiting" ? "Waiting" : capital(status) };
+    : { state: status, word: status === "waiting" ? "Waiting" : capitalize(status) };
 }
 
-export function standings(graph: Graph): ReadonlyMap<string, Standing> {
+export function graphStatuses(graph: Graph): ReadonlyMap<string, GraphStatus> {
   const blocked = blockedBy(
-    graph.nodes.filter(isLoud).map(({ job_id: id }) => id),
+    graph.nodes.filter(isFailing).map(({ job_id: id }) => id),
     graph,
   );
-  return new Map(graph.nodes.map((node) => [node.job_id, standingOf(node, blocked.get(node.job_id) ?? "")]));
+  return new Map(graph.nodes.map((node) => [node.job_id, statusOf(node, blocked.get(node.job_id) ?? "")]));
 }
 
 /** Summarizes a group, like "3 failed, 12 blocked", using the worst state. */
-export function together(all: readonly Standing[]): Standing {
+export function combineStatuses(all: readonly GraphStatus[]): GraphStatus {
   const groups = [...Map.groupBy(all, ({ state }) => state)].sort(([a], [b]) => rankOf(a) - rankOf(b));
   const [first] = groups;
   if (first === undefined) return { state: "scheduled", word: "" };
   if (groups.length === 1 && first[0] !== "blocked") return { state: first[0], word: `All ${(first[1][0]?.word ?? "").toLowerCase()}` };
-  const told = groups.slice(0, 2).map(([state, { length }]) => `${length.toLocaleString("en")} ${state}`);
-  return { state: first[0], word: told.join(", ") };
+  const parts = groups.slice(0, 2).map(([state, { length }]) => `${length.toLocaleString("en")} ${state}`);
+  return { state: first[0], word: parts.join(", ") };
 }
 
 function rankOf(state: string): number {
@@ -65,8 +65,8 @@ function rankOf(state: string): number {
 }
 
 /** The graph's caption: the number of jobs, and how many are failed or blocked. */
-export function chainWords(graph: Graph, of: ReadonlyMap<string, Standing>): string {
-  const states = [...of.values()].map(({ state }) => state);
+export function graphCaption(graph: Graph, statuses: ReadonlyMap<string, GraphStatus>): string {
+  const states = [...statuses.values()].map(({ state }) => state);
   const [failed, blocked] = ["failed", "blocked"].map((state) => states.filter((each) => each === state).length);
   const jobs = count(graph.nodes.length + graph.more, "job");
   if (!failed) return jobs;

@@ -19,7 +19,7 @@ export function neighbours({ edges }: Pick<Graph, "edges">, end: "from" | "to"):
 /** Ranks each job after all its upstream jobs, and directly before its earliest downstream job. Ranks start at 0. */
 export function rankAll(graph: Graph): ReadonlyMap<string, number> {
   const [before, after] = [neighbours(graph, "from"), neighbours(graph, "to")];
-  const order = inTurn(graph, before, after);
+  const order = topologicalOrder(graph, before, after);
   const ranks = new Map<string, number>();
   const rankOf = (id: string): number => ranks.get(id) ?? 0;
   for (const id of order) ranks.set(id, 1 + largest(-1, before.get(id), rankOf));
@@ -31,11 +31,11 @@ export function rankAll(graph: Graph): ReadonlyMap<string, number> {
   return new Map([...ranks].map(([id, rank]) => [id, rank - first]));
 }
 
-function largest(least: number, ids: readonly string[] = [], of: (id: string) => number): number {
-  return ids.reduce((most, id) => Math.max(most, of(id)), least);
+function largest(initial: number, ids: readonly string[] = [], of: (id: string) => number): number {
+  return ids.reduce((max, id) => Math.max(max, of(id)), initial);
 }
 
-function inTurn({ nodes }: Graph, before: Neighbours, after: Neighbours): readonly string[] {
+function topologicalOrder({ nodes }: Graph, before: Neighbours, after: Neighbours): readonly string[] {
   const left = new Map(nodes.map(({ job_id: id }) => [id, before.get(id)?.length ?? 0]));
   const order = nodes.map(({ job_id: id }) => id).filter((id) => left.get(id) === 0);
   for (const id of order) {
@@ -52,12 +52,12 @@ export type Side = "self" | "before" | "after" | "beside";
 
 export function sidesFrom(graph: Graph, self: string): ReadonlyMap<string, Side> {
   const sides = new Map<string, Side>(graph.nodes.map(({ job_id: id }) => [id, "beside"]));
-  for (const id of reached(self, neighbours(graph, "from"))) sides.set(id, "before");
-  for (const id of reached(self, neighbours(graph, "to"))) sides.set(id, "after");
+  for (const id of reachable(self, neighbours(graph, "from"))) sides.set(id, "before");
+  for (const id of reachable(self, neighbours(graph, "to"))) sides.set(id, "after");
   return sides.set(self, "self");
 }
 
-function reached(self: string, next: Neighbours): ReadonlySet<string> {
+function reachable(self: string, next: Neighbours): ReadonlySet<string> {
   const found = new Set<string>([self]);
   for (const id of found) for (const each of next.get(id) ?? []) found.add(each);
   return found;

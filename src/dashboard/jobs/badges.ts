@@ -2,9 +2,9 @@
 
 import type { ListedJob } from "../app/types.ts";
 
-export type JobMark = { readonly word: string; readonly detail: string };
+export type JobBadge = { readonly word: string; readonly detail: string };
 
-export function marksOf(job: Pick<ListedJob, "copies" | "copy_of" | "managed_by" | "skips">): readonly JobMark[] {
+export function badgesOf(job: Pick<ListedJob, "copies" | "copy_of" | "managed_by" | "skips">): readonly JobBadge[] {
   const { copies, copy_of: parent, managed_by: manager, skips = [] } = job;
   const skipped = skips.map(({ by, reason }) => `Skipped by ${by}${reason === "" ? "" : `: ${reason}`}`).join("; ");
   return [
@@ -16,7 +16,7 @@ export function marksOf(job: Pick<ListedJob, "copies" | "copy_of" | "managed_by"
 }
 
 /** Returns "" if no job is managed. `isPart` means that `jobs` is only a subset of the selection. */
-export function managedAmong(jobs: readonly Pick<ListedJob, "managed_by">[], isPart = false): string {
+export function managedWarning(jobs: readonly Pick<ListedJob, "managed_by">[], isPart = false): string {
   const managers = jobs.flatMap(({ managed_by: name }) => name ?? []);
   if (managers.length === 0) return "";
   const names = [...new Set(managers)];

@@ -3,17 +3,17 @@
 import type { ComponentChildren } from "preact";
 import { isObject, typeable } from "../../base/values.ts";
 import { allFields, leavesOf } from "../../definition/table.ts";
-import { lineOf, methodOf, textIn, type Fields } from "../editor/draft.ts";
-import { limitWords } from "../cluster/queues.ts";
+import { shellScriptOf, methodOf, textIn, type Fields } from "../editor/draft.ts";
+import { describeLimit } from "../cluster/queues.ts";
 import { to } from "../app/router.ts";
 import type { Job as Definition } from "../app/types.ts";
-import { count, cronWords, isoMs, isoWords, scheduleWords } from "../format/humanize.ts";
+import { count, cronSummary, isoMs, formatIsoDuration, scheduleSummary } from "../format/humanize.ts";
 import { Copy } from "../ui/copy-command.tsx";
-import { endRows } from "../editor/exit-code-fields.tsx";
+import { outcomeRows } from "../editor/exit-code-fields.tsx";
 import { FactList, type FactRow } from "../ui/description-list.tsx";
 import { Section } from "../ui/page-layout.tsx";
-import { eventWords, matchWords } from "../alerts/describe.ts";
-import { After } from "../editor/dependency-field.tsx";
+import { describeEvents, describeMatch } from "../alerts/describe.ts";
+import { UpstreamList } from "../editor/dependency-field.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { inputLines } from "../actions/trigger-skip.ts";
 
@@ -25,23 +25,23 @@ const overlaps: Readonly<Record<string, string>> = {
 };
 
 /** Shows triggers other than a schedule: alert events or upstream jobs. */
-function Others({ job: { depends_on: upstreams = [], alert } }: { readonly job: Definition }) {
+function EventTriggers({ job: { depends_on: upstreams = [], alert } }: { readonly job: Definition }) {
   if (alert !== undefined)
     return (
       <>
-        {eventWords({ after: null, ...alert })} ({matchWords(alert.match ?? {})})
+        {describeEvents({ after: null, ...alert })} ({describeMatch(alert.match ?? {})})
       </>
     );
-  return <After upstreams={upstreams} />;
+  return <UpstreamList upstreams={upstreams} />;
 }
 
 /** Whether the schedule has options that the short summary omits. */
-function hasMore(schedule: Definition["schedule"]): boolean {
+function hasExtraOptions(schedule: Definition["schedule"]): boolean {
   const more = ["any_of", "anchor", "start_at", "end_at", "jitter", "max_executions", "calendar"];
   return schedule !== null && more.some((name) => name in schedule);
 }
 
-export function About({ job }: { readonly job: Definition }) {
+export function DefinitionSection({ job }: { readonly job: Definition }) {
   const { schedule } = job;
   const json = JSON.stringify(job, null, 2);
   const settings = settingsOf(job);
@@ -52,10 +52,10 @@ export function About({ job }: { readonly job: Definition }) {
     [
       job.alert !== undefined ? "Notifies when a job" : job.depends_on === undefined ? "Schedule" : "Runs after",
       job.alert !== undefined || job.depends_on !== undefined ? (
-        <Others job={job} />
+        <EventTriggers job={job} />
       ) : (
         <>
-          {cronWords(schedule?.cron ?? "@daily") === undefined || hasMore(schedule) ? job.schedule_text : scheduleWords(job)}
+          {cronSummary(schedule?.cron ?? "@daily") === undefined || hasExtraOptions(schedule) ? job.schedule_text : scheduleSummary(job)}
           {schedule?.cron === undefined ? null : (
             <>
               <br />
@@ -71,9 +71,9 @@ export function About({ job }: { readonly job: Definition }) {
         </>
       ),
     ],
-    ["Runs", runs(job)],
+    ["Runs", payloadSummary(job)],
     ...(job.inputs === undefined ? [] : [["Inputs", inputLines(job.inputs).join(", ")] as const]),
-    ...endRows(job),
+    ...outcomeRows(job),
     ...rowsWhere(false),
   ];
   return (
@@ -99,20 +99,21 @@ type Setting = readonly [name: string, value: ComponentChildren, isDefault: bool
 function settingsOf(job: Definition): readonly Setting[] {
   const { retry, misfire, labels, owner, overlap } = job;
   const isDefault = (...names: readonly string[]): boolean => names.every((name) => hasDefault(job, name));
-  const usualOverlap = (job.depends_on ?? job.alert) !== undefined ? "queue" : job.schedule === null ? "allow" : "skip";
-  const retries = retry.max_attempts === 1 ? "none" : `${retry.max_attempts} attempts, first retry after ${isoWords(retry.initial_delay)}`;
-  const caughtUp = `${misfire.policy === "fire_once" ? "catch up the latest" : "catch up all"}, within ${isoWords(misfire.within)}`;
+  const defaultOverlap = (job.depends_on ?? job.alert) !== undefined ? "queue" : job.schedule === null ? "allow" : "skip";
+  const retries =
+    retry.max_attempts === 1 ? "none" : `${retry.max_attempts} attempts, first retry after ${formatIsoDuration(retry.initial_delay)}`;
+  const caughtUp = `${misfire.policy === "fire_once" ? "catch up the latest" : "catch up all"}, within ${formatIsoDuration(misfire.within)}`;
   const restarts = job.delivery === "at_most_once" ? "never run it twice" : "run it again";
   const hasLabels = Object.keys(labels).length > 0;
   return [
     ["Retries", retries, isDefault("retry")],
-    ["Timeout", `${isoWords(job.timeout)} per attempt`, isDefault("timeout")],
-    ["If still running when due", overlaps[overlap] ?? overlap, overlap === usualOverlap],
-    ["Concurrency limit", limitWords(job.max_concurrent, job.concurrency_key, overlap), isDefault("max_concurrent", "concurrency_key")],
+    ["Timeout", `${formatIsoDuration(job.timeout)} per attempt`, isDefault("timeout")],
+    ["If still running when due", overlaps[overlap] ?? overlap, overlap === defaultOverlap],
+    ["Concurrency limit", describeLimit(job.max_concurrent, job.concurrency_key, overlap), isDefault("max_concurrent", "concurrency_key")],
     ["Queue", <a href={to(["queues"])}>{job.queue}</a>, job.queue === job.namespace],
     ["Missed runs", misfire.policy === "skip" ? "don't catch up" : caughtUp, isDefault("misfire")],
     ["If the outcome is unknown", restarts, isDefault("delivery")],
-    ["Runs on", whereWords(job), job.placement.tags.length === 0 && job.resources === undefined && job.every_node !== true],
+    ["Runs on", describePlacement(job), job.placement.tags.length === 0 && job.resources === undefined && job.every_node !== true],
     ["Priority", job.priority, isDefault("priority")],
     ["Namespace", job.namespace, isDefault("namespace")],
     ["Owner", owner === undefined ? "none" : <a href={to(["jobs"], { owner })}>{owner}</a>, owner === undefined],
@@ -138,7 +139,11 @@ function labelLinks(labels: Definition["labels"]): ComponentChildren {
   ));
 }
 
-function whereWords({ placement: { tags, mode }, resources: { cpu, memory_mb: memory } = {}, every_node: isEach }: Definition): string {
+function describePlacement({
+  placement: { tags, mode },
+  resources: { cpu, memory_mb: memory } = {},
+  every_node: isEach,
+}: Definition): string {
   const [all, some] = isEach ? ["every member", "every node"] : ["any node", "nodes"];
   const [first = ""] = tags;
   const which = tags.length === 1 ? `the tag ${first}` : `${mode === "all" ? "all" : "any"} of ${tags.join(", ")}`;
@@ -149,8 +154,8 @@ function whereWords({ placement: { tags, mode }, resources: { cpu, memory_mb: me
 }
 
 /** Shows the job's command or HTTP request. */
-function runs({ job_type: type, payload, alert }: Definition): ComponentChildren {
-  const line = type === "container" ? "" : (lineOf(payload) ?? textIn(payload, "command"));
+function payloadSummary({ job_type: type, payload, alert }: Definition): ComponentChildren {
+  const line = type === "container" ? "" : (shellScriptOf(payload) ?? textIn(payload, "command"));
   const listed = (name: string): string[] => (isObject(payload) && Array.isArray(payload[name]) ? payload[name].map(String) : []);
   const words = type === "container" ? [textIn(payload, "image"), ...listed("entrypoint"), ...listed("command")] : listed("argv");
   const url = textIn(payload, "url");

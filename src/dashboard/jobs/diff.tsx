@@ -1,7 +1,7 @@
 // Shows a field-by-field diff between two definitions of a job.
 
 import type { ComponentChildren } from "preact";
-import { fieldWords, type Differences } from "./timeline-entries.ts";
+import { fieldLabel, type Differences } from "./timeline-entries.ts";
 
 function Value({ of }: { readonly of: unknown }): ComponentChildren {
   if (of === undefined || of === "") return <span class="soft">nothing</span>;
@@ -18,7 +18,7 @@ export function Changes({ changes, more }: Differences): ComponentChildren {
             "the payload, which you can't view"
           ) : (
             <>
-              {fieldWords(field)} <Value of={from} /> to <Value of={to} />
+              {fieldLabel(field)} <Value of={from} /> to <Value of={to} />
             </>
           )}
         </li>

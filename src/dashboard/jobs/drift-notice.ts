@@ -1,7 +1,7 @@
 // The note added to a result message when the changed job is managed by `pawl apply`.
 
-export type OfManaged = { readonly managed_by?: string | undefined };
+export type ManagedResult = { readonly managed_by?: string | undefined };
 
-export function managedText({ managed_by: name }: OfManaged): string {
+export function managedText({ managed_by: name }: ManagedResult): string {
   return name === undefined ? "" : ` It is managed by pawl apply --name ${name}, which may undo this.`;
 }

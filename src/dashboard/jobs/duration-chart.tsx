@@ -1,26 +1,26 @@
 // A job's timeline chart, with past run durations on the left and upcoming runs on the right.
 
-import { useAnswer } from "../app/use-query.ts";
+import { useQuery } from "../app/use-query.ts";
 import { isBad } from "./last-run.ts";
 import { nowMs } from "../app/live-stats.ts";
 import { to } from "../app/router.ts";
-import { runSteps, scaleOf, spanFor, usual, type SpanName } from "../ui/time-scale.ts";
+import { runSteps, scaleOf, spanFor, medianDurationMs, type SpanName } from "../ui/time-scale.ts";
 import type { Execution, Occurrences } from "../app/types.ts";
-import { count, duration, whyOf } from "../format/humanize.ts";
-import { Bars, Names, Plane, spanName, type Said } from "../ui/time-axis.tsx";
+import { count, duration, outcomeText } from "../format/humanize.ts";
+import { Bars, ChartLabels, TimeChart, spanName, type ChartLabel } from "../ui/time-axis.tsx";
 
 const SPANS: readonly SpanName[] = ["1h", "24h", "7d", "6w"];
 const RUNS = 500;
-const COMING = 100;
+const UPCOMING_MAX = 100;
 const NEAR = 4;
-const SAID_CHARS = 40;
+const LABEL_MAX_CHARS = 40;
 
-export function JobRibbon({ id }: { readonly id: string }) {
+export function DurationChart({ id }: { readonly id: string }) {
   const path = `/jobs/${encodeURIComponent(id)}`;
-  const near = useAnswer<Occurrences>(`${path}/occurrences?limit=${NEAR}`, 0);
+  const near = useQuery<Occurrences>(`${path}/occurrences?limit=${NEAR}`, 0);
   // Wait for the next run times, since they determine the chart's scale.
   if (near.body === undefined && near.error === undefined) return <div class="ribbon later" aria-busy="true" />;
-  return <Ribbon path={path} fitting={spanFor(aheadMs(near.body?.occurrences ?? []))} />;
+  return <Chart path={path} fitting={spanFor(aheadMs(near.body?.occurrences ?? []))} />;
 }
 
 /** Returns the time until the last of the next few runs. */
@@ -29,20 +29,20 @@ function aheadMs(occurrences: Occurrences["occurrences"]): number | undefined {
   return last === undefined ? undefined : Date.parse(last.at) - Date.now();
 }
 
-function Ribbon({ path, fitting }: { readonly path: string; readonly fitting: SpanName }) {
+function Chart({ path, fitting }: { readonly path: string; readonly fitting: SpanName }) {
   const chosen = spanName(fitting === "8h" ? "24h" : fitting);
   const scale = scaleOf(chosen, nowMs.value);
   const from = new Date(scale.fromMs).toISOString();
-  const past = useAnswer<Execution[]>(`${path}/executions?from=${from}&limit=${RUNS}`, 10_000, true);
+  const past = useQuery<Execution[]>(`${path}/executions?from=${from}&limit=${RUNS}`, 10_000, true);
   const soon = new Date(Math.floor(nowMs.value / scale.stepMs) * scale.stepMs).toISOString();
   const until = new Date(scale.toMs).toISOString();
-  const next = useAnswer<Occurrences>(`${path}/occurrences?from=${soon}&to=${until}&limit=${COMING}`, 60_000, true);
+  const next = useQuery<Occurrences>(`${path}/occurrences?from=${soon}&to=${until}&limit=${UPCOMING_MAX}`, 60_000, true);
   const runs = past.body ?? [];
   const coming = (next.body?.occurrences ?? []).filter(({ status }) => status === "scheduled").map(({ at }) => at);
-  const usualMs = usual(runs);
+  const usualMs = medianDurationMs(runs);
   const bad = runs.filter(isBad);
-  const ahead = `${coming.length === COMING ? "more than " : ""}${coming.length} upcoming`;
-  const told = `${count(runs.length, "run")}, of which ${bad.length} went wrong; ${ahead}`;
+  const ahead = `${coming.length === UPCOMING_MAX ? "more than " : ""}${coming.length} upcoming`;
+  const summary = `${count(runs.length, "run")}, of which ${bad.length} went wrong; ${ahead}`;
   const legend = (
     <>
       <span>
@@ -60,18 +60,18 @@ function Ribbon({ path, fitting }: { readonly path: string; readonly fitting: Sp
     </>
   );
   return (
-    <Plane label="Past and upcoming runs" scale={scale} names={SPANS} chosen={chosen} legend={legend}>
-      <Bars steps={runSteps(scale, runs, coming, nowMs.value)} scale={scale} told={told} />
-      <Names scale={scale} said={saidOf(bad)} />
-    </Plane>
+    <TimeChart label="Past and upcoming runs" scale={scale} names={SPANS} chosen={chosen} legend={legend}>
+      <Bars steps={runSteps(scale, runs, coming, nowMs.value)} scale={scale} told={summary} />
+      <ChartLabels scale={scale} said={failureLabels(bad)} />
+    </TimeChart>
   );
 }
 
 /** Labels each distinct failure reason once, at its most recent run. */
-function saidOf(bad: readonly Execution[]): readonly Said[] {
+function failureLabels(bad: readonly Execution[]): readonly ChartLabel[] {
   const newest = new Map<string, Execution>();
   for (const run of bad) {
-    const text = whyOf(run).slice(0, SAID_CHARS);
+    const text = outcomeText(run).slice(0, LABEL_MAX_CHARS);
     if (!newest.has(text)) newest.set(text, run);
   }
   return [...newest].map(([text, { scheduled_at: at, status, execution_id: id }]) => {

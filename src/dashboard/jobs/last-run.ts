@@ -45,7 +45,7 @@ export function tookMs(
 }
 
 /** Returns the current streak of failures, newest first. Runs that never started are ignored. */
-export function badRow(recent: readonly RecentRun[]): readonly RecentRun[] {
+export function failureStreak(recent: readonly RecentRun[]): readonly RecentRun[] {
   const ended = recent.filter(({ status }) => ["completed", "failed", "unknown", "cancelled"].includes(status));
   const good = ended.findIndex((run) => !isBad(run));
   return good < 0 ? ended : ended.slice(0, good);

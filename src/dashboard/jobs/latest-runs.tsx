@@ -3,57 +3,57 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { cancelRun } from "../actions/actions.ts";
-import { useAnswer, type Asked } from "../app/use-query.ts";
+import { useQuery, type QueryResult } from "../app/use-query.ts";
 import { notice } from "../actions/run-action.ts";
-import { useHeld } from "../app/stable-list.ts";
+import { useStableList } from "../app/stable-list.ts";
 import { isBad, isOpen, tookMs } from "./last-run.ts";
 import { nowMs } from "../app/live-stats.ts";
 import { to } from "../app/router.ts";
 import { latestFirst } from "../ui/row-order.ts";
-import { useTimesOf } from "../runs/fetch-durations.ts";
+import { useRunTimes } from "../runs/fetch-durations.ts";
 import type { Execution, Job } from "../app/types.ts";
 import type { TimedRun } from "../runs/usual-duration.ts";
 import { waitText } from "../format/wait-reason.ts";
-import { duration, whyOf } from "../format/humanize.ts";
-import { Act } from "../actions/buttons.tsx";
+import { duration, outcomeText } from "../format/humanize.ts";
+import { ActionButton } from "../actions/buttons.tsx";
 import { Attempts } from "../runs/attempts.tsx";
-import { Empty, Section, Waiting } from "../ui/page-layout.tsx";
+import { Empty, Section, QueryStatus } from "../ui/page-layout.tsx";
 import { LastLine } from "../runs/last-line.tsx";
 import { LinkToRun, Outputs } from "../runs/output.tsx";
-import { Runs, runId } from "../runs/run-table.tsx";
-import { Slower } from "../runs/slow-badge.tsx";
+import { RunTable, runId } from "../runs/run-table.tsx";
+import { SlowBadge } from "../runs/slow-badge.tsx";
 import { State } from "../ui/status-badge.tsx";
 
 const FIRST_ROWS = 8;
-const OPEN_EVERY_MS = 1_000;
+const POLL_MS = 1_000;
 
 export function isOver(run: Execution): boolean {
   return !isOpen(run) && run.status !== "skipped";
 }
 
 /** Returns the id of the run in progress, or of the latest run if it failed or had a warning. */
-function notable(runs: readonly Execution[] = []): string | undefined {
+function notableRunId(runs: readonly Execution[] = []): string | undefined {
   const newest = runs.find(isOver);
-  const odd = newest !== undefined && (isBad(newest) || newest.warning !== undefined) ? newest : undefined;
-  return (runs.find(({ status }) => status === "running") ?? odd)?.execution_id ?? undefined;
+  const problem = newest !== undefined && (isBad(newest) || newest.warning !== undefined) ? newest : undefined;
+  return (runs.find(({ status }) => status === "running") ?? problem)?.execution_id ?? undefined;
 }
 
-type LatestProps = { readonly job: Job; readonly history: Asked<Execution[]>; readonly again: () => void };
+type LatestProps = { readonly job: Job; readonly history: QueryResult<Execution[]>; readonly again: () => void };
 /** `isOwn` means the run was started from this page. */
 type Pinned = { readonly id: string | undefined; readonly isOwn?: boolean };
 
 export function LatestRuns({ job, history, again }: LatestProps): ComponentChildren {
   const { body: runs } = history;
   const id = job.job_id;
-  const held = useHeld(
+  const held = useStableList(
     useMemo(() => latestFirst(runs), [runs]),
     id,
     runId,
   );
-  const times = useTimesOf(id);
+  const times = useRunTimes(id);
   const [pinned, pin] = useState<Pinned>();
-  const [isWhole, showAll] = useState(false);
-  const now = notable(runs);
+  const [isExpanded, showAll] = useState(false);
+  const now = notableRunId(runs);
   const started = notice.value?.started;
   useEffect(() => {
     if (pinned === undefined && runs !== undefined) pin({ id: now });
@@ -68,7 +68,7 @@ export function LatestRuns({ job, history, again }: LatestProps): ComponentChild
   useEffect(() => {
     if (pinned?.isOwn === true && isListed) held.show();
   }, [pinned, isListed]);
-  if (history.error !== undefined && runs === undefined) return <Waiting asked={history} what="Runs" />;
+  if (history.error !== undefined && runs === undefined) return <QueryStatus asked={history} what="Runs" />;
   if (pinned === undefined) return <div aria-busy="true" />;
   const newest = runs?.find((run) => (now === undefined ? isOver(run) : run.execution_id === now));
   const { rows = [] } = held;
@@ -83,7 +83,7 @@ export function LatestRuns({ job, history, again }: LatestProps): ComponentChild
           </button>
         </p>
       ) : null}
-      {pinned.id && <Shown key={pinned.id} id={pinned.id} isOwn={pinned.isOwn === true} job={job} times={times} again={again} />}
+      {pinned.id && <PinnedRun key={pinned.id} id={pinned.id} isOwn={pinned.isOwn === true} job={job} times={times} again={again} />}
       <Section
         title="Runs"
         more={
@@ -95,12 +95,12 @@ export function LatestRuns({ job, history, again }: LatestProps): ComponentChild
         {rows.length === 0 ? (
           <Empty>This job hasn't run yet.</Empty>
         ) : (
-          <Runs held={held} by="Ended" ofJob most={isWhole ? Infinity : FIRST_ROWS} timesOf={() => times} />
+          <RunTable held={held} by="Ended" ofJob most={isExpanded ? Infinity : FIRST_ROWS} timesOf={() => times} />
         )}
         {rows.length <= FIRST_ROWS ? null : (
           <p class="more">
-            <button type="button" class="link" aria-expanded={isWhole} onClick={() => showAll(!isWhole)}>
-              {isWhole ? "Show fewer" : `Show ${rows.length - FIRST_ROWS} more`}
+            <button type="button" class="link" aria-expanded={isExpanded} onClick={() => showAll(!isExpanded)}>
+              {isExpanded ? "Show fewer" : `Show ${rows.length - FIRST_ROWS} more`}
             </button>
           </p>
         )}
@@ -112,23 +112,23 @@ export function LatestRuns({ job, history, again }: LatestProps): ComponentChild
 type DetailProps = { readonly job: Job; readonly times: readonly TimedRun[] | undefined; readonly again: () => void };
 
 /** Polls the run until it ends, then refreshes the rest of the page. */
-function Shown({ id, isOwn, ...others }: DetailProps & { readonly id: string; readonly isOwn: boolean }): ComponentChildren {
-  const [hasEnded, end] = useState(false);
-  const asked = useAnswer<Execution>(`/executions/${encodeURIComponent(id)}`, hasEnded ? 0 : OPEN_EVERY_MS);
-  const { body: run } = asked;
+function PinnedRun({ id, isOwn, ...others }: DetailProps & { readonly id: string; readonly isOwn: boolean }): ComponentChildren {
+  const [hasEnded, setEnded] = useState(false);
+  const query = useQuery<Execution>(`/executions/${encodeURIComponent(id)}`, hasEnded ? 0 : POLL_MS);
+  const { body: run } = query;
   const box = useRef<HTMLDivElement>(null);
-  const isThere = run !== undefined;
-  const isDone = isThere && !isOpen(run);
+  const isLoaded = run !== undefined;
+  const isDone = isLoaded && !isOpen(run);
   useEffect(() => {
-    end(isDone);
+    setEnded(isDone);
     if (isDone) others.again();
   }, [isDone]);
   useEffect(() => {
-    if (isOwn && isThere) box.current?.scrollIntoView({ block: "nearest" });
-  }, [isOwn, isThere]);
+    if (isOwn && isLoaded) box.current?.scrollIntoView({ block: "nearest" });
+  }, [isOwn, isLoaded]);
   return (
     <div ref={box} class="one-run">
-      {isThere ? <Detail run={run} {...others} /> : <Waiting asked={asked} what="This run" />}
+      {isLoaded ? <Detail run={run} {...others} /> : <QueryStatus asked={query} what="This run" />}
     </div>
   );
 }
@@ -143,16 +143,16 @@ function Detail({ run, job, times, again }: DetailProps & { readonly run: Execut
   const { execution_id: id, attempt, waiting_for: wait } = run;
   const ms = tookMs(run, nowMs.value);
   const took = ms === undefined ? "" : `${isOpen(run) ? "for" : "after"} ${duration(ms)}${attempt > 1 ? `, on attempt ${attempt}` : ""}`;
-  const why = wait === undefined ? whyOf(run) : waitText(wait);
+  const why = wait === undefined ? outcomeText(run) : waitText(wait);
   const inputs = Object.entries(run.inputs ?? {}).map((pair) => pair.join("="));
   return (
     <Section title={titleOf(run)} more={<LinkToRun run={run} text="View run" />}>
       <p class="run-line">
         <State state={run.detail ?? run.status} />
         <span class="soft">{took}</span>
-        <Slower run={run} times={times} />
+        <SlowBadge run={run} times={times} />
         {inputs.length === 0 ? null : <code>with {inputs.join(", ")}</code>}
-        {isOpen(run) ? <Act action={cancelRun(run, nowMs.value)} ids={[id ?? ""]} spaces={job.namespace} after={again} /> : null}
+        {isOpen(run) ? <ActionButton action={cancelRun(run, nowMs.value)} ids={[id ?? ""]} spaces={job.namespace} after={again} /> : null}
       </p>
       {why === "" || why === run.status ? null : (
         <p class={run.status === "failed" ? "why" : "why calm"}>

@@ -15,10 +15,10 @@ import { Time } from "../ui/timestamp.tsx";
 
 type Copies = NonNullable<Job["copies"]>;
 
-const EVERY_MS = 3_000;
+const POLL_MS = 3_000;
 
 /** Badges for copy statuses that aren't run statuses. */
-const looks: Readonly<Record<string, { readonly state: string; readonly word: string }>> = {
+const badges: Readonly<Record<string, { readonly state: string; readonly word: string }>> = {
   no_copy: { state: "missed", word: "No copy" },
   draining: { state: "paused", word: "Draining" },
   scheduled: { state: "scheduled", word: "Not yet run" },
@@ -27,7 +27,7 @@ const looks: Readonly<Record<string, { readonly state: string; readonly word: st
 export function CopyList({ copies: { nodes = [] } }: { readonly copies: Copies }): ComponentChildren {
   const jobs = useTimedJobs(
     nodes.flatMap(({ job_id: id, status }) => (status === "no_copy" ? [] : id)),
-    EVERY_MS,
+    POLL_MS,
   );
   return (
     <div>
@@ -39,7 +39,7 @@ export function CopyList({ copies: { nodes = [] } }: { readonly copies: Copies }
             {nodes.map(({ node_id: node, job_id: id, status, reason, warning }) => (
               <tr key={node}>
                 <td class="fit">
-                  <State {...(looks[status] ?? { state: warning === undefined ? status : "warned" })} />
+                  <State {...(badges[status] ?? { state: warning === undefined ? status : "warned" })} />
                 </td>
                 <td class="fit">
                   <a href={to(["nodes", node])}>{node}</a>

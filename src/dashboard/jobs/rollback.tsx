@@ -4,10 +4,10 @@ import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { option } from "../ui/filter.tsx";
 import { typeable } from "../../base/values.ts";
-import { change, Problem, textOf } from "../app/api.ts";
-import { useAnswer } from "../app/use-query.ts";
+import { change, Problem, errorMessage } from "../app/api.ts";
+import { useQuery } from "../app/use-query.ts";
 import { notice } from "../actions/run-action.ts";
-import { managedText, type OfManaged } from "./drift-notice.ts";
+import { managedText, type ManagedResult } from "./drift-notice.ts";
 import type { Differences } from "./timeline-entries.ts";
 import type { Job } from "../app/types.ts";
 import { Changes } from "./diff.tsx";
@@ -18,12 +18,12 @@ import { Managed } from "./managed-banner.tsx";
 export const jobPath = ({ job_id: id }: Job): string => `/jobs/${encodeURIComponent(id)}`;
 
 export function Compare({ job, numbers }: { readonly job: Job; readonly numbers: readonly number[] }): ComponentChildren {
-  const [isOpen, open] = useState(false);
+  const [isOpen, setOpen] = useState(false);
   const [picked, pick] = useState<Readonly<Record<string, number>>>({});
   const { From: from = numbers[1], To: to = numbers[0] } = picked;
-  const { body, error } = useAnswer<Differences>(isOpen ? `${jobPath(job)}/diff?from=${from}&to=${to}` : undefined, 0);
+  const { body, error } = useQuery<Differences>(isOpen ? `${jobPath(job)}/diff?from=${from}&to=${to}` : undefined, 0);
   return (
-    <details class="compare" onToggle={(event) => open(event.currentTarget.open)}>
+    <details class="compare" onToggle={(event) => setOpen(event.currentTarget.open)}>
       <summary>Compare two revisions</summary>
       <div class="acts">
         {Object.entries({ From: from, To: to }).map(([label, value]) => (
@@ -46,21 +46,23 @@ type RollbackProps = { readonly job: Job; readonly to: number; readonly close: (
 /** The request is conditional on the job's revision when the dialog opened, so it applies exactly the diff shown. */
 export function Rollback({ job, to, close }: RollbackProps): ComponentChildren {
   const [from] = useState(job.revision);
-  const [isBusy, busy] = useState(false);
-  const [refusal, refuse] = useState<string>();
-  const { body, error, etag = "" } = useAnswer<Differences>(`${jobPath(job)}/diff?from=${from}&to=${to}`, 0);
+  const [isBusy, setBusy] = useState(false);
+  const [refusal, setRefusal] = useState<string>();
+  const { body, error, etag = "" } = useQuery<Differences>(`${jobPath(job)}/diff?from=${from}&to=${to}`, 0);
   const id = job.job_id;
   const submit = async (): Promise<void> => {
-    busy(true);
+    setBusy(true);
     try {
       const condition = { "if-match": etag.replace(/\d+"$/, `${from}"`) };
-      const done = await change<OfManaged>(`Rolling back ${id}`, "POST", `${jobPath(job)}/rollback`, { to }, condition);
+      const done = await change<ManagedResult>(`Rolling back ${id}`, "POST", `${jobPath(job)}/rollback`, { to }, condition);
       notice.value = { text: `${id} was rolled back to revision ${to}.${managedText(done)}` };
       close();
     } catch (thrown) {
-      const isLate = thrown instanceof Problem && thrown.status === 412;
-      refuse(isLate ? "Someone changed the job in the meantime. Close this dialog and review their change first." : textOf(thrown));
-      busy(false);
+      const isConflict = thrown instanceof Problem && thrown.status === 412;
+      setRefusal(
+        isConflict ? "Someone changed the job in the meantime. Close this dialog and review their change first." : errorMessage(thrown),
+      );
+      setBusy(false);
     }
   };
   return (

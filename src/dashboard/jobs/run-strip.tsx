@@ -22,20 +22,20 @@ function tookMs(run: Execution | RecentRun): number {
 }
 
 /** `runs` is newest first, as the API returns them. */
-export function Strip({ runs }: { readonly runs: readonly (Execution | RecentRun)[] }) {
+export function RunStrip({ runs }: { readonly runs: readonly (Execution | RecentRun)[] }) {
   const shown = runs.slice(0, SLOTS).reverse();
-  const mostMs = Math.max(1, ...shown.map(tookMs));
+  const maxMs = Math.max(1, ...shown.map(tookMs));
   const sums = new Map<string, number>();
   for (const { status } of shown) sums.set(status, (sums.get(status) ?? 0) + 1);
-  const told = [...sums].map(([status, n]) => `${n} ${status}`).join(", ");
+  const summary = [...sums].map(([status, n]) => `${n} ${status}`).join(", ");
   return (
-    <svg class="strip" viewBox="0 0 120 22" role="img" aria-label={`${count(shown.length, "recent run")}: ${told || "none"}`}>
+    <svg class="strip" viewBox="0 0 120 22" role="img" aria-label={`${count(shown.length, "recent run")}: ${summary || "none"}`}>
       {Array.from({ length: SLOTS - shown.length }, (_, i) => (
         <rect key={i} class="none" x={5 * i} y={13} width={4} height={1} />
       ))}
       {shown.map((run, i) => {
         const isBad = ["failed", "unknown", "missed"].includes(run.status);
-        const height = isBad ? 7 : 2 + Math.round((10 * Math.sqrt(tookMs(run))) / Math.sqrt(mostMs));
+        const height = isBad ? 7 : 2 + Math.round((10 * Math.sqrt(tookMs(run))) / Math.sqrt(maxMs));
         const x = 5 * (SLOTS - shown.length + i);
         return (
           <rect

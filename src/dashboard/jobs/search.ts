@@ -1,12 +1,12 @@
 // Fetches the job list for the URL's filters. Pages can be short or even empty, so the list is only complete after the last page.
 
 import { useEffect, useState } from "preact/hooks";
-import { ask, askPages, isSilence, sharing, textOf } from "../app/api.ts";
-import { returns } from "../app/live-stats.ts";
+import { fetchApi, askPages, isNetworkError, allowCached, errorMessage } from "../app/api.ts";
+import { refreshCount } from "../app/live-stats.ts";
 import { namedFilters, type Filters } from "../actions/bulk-operations.ts";
 import type { Job, ListedJob } from "../app/types.ts";
 
-export type Found = { readonly jobs: readonly ListedJob[]; readonly next: string | undefined };
+export type JobResults = { readonly jobs: readonly ListedJob[]; readonly next: string | undefined };
 
 const PAGE = 100;
 /** After this many requests, the list stops and offers to continue. */
@@ -15,11 +15,11 @@ const RUNS = 24;
 /** The maximum number of jobs that the browser holds at once. */
 export const SELECT_MAX = 10_000;
 export const SEARCH_MAX_CHARS = 256;
-const EVERY_MS = 10_000;
+const POLL_MS = 10_000;
 /** The debounce delay for search input. */
-export const TYPING_MS = 120;
+export const DEBOUNCE_MS = 120;
 
-type Walk = {
+type PagingOptions = {
   readonly query: URLSearchParams;
   readonly cursor?: string | undefined;
   readonly most: number;
@@ -27,31 +27,31 @@ type Walk = {
   /** Accepts cached responses up to this many seconds old. */
   readonly maxAgeS?: number;
   /** Called with the results so far whenever a page adds jobs and more pages follow. */
-  readonly tell?: ((found: Found) => void) | undefined;
+  readonly tell?: ((found: JobResults) => void) | undefined;
 };
 
-export async function walk({ query, maxAgeS = 0, tell, ...paging }: Walk): Promise<Found> {
+export async function fetchJobPages({ query, maxAgeS = 0, tell, ...paging }: PagingOptions): Promise<JobResults> {
   const onProgress = (jobs: readonly ListedJob[], next: string): void => tell?.({ jobs, next });
-  const found = await askPages(`/jobs?${query.toString()}`, { ...paging, ...sharing(maxAgeS), pagesMax: PAGES_MAX, onProgress });
+  const found = await askPages(`/jobs?${query.toString()}`, { ...paging, ...allowCached(maxAgeS), pagesMax: PAGES_MAX, onProgress });
   return { jobs: found.body, next: found.next };
 }
 
-function findJobs(filters: Filters, how: Omit<Walk, "query" | "most">): Promise<Found> {
+function findJobs(filters: Filters, options: Omit<PagingOptions, "query" | "most">): Promise<JobResults> {
   const query = new URLSearchParams({ ...namedFilters(filters, Date.now()), limit: String(PAGE), recent: String(RUNS) });
-  return walk({ ...how, query, most: PAGE });
+  return fetchJobPages({ ...options, query, most: PAGE });
 }
 
 /** Returns up to SELECT_MAX ids of jobs that share this job's schedule, found by their common next run time. */
 export async function idsWithSchedule(id: string): Promise<readonly string[]> {
-  const { schedule, next_run: next } = (await ask<Job>(`/jobs/${encodeURIComponent(id)}`)).body;
+  const { schedule, next_run: next } = (await fetchApi<Job>(`/jobs/${encodeURIComponent(id)}`)).body;
   if (next === null) return [id];
   const end = new Date(Date.parse(next) + 1_000).toISOString();
-  const { jobs } = await walk({ query: new URLSearchParams({ start_time: `${next}/${end}`, limit: "1000" }), most: SELECT_MAX });
+  const { jobs } = await fetchJobPages({ query: new URLSearchParams({ start_time: `${next}/${end}`, limit: "1000" }), most: SELECT_MAX });
   const own = JSON.stringify(schedule);
   return jobs.filter((job) => JSON.stringify(job.schedule) === own).map(({ job_id: each }) => each);
 }
 
-export type Listing = Partial<Found> & {
+export type Listing = Partial<JobResults> & {
   /** Changes when the user filters, loads more or runs an action, which is when the rows may be replaced. */
   readonly turn: string;
   /** The jobs still belong to the previous filters. */
@@ -62,46 +62,46 @@ export type Listing = Partial<Found> & {
   readonly more: () => void;
   readonly again: () => void;
 };
-type Kept = Found & { readonly key: string; readonly turn: string; readonly isLooking?: boolean };
+type ListState = JobResults & { readonly key: string; readonly turn: string; readonly isLooking?: boolean };
 /** The results that were on screen when "Show more" was pressed. */
-type Extended = Found & { readonly key: string };
+type Extended = JobResults & { readonly key: string };
 
 /** Polls for updates as long as only the first page is loaded. */
 export function useJobs(filters: Filters): Listing {
   const key = JSON.stringify(filters);
-  const [found, find] = useState<Kept>();
-  const [error, fail] = useState<string>();
-  const [pulse, again] = useState(0);
+  const [found, setFound] = useState<ListState>();
+  const [error, setError] = useState<string>();
+  const [pulse, setPulse] = useState(0);
   const [extended, extend] = useState<Extended>();
   const base = extended?.key === key ? extended : undefined;
   useEffect(() => {
     const stop = new AbortController();
     if (base === undefined) extend(undefined);
-    const show = ({ jobs, next }: Found, isLooking = false): void => {
+    const show = ({ jobs, next }: JobResults, isLooking = false): void => {
       const all = [...(base?.jobs ?? []), ...jobs];
       const turn = `${key} ${pulse} ${base?.jobs.length} ${isLooking ? all.length : ""}`;
-      if (!stop.signal.aborted) find({ jobs: all, next, key, turn, isLooking });
+      if (!stop.signal.aborted) setFound({ jobs: all, next, key, turn, isLooking });
     };
-    const look = async (isFirst: boolean): Promise<void> => {
+    const load = async (isFirst: boolean): Promise<void> => {
       try {
-        const tell = isFirst ? (part: Found): void => show(part, true) : undefined;
+        const tell = isFirst ? (part: JobResults): void => show(part, true) : undefined;
         if (isFirst || !document.hidden) {
           show(await findJobs(filters, { cursor: base?.next, signal: stop.signal, maxAgeS: isFirst ? 0 : 8, tell }));
-          fail(undefined);
+          setError(undefined);
         }
       } catch (failure) {
         // Network errors are reported by the connection banner.
-        if (!stop.signal.aborted && !isSilence(failure)) fail(textOf(failure));
+        if (!stop.signal.aborted && !isNetworkError(failure)) setError(errorMessage(failure));
       }
-      if (!stop.signal.aborted && base === undefined) timer = setTimeout(() => void look(false), EVERY_MS);
+      if (!stop.signal.aborted && base === undefined) timer = setTimeout(() => void load(false), POLL_MS);
     };
-    fail(undefined);
-    let timer = setTimeout(() => void look(true), found === undefined ? 0 : TYPING_MS);
+    setError(undefined);
+    let timer = setTimeout(() => void load(true), found === undefined ? 0 : DEBOUNCE_MS);
     return () => {
       stop.abort();
       clearTimeout(timer);
     };
-  }, [key, pulse, base, returns.value]);
+  }, [key, pulse, base, refreshCount.value]);
   const isStale = found?.key !== key;
   return {
     turn: "",
@@ -112,7 +112,7 @@ export function useJobs(filters: Filters): Listing {
     more: () => found !== undefined && extend({ ...found }),
     again: () => {
       extend(undefined);
-      again((n) => n + 1);
+      setPulse((n) => n + 1);
     },
   };
 }

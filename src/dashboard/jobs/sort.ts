@@ -29,7 +29,7 @@ export function directionOf(column: Column, isReversed: boolean): "ascending" | 
 }
 
 /** Sorts newest, longest or soonest first, unless reversed. Jobs without a value always come last. */
-export function ordered(jobs: readonly ListedJob[], column: Column | undefined, isReversed = false): readonly ListedJob[] {
+export function sortJobs(jobs: readonly ListedJob[], column: Column | undefined, isReversed = false): readonly ListedJob[] {
   if (column === undefined) return jobs;
   const values = new Map(jobs.map((job) => [job, columns[column](job)]));
   return jobs.toSorted((a, b) => {

@@ -1,17 +1,17 @@
 // Builds a job's timeline from its revisions and runs, and finds the changes that preceded its failures.
 
 import type { Static } from "typebox";
-import type { revisionsAnswer } from "../../api/revisions/schemas.ts";
+import type { revisionsResponse } from "../../api/revisions/schemas.ts";
 import { isBad, isOpen } from "./last-run.ts";
 import type { Execution } from "../app/types.ts";
 
-export type Revisions = Static<typeof revisionsAnswer>;
+export type Revisions = Static<typeof revisionsResponse>;
 export type Revision = Revisions["revisions"][number];
 export type Differences = Pick<Revision, "changes" | "more">;
 
 /** Consecutive runs with the same status and no revision between them. */
 export type RunRow = { readonly newest: Execution; count: number };
-export type StoryLine = { readonly revision: Revision } | RunRow;
+export type TimelineEntry = { readonly revision: Revision } | RunRow;
 
 const FIELDS: Readonly<Record<string, string>> = {
   "payload.url": "URL",
@@ -24,17 +24,17 @@ const FIELDS: Readonly<Record<string, string>> = {
 /** Changes to these fields can't make a run fail. */
 const HARMLESS = /^(?:description|owner|labels)(?:\.|$)/;
 
-export function fieldWords(field: string): string {
+export function fieldLabel(field: string): string {
   return Object.hasOwn(FIELDS, field) ? (FIELDS[field] as string) : field.replace(/^(?:schedule|payload)\./, "");
 }
 
 /** Like "the URL", "the URL and the timeout" or "5 fields". */
-export function fieldsWords({ changes, more = 0 }: Differences): string {
-  const names = changes.map(({ field }) => `the ${field === "schedule.cron" ? "schedule" : fieldWords(field)}`);
+export function describeFields({ changes, more = 0 }: Differences): string {
+  const names = changes.map(({ field }) => `the ${field === "schedule.cron" ? "schedule" : fieldLabel(field)}`);
   return names.length > 2 ? `${names.length + more} fields` : names.join(" and ");
 }
 
-export function authorWords({ by, apply }: Revision): string {
+export function describeAuthor({ by, apply }: Revision): string {
   if (apply === undefined) return by ?? "someone";
   const commit = apply.commit === null ? "" : `commit ${apply.commit.replace(/(?<=^.{7})\w+/, "")}`;
   const about = [commit, by === null ? "" : `run by ${by}`].filter((part) => part !== "").join(", ");
@@ -51,9 +51,9 @@ export function runTime({ newest }: RunRow): string {
 }
 
 /** Newest first. API timestamps all have the same format, so they can be compared as strings. */
-export function storyLines(revisions: readonly Revision[], runs: readonly Execution[]): StoryLine[] {
+export function timelineEntries(revisions: readonly Revision[], runs: readonly Execution[]): TimelineEntry[] {
   const left = [...revisions];
-  const lines: StoryLine[] = [];
+  const lines: TimelineEntry[] = [];
   for (const run of runs.toSorted((a, b) => timeOf(b).localeCompare(timeOf(a)))) {
     // A one-off job's due time can be earlier than its creation.
     while (left[0] !== undefined && left[0].action !== "created" && (left[0].at ?? "") >= timeOf(run)) {
@@ -68,7 +68,7 @@ export function storyLines(revisions: readonly Revision[], runs: readonly Execut
 }
 
 /** Returns the newest run that shows whether the job works: completed, failed or unknown. */
-export function decisive(runs: readonly Execution[]): Execution | undefined {
+export function lastDecisiveRun(runs: readonly Execution[]): Execution | undefined {
   return runs.find((run) => !isOpen(run) && (isBad(run) || run.status === "completed"));
 }
 
@@ -83,7 +83,7 @@ export function changesSince(revisions: readonly Revision[], good: Execution): R
 export type FindRun = (query: Readonly<Record<string, string>>) => Promise<Execution | undefined>;
 
 /** Returns the changes that may have broken the job, oldest first. Empty unless the failures began right after the first one. */
-export async function suspects(revisions: readonly Revision[], newest: Execution, find: FindRun): Promise<Revision[]> {
+export async function suspectChanges(revisions: readonly Revision[], newest: Execution, find: FindRun): Promise<Revision[]> {
   const good = newest.status === "failed" ? await find({ status: "completed" }) : undefined;
   const changes = good === undefined ? [] : changesSince(revisions, good);
   const at = changes[0]?.at;

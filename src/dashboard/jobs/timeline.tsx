@@ -4,59 +4,59 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { actionsOf } from "../actions/actions.ts";
 import { askPages } from "../app/api.ts";
-import { useAnswer, type Asked } from "../app/use-query.ts";
-import { notice, obstacle } from "../actions/run-action.ts";
+import { useQuery, type QueryResult } from "../app/use-query.ts";
+import { notice, disabledReason } from "../actions/run-action.ts";
 import { to } from "../app/router.ts";
-import { authorWords, decisive, fieldsWords, runTime, storyLines, suspects } from "./timeline-entries.ts";
+import { describeAuthor, lastDecisiveRun, describeFields, runTime, timelineEntries, suspectChanges } from "./timeline-entries.ts";
 import type { Revision, Revisions, RunRow } from "./timeline-entries.ts";
 import type { Execution, Job } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
 import { Changes } from "./diff.tsx";
-import { Section, Waiting } from "../ui/page-layout.tsx";
+import { Section, QueryStatus } from "../ui/page-layout.tsx";
 import { Managed } from "./managed-banner.tsx";
 import { Compare, jobPath, Rollback } from "./rollback.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
 
-type StoryProps = { readonly job: Job; readonly runs: readonly Execution[] | undefined };
+type TimelineProps = { readonly job: Job; readonly runs: readonly Execution[] | undefined };
 
-const EVERY_MS = 30_000;
+const POLL_MS = 30_000;
 const PAGES_MAX = 5;
 const LINES_SHOWN = 8;
 
 /** Refetches immediately when the job's revision or status changes. */
-function useRevisions(job: Job, isNeeded: boolean): Asked<Revisions> {
-  const asked = useAnswer<Revisions>(isNeeded ? `${jobPath(job)}/revisions` : undefined, EVERY_MS);
+function useRevisions(job: Job, isNeeded: boolean): QueryResult<Revisions> {
+  const result = useQuery<Revisions>(isNeeded ? `${jobPath(job)}/revisions` : undefined, POLL_MS);
   useEffect(() => {
-    if (asked.body !== undefined) asked.again();
+    if (result.body !== undefined) result.again();
   }, [job.revision, job.status]);
-  return asked;
+  return result;
 }
 
 async function findRun(job: Job, query: Readonly<Record<string, string>>): Promise<Execution | undefined> {
   const params = new URLSearchParams({ ...query, limit: "20" });
-  const isEnough = (runs: readonly Execution[]): boolean => decisive(runs) !== undefined;
+  const isEnough = (runs: readonly Execution[]): boolean => lastDecisiveRun(runs) !== undefined;
   const { body } = await askPages(`${jobPath(job)}/executions?${params.toString()}`, { pagesMax: PAGES_MAX, isEnough });
-  return decisive(body);
+  return lastDecisiveRun(body);
 }
 
-export function StoryNotes({ job, runs = [] }: StoryProps): ComponentChildren {
-  const newest = decisive(runs);
+export function TimelineNotes({ job, runs = [] }: TimelineProps): ComponentChildren {
+  const newest = lastDecisiveRun(runs);
   const failed = newest?.status === "failed" && job.revision > 1 ? newest : undefined;
   const { body } = useRevisions(job, failed !== undefined || job.managed_by !== undefined);
-  const [[first, ...later], suspect] = useState<readonly Revision[]>([]);
+  const [[first, ...later], setSuspects] = useState<readonly Revision[]>([]);
   useEffect(() => {
     let isWanted = true;
-    const show = (found: readonly Revision[]): void => (isWanted ? suspect(found) : undefined);
+    const show = (found: readonly Revision[]): void => (isWanted ? setSuspects(found) : undefined);
     if (failed === undefined || body === undefined) show([]);
-    else suspects(body.revisions, failed, (query) => findRun(job, query)).then(show, () => show([]));
+    else suspectChanges(body.revisions, failed, (query) => findRun(job, query)).then(show, () => show([]));
     return () => void (isWanted = false);
   }, [failed?.execution_id, body?.revision]);
   return (
     <>
       {first === undefined || failed === undefined ? null : (
         <p class="about">
-          <b class="failed">Failing</b> since {authorWords(first)} <a href="#story">changed {fieldsWords(first)}</a>{" "}
+          <b class="failed">Failing</b> since {describeAuthor(first)} <a href="#story">changed {describeFields(first)}</a>{" "}
           <Time at={first.at} worded />.{later.length === 0 ? "" : ` It has had ${count(later.length, "more change")} since.`}
         </p>
       )}
@@ -65,16 +65,16 @@ export function StoryNotes({ job, runs = [] }: StoryProps): ComponentChildren {
   );
 }
 
-export function Story({ job, runs = [], again }: StoryProps & { readonly again: () => void }): ComponentChildren {
-  const asked = useRevisions(job, true);
-  const [isWhole, showAll] = useState(false);
-  const [target, aim] = useState<number>();
-  const { revisions = [] } = asked.body ?? {};
-  const lines = storyLines(revisions, runs);
+export function Timeline({ job, runs = [], again }: TimelineProps & { readonly again: () => void }): ComponentChildren {
+  const result = useRevisions(job, true);
+  const [isExpanded, showAll] = useState(false);
+  const [target, setTarget] = useState<number>();
+  const { revisions = [] } = result.body ?? {};
+  const lines = timelineEntries(revisions, runs);
   // Always show the latest change, even if a flaky job has many entries above it.
-  const shown = isWhole ? lines : lines.slice(0, Math.max(LINES_SHOWN, lines.findIndex((line) => "revision" in line) + 1));
+  const shown = isExpanded ? lines : lines.slice(0, Math.max(LINES_SHOWN, lines.findIndex((line) => "revision" in line) + 1));
   const numbers = revisions.flatMap(({ revision }) => revision ?? []);
-  const why = obstacle({ permission: "jobs:write" }, job.namespace);
+  const why = disabledReason({ permission: "jobs:write" }, job.namespace);
   const canChange = actionsOf(job).length > 0 && job.copy_of === undefined;
   // Revisions since the last field change match the current job, so there is nothing to roll back to.
   const changedIn = revisions.find(({ changes }) => changes.length > 0)?.revision ?? 0;
@@ -88,20 +88,20 @@ export function Story({ job, runs = [], again }: StoryProps & { readonly again: 
         class="small"
         aria-disabled={why !== undefined}
         title={why}
-        onClick={() => (why === undefined ? aim(revision) : (notice.value = { text: `Roll back: ${why}.` }))}
+        onClick={() => (why === undefined ? setTarget(revision) : (notice.value = { text: `Roll back: ${why}.` }))}
       >
         Roll back to revision {revision}
       </button>
     );
   const close = (): void => {
-    aim(undefined);
+    setTarget(undefined);
     again();
   };
   return (
     <Section id="story" title="Story" note={`Changes${runs.length === 0 ? "" : " and latest runs"}, newest first`} more={<span />}>
-      <Waiting asked={asked} what="Revisions" />
+      <QueryStatus asked={result} what="Revisions" />
       <ol class="story">
-        {(asked.body === undefined ? [] : shown).map((line) =>
+        {(result.body === undefined ? [] : shown).map((line) =>
           "newest" in line ? (
             <RunLine key={line.newest.execution_id ?? runTime(line)} row={line} />
           ) : (
@@ -140,14 +140,14 @@ function RunLine({ row }: { readonly row: RunRow }): ComponentChildren {
 
 function ChangeLine({ of, button }: { readonly of: Revision; readonly button: ComponentChildren }): ComponentChildren {
   const { revision, at, action, truncated, same_as: sameAs } = of;
-  const isByMany = revision === null && action !== "deleted";
+  const isBulk = revision === null && action !== "deleted";
   return (
     <li class="change">
       <span class="soft">
         <Time at={at} none="earlier" />
       </span>
       <div>
-        <b>{authorWords(of)}</b> {action} it{isByMany ? " in a bulk operation" : ""}{" "}
+        <b>{describeAuthor(of)}</b> {action} it{isBulk ? " in a bulk operation" : ""}{" "}
         {revision === null ? null : (
           <span class="soft">
             · revision {revision}

@@ -2,14 +2,14 @@
 
 import type { Fields } from "../editor/draft.ts";
 import { nowMs } from "../app/live-stats.ts";
-import { inputLines, inputsOf, runWith, skipRun, undoSkip } from "../actions/trigger-skip.ts";
+import { inputLines, parseInputs, runWith, skipRun, undoSkip } from "../actions/trigger-skip.ts";
 import type { Job } from "../app/types.ts";
 import { fromNow } from "../format/humanize.ts";
-import { Act } from "../actions/buttons.tsx";
+import { ActionButton } from "../actions/buttons.tsx";
 import { Choice } from "../editor/policy-fields.tsx";
 import type { Change } from "../editor/text-field.tsx";
 import { Section } from "../ui/page-layout.tsx";
-import { Lines } from "../editor/multiline-field.tsx";
+import { MultilineField } from "../editor/multiline-field.tsx";
 import { Time } from "../ui/timestamp.tsx";
 
 type JobProps = { readonly job: Job; readonly again: () => void };
@@ -23,8 +23,8 @@ export function OneRunButtons({ job, again }: JobProps) {
   const shared = { ids: [job.job_id], spaces: job.namespace, after: again };
   return (
     <>
-      {withInputs === undefined ? null : <Act action={withInputs} {...shared} />}
-      {canSkip ? <Act action={skipRun()} {...shared} /> : null}
+      {withInputs === undefined ? null : <ActionButton action={withInputs} {...shared} />}
+      {canSkip ? <ActionButton action={skipRun()} {...shared} /> : null}
     </>
   );
 }
@@ -32,7 +32,7 @@ export function OneRunButtons({ job, again }: JobProps) {
 export function SkipMark({ job, at, again }: JobProps & { readonly at: string }) {
   if (job.skips?.some((skip) => skip.at === at) === true) return <span class="skipped">will be skipped</span>;
   if (job.next_run === null) return null;
-  return <Act action={skipRun(at)} ids={[job.job_id]} spaces={job.namespace} after={again} look="small" />;
+  return <ActionButton action={skipRun(at)} ids={[job.job_id]} spaces={job.namespace} after={again} look="small" />;
 }
 
 export function SkippedRuns({ job, again }: JobProps) {
@@ -44,7 +44,7 @@ export function SkippedRuns({ job, again }: JobProps) {
           <li key={at}>
             <Time at={at} seconds none="The next run" />
             <span class="soft">{`by ${by}${reason === "" ? "" : `: ${reason}`}`}</span>
-            <Act action={undoSkip(at ?? undefined)} ids={[job.job_id]} spaces={job.namespace} after={again} look="small" />
+            <ActionButton action={undoSkip(at ?? undefined)} ids={[job.job_id]} spaces={job.namespace} after={again} look="small" />
           </li>
         ))}
       </ol>
@@ -72,12 +72,12 @@ export function InputsField({ fields, change }: { readonly fields: Fields; reado
   const takesNone = fields["alert"] !== undefined || fields["job_type"] === "email";
   if (takesNone && fields["inputs"] === undefined) return null;
   return (
-    <Lines
+    <MultilineField
       label="Inputs"
       field="inputs"
       hint="values that you can set for one run, like region=eu"
       told={inputLines(fields["inputs"] as Job["inputs"]).join("\n")}
-      read={inputsOf}
+      read={parseInputs}
       set={(inputs) => change({ inputs: Object.keys(inputs).length === 0 ? undefined : inputs })}
       odd="Enter one per line: a name, like month, or a name and its default, like region=eu"
     />

@@ -1,30 +1,30 @@
 // The "Did it run at ...?" form. The user enters or picks a time, and the server explains why the job did or didn't run.
 
 import { useRef, useState } from "preact/hooks";
-import { ask, textOf } from "../app/api.ts";
-import { useAnswer } from "../app/use-query.ts";
-import { instantIn, moment } from "../format/timestamps.ts";
+import { fetchApi, errorMessage } from "../app/api.ts";
+import { useQuery } from "../app/use-query.ts";
+import { parseLocalTime, moment } from "../format/timestamps.ts";
 import { nowMs } from "../app/live-stats.ts";
 import { to } from "../app/router.ts";
-import { zone, zoneWord } from "../app/preferences.ts";
+import { zone, zoneLabel } from "../app/preferences.ts";
 import type { Occurrences, Why } from "../app/types.ts";
 import { Section } from "../ui/page-layout.tsx";
 import { State } from "../ui/status-badge.tsx";
 
-const PICKED_FROM = 20;
+const PAST_TIMES_MAX = 20;
 
-type Answered = { readonly why?: Why; readonly text: string };
+type WhyResult = { readonly why?: Why; readonly text: string };
 
 export function DidItRun({ id }: { readonly id: string }) {
-  const [when, type] = useState("");
-  const [answer, say] = useState<Answered>();
+  const [when, setWhen] = useState("");
+  const [result, setResult] = useState<WhyResult>();
   const newest = useRef(0);
   const path = `/jobs/${encodeURIComponent(id)}`;
-  const look = async (atMs: number | undefined): Promise<void> => {
+  const check = async (atMs: number | undefined): Promise<void> => {
     const number = ++newest.current;
-    if (atMs === undefined) return say({ text: "Choose a date and time." });
-    const found = await whyAt(path, atMs).catch((error: unknown) => ({ text: textOf(error) }));
-    if (number === newest.current) say(found);
+    if (atMs === undefined) return setResult({ text: "Choose a date and time." });
+    const found = await whyAt(path, atMs).catch((error: unknown) => ({ text: errorMessage(error) }));
+    if (number === newest.current) setResult(found);
   };
   return (
     <Section title="Did it run at …">
@@ -32,30 +32,30 @@ export function DidItRun({ id }: { readonly id: string }) {
         class="ask"
         onSubmit={(event) => {
           event.preventDefault();
-          void look(instantIn(when, zone.value));
+          void check(parseLocalTime(when, zone.value));
         }}
       >
         <label class="ask">
-          At <input type="datetime-local" value={when} onInput={(event) => type(event.currentTarget.value)} />
+          At <input type="datetime-local" value={when} onInput={(event) => setWhen(event.currentTarget.value)} />
         </label>
-        <span class="soft">{zoneWord.value}</span>
+        <span class="soft">{zoneLabel.value}</span>
         <button>Check</button>
       </form>
-      <PastTimes path={path} pick={(at) => void look(Date.parse(at))} />
-      {answer === undefined ? null : <Told {...answer} />}
+      <PastTimes path={path} pick={(at) => void check(Date.parse(at))} />
+      {result === undefined ? null : <Explanation {...result} />}
     </Section>
   );
 }
 
-async function whyAt(path: string, atMs: number): Promise<Answered> {
+async function whyAt(path: string, atMs: number): Promise<WhyResult> {
   const timezone = zone.value === "local" ? Intl.DateTimeFormat().resolvedOptions().timeZone : zone.value;
   const query = new URLSearchParams({ at: new Date(atMs).toISOString(), timezone });
-  const { body } = await ask<Why>(`${path}/why?${query.toString()}`);
+  const { body } = await fetchApi<Why>(`${path}/why?${query.toString()}`);
   return { why: body, text: body.text };
 }
 
 function PastTimes({ path, pick }: { readonly path: string; readonly pick: (at: string) => void }) {
-  const { body } = useAnswer<Occurrences>(`${path}/occurrences?limit=${PICKED_FROM}`, 30_000);
+  const { body } = useQuery<Occurrences>(`${path}/occurrences?limit=${PAST_TIMES_MAX}`, 30_000);
   const past = (body?.occurrences ?? []).filter(({ status }) => status !== "scheduled").toReversed();
   if (past.length === 0) return null;
   return (
@@ -73,7 +73,7 @@ function PastTimes({ path, pick }: { readonly path: string; readonly pick: (at: 
   );
 }
 
-function Told({ why, text }: Answered) {
+function Explanation({ why, text }: WhyResult) {
   const run = why?.execution;
   return (
     <p class="answer" role="status">

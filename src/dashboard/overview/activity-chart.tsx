@@ -1,20 +1,20 @@
 // The overview's activity chart: past starts on the left, upcoming runs on the right, and runs in progress across the middle.
 
 import { useEffect, useState } from "preact/hooks";
-import { ask } from "../app/api.ts";
-import { useAnswer } from "../app/use-query.ts";
+import { fetchApi } from "../app/api.ts";
+import { useQuery } from "../app/use-query.ts";
 import { nowMs } from "../app/live-stats.ts";
-import { go, to } from "../app/router.ts";
-import { scaleOf, stepsOf, usual, type Scale, type SpanName, type Step } from "../ui/time-scale.ts";
+import { navigate, to } from "../app/router.ts";
+import { scaleOf, stepsOf, medianDurationMs, type Scale, type SpanName, type Step } from "../ui/time-scale.ts";
 import type { Activity, Execution, Forecast } from "../app/types.ts";
 import { count, duration } from "../format/humanize.ts";
-import { barAddress, barsOf, openBarMs } from "./bar-details.tsx";
-import { Bars, Names, Plane, percent, placeOn, spanName, type Said } from "../ui/time-axis.tsx";
+import { barUrl, barsOf, openBarMs } from "./bar-details.tsx";
+import { Bars, ChartLabels, TimeChart, percent, positionOn, spanName, type ChartLabel } from "../ui/time-axis.tsx";
 import { Time } from "../ui/timestamp.tsx";
 
 const SPANS: readonly SpanName[] = ["1h", "8h", "24h", "7d"];
 
-type RibbonData = {
+type ChartData = {
   readonly scale: Scale;
   readonly chosen: SpanName;
   readonly steps: readonly Step[];
@@ -23,21 +23,21 @@ type RibbonData = {
   readonly since: string | undefined;
 };
 
-export function useRibbon(otherwise: SpanName): RibbonData {
-  const chosen = spanName(otherwise);
+export function useActivityChart(defaultSpan: SpanName): ChartData {
+  const chosen = spanName(defaultSpan);
   const scale = scaleOf(chosen, nowMs.value);
   const from = new Date(scale.fromMs).toISOString();
-  const { body: activity, error } = useAnswer<Activity>(`/activity?from=${from}&step_minutes=${scale.stepMs / 60_000}`, 5_000, true);
-  const { body: forecast } = useAnswer<Forecast>(`/forecast?to=${new Date(scale.toMs).toISOString()}`, 15_000, true);
+  const { body: activity, error } = useQuery<Activity>(`/activity?from=${from}&step_minutes=${scale.stepMs / 60_000}`, 5_000, true);
+  const { body: forecast } = useQuery<Forecast>(`/forecast?to=${new Date(scale.toMs).toISOString()}`, 15_000, true);
   // The previous response, which may cover a shorter span, is kept until the next one arrives.
   const since = activity && (activity.from > activity.counted_since ? activity.from : activity.counted_since);
   return { scale, chosen, steps: stepsOf(scale, activity, forecast), forecast, since: error === undefined ? since : undefined };
 }
 
 /** With `opens`, clicking a bar lists its runs. */
-type RibbonProps = RibbonData & { readonly running: readonly Execution[]; readonly said: readonly Said[]; readonly opens?: boolean };
+type ChartProps = ChartData & { readonly running: readonly Execution[]; readonly said: readonly ChartLabel[]; readonly opens?: boolean };
 
-export function Ribbon({ scale, chosen, steps, forecast, running, said, since, opens = false }: RibbonProps) {
+export function ActivityChart({ scale, chosen, steps, forecast, running, said, since, opens = false }: ChartProps) {
   const knownMs = since === undefined ? nowMs.value : Date.parse(since);
   const bars = opens ? barsOf(steps, scale) : [];
   const legend = (
@@ -66,31 +66,31 @@ export function Ribbon({ scale, chosen, steps, forecast, running, said, since, o
           not counted before <Time at={since} />
         </span>
       )}
-      {bars.length === 0 ? null : <a href={barAddress(bars.at(-1))}>Open a bar</a>}
+      {bars.length === 0 ? null : <a href={barUrl(bars.at(-1))}>Open a bar</a>}
     </>
   );
   return (
-    <Plane label="Past, current and upcoming runs" scale={scale} names={SPANS} chosen={chosen} legend={legend}>
+    <TimeChart label="Past, current and upcoming runs" scale={scale} names={SPANS} chosen={chosen} legend={legend}>
       <Peak scale={scale} forecast={forecast} />
-      <Bars steps={steps} scale={scale} told={toldOf(steps)} knownMs={knownMs}>
+      <Bars steps={steps} scale={scale} told={summarize(steps)} knownMs={knownMs}>
         {bars.map((atMs) => (
           <rect
             key={atMs}
             class={atMs === openBarMs(scale) ? "hit open" : "hit"}
-            x={percent(placeOn(scale, atMs))}
+            x={percent(positionOn(scale, atMs))}
             width={percent(1 / scale.steps)}
             height="100%"
-            onClick={() => go(barAddress(atMs))}
+            onClick={() => navigate(barUrl(atMs))}
           />
         ))}
       </Bars>
-      <Names said={said} scale={scale} />
+      <ChartLabels said={said} scale={scale} />
       {running.length === 0 ? null : <Lanes running={running} scale={scale} />}
-    </Plane>
+    </TimeChart>
   );
 }
 
-function toldOf(steps: readonly Step[]): string {
+function summarize(steps: readonly Step[]): string {
   const sum = (of: (step: Step) => number): number => steps.reduce((total, step) => total + of(step), 0);
   const started = count(
     sum((step) => step.up),
@@ -104,7 +104,7 @@ function toldOf(steps: readonly Step[]): string {
 function Peak({ scale, forecast }: { readonly scale: Scale; readonly forecast: Forecast | undefined }) {
   const busiest = forecast?.busiest[0];
   if (busiest === undefined || forecast === undefined || busiest.count < 2) return null;
-  const at = placeOn(scale, Date.parse(busiest.at) + scale.stepMs);
+  const at = positionOn(scale, Date.parse(busiest.at) + scale.stepMs);
   if (Date.parse(busiest.at) < nowMs.value || at > 0.85) return null;
   return (
     <p class="busy" style={{ left: percent(at) }}>
@@ -135,10 +135,10 @@ function Lanes({ running, scale }: { readonly running: readonly Execution[]; rea
 }
 
 function Lane({ run, scale }: { readonly run: Execution; readonly scale: Scale }) {
-  const usualMs = useUsual(run.job_id);
-  const now = placeOn(scale, nowMs.value);
-  const from = placeOn(scale, startMs(run));
-  const end = usualMs === undefined ? now : placeOn(scale, startMs(run) + usualMs);
+  const usualMs = useTypicalMs(run.job_id);
+  const now = positionOn(scale, nowMs.value);
+  const from = positionOn(scale, startMs(run));
+  const end = usualMs === undefined ? now : positionOn(scale, startMs(run) + usualMs);
   return (
     <li>
       <i class="was" style={{ left: percent(from), width: percent(Math.max(0.002, now - from)) }} />
@@ -163,12 +163,12 @@ function startMs({ start_time: start, scheduled_at: due }: Execution): number {
 const RUNS = 10;
 
 /** Returns a job's typical run time, or undefined while loading or if no run has completed. */
-function useUsual(jobId: string): number | undefined {
-  const [ms, tell] = useState<number>();
+function useTypicalMs(jobId: string): number | undefined {
+  const [ms, setMs] = useState<number>();
   useEffect(() => {
     const stop = new AbortController();
-    ask<Execution[]>(`/jobs/${encodeURIComponent(jobId)}/executions?status=completed&limit=${RUNS}`, { signal: stop.signal }).then(
-      ({ body }) => tell(usual(body)),
+    fetchApi<Execution[]>(`/jobs/${encodeURIComponent(jobId)}/executions?status=completed&limit=${RUNS}`, { signal: stop.signal }).then(
+      ({ body }) => setMs(medianDurationMs(body)),
       () => undefined,
     );
     return () => stop.abort();

@@ -1,24 +1,24 @@
 // Lists the runs in one bar of the activity chart, failures first. The URL's `at` parameter selects the bar.
 
 import { useEffect, useState } from "preact/hooks";
-import { textOf } from "../app/api.ts";
+import { errorMessage } from "../app/api.ts";
 import { iso, runsAround } from "../runs/finished-runs.ts";
 import { clock } from "../format/timestamps.ts";
 import { endedMs } from "./night-totals.ts";
-import { place, to } from "../app/router.ts";
+import { currentRoute, to } from "../app/router.ts";
 import type { Scale, Step } from "../ui/time-scale.ts";
 import { zone } from "../app/preferences.ts";
 import type { Execution } from "../app/types.ts";
-import { Empty, Section, Waiting } from "../ui/page-layout.tsx";
-import { Runs } from "../runs/run-table.tsx";
+import { Empty, Section, QueryStatus } from "../ui/page-layout.tsx";
+import { RunTable } from "../runs/run-table.tsx";
 import { Time } from "../ui/timestamp.tsx";
 
 const STATUSES = ["failed", "unknown", "missed", "running", "cancelled", "completed"];
 const SHOWN_MAX = 20;
 const READ_MAX = 300;
 
-export function barAddress(atMs?: number): string {
-  return to([], { ...Object.fromEntries(place.value.query), at: atMs === undefined ? undefined : iso(atMs) });
+export function barUrl(atMs?: number): string {
+  return to([], { ...Object.fromEntries(currentRoute.value.query), at: atMs === undefined ? undefined : iso(atMs) });
 }
 
 /** Returns the start time of each non-empty bar. */
@@ -28,34 +28,38 @@ export function barsOf(steps: readonly Step[], { fromMs, stepMs }: Scale): numbe
 
 /** Returns the selected bar's start time, or NaN if none is selected. */
 export function openBarMs({ stepMs }: Scale): number {
-  return Math.floor(Date.parse(place.value.query.get("at") ?? "") / stepMs) * stepMs;
+  return Math.floor(Date.parse(currentRoute.value.query.get("at") ?? "") / stepMs) * stepMs;
 }
 
-type Found = { readonly body?: readonly Execution[]; readonly isWhole?: boolean; readonly error?: string };
+type RunsResult = { readonly body?: readonly Execution[]; readonly isWhole?: boolean; readonly error?: string };
 
-async function runsOf(fromMs: number, toMs: number, signal: AbortSignal): Promise<Found> {
+async function fetchRuns(fromMs: number, toMs: number, signal: AbortSignal): Promise<RunsResult> {
   const found = await Promise.all(STATUSES.map((status) => runsAround(status, { fromMs, toMs }, { most: READ_MAX, maxAgeS: 0, signal })));
   const isIn = (atMs: number): boolean => atMs >= fromMs && atMs < toMs;
-  const isBehind = (run: Execution): boolean => {
+  const isInBar = (run: Execution): boolean => {
     return isIn(Date.parse(run.start_time ?? "")) || (run.status !== "completed" && isIn(endedMs(run)));
   };
-  const body = found.flatMap(({ runs }) => runs).filter(isBehind);
+  const body = found.flatMap(({ runs }) => runs).filter(isInBar);
   return { body: body.slice(0, SHOWN_MAX), isWhole: body.length <= SHOWN_MAX && found.every(({ isWhole }) => isWhole) };
 }
 
-export function Behind({ scale, steps }: { readonly scale: Scale; readonly steps: readonly Step[] }) {
+export function BarDetails({ scale, steps }: { readonly scale: Scale; readonly steps: readonly Step[] }) {
   const fromMs = openBarMs(scale);
   const toMs = fromMs + scale.stepMs;
-  const [{ body, isWhole, error }, show] = useState<Found>({});
+  const [{ body, isWhole, error }, setResult] = useState<RunsResult>({});
   useEffect(() => {
     const stop = new AbortController();
-    show({});
-    if (fromMs > 0) runsOf(fromMs, toMs, stop.signal).then(show, (why: unknown) => stop.signal.aborted || show({ error: textOf(why) }));
+    setResult({});
+    if (fromMs > 0)
+      fetchRuns(fromMs, toMs, stop.signal).then(
+        setResult,
+        (why: unknown) => stop.signal.aborted || setResult({ error: errorMessage(why) }),
+      );
     return () => stop.abort();
   }, [fromMs || 0, scale.stepMs]);
   if (!(fromMs > 0)) return null;
   const bars = barsOf(steps, scale);
-  const link = (words: string, atMs: number | undefined) => (atMs === undefined ? null : <a href={barAddress(atMs)}>{words}</a>);
+  const link = (words: string, atMs: number | undefined) => (atMs === undefined ? null : <a href={barUrl(atMs)}>{words}</a>);
   const more = (
     <p class="span">
       {link(
@@ -66,7 +70,7 @@ export function Behind({ scale, steps }: { readonly scale: Scale; readonly steps
         "Later",
         bars.find((atMs) => atMs > fromMs),
       )}
-      <a href={barAddress()}>Close</a>
+      <a href={barUrl()}>Close</a>
     </p>
   );
   const note = (
@@ -77,9 +81,9 @@ export function Behind({ scale, steps }: { readonly scale: Scale; readonly steps
   return (
     <Section title="Runs in this bar" id="behind" more={more}>
       <p class="soft">{note}</p>
-      <Waiting asked={{ body, error, status: undefined }} what="Runs" />
+      <QueryStatus asked={{ body, error, status: undefined }} what="Runs" />
       {body?.length === 0 ? <Empty>No runs found in this period.</Empty> : null}
-      {body?.length ? <Runs held={{ rows: body, fresh: 0, gone: new Set(), show: () => undefined }} by="State" /> : null}
+      {body?.length ? <RunTable held={{ rows: body, fresh: 0, gone: new Set(), show: () => undefined }} by="State" /> : null}
       {isWhole === false ? (
         <p class="more">
           There are more. <a href={to(["executions"], { from: iso(fromMs), to: iso(toMs) })}>View all runs due in this period</a>

@@ -1,7 +1,7 @@
 // The health headline on the overview and wall pages, and the list of jobs that no node can run.
 
 import type { ComponentChildren } from "preact";
-import { needing } from "./failing-jobs.ts";
+import { failureCount } from "./failing-jobs.ts";
 import { ELECTING } from "../app/live-stats.ts";
 import { to } from "../app/router.ts";
 import type { ListedJob, Live } from "../app/types.ts";
@@ -10,12 +10,12 @@ import { waitText } from "../format/wait-reason.ts";
 import { count } from "../format/humanize.ts";
 
 /** Counts failing jobs plus jobs that no node can run. A job known to be in both lists counts once. */
-export function needingAll(now: Live, failing: readonly ListedJob[] = []): number {
+export function attentionCount(now: Live, failing: readonly ListedJob[] = []): number {
   const both = now.no_node?.jobs.filter(({ job_id: id }) => failing.some((job) => job.job_id === id)).length ?? 0;
-  return needing(now) + (now.no_node?.count ?? 0) - both;
+  return failureCount(now) + (now.no_node?.count ?? 0) - both;
 }
 
-const said = (first: ComponentChildren, rest: ComponentChildren) => (
+const headline = (first: ComponentChildren, rest: ComponentChildren) => (
   <>
     {first}. <span>{rest}</span>
   </>
@@ -27,37 +27,37 @@ const alarm = (address: string, text: string) => (
   </a>
 );
 
-/** `needs` is the URL of the list of jobs that need attention. */
-export function verdict(now: Live, failing: readonly ListedJob[] | undefined, needs: string) {
+/** `attentionUrl` is the URL of the list of jobs that need attention. */
+export function healthHeadline(now: Live, failing: readonly ListedJob[] | undefined, attentionUrl: string) {
   const { members, jobs, leader_id: leader } = now;
-  if (leader === ELECTING) return said("A new leader is being elected", "Runs that are due will start shortly.");
+  if (leader === ELECTING) return headline("A new leader is being elected", "Runs that are due will start shortly.");
   if (leader === null) {
     const why = isMajority(members) ? "The cluster has no leader" : "The cluster has no majority";
-    return said(alarm(to(["cluster"]), why), "No runs can start until it has one.");
+    return headline(alarm(to(["cluster"]), why), "No runs can start until it has one.");
   }
-  const needy = needingAll(now, failing);
-  const away = members.all - members.healthy;
+  const problems = attentionCount(now, failing);
+  const down = members.all - members.healthy;
   const held = heldBack(now);
   const limited = held === 0 ? "" : ` A limit or a pause is holding back ${count(held, "run")}.`;
   const pace = isLate(now) ? ", but late" : " on time";
   const rest = (text: string): string => (now.paused ? "The cluster is paused." : `${text}${limited}`);
-  if (needy > 0) {
-    const others = jobs - now.failing - (needy - needing(now));
+  if (problems > 0) {
+    const others = jobs - now.failing - (problems - failureCount(now));
     const text = others <= 0 ? "" : `The other ${count(others, "runs", "run")}${pace}.`;
-    return said(alarm(needs, `${count(needy, "job needs", "jobs need")} you`), rest(text));
+    return headline(alarm(attentionUrl, `${count(problems, "job needs", "jobs need")} you`), rest(text));
   }
   if (jobs === 0)
-    return said("Nothing is scheduled yet", [
+    return headline("Nothing is scheduled yet", [
       <a key="new" href={to(["new"])}>
         Create your first job
       </a>,
       ".",
     ]);
-  const absent = `${count(away, "member is", "members are")} down`;
-  if (away > 0) return said(alarm(to(["cluster"]), absent), rest(`The others are running the jobs${pace}.`));
-  if (now.paused) return said("The cluster is paused", "Runs wait until somebody resumes it.");
-  if (isLate(now)) return said("Jobs are starting late", rest("Nothing else needs you."));
-  return said("All is well", rest(`${count(jobs, "job runs", "jobs run")} on time.`));
+  const absent = `${count(down, "member is", "members are")} down`;
+  if (down > 0) return headline(alarm(to(["cluster"]), absent), rest(`The others are running the jobs${pace}.`));
+  if (now.paused) return headline("The cluster is paused", "Runs wait until somebody resumes it.");
+  if (isLate(now)) return headline("Jobs are starting late", rest("Nothing else needs you."));
+  return headline("All is well", rest(`${count(jobs, "job runs", "jobs run")} on time.`));
 }
 
 export function NoNode({ found }: { readonly found: Live["no_node"] }) {

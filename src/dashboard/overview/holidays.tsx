@@ -1,7 +1,7 @@
 // Lists the cluster's calendars with their upcoming holidays.
 
-import { useAnswer } from "../app/use-query.ts";
-import { listed } from "../access/permissions.ts";
+import { useQuery } from "../app/use-query.ts";
+import { joinWithAnd } from "../access/permissions.ts";
 import type { ListedCalendar } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
 import { Command } from "../ui/copy-command.tsx";
@@ -19,7 +19,7 @@ const WEEKDAYS: Readonly<Record<string, string>> = {
 const SHOWN = 4;
 
 export function Holidays() {
-  const { body: calendars } = useAnswer<ListedCalendar[]>("/calendars");
+  const { body: calendars } = useQuery<ListedCalendar[]>("/calendars");
   if (calendars === undefined) return null;
   return (
     <Section title="Holidays" note="Shared by the whole cluster">
@@ -40,7 +40,7 @@ export function Holidays() {
 }
 
 function Calendar({ calendar: { name, days, weekend, next } }: { readonly calendar: ListedCalendar }) {
-  const off = listed(Object.entries(WEEKDAYS).flatMap(([day, words]) => (weekend.includes(day) ? [words] : [])));
+  const off = joinWithAnd(Object.entries(WEEKDAYS).flatMap(([day, words]) => (weekend.includes(day) ? [words] : [])));
   return (
     <div>
       <dt>{name}</dt>

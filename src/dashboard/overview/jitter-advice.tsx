@@ -2,10 +2,10 @@
 
 import { useState } from "preact/hooks";
 import { typeable } from "../../base/values.ts";
-import { textOf } from "../app/api.ts";
+import { errorMessage } from "../app/api.ts";
 import { idsWithSchedule } from "../jobs/search.ts";
 import type { Forecast } from "../app/types.ts";
-import { count, isoWords } from "../format/humanize.ts";
+import { count, formatIsoDuration } from "../format/humanize.ts";
 import { Command, Copy } from "../ui/copy-command.tsx";
 import { Time } from "../ui/timestamp.tsx";
 
@@ -22,43 +22,43 @@ export function Spreading({ minute: { at, count: due, jobs, spread } }: { readon
   return (
     <div class="spreading">
       <p>
-        Spreading these jobs over {isoWords(jitter)} would reduce the {count(due, "start")} <Time at={at} worded /> to about{" "}
+        Spreading these jobs over {formatIsoDuration(jitter)} would reduce the {count(due, "start")} <Time at={at} worded /> to about{" "}
         {left.toLocaleString("en")}. Each job gets its own fixed delay:
       </p>
       {found
         .filter(({ command }) => commands.includes(command))
-        .map(({ job_id: id, count: together, command }) =>
-          together < 2 ? <Command key={id} text={command} /> : <Each key={id} id={id} count={together} jitter={jitter} />,
+        .map(({ job_id: id, count: groupSize, command }) =>
+          groupSize < 2 ? <Command key={id} text={command} /> : <GroupCommands key={id} id={id} count={groupSize} jitter={jitter} />,
         )}
     </div>
   );
 }
 
-type Listed = { readonly text: string; readonly lines: number };
+type CommandList = { readonly text: string; readonly lines: number };
 
-function Each({ id, count: together, jitter }: { readonly id: string; readonly count: number; readonly jitter: string }) {
-  const [listed, list] = useState<Listed>();
-  const [error, fail] = useState<string>();
-  const [isLooking, look] = useState(false);
+function GroupCommands({ id, count: groupSize, jitter }: { readonly id: string; readonly count: number; readonly jitter: string }) {
+  const [listed, setListed] = useState<CommandList>();
+  const [error, setError] = useState<string>();
+  const [isLoading, setLoading] = useState(false);
   const find = async (): Promise<void> => {
-    look(true);
-    fail(undefined);
+    setLoading(true);
+    setError(undefined);
     try {
       const ids = await idsWithSchedule(id);
       const lines = ids.map((each) => jitterCommand(each, jitter));
-      list({ text: `${lines.join("\n")}\n`, lines: lines.length });
+      setListed({ text: `${lines.join("\n")}\n`, lines: lines.length });
     } catch (failure) {
-      fail(textOf(failure));
+      setError(errorMessage(failure));
     }
-    look(false);
+    setLoading(false);
   };
   return (
     <>
       <p>
-        {id} and {count(together - 1, "job")} with the same schedule each need their own command.{" "}
+        {id} and {count(groupSize - 1, "job")} with the same schedule each need their own command.{" "}
         {listed === undefined ? (
-          <button type="button" class="plain link" aria-disabled={isLooking} onClick={() => isLooking || void find()}>
-            {isLooking ? "Loading…" : "List them"}
+          <button type="button" class="plain link" aria-disabled={isLoading} onClick={() => isLoading || void find()}>
+            {isLoading ? "Loading…" : "List them"}
           </button>
         ) : (
           <Copy text={listed.text} label={`Copy ${count(listed.lines, "command")}`} />

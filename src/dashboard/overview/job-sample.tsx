@@ -4,23 +4,26 @@ import { to } from "../app/router.ts";
 import type { Forecast } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
 
-type AmongProps = { readonly jobs: Forecast["busiest"][number]["jobs"]; readonly of: number; readonly noun?: string };
+type JobSampleProps = { readonly jobs: Forecast["busiest"][number]["jobs"]; readonly of: number; readonly noun?: string };
 
 /** Returns the minutes that are busier than the baseline, or just the first minute if none are. */
-export function notable<Minute extends { readonly count: number }>(minutes: readonly Minute[], forecast: Forecast | undefined): Minute[] {
+export function peakMinutes<Minute extends { readonly count: number }>(
+  minutes: readonly Minute[],
+  forecast: Forecast | undefined,
+): Minute[] {
   // The first and the last minute may be partial.
   const whole = forecast?.steps.slice(1, -1) ?? [];
   const spanMs = Date.parse(forecast?.to ?? "") - Date.parse(forecast?.from ?? "");
-  const usual = whole.length > 0 && whole.length + 3 >= spanMs / 60_000 ? Math.min(...whole.map((step) => step.count)) : 0;
-  const above = minutes.filter((minute) => minute.count > usual);
+  const baseline = whole.length > 0 && whole.length + 3 >= spanMs / 60_000 ? Math.min(...whole.map((step) => step.count)) : 0;
+  const above = minutes.filter((minute) => minute.count > baseline);
   return above.length > 0 ? above : minutes.slice(0, 1);
 }
 
-export function Among({ jobs, of, noun = "start" }: AmongProps) {
+export function JobSample({ jobs, of, noun = "start" }: JobSampleProps) {
   const more = of - jobs.reduce((sum, { followers = 0 }) => sum + 1 + followers, 0);
   return (
     <>
-      {jobs.map(({ job_id: id, count: together, followers }, i) => (
+      {jobs.map(({ job_id: id, count: groupSize, followers }, i) => (
         <span key={id}>
           {i === 0 ? "" : ", "}
           <a class="bare" href={to(["jobs", id])}>
@@ -29,7 +32,7 @@ export function Among({ jobs, of, noun = "start" }: AmongProps) {
           {followers === undefined ? null : (
             <span class="soft">
               {" "}
-              (+{followers.toLocaleString("en")} after {together === 1 ? "it" : "that schedule"})
+              (+{followers.toLocaleString("en")} after {groupSize === 1 ? "it" : "that schedule"})
             </span>
           )}
         </span>

@@ -1,26 +1,35 @@
 // Fetches and shows the summary of last night's runs.
 
 import { useEffect, useState } from "preact/hooks";
-import { sharing, textOf } from "../app/api.ts";
+import { allowCached, errorMessage } from "../app/api.ts";
 import { iso, runsAround } from "../runs/finished-runs.ts";
-import { needing, pagesOf } from "./failing-jobs.ts";
-import { live, nowMs, returns } from "../app/live-stats.ts";
-import { hasRecovered, jobsWords, nightAt, nightWords, recoveredWords, tallyOf, type NightHours, type NightTally } from "./night-totals.ts";
+import { failureCount, fetchPages } from "./failing-jobs.ts";
+import { live, nowMs, refreshCount } from "../app/live-stats.ts";
+import {
+  hasRecovered,
+  describeTally,
+  nightAt,
+  describeNight,
+  describeRecovery,
+  tallyOf,
+  type NightHours,
+  type NightTally,
+} from "./night-totals.ts";
 import { to } from "../app/router.ts";
 import { zone } from "../app/preferences.ts";
 
-const EVERY_MS = 60_000;
+const POLL_MS = 60_000;
 /** The minimum time between refreshes, however often jobs fail or recover. */
-const SOONEST_MS = 10_000;
+const POLL_MIN_MS = 10_000;
 const RUNS_MAX = 2_000;
 /** The maximum number of jobs checked for recovery, since their ids must fit in one request. */
 const CHECKED_MAX = 30;
 const NAMED_MAX = 3;
 const OTHERS = { unknown: "had a run with an unknown outcome", missed: "missed a run", warned: "had a warning" };
 
-type Counted = { readonly tallies: Readonly<Record<string, NightTally>>; readonly recovered: readonly string[] };
+type NightCounts = { readonly tallies: Readonly<Record<string, NightTally>>; readonly recovered: readonly string[] };
 
-async function countNight(night: NightHours, signal: AbortSignal, maxAgeS: number): Promise<Counted> {
+async function countNight(night: NightHours, signal: AbortSignal, maxAgeS: number): Promise<NightCounts> {
   const tallies: Record<string, NightTally> = {};
   for (const status of ["failed", ...Object.keys(OTHERS)]) {
     const { runs, isWhole } = await runsAround(status, night, { most: RUNS_MAX, maxAgeS, signal });
@@ -28,41 +37,41 @@ async function countNight(night: NightHours, signal: AbortSignal, maxAgeS: numbe
   }
   const ids = tallies["failed"]?.jobs.slice(0, CHECKED_MAX) ?? [];
   const path = `/jobs?job_ids=${encodeURIComponent(ids.join(","))}&recent=24`;
-  const jobs = await pagesOf(path, ids.length, { signal, ...sharing(maxAgeS) });
+  const jobs = await fetchPages(path, ids.length, { signal, ...allowCached(maxAgeS) });
   return { tallies, recovered: jobs.filter(hasRecovered).map(({ job_id: id }) => id) };
 }
 
 /** A string result is an error message. */
-function useCounted(night: NightHours): Counted | string | undefined {
-  const [kept, keep] = useState<{ readonly fromMs: number; readonly counted: Counted | string }>();
+function useNightCounts(night: NightHours): NightCounts | string | undefined {
+  const [state, setState] = useState<{ readonly fromMs: number; readonly counted: NightCounts | string }>();
   const { fromMs } = night;
   useEffect(() => {
     const stop = new AbortController();
     let [lastMs, failing, isBusy] = [0, 0, false];
-    const look = async (): Promise<void> => {
-      const waitMs = needing(live.peek()) === failing ? EVERY_MS : SOONEST_MS;
+    const poll = async (): Promise<void> => {
+      const waitMs = failureCount(live.peek()) === failing ? POLL_MS : POLL_MIN_MS;
       if (isBusy || document.hidden || Date.now() - lastMs < waitMs) return;
       isBusy = true;
-      const counted = await countNight(night, stop.signal, lastMs === 0 ? 0 : (0.8 * waitMs) / 1_000).catch(textOf);
-      [lastMs, failing, isBusy] = [Date.now(), typeof counted === "string" ? -1 : needing(live.peek()), false];
-      if (!stop.signal.aborted) keep({ fromMs, counted });
+      const counted = await countNight(night, stop.signal, lastMs === 0 ? 0 : (0.8 * waitMs) / 1_000).catch(errorMessage);
+      [lastMs, failing, isBusy] = [Date.now(), typeof counted === "string" ? -1 : failureCount(live.peek()), false];
+      if (!stop.signal.aborted) setState({ fromMs, counted });
     };
-    void look();
-    const timer = setInterval(() => void look(), 1_000);
+    void poll();
+    const timer = setInterval(() => void poll(), 1_000);
     return () => {
       stop.abort();
       clearInterval(timer);
     };
-  }, [fromMs, returns.value]);
-  return kept?.fromMs === fromMs ? kept.counted : undefined;
+  }, [fromMs, refreshCount.value]);
+  return state?.fromMs === fromMs ? state.counted : undefined;
 }
 
-const capital = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
 export function LastNight() {
   const night = nightAt(nowMs.value, zone.value);
-  const counted = useCounted(night);
-  const when = nightWords(night, nowMs.value);
+  const counted = useNightCounts(night);
+  const when = describeNight(night, nowMs.value);
   const label = <b>{nowMs.value < night.toMs ? "Tonight: " : "Last night: "}</b>;
   const failed = typeof counted === "object" ? counted.tallies["failed"] : undefined;
   if (typeof counted !== "object" || failed === undefined)
@@ -75,7 +84,7 @@ export function LastNight() {
   const { tallies, recovered } = counted;
   const link = (status: string, tally: NightTally, what: string) => (
     <a class={status} href={to(["executions"], { status, from: iso(tally.dueFromMs), to: iso(night.toMs) })}>
-      {capital(jobsWords(tally))} {what}
+      {capitalize(describeTally(tally))} {what}
     </a>
   );
   const all = failed.jobs.length;
@@ -84,7 +93,7 @@ export function LastNight() {
     <p class="night">
       {label}
       {all > 0 ? link("failed", failed, "failed") : failed.isWhole ? "No job failed" : "No failure was found"} {when}
-      {all > 0 ? recoveredWords(recovered.length, all, failed.isWhole && all <= CHECKED_MAX) : ""}
+      {all > 0 ? describeRecovery(recovered.length, all, failed.isWhole && all <= CHECKED_MAX) : ""}
       {recovered.slice(0, NAMED_MAX).map((id, i) => (
         <span key={id} class="recovered">
           {i === 0 ? " (" : ", "}

@@ -1,7 +1,7 @@
 // Defines "last night" in the viewer's time zone, and tallies the runs in those hours.
 
 import { DAY_MS, HOUR_MS } from "../../base/duration.ts";
-import { instantIn, offsetMinutes } from "../format/timestamps.ts";
+import { parseLocalTime, offsetMinutes } from "../format/timestamps.ts";
 import { isBad } from "../jobs/last-run.ts";
 import type { Execution, ListedJob } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
@@ -15,11 +15,11 @@ export type NightHours = { readonly fromMs: number; readonly toMs: number };
 export function nightAt(nowMs: number, zone: string): NightHours {
   const localMs = nowMs + offsetMinutes(nowMs, zone) * 60_000;
   const eveningMs = localMs - 18 * HOUR_MS;
-  const at = (dayMs: number, time: string): number => instantIn(`${new Date(dayMs).toISOString().slice(0, 11)}${time}`, zone) ?? nowMs;
+  const at = (dayMs: number, time: string): number => parseLocalTime(`${new Date(dayMs).toISOString().slice(0, 11)}${time}`, zone) ?? nowMs;
   return { fromMs: at(eveningMs, EVENING), toMs: at(eveningMs + DAY_MS, MORNING) };
 }
 
-export function nightWords({ toMs }: NightHours, nowMs: number): string {
+export function describeNight({ toMs }: NightHours, nowMs: number): string {
   return nowMs < toMs ? `since ${EVENING}` : `between ${EVENING} and ${MORNING}`;
 }
 
@@ -42,12 +42,12 @@ export function hasRecovered({ recent = [] }: Pick<ListedJob, "recent">): boolea
   return recent.find((run) => run.status === "completed" || isBad(run))?.status === "completed";
 }
 
-export function jobsWords({ jobs, isWhole }: NightTally): string {
+export function describeTally({ jobs, isWhole }: NightTally): string {
   return `${isWhole ? "" : "at least "}${count(jobs.length, "job")}`;
 }
 
 /** `isWhole` is false if some failed jobs weren't checked. */
-export function recoveredWords(recovered: number, failed: number, isWhole: boolean): string {
+export function describeRecovery(recovered: number, failed: number, isWhole: boolean): string {
   if (!isWhole) return recovered === 0 ? "" : `, at least ${count(recovered, "has", "have")} recovered`;
   if (failed === 1) return recovered === 1 ? " and has recovered" : " and hasn't recovered";
   return `, ${recovered === 0 ? "none has" : recovered === failed ? "all have" : count(recovered, "has", "have")} recovered`;

@@ -2,46 +2,46 @@
 
 import { useEffect, useState } from "preact/hooks";
 import { alertActions, jobActions } from "../actions/actions.ts";
-import { useAnswer } from "../app/use-query.ts";
-import { pagesOf } from "../overview/failing-jobs.ts";
-import { useHeld, useOwnChange } from "../app/stable-list.ts";
-import { returns } from "../app/live-stats.ts";
-import { Act } from "../actions/buttons.tsx";
+import { useQuery } from "../app/use-query.ts";
+import { fetchPages } from "../overview/failing-jobs.ts";
+import { useStableList, useOwnChange } from "../app/stable-list.ts";
+import { refreshCount } from "../app/live-stats.ts";
+import { ActionButton } from "../actions/buttons.tsx";
 import { DataTable } from "../ui/data-table.tsx";
 import { Command } from "../ui/copy-command.tsx";
-import { Head, Waiting } from "../ui/page-layout.tsx";
-import { NewAlert } from "../alerts/alert-form.tsx";
-import { Fresh } from "../runs/run-table.tsx";
+import { Head, QueryStatus } from "../ui/page-layout.tsx";
+import { AddAlertForm } from "../alerts/alert-form.tsx";
+import { UpdatesButton } from "../runs/run-table.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { Undelivered } from "../alerts/undelivered.tsx";
 import { to } from "../app/router.ts";
-import { eventWords, matchWords, standingOf, whom } from "../alerts/describe.ts";
+import { describeEvents, describeMatch, alertStatus, describeRecipient } from "../alerts/describe.ts";
 import type { Alert } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
 
 const idOf = ({ job_id: id }: Alert): string => id;
 
 export function Alerts() {
-  const asked = useAnswer<Alert[]>("/alerts");
-  const { body: alerts } = asked;
-  const held = useHeld(alerts, "", idOf);
+  const result = useQuery<Alert[]>("/alerts");
+  const { body: alerts } = result;
+  const held = useStableList(alerts, "", idOf);
   const { rows = [] } = held;
   const ids = rows.map(idOf).join(",");
   const defined = useDefinitions(ids);
   const changed = useOwnChange(held, alerts);
   const again = (): void => {
     changed();
-    asked.again();
+    result.again();
   };
   return (
     <>
       <Head title="Alerts">{alerts === undefined ? "Loading…" : headline(alerts)}</Head>
-      <Waiting asked={asked} what="Alerts" />
+      <QueryStatus asked={result} what="Alerts" />
       <Undelivered alerts={alerts ?? []} />
-      <Fresh fresh={held.fresh} gone={held.gone.size} show={held.show} />
+      <UpdatesButton fresh={held.fresh} gone={held.gone.size} show={held.show} />
       {rows.length === 0 ? null : <Table alerts={rows} gone={held.gone} defined={defined} again={again} />}
-      {alerts === undefined ? null : <NewAlert taken={alerts.map(idOf)} after={again} />}
+      {alerts === undefined ? null : <AddAlertForm taken={alerts.map(idOf)} after={again} />}
       <details class="commands">
         <summary>CLI commands</summary>
         <Command text="pawl alert ls" />
@@ -51,28 +51,28 @@ export function Alerts() {
   );
 }
 
-type Defined = { readonly namespace: string; readonly payload?: unknown };
+type AlertDefinition = { readonly namespace: string; readonly payload?: unknown };
 
 /** Fetches the alerts' definitions for their recipients and namespaces. These rarely change, so there is no polling. */
-function useDefinitions(ids: string): ReadonlyMap<string, Defined> {
-  const [defined, tell] = useState<ReadonlyMap<string, Defined>>(new Map());
+function useDefinitions(ids: string): ReadonlyMap<string, AlertDefinition> {
+  const [defined, setDefined] = useState<ReadonlyMap<string, AlertDefinition>>(new Map());
   useEffect(() => {
     if (ids === "") return undefined;
     const stop = new AbortController();
-    pagesOf(`/jobs?payload=true&job_ids=${encodeURIComponent(ids)}`, ids.split(",").length, { signal: stop.signal }).then(
-      (jobs) => tell(new Map(jobs.map((job) => [job.job_id, job]))),
+    fetchPages(`/jobs?payload=true&job_ids=${encodeURIComponent(ids)}`, ids.split(",").length, { signal: stop.signal }).then(
+      (jobs) => setDefined(new Map(jobs.map((job) => [job.job_id, job]))),
       // On error, rows show the job type instead. The connection banner reports network errors.
       () => undefined,
     );
     return () => stop.abort();
-  }, [ids, returns.value]);
+  }, [ids, refreshCount.value]);
   return defined;
 }
 
 function headline(alerts: readonly Alert[]) {
   const bad = alerts.filter(({ error }) => error !== null).length;
   const silent = alerts.filter(({ paused, muted_until: muted }) => paused || muted !== null).length;
-  const told = alerts
+  const sentAt = alerts
     .flatMap(({ told_at: at }) => (at === null ? [] : [at]))
     .sort()
     .at(-1);
@@ -98,11 +98,11 @@ function headline(alerts: readonly Alert[]) {
     <>
       {count(alerts.length - silent, "alert")} {alerts.length - silent === 1 ? "is" : "are"} ready.{" "}
       <span>
-        {told === undefined ? (
+        {sentAt === undefined ? (
           "There has been nothing to send yet."
         ) : (
           <>
-            The last message was sent <Time at={told} relative />.
+            The last message was sent <Time at={sentAt} relative />.
           </>
         )}
       </span>
@@ -113,7 +113,7 @@ function headline(alerts: readonly Alert[]) {
 type TableProps = {
   readonly alerts: readonly Alert[];
   readonly gone: ReadonlySet<string>;
-  readonly defined: ReadonlyMap<string, Defined>;
+  readonly defined: ReadonlyMap<string, AlertDefinition>;
   readonly again: () => void;
 };
 
@@ -131,20 +131,20 @@ function Table({ alerts, gone, defined, again }: TableProps) {
 
 type RowProps = {
   readonly alert: Alert;
-  readonly defined: Partial<Defined> | undefined;
+  readonly defined: Partial<AlertDefinition> | undefined;
   readonly isGone: boolean;
   readonly again: () => void;
 };
 
 function Row({ alert, defined: { payload, namespace } = {}, isGone, again }: RowProps) {
-  const { job_id: id, job_type: type, muted_until: muted, told_at: told, next_at: next, pending, match, dropped } = alert;
-  const whomTo = payload === undefined ? type : whom(type, payload);
-  const what = `${matchWords(match ?? {})}: ${eventWords(alert)}`;
+  const { job_id: id, job_type: type, muted_until: muted, told_at: sentAt, next_at: next, pending, match, dropped } = alert;
+  const recipient = payload === undefined ? type : describeRecipient(type, payload);
+  const what = `${describeMatch(match ?? {})}: ${describeEvents(alert)}`;
   const shared = { ids: [id], spaces: namespace, after: again, look: "small" } as const;
   return (
     <tr class={isGone ? "gone" : ""}>
       <td class="fit">
-        <State {...standingOf(alert)} />
+        <State {...alertStatus(alert)} />
         {dropped === undefined ? null : (
           <span class="soft" title="Events dropped while it was muted or paused">
             {" "}
@@ -157,14 +157,14 @@ function Row({ alert, defined: { payload, namespace } = {}, isGone, again }: Row
           {id}
         </a>
       </td>
-      <td class="cut" title={whomTo}>
-        {whomTo}
+      <td class="cut" title={recipient}>
+        {recipient}
       </td>
       <td class="cut soft" title={what}>
         {what}
       </td>
       <td class="fit later">
-        <Time at={told} none="never" />
+        <Time at={sentAt} none="never" />
       </td>
       <td class="fit when">
         {muted !== null ? (
@@ -184,8 +184,9 @@ function Row({ alert, defined: { payload, namespace } = {}, isGone, again }: Row
         )}
       </td>
       <td class="fit num">
-        <Act action={alertActions.test} {...shared} /> <Act action={alertActions[muted === null ? "mute" : "unmute"]} {...shared} />{" "}
-        <Act action={jobActions.delete} {...shared} />
+        <ActionButton action={alertActions.test} {...shared} />{" "}
+        <ActionButton action={alertActions[muted === null ? "mute" : "unmute"]} {...shared} />{" "}
+        <ActionButton action={jobActions.delete} {...shared} />
       </td>
     </tr>
   );

@@ -1,45 +1,53 @@
 // The Audit page: the audit log, newest first, with filters and a download button.
 
 import { useState } from "preact/hooks";
-import { askPages, textOf } from "../app/api.ts";
-import { useAnswer } from "../app/use-query.ts";
-import { BOOKS, auditCommand, auditQuery, fieldOf, linkedWords, wayWords, whatWords } from "../access/audit-records.ts";
+import { askPages, errorMessage } from "../app/api.ts";
+import { useQuery } from "../app/use-query.ts";
+import {
+  BOOKS,
+  auditCommand,
+  auditQuery,
+  toDateTimeInput,
+  linkedDescription,
+  describeOrigin,
+  describeAction,
+} from "../access/audit-records.ts";
 import { notice } from "../actions/run-action.ts";
-import { useHeld } from "../app/stable-list.ts";
-import { instantIn } from "../format/timestamps.ts";
+import { useStableList } from "../app/stable-list.ts";
+import { parseLocalTime } from "../format/timestamps.ts";
 import { DataTable } from "../ui/data-table.tsx";
 import { Command } from "../ui/copy-command.tsx";
 import { Filter } from "../ui/filter.tsx";
-import { Empty, Head, Waiting } from "../ui/page-layout.tsx";
-import { Fresh } from "../runs/run-table.tsx";
+import { Empty, Head, QueryStatus } from "../ui/page-layout.tsx";
+import { UpdatesButton } from "../runs/run-table.tsx";
 import { Time } from "../ui/timestamp.tsx";
-import { place, refine, to } from "../app/router.ts";
-import { zone, zoneWord } from "../app/preferences.ts";
+import { currentRoute, updateQuery, to } from "../app/router.ts";
+import { zone, zoneLabel } from "../app/preferences.ts";
 import type { AuditRecord } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
 
 /** Downloads use the largest page size that the API allows. */
-const FILE_PAGE = 1_000;
-const numberOf = ({ number, book }: AuditRecord): string => `${book} ${number}`;
+const DOWNLOAD_PAGE = 1_000;
+const recordKey = ({ number, book }: AuditRecord): string => `${book} ${number}`;
 
 export function Audit() {
-  const { query } = place.value;
+  const { query } = currentRoute.value;
   const path = `/audit?${auditQuery(query).toString()}`;
-  const asked = useAnswer<AuditRecord[]>(path);
-  const held = useHeld(asked.body, path, numberOf);
+  const result = useQuery<AuditRecord[]>(path);
+  const held = useStableList(result.body, path, recordKey);
   const { rows } = held;
   const isOld = query.has("cursor");
   return (
     <>
-      <Head title="Audit">{asked.status === 403 ? "Who changed what." : rows === undefined ? "Loading…" : headline(rows, isOld)}</Head>
-      {asked.status === 403 ? null : <Filters query={query} />}
-      <Waiting asked={asked} what="The audit log" />
+      <Head title="Audit">{result.status === 403 ? "Who changed what." : rows === undefined ? "Loading…" : headline(rows, isOld)}</Head>
+      {result.status === 403 ? null : <Filters query={query} />}
+      <QueryStatus asked={result} what="The audit log" />
       {rows?.length === 0 ? <Empty>{query.size === 0 ? "Every change is recorded here." : <None />}</Empty> : null}
-      {isOld ? null : <Fresh fresh={held.fresh} show={held.show} />}
+      {isOld ? null : <UpdatesButton fresh={held.fresh} show={held.show} />}
       {rows === undefined || rows.length === 0 ? null : <Table records={rows} />}
-      {asked.next === undefined ? null : (
+      {result.next === undefined ? null : (
         <p class="more">
-          <a href={to(["audit"], { ...Object.fromEntries(query), cursor: asked.next })}>Older records</a>
+          <a href={to(["audit"], { ...Object.fromEntries(query), cursor: result.next })}>Older records</a>
         </p>
       )}
       <details class="commands">
@@ -79,10 +87,10 @@ function Filters({ query }: { readonly query: URLSearchParams }) {
       <span>{label}</span>
       <input
         type="datetime-local"
-        value={fieldOf(query.get(name), zone.value)}
+        value={toDateTimeInput(query.get(name), zone.value)}
         onChange={(event) => {
-          const atMs = instantIn(event.currentTarget.value, zone.value);
-          refine({ [name]: atMs === undefined ? undefined : new Date(atMs).toISOString(), cursor: undefined });
+          const atMs = parseLocalTime(event.currentTarget.value, zone.value);
+          updateQuery({ [name]: atMs === undefined ? undefined : new Date(atMs).toISOString(), cursor: undefined });
         }}
       />
     </label>
@@ -95,24 +103,24 @@ function Filters({ query }: { readonly query: URLSearchParams }) {
         placeholder="User or token"
         aria-label="User or token"
         value={query.get("who") ?? ""}
-        onChange={(event) => refine({ who: event.currentTarget.value.trim(), cursor: undefined })}
+        onChange={(event) => updateQuery({ who: event.currentTarget.value.trim(), cursor: undefined })}
       />
       <Filter label="Changes to" name="book" value={query.get("book") ?? ""} words={{ work: BOOKS.work }} any={BOOKS.access} />
       {when("from", "From")}
       {when("to", "To")}
-      <span class="soft wide">{zoneWord.value}</span>
-      <Save query={query} />
+      <span class="soft wide">{zoneLabel.value}</span>
+      <DownloadButton query={query} />
     </form>
   );
 }
 
 /** Downloads all matching records in the format of `pawl audit ls --json`. */
-function Save({ query }: { readonly query: URLSearchParams }) {
-  const [done, tell] = useState<number>();
+function DownloadButton({ query }: { readonly query: URLSearchParams }) {
+  const [done, setDone] = useState<number>();
   const save = async (): Promise<void> => {
-    tell(0);
-    const path = `/audit?${auditQuery(query, "", FILE_PAGE).toString()}`;
-    const { body: records } = await askPages<AuditRecord>(path, { onProgress: ({ length }) => tell(length) });
+    setDone(0);
+    const path = `/audit?${auditQuery(query, "", DOWNLOAD_PAGE).toString()}`;
+    const { body: records } = await askPages<AuditRecord>(path, { onProgress: ({ length }) => setDone(length) });
     const link = document.createElement("a");
     link.href = URL.createObjectURL(new Blob([`${JSON.stringify(records, null, 2)}\n`], { type: "application/json" }));
     link.download = `audit-${query.get("book") ?? "access"}.json`;
@@ -123,8 +131,8 @@ function Save({ query }: { readonly query: URLSearchParams }) {
   const press = (): void => {
     if (done !== undefined) return;
     save()
-      .catch((error: unknown) => (notice.value = { text: `Download: ${textOf(error)}`, isBad: true }))
-      .finally(() => tell(undefined));
+      .catch((error: unknown) => (notice.value = { text: `Download: ${errorMessage(error)}`, isBad: true }))
+      .finally(() => setDone(undefined));
   };
   return (
     <button type="button" class="end" aria-disabled={done !== undefined} onClick={press}>
@@ -138,19 +146,19 @@ function Table({ records }: { readonly records: readonly AuditRecord[] }) {
     <section>
       <DataTable class="stack audit" descending="When" names={["When", "Who", "What", "How", "Record"]} numbers={["Record"]}>
         {records.map((record) => (
-          <tr key={numberOf(record)}>
+          <tr key={recordKey(record)}>
             <td class="fit when">
               <Time at={record.at} seconds />
             </td>
             <td class="name" title={record.principal}>
-              <a href={to(["audit"], { ...Object.fromEntries(place.value.query), who: record.principal, cursor: undefined })}>
+              <a href={to(["audit"], { ...Object.fromEntries(currentRoute.value.query), who: record.principal, cursor: undefined })}>
                 <b>{record.principal}</b>
               </a>
             </td>
-            <td class="cut" title={whatWords(record)}>
+            <td class="cut" title={describeAction(record)}>
               <What record={record} />
             </td>
-            <td class="fit soft later">{wayWords(record)}</td>
+            <td class="fit soft later">{describeOrigin(record)}</td>
             <td class="fit num soft later">{record.number}</td>
           </tr>
         ))}
@@ -160,8 +168,8 @@ function Table({ records }: { readonly records: readonly AuditRecord[] }) {
 }
 
 function What({ record }: { readonly record: AuditRecord }) {
-  const link = linkedWords(record);
-  if (link === undefined) return <>{whatWords(record)}</>;
+  const link = linkedDescription(record);
+  if (link === undefined) return <>{describeAction(record)}</>;
   return (
     <>
       {link.before}

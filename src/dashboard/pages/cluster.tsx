@@ -1,13 +1,13 @@
 // The Cluster page: fault tolerance, members with their roles and lag, and workers.
 
 import { clusterActions, memberActions, nodeActions } from "../actions/actions.ts";
-import { useAnswer } from "../app/use-query.ts";
-import { Act } from "../actions/buttons.tsx";
+import { useQuery } from "../app/use-query.ts";
+import { ActionButton } from "../actions/buttons.tsx";
 import { DataTable } from "../ui/data-table.tsx";
 import { Command } from "../ui/copy-command.tsx";
-import { EndingCertificates } from "../cluster/certificates.tsx";
-import { Head, Section, Waiting } from "../ui/page-layout.tsx";
-import { Halted } from "../cluster/pause-banner.tsx";
+import { ExpiringCertificates } from "../cluster/certificates.tsx";
+import { Head, Section, QueryStatus } from "../ui/page-layout.tsx";
+import { PauseDetails } from "../cluster/pause-banner.tsx";
 import { Slots } from "../cluster/slots.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Workers, capacity } from "../cluster/workers.tsx";
@@ -19,7 +19,7 @@ import { count, duration } from "../format/humanize.ts";
 const SKEW_MS = 500;
 /** Mirrors `limits.jobsGrownMax`, which the dashboard can't import. */
 const JOBS_GROWN_MAX = 100_000_000;
-const words: Readonly<Record<string, string>> = {
+const stateLabels: Readonly<Record<string, string>> = {
   up: "Up",
   catching_up: "Catching up",
   snapshot: "Receiving a snapshot",
@@ -29,35 +29,35 @@ const words: Readonly<Record<string, string>> = {
 };
 
 export function Cluster() {
-  const asked = useAnswer<Members>("/cluster", 2_000);
-  const nodes = useAnswer<WorkerNode[]>("/nodes", 2_000);
-  const { body } = asked;
-  const both = (): void => {
-    asked.again();
+  const result = useQuery<Members>("/cluster", 2_000);
+  const nodes = useQuery<WorkerNode[]>("/nodes", 2_000);
+  const { body } = result;
+  const refresh = (): void => {
+    result.again();
     nodes.again();
   };
   return (
     <>
-      <Head title="Cluster" below={body === undefined ? null : <Pauses cluster={body} again={asked.again} />}>
+      <Head title="Cluster" below={body === undefined ? null : <PauseButton cluster={body} again={result.again} />}>
         {body === undefined ? "Loading…" : headline(body)}
       </Head>
       {nodes.body === undefined ? null : <p class="night">{capacity(nodes.body)}</p>}
-      <Waiting asked={asked} what="The cluster" />
-      {body === undefined ? null : <MemberTable cluster={body} nodes={nodes.body ?? []} again={both} />}
+      <QueryStatus asked={result} what="The cluster" />
+      {body === undefined ? null : <MemberTable cluster={body} nodes={nodes.body ?? []} again={refresh} />}
       {nodes.body === undefined ? null : <Workers nodes={nodes.body} again={nodes.again} />}
       {nodes.body?.map((node) => (node.draining === null ? null : <Draining key={node.node_id} node={node} />))}
-      <EndingCertificates cluster={body} />
-      {body?.members.some(({ state }) => state === "unreachable") === true ? <Lost /> : null}
-      {body === undefined ? null : <Room cluster={body} />}
-      {body === undefined ? null : <Adding />}
+      <ExpiringCertificates cluster={body} />
+      {body?.members.some(({ state }) => state === "unreachable") === true ? <UnreachableHelp /> : null}
+      {body === undefined ? null : <JobCapacity cluster={body} />}
+      {body === undefined ? null : <AddMemberHelp />}
     </>
   );
 }
 
-function Pauses({ cluster: { name, paused }, again }: { readonly cluster: Members; readonly again: () => void }) {
+function PauseButton({ cluster: { name, paused }, again }: { readonly cluster: Members; readonly again: () => void }) {
   return (
     <div class="acts">
-      <Act action={paused === null ? clusterActions.pause : clusterActions.resume} ids={[name]} after={again} />
+      <ActionButton action={paused === null ? clusterActions.pause : clusterActions.resume} ids={[name]} after={again} />
     </div>
   );
 }
@@ -67,18 +67,18 @@ function Draining({ node: { node_id: id, draining, running } }: { readonly node:
   const left = `${count(running, "run is", "runs are")} still in progress there.`;
   return (
     <p class="why calm">
-      <b>{id} gets no new runs.</b> It was drained <Halted halt={draining} />.{" "}
+      <b>{id} gets no new runs.</b> It was drained <PauseDetails halt={draining} />.{" "}
       {running === 0 ? "Nothing is running there, so you can stop it." : left}
     </p>
   );
 }
 
-function Room({ cluster: { jobs, jobs_max: most } }: { readonly cluster: Members }) {
-  if (jobs === undefined || most === undefined) return null;
-  const larger = Math.min(2 * most, JOBS_GROWN_MAX);
+function JobCapacity({ cluster: { jobs, jobs_max: max } }: { readonly cluster: Members }) {
+  if (jobs === undefined || max === undefined) return null;
+  const larger = Math.min(2 * max, JOBS_GROWN_MAX);
   return (
-    <Section title="Job capacity" note={`${jobs.toLocaleString("en")} of ${most.toLocaleString("en")} in use`}>
-      {larger === most ? (
+    <Section title="Job capacity" note={`${jobs.toLocaleString("en")} of ${max.toLocaleString("en")} in use`}>
+      {larger === max ? (
         <p class="note soft">This is the most that one cluster can hold.</p>
       ) : (
         <>
@@ -92,7 +92,7 @@ function Room({ cluster: { jobs, jobs_max: most } }: { readonly cluster: Members
   );
 }
 
-function Adding() {
+function AddMemberHelp() {
   return (
     <Section title="Add a member">
       <p class="note soft">On the new machine, start a node with this cluster's name in its settings. Then add it to the cluster:</p>
@@ -102,7 +102,7 @@ function Adding() {
   );
 }
 
-function Lost() {
+function UnreachableHelp() {
   return (
     <p class="why">
       If the unreachable member's machine still exists, restart its node and it will catch up. If it is permanently gone, add another
@@ -134,8 +134,8 @@ function headline({ members, leader_id: leader }: Members) {
         </span>
       </>
     );
-  const away = voters.filter((member) => !member.healthy).map(({ id }) => id);
-  const down = away.length === 0 ? "" : ` ${away.join(" and ")} ${away.length === 1 ? "is" : "are"} unhealthy.`;
+  const unhealthy = voters.filter((member) => !member.healthy).map(({ id }) => id);
+  const down = unhealthy.length === 0 ? "" : ` ${unhealthy.join(" and ")} ${unhealthy.length === 1 ? "is" : "are"} unhealthy.`;
   if (spare > 0)
     return (
       <>
@@ -174,7 +174,7 @@ function MemberTable({ cluster, nodes, again }: TableProps) {
                 {healthy && node !== undefined && node.draining !== null ? (
                   <State state="paused" word="Drained" />
                 ) : (
-                  <State state={healthy ? "up" : state === "unreachable" ? "down" : "retrying"} word={words[state] ?? state} />
+                  <State state={healthy ? "up" : state === "unreachable" ? "down" : "retrying"} word={stateLabels[state] ?? state} />
                 )}
               </td>
               <td class="fit">
@@ -204,11 +204,18 @@ function MemberTable({ cluster, nodes, again }: TableProps) {
               </td>
               <td class="fit num">
                 {node === undefined ? null : (
-                  <Act action={node.draining === null ? nodeActions.drain : nodeActions.resume} ids={[id]} after={again} look="small" />
+                  <ActionButton
+                    action={node.draining === null ? nodeActions.drain : nodeActions.resume}
+                    ids={[id]}
+                    after={again}
+                    look="small"
+                  />
                 )}{" "}
-                {role === "voter" && healthy ? <Act action={memberActions.lead} ids={[id]} after={again} look="small" /> : null}
-                {role === "learner" ? <Act action={memberActions.promote} ids={[id]} after={again} look="small" /> : null}{" "}
-                {members.length > 1 && id !== leader ? <Act action={memberActions.remove} ids={[id]} after={again} look="plain" /> : null}
+                {role === "voter" && healthy ? <ActionButton action={memberActions.lead} ids={[id]} after={again} look="small" /> : null}
+                {role === "learner" ? <ActionButton action={memberActions.promote} ids={[id]} after={again} look="small" /> : null}{" "}
+                {members.length > 1 && id !== leader ? (
+                  <ActionButton action={memberActions.remove} ids={[id]} after={again} look="plain" />
+                ) : null}
               </td>
             </tr>
           );

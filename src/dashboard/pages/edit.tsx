@@ -2,17 +2,17 @@
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { runsPrograms } from "../../jobs/access.ts";
-import { Problem, ask, change, textOf } from "../app/api.ts";
-import { obstacle, notice } from "../actions/run-action.ts";
+import { Problem, fetchApi, change, errorMessage } from "../app/api.ts";
+import { disabledReason, notice } from "../actions/run-action.ts";
 import { definitionCommand } from "../editor/cli-command.ts";
-import { changesOf, definitionOf, differences, lineOf, rebased, textIn, type Fields } from "../editor/draft.ts";
+import { changesOf, definitionOf, differences, shellScriptOf, rebaseDraft, textIn, type Fields } from "../editor/draft.ts";
 import { DataTable } from "../ui/data-table.tsx";
 import { Command } from "../ui/copy-command.tsx";
-import { refusalsIn, refuse, unreadable } from "../editor/text-field.tsx";
-import { FORM_ID, Form } from "../editor/job-form.tsx";
+import { fieldErrorsOf, showFieldErrors, findInvalidInput } from "../editor/text-field.tsx";
+import { FORM_ID, JobForm } from "../editor/job-form.tsx";
 import { ErrorText, Head, Section } from "../ui/page-layout.tsx";
 import { Managed } from "../jobs/managed-banner.tsx";
-import { goSaved, place, to } from "../app/router.ts";
+import { navigateAfterSave, currentRoute, to } from "../app/router.ts";
 import { localZone } from "../app/preferences.ts";
 import type { Job } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
@@ -20,13 +20,13 @@ import { count } from "../format/humanize.ts";
 type Base = { readonly was: Fields; readonly etag: string | undefined; readonly namespace: string; readonly manager?: string | undefined };
 
 const EMPTY: Fields = { job_type: "http", schedule: { cron: "0 * * * *", timezone: localZone }, payload: { method: "GET", url: "" } };
-const writing = { permission: "jobs:write" } as const;
+const needsWrite = { permission: "jobs:write" } as const;
 /** Editing a command needs its own permission, because it grants all the access of the system user that runs it. */
-const commanding = { permission: "shell:write" } as const;
-const COMMANDS = ["job_type", "payload"];
+const needsShell = { permission: "shell:write" } as const;
+const COMMAND_FIELDS = ["job_type", "payload"];
 
-async function read(id: string): Promise<Base> {
-  const { body, etag } = await ask<Job>(`/jobs/${encodeURIComponent(id)}`);
+async function loadJob(id: string): Promise<Base> {
+  const { body, etag } = await fetchApi<Job>(`/jobs/${encodeURIComponent(id)}`);
   return { was: definitionOf(body), etag, namespace: body.namespace, manager: body.managed_by };
 }
 
@@ -37,38 +37,38 @@ function withTime(fields: Fields): Fields {
 }
 
 /** Validates the form before it is sent, and clears the server's errors from the previous attempt. */
-function mistakeIn({ job_type: type, payload }: Fields = {}): string | undefined {
+function validate({ job_type: type, payload }: Fields = {}): string | undefined {
   const field = type === "http" ? "payload.url" : "payload.argv";
-  const text = type === "http" ? textIn(payload, "url") : type === "shell" ? lineOf(payload) : undefined;
-  return unreadable() ?? refuse(text?.trim() === "" ? [{ field, detail: "is empty" }] : []);
+  const text = type === "http" ? textIn(payload, "url") : type === "shell" ? shellScriptOf(payload) : undefined;
+  return findInvalidInput() ?? showFieldErrors(text?.trim() === "" ? [{ field, detail: "is empty" }] : []);
 }
 
 export function New() {
-  const like = place.value.query.get("like");
+  const like = currentRoute.value.query.get("like");
   return <NewLike key={like} like={like} />;
 }
 
 function NewLike({ like }: { readonly like: string | null }) {
   const [first, start] = useState<Fields | undefined>(like === null ? EMPTY : undefined);
   const [fields = first, set] = useState<Fields>();
-  const [error, fail] = useState<string>();
+  const [error, setError] = useState<string>();
   useEffect(() => {
     if (like !== null)
-      read(like).then(
+      loadJob(like).then(
         ({ was }) => start(was),
-        (failure: unknown) => fail(textOf(failure)),
+        (failure: unknown) => setError(errorMessage(failure)),
       );
   }, [like]);
   const save = async (): Promise<void> => {
-    const odd = mistakeIn(fields);
-    fail(odd);
-    if (odd !== undefined) return;
+    const invalid = validate(fields);
+    setError(invalid);
+    if (invalid !== undefined) return;
     try {
       const { job_id: id } = await change<{ job_id: string }>("Creating the job", "POST", "/jobs", withTime(fields ?? {}));
       notice.value = { text: `${id} was created.` };
-      goSaved(to(["jobs", id]));
+      navigateAfterSave(to(["jobs", id]));
     } catch (failure) {
-      fail(refuse(refusalsIn(failure)));
+      setError(showFieldErrors(fieldErrorsOf(failure)));
     }
   };
   return (
@@ -83,7 +83,7 @@ function NewLike({ like }: { readonly like: string | null }) {
       >
         New job{like === null ? "" : ` based on ${like}`}
       </Head>
-      {fields === undefined ? null : <Form fields={fields} set={set} isNew isChanged={differences(first, fields).length > 0} />}
+      {fields === undefined ? null : <JobForm fields={fields} set={set} isNew isChanged={differences(first, fields).length > 0} />}
       <Save
         error={error}
         label="Create"
@@ -92,7 +92,7 @@ function NewLike({ like }: { readonly like: string | null }) {
         space={textIn(fields, "namespace") || undefined}
         isCommand={runsPrograms(textIn(fields, "job_type"))}
       />
-      {fields === undefined ? null : <Same words={["pawl", "job", "add"]} body={fields} />}
+      {fields === undefined ? null : <CliCommand words={["pawl", "job", "add"]} body={fields} />}
     </>
   );
 }
@@ -124,7 +124,7 @@ function Conflict({ was, mine, theirs, settle }: ConflictProps) {
   const box = useRef<HTMLDivElement>(null);
   useEffect(() => box.current?.focus(), []);
   const changed = new Set(differences(was, theirs).map(({ field }) => field));
-  const replaced = differences(theirs, rebased(was, mine, theirs)).flatMap(({ field }) => (changed.has(field) ? [field] : []));
+  const replaced = differences(theirs, rebaseDraft(was, mine, theirs)).flatMap(({ field }) => (changed.has(field) ? [field] : []));
   return (
     <div ref={box} class="why" role="alert" tabIndex={-1}>
       <p>
@@ -145,26 +145,26 @@ function Conflict({ was, mine, theirs, settle }: ConflictProps) {
 }
 
 export function Edit() {
-  const id = place.value.parts[1] ?? "";
+  const id = currentRoute.value.parts[1] ?? "";
   const [base, start] = useState<Base>();
   const [fields, set] = useState<Fields>();
-  const [theirs, meet] = useState<Base>();
-  const [error, fail] = useState<string>();
+  const [theirs, setTheirs] = useState<Base>();
+  const [error, setError] = useState<string>();
   useEffect(() => {
-    read(id).then(
+    loadJob(id).then(
       (found) => {
         start(found);
         set(found.was);
       },
-      (failure: unknown) => fail(textOf(failure)),
+      (failure: unknown) => setError(errorMessage(failure)),
     );
   }, [id]);
   const changes = base === undefined || fields === undefined ? {} : changesOf(base.was, fields);
   const isChanged = Object.keys(changes).length > 0;
   const save = async (): Promise<void> => {
-    const odd = mistakeIn(fields);
-    fail(odd);
-    if (odd !== undefined || base === undefined || !isChanged) return;
+    const invalid = validate(fields);
+    setError(invalid);
+    if (invalid !== undefined || base === undefined || !isChanged) return;
     try {
       await change(
         `Updating ${id}`,
@@ -174,24 +174,25 @@ export function Edit() {
         base.etag === undefined ? {} : { "if-match": base.etag },
       );
       notice.value = { text: `${id} was updated.` };
-      goSaved(to(["jobs", id]));
+      navigateAfterSave(to(["jobs", id]));
     } catch (failure) {
-      if (failure instanceof Problem && failure.status === 412) await read(id).then(meet, (next: unknown) => fail(textOf(next)));
-      else fail(refuse(refusalsIn(failure)));
+      if (failure instanceof Problem && failure.status === 412)
+        await loadJob(id).then(setTheirs, (next: unknown) => setError(errorMessage(next)));
+      else setError(showFieldErrors(fieldErrorsOf(failure)));
     }
   };
   /** Resolves a conflict by reapplying the user's edits to the latest version, or discarding them. */
   const settle = (isMine: boolean): void => {
     if (base === undefined || theirs === undefined || fields === undefined) return;
     start(theirs);
-    set(isMine ? rebased(base.was, fields, theirs.was) : theirs.was);
-    meet(undefined);
+    set(isMine ? rebaseDraft(base.was, fields, theirs.was) : theirs.was);
+    setTheirs(undefined);
   };
   return (
     <>
       <EditHead id={id} />
       <Managed name={base?.manager} />
-      {fields === undefined ? null : <Form key={base?.etag} fields={fields} set={set} isChanged={isChanged} />}
+      {fields === undefined ? null : <JobForm key={base?.etag} fields={fields} set={set} isChanged={isChanged} />}
       {base === undefined || fields === undefined ? null : <Changes title="What will change" was={base.was} now={fields} />}
       {theirs && base && fields ? <Conflict was={base.was} mine={fields} theirs={theirs.was} settle={settle} /> : null}
       <Save
@@ -201,9 +202,9 @@ export function Edit() {
         back={to(["jobs", id])}
         isOff={!isChanged || theirs !== undefined}
         space={base?.namespace}
-        isCommand={runsPrograms(textIn(fields, "job_type")) && COMMANDS.some((name) => Object.hasOwn(changes, name))}
+        isCommand={runsPrograms(textIn(fields, "job_type")) && COMMAND_FIELDS.some((name) => Object.hasOwn(changes, name))}
       />
-      {isChanged ? <Same words={["pawl", "job", "update", id]} body={changes} /> : null}
+      {isChanged ? <CliCommand words={["pawl", "job", "update", id]} body={changes} /> : null}
     </>
   );
 }
@@ -225,14 +226,14 @@ function Save({
   readonly space: string | undefined;
   readonly isCommand: boolean;
 }) {
-  const [isBusy, busy] = useState(false);
-  const why = obstacle(writing, space) ?? (isCommand ? obstacle(commanding, space) : undefined);
+  const [isBusy, setBusy] = useState(false);
+  const why = disabledReason(needsWrite, space) ?? (isCommand ? disabledReason(needsShell, space) : undefined);
   const press = (event: Event): void => {
     // Suppress the submit event, which would mark the draft as saved even if the server rejects it.
     event.preventDefault();
     if (isOff || isBusy || why !== undefined) return;
-    busy(true);
-    void save().finally(() => busy(false));
+    setBusy(true);
+    void save().finally(() => setBusy(false));
   };
   return (
     <div class="acts save saving">
@@ -272,7 +273,7 @@ function Changes({ title, was, now }: { readonly title: string; readonly was: Fi
   );
 }
 
-function Same({ words, body }: { readonly words: readonly string[]; readonly body: Fields }) {
+function CliCommand({ words, body }: { readonly words: readonly string[]; readonly body: Fields }) {
   // Hand-edited JSON can have any shape, and an exception here would crash the whole form.
   let text: string;
   try {

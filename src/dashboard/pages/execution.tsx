@@ -3,36 +3,36 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { typeable } from "../../base/values.ts";
-import { cancelRun, executionActions, jobActions, letterActions } from "../actions/actions.ts";
-import { useAnswer } from "../app/use-query.ts";
+import { cancelRun, executionActions, jobActions, deadLetterActions } from "../actions/actions.ts";
+import { useQuery } from "../app/use-query.ts";
 import { notice } from "../actions/run-action.ts";
 import { isBad, isOpen, tookMs } from "../jobs/last-run.ts";
 import { nowMs } from "../app/live-stats.ts";
-import { Act, Commands } from "../actions/buttons.tsx";
+import { ActionButton, Commands } from "../actions/buttons.tsx";
 import { Attempts } from "../runs/attempts.tsx";
-import { Followed, decisions } from "../runs/related-runs.tsx";
+import { RelatedSections, relatedRows } from "../runs/related-runs.tsx";
 import { FactList, type FactRow } from "../ui/description-list.tsx";
-import { Head, Section, Waiting } from "../ui/page-layout.tsx";
+import { Head, Section, QueryStatus } from "../ui/page-layout.tsx";
 import { LastLine } from "../runs/last-line.tsx";
 import { Outputs } from "../runs/output.tsx";
-import { Slower } from "../runs/slow-badge.tsx";
+import { SlowBadge } from "../runs/slow-badge.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
-import { go, place, to } from "../app/router.ts";
+import { navigate, currentRoute, to } from "../app/router.ts";
 import { isForPast } from "../runs/describe.ts";
-import { useTimesOf } from "../runs/fetch-durations.ts";
+import { useRunTimes } from "../runs/fetch-durations.ts";
 import type { Execution as Run, Job } from "../app/types.ts";
 import { runWith, setOptions } from "../actions/trigger-skip.ts";
 import { waitText } from "../format/wait-reason.ts";
-import { count, duration, whyOf } from "../format/humanize.ts";
+import { count, duration, outcomeText } from "../format/humanize.ts";
 
 export function Execution() {
-  const id = place.value.parts[1] ?? "";
-  const [isOver, over] = useState(false);
-  const asked = useAnswer<Run>(`/executions/${encodeURIComponent(id)}`, isOver ? 0 : 1_000, true);
-  const { body: run } = asked;
+  const id = currentRoute.value.parts[1] ?? "";
+  const [isOver, setOver] = useState(false);
+  const result = useQuery<Run>(`/executions/${encodeURIComponent(id)}`, isOver ? 0 : 1_000, true);
+  const { body: run } = result;
   const isLive = run !== undefined && isOpen(run);
-  if (run !== undefined && !isLive && !isOver) over(true);
+  if (run !== undefined && !isLive && !isOver) setOver(true);
   const trail = (
     <>
       <a class="bare" href={to(["executions"])}>
@@ -55,19 +55,19 @@ export function Execution() {
         <Head title={id} trail={trail}>
           {id}
         </Head>
-        <Waiting asked={asked} what={asked.status === 404 ? "This run doesn't exist, or is no longer in the history" : "This run"} />
+        <QueryStatus asked={result} what={result.status === 404 ? "This run doesn't exist, or is no longer in the history" : "This run"} />
       </>
     );
   return (
     <>
-      <Head title={`${run.job_id} ${run.status}`} trail={trail} below={<Buttons run={run} again={asked.again} />}>
+      <Head title={`${run.job_id} ${run.status}`} trail={trail} below={<Buttons run={run} again={result.again} />}>
         <a class="bare" href={to(["jobs", run.job_id])}>
           {run.job_id}
         </a>{" "}
-        {run.warning === undefined ? <b class={run.status}>{words[run.status]}</b> : <b class="warned">completed with a warning</b>}
+        {run.warning === undefined ? <b class={run.status}>{statusPhrases[run.status]}</b> : <b class="warned">completed with a warning</b>}
         {took(run)}
       </Head>
-      <Pace run={run} />
+      <SlowNotice run={run} />
       <Why run={run} />
       <div class="two">
         <div>
@@ -75,7 +75,7 @@ export function Execution() {
             <Attempts run={run} />
             <Outputs key={id} run={run} />
           </Section>
-          <Followed run={run} />
+          <RelatedSections run={run} />
         </div>
         <Facts run={run} />
       </div>
@@ -92,41 +92,41 @@ export function Execution() {
   );
 }
 
-function Pace({ run }: { readonly run: Run }) {
-  const times = useTimesOf(run.job_id);
+function SlowNotice({ run }: { readonly run: Run }) {
+  const times = useRunTimes(run.job_id);
   return (
     <p class="pace">
-      <Slower run={run} times={times} />
+      <SlowBadge run={run} times={times} />
     </p>
   );
 }
 
 /** Opens the run that was just started, unless the user has navigated away. */
-function follow(from: Run): void {
+function openStartedRun(from: Run): void {
   const started = notice.value?.started;
-  if (started !== undefined && place.value.parts[1] === from.execution_id) go(to(["executions", started.executionId]));
+  if (started !== undefined && currentRoute.value.parts[1] === from.execution_id) navigate(to(["executions", started.executionId]));
 }
 
 /** Buttons keep their positions when the run ends, so a click at that moment can't hit the wrong one. */
 function Buttons({ run, again }: { readonly run: Run; readonly again: () => void }) {
   const [wasOpen] = useState(isOpen(run));
-  const { body: job } = useAnswer<Job>(`/jobs/${encodeURIComponent(run.job_id)}`, 0);
-  const shared = { spaces: job?.namespace, ids: [run.job_id], after: () => follow(run) };
+  const { body: job } = useQuery<Job>(`/jobs/${encodeURIComponent(run.job_id)}`, 0);
+  const shared = { spaces: job?.namespace, ids: [run.job_id], after: () => openStartedRun(run) };
   const trigger = (run.inputs && job && runWith(job, run.inputs)) ?? jobActions.trigger;
   // Disabled until the job has loaded, or it would run with its default inputs.
   const unready = run.inputs !== undefined && job === undefined ? "Its job hasn't loaded" : undefined;
   // Pins the redrive to this execution, so the server rejects it if the job has run since.
-  const { redrive } = letterActions(new Map([[run.job_id, { execution_id: run.execution_id, status: "unknown" }]]));
+  const { redrive } = deadLetterActions(new Map([[run.job_id, { execution_id: run.execution_id, status: "unknown" }]]));
   return (
     <div class="acts">
-      {isOpen(run) ? <Act {...shared} action={cancelRun(run, nowMs.value)} ids={[run.execution_id ?? ""]} after={again} /> : null}
+      {isOpen(run) ? <ActionButton {...shared} action={cancelRun(run, nowMs.value)} ids={[run.execution_id ?? ""]} after={again} /> : null}
       {wasOpen && !isOpen(run) ? (
         <button type="button" aria-disabled="true" title="This run has finished">
           Cancel run
         </button>
       ) : null}
-      {isBad(run) && !wasOpen && run.put_aside === undefined ? <Act {...shared} action={redrive} /> : null}
-      <Act {...shared} action={trigger} label={isBad(run) ? "Run the job now" : "Run the job again"} over={unready} />
+      {isBad(run) && !wasOpen && run.put_aside === undefined ? <ActionButton {...shared} action={redrive} /> : null}
+      <ActionButton {...shared} action={trigger} label={isBad(run) ? "Run the job now" : "Run the job again"} over={unready} />
       <a class="button" href={to(["jobs", run.job_id])}>
         View job
       </a>
@@ -134,7 +134,7 @@ function Buttons({ run, again }: { readonly run: Run; readonly again: () => void
   );
 }
 
-const words: Readonly<Record<Run["status"], string>> = {
+const statusPhrases: Readonly<Record<Run["status"], string>> = {
   completed: "completed",
   queued: "is waiting to start",
   running: "is running",
@@ -162,7 +162,7 @@ function took(run: Run): ComponentChildren {
 
 function Why({ run }: { readonly run: Run }) {
   const { waiting_for: wait } = run;
-  const why = wait === undefined ? whyOf(run) : waitText(wait);
+  const why = wait === undefined ? outcomeText(run) : waitText(wait);
   if (run.status === "unknown")
     return (
       <div class="why odd">
@@ -217,7 +217,7 @@ function Facts({ run }: { readonly run: Run }) {
     ],
     ["Ended", <Time at={run.end_time} seconds none="not yet" />],
     ...(next === undefined ? [] : [["Next attempt", <Time at={next} seconds />] as const]),
-    ...decisions(run),
+    ...relatedRows(run),
     ...Object.entries(run.inputs ?? {}).map(([name, value]) => [`Input ${name}`, <code key={name}>{value}</code>] as const),
     ["Node", run.node_id === null ? "none" : <a href={to(["nodes", run.node_id])}>{run.node_id}</a>],
     ["Type", run.job_type],

@@ -1,14 +1,14 @@
 // The Runs page: executions of all jobs, unfinished ones first.
 
 import { useMemo } from "preact/hooks";
-import { useAnswer } from "../app/use-query.ts";
-import { useHeld } from "../app/stable-list.ts";
+import { useQuery } from "../app/use-query.ts";
+import { useStableList } from "../app/stable-list.ts";
 import { tookMs } from "../jobs/last-run.ts";
 import { nowMs } from "../app/live-stats.ts";
 import { Filter } from "../ui/filter.tsx";
-import { Empty, Head, Waiting } from "../ui/page-layout.tsx";
-import { Runs, runId } from "../runs/run-table.tsx";
-import { place, refine, to } from "../app/router.ts";
+import { Empty, Head, QueryStatus } from "../ui/page-layout.tsx";
+import { RunTable, runId } from "../runs/run-table.tsx";
+import { currentRoute, updateQuery, to } from "../app/router.ts";
 import { latestFirst } from "../ui/row-order.ts";
 import { useTimedJobs } from "../runs/fetch-durations.ts";
 import type { Execution } from "../app/types.ts";
@@ -21,8 +21,8 @@ const HOUR_MS = 3_600_000;
 const sinceMs: Readonly<Record<string, number>> = { hour: HOUR_MS, day: 24 * HOUR_MS, week: 168 * HOUR_MS };
 const PAGE = 100;
 
-function search(query: URLSearchParams, openedMs: number): URLSearchParams {
-  const asked = new URLSearchParams({ limit: String(PAGE) });
+function apiQuery(query: URLSearchParams, openedMs: number): URLSearchParams {
+  const request = new URLSearchParams({ limit: String(PAGE) });
   for (const [from, name] of [
     ["status", "status"],
     ["type", "job_type"],
@@ -32,21 +32,21 @@ function search(query: URLSearchParams, openedMs: number): URLSearchParams {
     ["cursor", "cursor"],
   ] as const) {
     const value = query.get(from) ?? "";
-    if (value !== "") asked.set(name, value);
+    if (value !== "") request.set(name, value);
   }
   const since = sinceMs[query.get("due") ?? ""];
-  if (since !== undefined) asked.set("from", new Date(openedMs - since).toISOString());
-  return asked;
+  if (since !== undefined) request.set("from", new Date(openedMs - since).toISOString());
+  return request;
 }
 
 export function Executions() {
-  const { query } = place.value;
+  const { query } = currentRoute.value;
   // Freeze the time, since a changing request URL would reset the list.
   const openedMs = useMemo(() => Date.now(), [query.get("due")]);
-  const path = `/executions?${search(query, openedMs).toString()}`;
-  const asked = useAnswer<Execution[]>(path);
-  const held = useHeld(
-    useMemo(() => latestFirst(asked.body), [asked.body]),
+  const path = `/executions?${apiQuery(query, openedMs).toString()}`;
+  const request = useQuery<Execution[]>(path);
+  const held = useStableList(
+    useMemo(() => latestFirst(request.body), [request.body]),
     path,
     runId,
   );
@@ -58,7 +58,7 @@ export function Executions() {
   const by = status === "queued" || status === "running" ? "Due" : "Ended";
   return (
     <>
-      <Head title="Runs">{rows === undefined ? "Loading…" : headline(rows, asked.next !== undefined, status, job)}</Head>
+      <Head title="Runs">{rows === undefined ? "Loading…" : headline(rows, request.next !== undefined, status, job)}</Head>
       <form class="filters" role="search" onSubmit={(event) => event.preventDefault()}>
         <input
           type="search"
@@ -66,13 +66,13 @@ export function Executions() {
           placeholder="Job ID"
           aria-label="Filter by job ID"
           value={job}
-          onChange={(event) => refine({ job: event.currentTarget.value.trim(), cursor: undefined })}
+          onChange={(event) => updateQuery({ job: event.currentTarget.value.trim(), cursor: undefined })}
         />
         <Filter label="State" name="status" value={status} words={STATUSES} />
         <Filter label="Type" name="type" value={query.get("type") ?? ""} words={["http", "shell", "container", "noop"]} />
         <Filter label="Due" name="due" value={query.get("due") ?? ""} words={SINCE} any="any time" />
       </form>
-      <Waiting asked={asked} what="Runs" />
+      <QueryStatus asked={request} what="Runs" />
       {rows?.length === 0 ? (
         <Empty>
           {query.size === 0 ? (
@@ -85,11 +85,11 @@ export function Executions() {
         </Empty>
       ) : null}
       {rows === undefined || rows.length === 0 ? null : (
-        <Runs held={query.has("cursor") ? { ...held, fresh: 0 } : held} by={by} timesOf={(id) => jobs.get(id)?.recent} />
+        <RunTable held={query.has("cursor") ? { ...held, fresh: 0 } : held} by={by} timesOf={(id) => jobs.get(id)?.recent} />
       )}
-      {asked.next === undefined ? null : (
+      {request.next === undefined ? null : (
         <p class="more">
-          <a href={to(["executions"], { ...Object.fromEntries(query), cursor: asked.next })}>Older runs</a>
+          <a href={to(["executions"], { ...Object.fromEntries(query), cursor: request.next })}>Older runs</a>
         </p>
       )}
     </>
@@ -99,8 +99,8 @@ export function Executions() {
 function headline(rows: readonly Execution[], isMore: boolean, status: string, job: string) {
   const of = job === "" ? "" : ` of ${job}`;
   const bad = rows.filter((run) => run.status === "failed" || run.status === "unknown").length;
-  const going = rows.filter((run) => run.status === "running").length;
-  const notes = [going === 0 ? "" : `${going} running`, bad === 0 ? "" : `${bad} went wrong`].filter((note) => note !== "").join(", ");
+  const running = rows.filter((run) => run.status === "running").length;
+  const notes = [running === 0 ? "" : `${running} running`, bad === 0 ? "" : `${bad} went wrong`].filter((note) => note !== "").join(", ");
   if (status !== "") return `${isMore ? "More than " : ""}${count(rows.length, `${status} run`)}${of}.`;
   return (
     <>

@@ -3,22 +3,22 @@
 import { Fragment } from "preact";
 import { useEffect, useState, type Dispatch, type StateUpdater } from "preact/hooks";
 import { typeable } from "../../base/values.ts";
-import { letterActions } from "../actions/actions.ts";
-import { textOf } from "../app/api.ts";
-import { useAnswer } from "../app/use-query.ts";
-import { letterQuery, lettersLike, sumOf, type LetterFilters, type Seen } from "../runs/dead-letters.ts";
+import { deadLetterActions } from "../actions/actions.ts";
+import { errorMessage } from "../app/api.ts";
+import { useQuery } from "../app/use-query.ts";
+import { letterQuery, fetchDeadLetters, totalFailures, type LetterFilters, type SeenFailures } from "../runs/dead-letters.ts";
 import { notice } from "../actions/run-action.ts";
-import { useHeld, useOwnChange } from "../app/stable-list.ts";
-import { Act } from "../actions/buttons.tsx";
+import { useStableList, useOwnChange } from "../app/stable-list.ts";
+import { ActionButton } from "../actions/buttons.tsx";
 import { Command } from "../ui/copy-command.tsx";
 import { Errors } from "../runs/error-groups.tsx";
-import { Empty, Head, Section, Waiting } from "../ui/page-layout.tsx";
+import { Empty, Head, Section, QueryStatus } from "../ui/page-layout.tsx";
 import { LastLine } from "../runs/last-line.tsx";
-import { Letter } from "../runs/dead-letter-details.tsx";
-import { Fresh } from "../runs/run-table.tsx";
+import { DeadLetterDetails } from "../runs/dead-letter-details.tsx";
+import { UpdatesButton } from "../runs/run-table.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
-import { place, refine, to } from "../app/router.ts";
+import { currentRoute, updateQuery, to } from "../app/router.ts";
 import type { DeadErrors, DeadLetter } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
 
@@ -27,62 +27,63 @@ const SHOWN_ERRORS = 8;
 const idOf = ({ job_id: id }: DeadLetter): string => id;
 
 export function Failures() {
-  const { query } = place.value;
+  const { query } = currentRoute.value;
   const [prefix = "", error = "", namespace = ""] = ["q", "error", "namespace"].map((name) => query.get(name) ?? "");
   const filters = { prefix, error, namespace };
   const key = letterQuery(filters);
-  const errors = useAnswer<DeadErrors>(`/dead-letters/errors${key}`);
-  const asked = useAnswer<DeadLetter[]>(`/dead-letters${letterQuery(filters, { limit: String(PAGE) })}`);
-  const held = useHeld(asked.body, key, idOf);
+  const errors = useQuery<DeadErrors>(`/dead-letters/errors${key}`);
+  const result = useQuery<DeadLetter[]>(`/dead-letters${letterQuery(filters, { limit: String(PAGE) })}`);
+  const held = useStableList(result.body, key, idOf);
   const { rows, fresh, gone, show } = held;
-  const changed = useOwnChange(held, asked.body);
-  const [picked, pick] = useState<Seen>(new Map());
+  const changed = useOwnChange(held, result.body);
+  const [picked, pick] = useState<SeenFailures>(new Map());
   useEffect(() => pick(new Map()), [key]);
   const again = (): void => {
     pick(new Map());
     errors.again();
-    asked.again();
+    result.again();
   };
   // Only bulk actions refresh the rows. After a single action they stay put, so the user can work down the list.
-  const allAgain = (): void => {
+  const refreshAll = (): void => {
     changed();
     again();
   };
-  const all = errors.body === undefined ? undefined : sumOf(errors.body);
+  const all = errors.body === undefined ? undefined : totalFailures(errors.body);
   return (
     <>
       <Head title="Failures">{all === undefined || errors.body === undefined ? "Loading…" : headline(all, errors.body, key !== "")}</Head>
       <Filters filters={filters} />
-      <Waiting asked={asked} what="Failures" />
+      <QueryStatus asked={result} what="Failures" />
       {errors.body === undefined || errors.body.errors.length < 2 ? null : <ByError errors={errors.body} />}
-      <Fresh fresh={fresh} gone={gone.size} show={show} />
+      <UpdatesButton fresh={fresh} gone={gone.size} show={show} />
       {rows?.length === 0 ? <None isFiltered={key !== ""} /> : null}
       {rows === undefined || rows.length === 0 ? null : (
         <Section title={error === "" ? "By job" : "Jobs with this error"}>
           <Table letters={rows} gone={gone} picked={picked} pick={pick} again={again} />
         </Section>
       )}
-      {asked.next === undefined ? null : (
+      {result.next === undefined ? null : (
         <p class="more soft">
           Showing the first {PAGE}
           {all === undefined ? "" : ` of ${all.toLocaleString("en")}`} by name. Filter by error, or select a job and then all that match.
         </p>
       )}
-      {picked.size === 0 ? null : <Bulk picked={picked} all={all ?? 0} filters={filters} pick={pick} again={allAgain} />}
+      {picked.size === 0 ? null : <Bulk picked={picked} all={all ?? 0} filters={filters} pick={pick} again={refreshAll} />}
       <Commands filters={filters} />
     </>
   );
 }
 
-type Picking = { readonly picked: Seen; readonly pick: Dispatch<StateUpdater<Seen>>; readonly again: () => void };
+type Picking = { readonly picked: SeenFailures; readonly pick: Dispatch<StateUpdater<SeenFailures>>; readonly again: () => void };
 
 function headline(all: number, { errors }: DeadErrors, isFiltered: boolean) {
   if (all === 0) return isFiltered ? "No failures match." : "No failures need your attention.";
   const [first] = errors;
-  const told = errors.length === 1 || first === undefined ? "" : ` ${errors.length} different errors. The most common: ${first.error}`;
+  const detail = errors.length === 1 || first === undefined ? "" : ` ${errors.length} different errors. The most common: ${first.error}`;
   return (
     <>
-      <b class="failed">{count(all, isFiltered ? "matching job" : "job")}</b> failed with no retries left. <span class="told">{told}</span>
+      <b class="failed">{count(all, isFiltered ? "matching job" : "job")}</b> failed with no retries left.{" "}
+      <span class="told">{detail}</span>
     </>
   );
 }
@@ -95,7 +96,7 @@ function Filters({ filters: { prefix, error, namespace } }: { readonly filters: 
       placeholder={label}
       aria-label={label}
       value={value}
-      onChange={(event) => refine({ [name]: event.currentTarget.value.trim(), job: undefined })}
+      onChange={(event) => updateQuery({ [name]: event.currentTarget.value.trim(), job: undefined })}
     />
   );
   return (
@@ -109,8 +110,8 @@ function Filters({ filters: { prefix, error, namespace } }: { readonly filters: 
 }
 
 function ByError({ errors: { errors } }: { readonly errors: DeadErrors }) {
-  const [isWhole, showAll] = useState(false);
-  const hidden = isWhole ? 0 : Math.max(0, errors.length - SHOWN_ERRORS);
+  const [isExpanded, showAll] = useState(false);
+  const hidden = isExpanded ? 0 : Math.max(0, errors.length - SHOWN_ERRORS);
   return (
     <Section title="By error" note="Errors that differ only in numbers are grouped">
       <Errors errors={errors.slice(0, errors.length - hidden)} />
@@ -138,7 +139,7 @@ function None({ isFiltered }: { readonly isFiltered: boolean }) {
 type TableProps = Picking & { readonly letters: readonly DeadLetter[]; readonly gone: ReadonlySet<string> };
 
 function Table({ letters, gone, picked, pick, again }: TableProps) {
-  const open = place.value.query.get("job");
+  const open = currentRoute.value.query.get("job");
   const isAll = letters.every(({ job_id: id }) => picked.has(id));
   return (
     <table class="stack letters">
@@ -171,7 +172,7 @@ function Table({ letters, gone, picked, pick, again }: TableProps) {
               {isOpen ? (
                 <tr class="opened">
                   <td colSpan={7}>
-                    <Letter key={letter.execution_id} letter={letter} />
+                    <DeadLetterDetails key={letter.execution_id} letter={letter} />
                   </td>
                 </tr>
               ) : null}
@@ -187,9 +188,9 @@ type RowProps = Picking & { readonly letter: DeadLetter; readonly isGone: boolea
 
 function Row({ letter, isGone, isOpen, picked, pick, again }: RowProps) {
   const { job_id: id, status, error, attempts, failures, failing_since: since } = letter;
-  const actions = letterActions(new Map([[id, letter]]));
+  const actions = deadLetterActions(new Map([[id, letter]]));
   const over = isGone ? "This failure was already handled, or the job has recovered" : undefined;
-  const flip = (): void =>
+  const toggle = (): void =>
     pick((was) => {
       const now = new Map(was);
       if (!now.delete(id)) now.set(id, letter);
@@ -198,7 +199,7 @@ function Row({ letter, isGone, isOpen, picked, pick, again }: RowProps) {
   return (
     <tr class={isGone ? "gone" : ""}>
       <td class="fit pick">
-        <input type="checkbox" aria-label={`Select ${id}`} checked={picked.has(id)} onChange={flip} />
+        <input type="checkbox" aria-label={`Select ${id}`} checked={picked.has(id)} onChange={toggle} />
       </td>
       <td class="fit">
         <State state={status} />
@@ -209,7 +210,7 @@ function Row({ letter, isGone, isOpen, picked, pick, again }: RowProps) {
         </a>
       </td>
       <td class="cut" title={error}>
-        <button type="button" class="link opens" aria-expanded={isOpen} onClick={() => refine({ job: isOpen ? undefined : id })}>
+        <button type="button" class="link opens" aria-expanded={isOpen} onClick={() => updateQuery({ job: isOpen ? undefined : id })}>
           {attempts > 1 ? `${attempts} attempts: ` : ""}
           {error === "" ? "no reason given" : error}
           <LastLine id={letter.execution_id} error={error} attempt={attempts} />
@@ -220,8 +221,8 @@ function Row({ letter, isGone, isOpen, picked, pick, again }: RowProps) {
         <Time at={since} />
       </td>
       <td class="fit num">
-        <Act action={actions.redrive} ids={[id]} spaces={letter.namespace} after={again} look="small" over={over} />{" "}
-        <Act action={actions.putAside} ids={[id]} spaces={letter.namespace} after={again} look="small" over={over} />
+        <ActionButton action={actions.redrive} ids={[id]} spaces={letter.namespace} after={again} look="small" over={over} />{" "}
+        <ActionButton action={actions.putAside} ids={[id]} spaces={letter.namespace} after={again} look="small" over={over} />
       </td>
     </tr>
   );
@@ -230,19 +231,19 @@ function Row({ letter, isGone, isOpen, picked, pick, again }: RowProps) {
 type BulkProps = Picking & { readonly all: number; readonly filters: LetterFilters };
 
 function Bulk({ picked, all, filters, pick, again }: BulkProps) {
-  const [isLooking, look] = useState(false);
+  const [isLoading, setLoading] = useState(false);
   const ids = [...picked.keys()];
   const spaces = [...picked.values()].flatMap(({ namespace = [] }) => namespace);
-  const { redrive, putAside } = letterActions(picked);
+  const { redrive, putAside } = deadLetterActions(picked);
   const warning = "Each of these jobs will run again now.";
   const more = async (): Promise<void> => {
-    look(true);
+    setLoading(true);
     try {
-      pick(new Map((await lettersLike(filters)).map((each) => [each.job_id, each])));
+      pick(new Map((await fetchDeadLetters(filters)).map((each) => [each.job_id, each])));
     } catch (error) {
-      notice.value = { text: textOf(error), isBad: true };
+      notice.value = { text: errorMessage(error), isBad: true };
     }
-    look(false);
+    setLoading(false);
   };
   return (
     <div class="bulk" role="region" aria-label="Selected failures">
@@ -250,12 +251,12 @@ function Bulk({ picked, all, filters, pick, again }: BulkProps) {
         <b role="status">{ids.length.toLocaleString("en")} selected</b>
         {ids.length >= all ? null : (
           <button type="button" class="plain link" onClick={() => void more()}>
-            {isLooking ? "Loading…" : `Select all ${all.toLocaleString("en")} that match`}
+            {isLoading ? "Loading…" : `Select all ${all.toLocaleString("en")} that match`}
           </button>
         )}
       </p>
-      <Act action={ids.length === 1 ? redrive : { ...redrive, warning }} ids={ids} spaces={spaces} after={again} look="small" />
-      <Act action={putAside} ids={ids} spaces={spaces} after={again} look="small" />
+      <ActionButton action={ids.length === 1 ? redrive : { ...redrive, warning }} ids={ids} spaces={spaces} after={again} look="small" />
+      <ActionButton action={putAside} ids={ids} spaces={spaces} after={again} look="small" />
       <button type="button" class="plain" data-key="Escape" onClick={() => pick(new Map())}>
         Clear <kbd>Esc</kbd>
       </button>

@@ -1,15 +1,15 @@
 // The Forecast page: a heat map with a row per hour and a cell per minute, plus the busiest minutes and their jobs.
 
 import { HOUR_MS, MINUTE_MS } from "../../base/duration.ts";
-import { useAnswer } from "../app/use-query.ts";
+import { useQuery } from "../app/use-query.ts";
 import { atMoment, clock, date } from "../format/timestamps.ts";
 import { nowMs } from "../app/live-stats.ts";
-import { Among, notable } from "../overview/job-sample.tsx";
+import { JobSample, peakMinutes } from "../overview/job-sample.tsx";
 import { DataTable } from "../ui/data-table.tsx";
-import { Empty, Head, Section, Waiting } from "../ui/page-layout.tsx";
+import { Empty, Head, Section, QueryStatus } from "../ui/page-layout.tsx";
 import { Spreading } from "../overview/jitter-advice.tsx";
 import { Time } from "../ui/timestamp.tsx";
-import { go, place, to } from "../app/router.ts";
+import { navigate, currentRoute, to } from "../app/router.ts";
 import { zone } from "../app/preferences.ts";
 import type { Forecast as Coming, Queue } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
@@ -17,20 +17,20 @@ import { count } from "../format/humanize.ts";
 const lengths = { "6": "6 h", "24": "24 h", "72": "3 days", "168": "7 days" } as const;
 
 export function Forecast() {
-  const chosen = place.value.query.get("hours") ?? "";
+  const chosen = currentRoute.value.query.get("hours") ?? "";
   const hours = Object.hasOwn(lengths, chosen) ? Number(chosen) : 24;
   const fromMs = Math.floor(nowMs.value / HOUR_MS) * HOUR_MS;
-  const queue = place.value.query.get("queue") ?? "";
-  const ofQueue = queue === "" ? "" : `&queue=${encodeURIComponent(queue)}`;
-  const asked = useAnswer<Coming>(`/forecast?to=${new Date(fromMs + hours * HOUR_MS).toISOString()}${ofQueue}`, 15_000, true);
-  const { body } = asked;
+  const queue = currentRoute.value.query.get("queue") ?? "";
+  const queueParam = queue === "" ? "" : `&queue=${encodeURIComponent(queue)}`;
+  const result = useQuery<Coming>(`/forecast?to=${new Date(fromMs + hours * HOUR_MS).toISOString()}${queueParam}`, 15_000, true);
+  const { body } = result;
   const busiest = body?.steps.reduce((most, step) => (step.count > most.count ? step : most), { at: "", count: 0 });
   return (
     <>
-      <Head title="Forecast" below={<Lengths hours={hours} queue={queue} />}>
-        {asked.status === 403 ? "Upcoming runs." : headline(body, busiest)}
+      <Head title="Forecast" below={<RangePicker hours={hours} queue={queue} />}>
+        {result.status === 403 ? "Upcoming runs." : headline(body, busiest)}
       </Head>
-      <Waiting asked={asked} what="The forecast" />
+      <QueryStatus asked={result} what="The forecast" />
       {body === undefined || busiest === undefined || busiest.count === 0 ? null : (
         <>
           <Minutes coming={body} fromMs={fromMs} hours={hours} most={busiest.count} />
@@ -63,16 +63,19 @@ function headline(body: Coming | undefined, busiest: { readonly at: string; read
   );
 }
 
-function Lengths({ hours, queue }: { readonly hours: number; readonly queue: string }) {
-  const { body: queues = [] } = useAnswer<Queue[]>("/queues", 60_000);
+function RangePicker({ hours, queue }: { readonly hours: number; readonly queue: string }) {
+  const { body: queues = [] } = useQuery<Queue[]>("/queues", 60_000);
   const names = [...new Set([...queues.map(({ name }) => name), ...(queue === "" ? [] : [queue])])];
-  const ofQueue = (name: string): Record<string, string> => (name === "" ? {} : { queue: name });
+  const queueParam = (name: string): Record<string, string> => (name === "" ? {} : { queue: name });
   return (
     <p class="span left" role="group" aria-label="How far ahead">
       {names.length < 2 && queue === "" ? null : (
         <label class="ask">
           Queue{" "}
-          <select value={queue} onChange={(event) => go(to(["forecast"], { hours: String(hours), ...ofQueue(event.currentTarget.value) }))}>
+          <select
+            value={queue}
+            onChange={(event) => navigate(to(["forecast"], { hours: String(hours), ...queueParam(event.currentTarget.value) }))}
+          >
             <option value="">all</option>
             {names.map((name) => (
               <option key={name}>{name}</option>
@@ -83,7 +86,7 @@ function Lengths({ hours, queue }: { readonly hours: number; readonly queue: str
       {Object.entries(lengths).map(([name, label]) => (
         <a
           key={name}
-          href={to(["forecast"], { hours: name, ...ofQueue(queue) })}
+          href={to(["forecast"], { hours: name, ...queueParam(queue) })}
           aria-current={Number(name) === hours ? "true" : undefined}
         >
           {label}
@@ -144,7 +147,7 @@ function Busiest({ coming }: { readonly coming: Coming }) {
   return (
     <Section title="Busiest minutes" note={note}>
       <DataTable class="stack" descending="Starts" names={["Due", "From now", "Starts", "Including"]}>
-        {notable(coming.busiest, coming).map(({ at, count: due, jobs }) => (
+        {peakMinutes(coming.busiest, coming).map(({ at, count: due, jobs }) => (
           <tr key={at}>
             <td class="fit">
               <Time at={at} />
@@ -156,7 +159,7 @@ function Busiest({ coming }: { readonly coming: Coming }) {
               <b>{due.toLocaleString("en")}</b> <span class="narrow">starts</span>
             </td>
             <td class="cut">
-              <Among jobs={jobs} of={due} />
+              <JobSample jobs={jobs} of={due} />
             </td>
           </tr>
         ))}

@@ -3,12 +3,12 @@
 import type { Static } from "typebox";
 import { DataTable } from "../ui/data-table.tsx";
 import type { listedMails, wholeMail } from "../../api/routes/inbox.ts";
-import { useAnswer } from "../app/use-query.ts";
+import { useQuery } from "../app/use-query.ts";
 import { Command } from "../ui/copy-command.tsx";
 import { FactList } from "../ui/description-list.tsx";
-import { Empty, Head, Waiting } from "../ui/page-layout.tsx";
+import { Empty, Head, QueryStatus } from "../ui/page-layout.tsx";
 import { Time } from "../ui/timestamp.tsx";
-import { place, to } from "../app/router.ts";
+import { currentRoute, to } from "../app/router.ts";
 import { count } from "../format/humanize.ts";
 
 type ListedMails = Static<typeof listedMails>;
@@ -16,15 +16,15 @@ type ListedMails = Static<typeof listedMails>;
 const REFRESH_MS = 2_000;
 
 export function Inbox() {
-  const asked = useAnswer<ListedMails>("/inbox", REFRESH_MS);
-  const { body: mails } = asked;
+  const result = useQuery<ListedMails>("/inbox", REFRESH_MS);
+  const { body: mails } = result;
   return (
     <>
       <Head title="Inbox">
         {mails === undefined ? "Inbox." : mails.length === 0 ? "No email yet." : `${count(mails.length, "email")}.`}{" "}
         <span>Email from jobs and alerts is captured here instead of being sent.</span>
       </Head>
-      <Waiting asked={asked} what="Inbox" />
+      <QueryStatus asked={result} what="Inbox" />
       {mails?.length === 0 ? (
         <section>
           <Empty>To get an email when a job fails:</Empty>
@@ -61,15 +61,15 @@ function Mails({ mails }: { readonly mails: ListedMails }) {
 }
 
 export function Mail() {
-  const [, id = ""] = place.value.parts;
-  const asked = useAnswer<Static<typeof wholeMail>>(`/inbox/${encodeURIComponent(id)}`, 0);
-  const { body: mail } = asked;
+  const [, id = ""] = currentRoute.value.parts;
+  const result = useQuery<Static<typeof wholeMail>>(`/inbox/${encodeURIComponent(id)}`, 0);
+  const { body: mail } = result;
   return (
     <>
       <Head title={`Email ${id}`} trail={<a href={to(["inbox"])}>Inbox</a>}>
         {mail === undefined ? `Email ${id}` : mail.subject.trim() || "(no subject)"}
       </Head>
-      <Waiting asked={asked} what="Email" />
+      <QueryStatus asked={result} what="Email" />
       {mail === undefined ? null : (
         <section class="mail">
           <FactList

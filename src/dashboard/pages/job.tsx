@@ -4,72 +4,72 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { typeable } from "../../base/values.ts";
 import { actionsOf } from "../actions/actions.ts";
-import { useAnswer } from "../app/use-query.ts";
+import { useQuery } from "../app/use-query.ts";
 import { atMoment } from "../format/timestamps.ts";
 import { nowMs } from "../app/live-stats.ts";
-import { Act, Commands } from "../actions/buttons.tsx";
-import { Head, Section, Waiting } from "../ui/page-layout.tsx";
+import { ActionButton, Commands } from "../actions/buttons.tsx";
+import { Head, Section, QueryStatus } from "../ui/page-layout.tsx";
 import { DidItRun } from "../jobs/why-form.tsx";
-import { Chain } from "../graph/graph.tsx";
-import { About } from "../jobs/definition.tsx";
-import { JobRibbon } from "../jobs/duration-chart.tsx";
-import { Story, StoryNotes } from "../jobs/timeline.tsx";
+import { DependencyGraph } from "../graph/graph.tsx";
+import { DefinitionSection } from "../jobs/definition.tsx";
+import { DurationChart } from "../jobs/duration-chart.tsx";
+import { Timeline, TimelineNotes } from "../jobs/timeline.tsx";
 import { NextTimes } from "../editor/schedule-preview.tsx";
 import { LatestRuns, isOver } from "../jobs/latest-runs.tsx";
-import { place, to } from "../app/router.ts";
+import { currentRoute, to } from "../app/router.ts";
 import { jobZone, zone } from "../app/preferences.ts";
 import type { Execution, Graph, Job as Definition } from "../app/types.ts";
 import { waitText } from "../format/wait-reason.ts";
 import { fromNow } from "../format/humanize.ts";
 import { NextAfterEnd, OneRunButtons, SkipMark, SkippedRuns } from "../jobs/upcoming-runs.tsx";
-import { lastWords } from "../actions/trigger-skip.ts";
+import { noNextRunText } from "../actions/trigger-skip.ts";
 import { CopyList, CopyOf } from "../jobs/node-copies.tsx";
 
 const RUNS = 24;
 
 export function Job() {
-  const id = place.value.parts[1] ?? "";
+  const id = currentRoute.value.parts[1] ?? "";
   const path = `/jobs/${encodeURIComponent(id)}`;
-  const asked = useAnswer<Definition>(path);
-  const history = useAnswer<Execution[]>(`${path}/executions?limit=${RUNS}`);
+  const result = useQuery<Definition>(path);
+  const history = useQuery<Execution[]>(`${path}/executions?limit=${RUNS}`);
   const chain = useChain(path);
-  const { body: job } = asked;
-  useOwnZone(job);
+  const { body: job } = result;
+  useJobZone(job);
   const trail = (
     <a class="bare" href={to(["jobs"])}>
       Jobs
     </a>
   );
   if (job === undefined || chain === undefined) {
-    const what = asked.status === 404 ? "This job doesn't exist, or was deleted" : "This job";
+    const what = result.status === 404 ? "This job doesn't exist, or was deleted" : "This job";
     return (
       <>
         <Head title={id} trail={trail}>
           {id}
         </Head>
-        <Waiting asked={asked} what={what} />
+        <QueryStatus asked={result} what={what} />
       </>
     );
   }
   const again = (): void => {
-    asked.again();
+    result.again();
     history.again();
   };
   const others = [typeable(["pawl", "job", "get", id]), typeable(["pawl", "job", "history", id])];
   return (
     <>
       <Head title={id} trail={trail} below={<Buttons job={job} again={again} />}>
-        {history.body === undefined && history.error === undefined ? id : sentence(job, history.body ?? [])}
+        {history.body === undefined && history.error === undefined ? id : headline(job, history.body ?? [])}
       </Head>
       {job.description === "" ? null : <p class="about">{job.description}</p>}
-      <StoryNotes key={`notes ${id}`} job={job} runs={history.body} />
+      <TimelineNotes key={`notes ${id}`} job={job} runs={history.body} />
       {job.copy_of === undefined ? null : <CopyOf parent={job.copy_of} />}
-      {hasTimes(job) && job.copies === undefined ? <JobRibbon id={id} /> : null}
-      {chain === null ? null : <Chain key={id} graph={chain} id={id} />}
+      {hasTimes(job) && job.copies === undefined ? <DurationChart id={id} /> : null}
+      {chain === null ? null : <DependencyGraph key={id} graph={chain} id={id} />}
       <SkippedRuns job={job} again={again} />
       {job.copies === undefined ? <LatestRuns key={id} job={job} history={history} again={again} /> : <CopyList copies={job.copies} />}
       <div class="job-facts">
-        <Story key={`story ${id}`} job={job} runs={history.body} again={again} />
+        <Timeline key={`story ${id}`} job={job} runs={history.body} again={again} />
         <div class="job-times">
           {job.schedule === null || !hasTimes(job) ? null : (
             <Section title="Next runs">
@@ -83,7 +83,7 @@ export function Job() {
           <DidItRun key={id} id={id} />
         </div>
         <div>
-          <About job={job} />
+          <DefinitionSection job={job} />
         </div>
       </div>
       <Commands id={id} actions={actionsOf(job)} others={others} />
@@ -95,21 +95,21 @@ function hasTimes({ schedule }: Definition): boolean {
   return schedule !== null && schedule.at_boot !== true;
 }
 
-const CHAIN_EVERY_MS = 5_000;
-const ALONE_EVERY_MS = 60_000;
+const CHAIN_POLL_MS = 5_000;
+const ALONE_POLL_MS = 60_000;
 
 /** Returns the job's dependency graph: undefined while loading, or null if it has no edges or the request failed. */
 function useChain(path: string): Graph | null | undefined {
-  const [isAlone, stand] = useState(false);
-  const { body, error } = useAnswer<Graph>(`${path}/graph`, isAlone ? ALONE_EVERY_MS : CHAIN_EVERY_MS);
+  const [isAlone, setAlone] = useState(false);
+  const { body, error } = useQuery<Graph>(`${path}/graph`, isAlone ? ALONE_POLL_MS : CHAIN_POLL_MS);
   const has = body === undefined ? undefined : body.edges.length > 0;
-  useEffect(() => stand(has === false), [has]);
+  useEffect(() => setAlone(has === false), [has]);
   if (body === undefined) return error === undefined ? undefined : null;
   return has === true ? body : null;
 }
 
 /** Makes the job's time zone available as a display option while this page is open. */
-function useOwnZone(job: Definition | undefined): void {
+function useJobZone(job: Definition | undefined): void {
   const own = job?.schedule?.timezone;
   useEffect(() => {
     jobZone.value = own;
@@ -125,7 +125,7 @@ function Buttons({ job, again }: { readonly job: Definition; readonly again: () 
   return (
     <div class="acts">
       {actions.slice(0, 2).map((action, i) => (
-        <Act key={action.name} action={action} ids={[id]} spaces={job.namespace} after={again} look={i === 0 ? "first" : ""} />
+        <ActionButton key={action.name} action={action} ids={[id]} spaces={job.namespace} after={again} look={i === 0 ? "first" : ""} />
       ))}
       {actions.length === 0 ? null : <OneRunButtons job={job} again={again} />}
       {actions.length === 0 || job.copy_of !== undefined ? null : (
@@ -137,16 +137,16 @@ function Buttons({ job, again }: { readonly job: Definition; readonly again: () 
         Copy to a new job
       </a>
       {actions.slice(2).map((action) => (
-        <Act key={action.name} action={action} ids={[id]} spaces={job.namespace} after={again} look="plain" />
+        <ActionButton key={action.name} action={action} ids={[id]} spaces={job.namespace} after={again} look="plain" />
       ))}
     </div>
   );
 }
 
-function sentence(job: Definition, runs: readonly Execution[]): ComponentChildren {
+function headline(job: Definition, runs: readonly Execution[]): ComponentChildren {
   const newest = runs.find(isOver);
   const wait = job.waiting_for;
-  const going = job.running > 0 && (
+  const runningLink = job.running > 0 && (
     <a class="running" href={to(["executions", job.execution_id ?? ""])}>
       is running
     </a>
@@ -154,7 +154,7 @@ function sentence(job: Definition, runs: readonly Execution[]): ComponentChildre
   if (job.alert !== undefined || job.depends_on !== undefined)
     return (
       <>
-        {job.job_id} {going || endOf(newest) || "hasn't run yet"}. <span>{follows(job)}</span>
+        {job.job_id} {runningLink || outcomeLink(newest) || "hasn't run yet"}. <span>{describeTrigger(job)}</span>
       </>
     );
   if (wait !== undefined && !runs.some(({ status }) => status === "running"))
@@ -174,7 +174,7 @@ function sentence(job: Definition, runs: readonly Execution[]): ComponentChildre
       : next === undefined
         ? job.schedule?.at_boot
           ? "It runs at the next boot."
-          : lastWords(job)
+          : noNextRunText(job)
         : `It runs ${newest === undefined && job.running === 0 ? "" : "again "}${next}.`;
   if (job.copies !== undefined)
     return (
@@ -182,10 +182,10 @@ function sentence(job: Definition, runs: readonly Execution[]): ComponentChildre
         {job.job_id}: {job.copies.text.replace(/^\d+ of \d+/, "$& completed")}. <span>{after}</span>
       </>
     );
-  if (going)
+  if (runningLink)
     return (
       <>
-        {job.job_id} {going}. <span>{wait === undefined ? after : `The next run is due. ${waitText(wait)}.`}</span>
+        {job.job_id} {runningLink}. <span>{wait === undefined ? after : `The next run is due. ${waitText(wait)}.`}</span>
       </>
     );
   if (newest === undefined)
@@ -196,13 +196,13 @@ function sentence(job: Definition, runs: readonly Execution[]): ComponentChildre
     );
   return (
     <>
-      {job.job_id} {endOf(newest)}. <span>{after}</span>
+      {job.job_id} {outcomeLink(newest)}. <span>{after}</span>
     </>
   );
 }
 
 /** Describes the next run of an alert or dependent job, which has no schedule. */
-function follows({ status, alert, upstreams = [], waiting_for: wait, awaited_run: awaited }: Definition): ComponentChildren {
+function describeTrigger({ status, alert, upstreams = [], waiting_for: wait, awaited_run: awaited }: Definition): ComponentChildren {
   if (status === "paused") return alert === undefined ? "It is paused until you resume it." : "It is paused and sends no notifications.";
   if (alert !== undefined)
     return (
@@ -212,7 +212,7 @@ function follows({ status, alert, upstreams = [], waiting_for: wait, awaited_run
     );
   const open = upstreams.filter(({ met }) => !met);
   const failed = open.find(({ on, last_status: last }) => on === "success" && (last === "failed" || last === "unknown"));
-  const isDecided = wait?.text.includes(", which ") !== true;
+  const isHandled = wait?.text.includes(", which ") !== true;
   const run = awaited && (
     <>
       {" "}
@@ -224,7 +224,7 @@ function follows({ status, alert, upstreams = [], waiting_for: wait, awaited_run
       <>
         It is waiting for {failed.job_id}
         {run}, which{" "}
-        <a class="failed" href={isDecided ? to(["jobs", failed.job_id]) : to(["failures"], { q: failed.job_id, job: failed.job_id })}>
+        <a class="failed" href={isHandled ? to(["jobs", failed.job_id]) : to(["failures"], { q: failed.job_id, job: failed.job_id })}>
           failed
         </a>
         .
@@ -239,7 +239,7 @@ function follows({ status, alert, upstreams = [], waiting_for: wait, awaited_run
   );
 }
 
-function endOf(newest: Execution | undefined): ComponentChildren {
+function outcomeLink(newest: Execution | undefined): ComponentChildren {
   if (newest === undefined) return undefined;
   const when = atMoment(Date.parse(newest.end_time ?? newest.scheduled_at), nowMs.value, zone.value);
   const word = {

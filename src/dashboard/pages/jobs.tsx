@@ -2,27 +2,27 @@
 
 import { Fragment, type ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
-import { useAnswer } from "../app/use-query.ts";
+import { useQuery } from "../app/use-query.ts";
 import { SEARCH_MAX_CHARS, useJobs } from "../jobs/search.ts";
-import { useHeld } from "../app/stable-list.ts";
+import { useStableList } from "../app/stable-list.ts";
 import { isHeldUp, lastRun, tookMs } from "../jobs/last-run.ts";
 import { live, nowMs } from "../app/live-stats.ts";
-import { marksOf } from "../jobs/badges.ts";
-import { columnOf, directionOf, ordered, type Column } from "../jobs/sort.ts";
+import { badgesOf } from "../jobs/badges.ts";
+import { columnOf, directionOf, sortJobs, type Column } from "../jobs/sort.ts";
 import type { Filters } from "../actions/bulk-operations.ts";
-import { Bulk, type Picking } from "../actions/bulk-bar.tsx";
+import { BulkBar, type SelectionState } from "../actions/bulk-bar.tsx";
 import { Filter } from "../ui/filter.tsx";
 import { Empty, Head } from "../ui/page-layout.tsx";
 import { LastLine } from "../runs/last-line.tsx";
 import { Operations, useOperations } from "../actions/bulk-progress.tsx";
-import { Fresh } from "../runs/run-table.tsx";
+import { UpdatesButton } from "../runs/run-table.tsx";
 import { State } from "../ui/status-badge.tsx";
-import { Strip } from "../jobs/run-strip.tsx";
+import { RunStrip } from "../jobs/run-strip.tsx";
 import { Time } from "../ui/timestamp.tsx";
-import { place, refine, to } from "../app/router.ts";
+import { currentRoute, updateQuery, to } from "../app/router.ts";
 import type { ListedJob, Namespace } from "../app/types.ts";
 import { waitText } from "../format/wait-reason.ts";
-import { count, duration, scheduleWords } from "../format/humanize.ts";
+import { count, duration, scheduleSummary } from "../format/humanize.ts";
 
 const STATES = {
   scheduled: "scheduled",
@@ -49,28 +49,28 @@ function filtersIn(query: URLSearchParams): Filters {
 }
 
 /** Returns the namespaces that the user can see, or an empty list if there is only the default one. */
-function useSpaces(jobs: readonly ListedJob[] = []): readonly string[] {
-  const { body = [] } = useAnswer<Namespace[]>("/namespaces", 60_000);
+function useNamespaces(jobs: readonly ListedJob[] = []): readonly string[] {
+  const { body = [] } = useQuery<Namespace[]>("/namespaces", 60_000);
   const names = new Set([...body.map(({ name }) => name), ...jobs.map(({ namespace }) => namespace)]);
   return [...names].every((name) => name === "default") ? [] : [...names].sort();
 }
 
 export function Jobs() {
-  const { query } = place.value;
+  const { query } = currentRoute.value;
   const filters = filtersIn(query);
   const key = JSON.stringify(filters);
   const { jobs, next, turn, isStale, isLooking, error, more, again } = useJobs(filters);
   // Only a fully loaded list can be sorted.
   const by = next === undefined ? columnOf(query.get("by") ?? "") : undefined;
   const isReversed = query.has("reverse");
-  const inOrder = useMemo(() => jobs && ordered(jobs, by, isReversed), [jobs, by, isReversed]);
-  const { rows: held, fresh, gone, show } = useHeld(inOrder, `${turn} ${by} ${isReversed}`, idOf);
+  const inOrder = useMemo(() => jobs && sortJobs(jobs, by, isReversed), [jobs, by, isReversed]);
+  const { rows: held, fresh, gone, show } = useStableList(inOrder, `${turn} ${by} ${isReversed}`, idOf);
   const rows = isStale && error !== undefined ? undefined : held;
   const [picked, pick] = useState<ReadonlySet<string>>(new Set());
   useEffect(() => pick(new Set()), [key, isStale]);
   const isFiltered = Object.values(filters).some((value) => value !== "");
   const operations = useOperations();
-  const spaces = useSpaces(rows);
+  const spaces = useNamespaces(rows);
   const isKnown = rows !== undefined && !isStale && (rows.length > 0 || next === undefined);
   const unknown = isLooking ? "Loading…" : error === undefined ? "None found so far." : "The jobs couldn't be loaded.";
   const sorting = next === undefined ? { by, isReversed } : undefined;
@@ -85,13 +85,13 @@ export function Jobs() {
         </p>
       )}
       {isKnown && rows.length === 0 ? <None isFiltered={isFiltered} /> : null}
-      <Fresh fresh={fresh} gone={gone.size} show={show} />
+      <UpdatesButton fresh={fresh} gone={gone.size} show={show} />
       {rows === undefined || rows.length === 0 ? null : (
         <Table jobs={rows} sorting={sorting} hasSpaces={spaces.length > 0} gone={gone} picked={picked} pick={pick} />
       )}
       {next === undefined || isStale ? null : <More shown={rows?.length ?? 0} isLooking={isLooking} more={more} />}
       {picked.size === 0 || isStale ? null : (
-        <Bulk
+        <BulkBar
           picked={picked}
           jobs={rows ?? []}
           isMore={next !== undefined}
@@ -123,7 +123,7 @@ function headline(jobs: readonly ListedJob[], isMore: boolean, filters: Filters)
   const total = !isFiltered && all !== undefined && isMore ? count(all, "job") : `${isMore ? "At least " : ""}${count(jobs.length, "job")}`;
   const states = jobs.map((job) => lastRun(job).state);
   const notes = NOTES.map((note) => ({ ...note, n: states.filter((state) => state === note.state).length })).filter(({ n }) => n > 0);
-  const query = Object.fromEntries(place.value.query);
+  const query = Object.fromEntries(currentRoute.value.query);
   return (
     <>
       {total}
@@ -152,7 +152,7 @@ const NOTES = [
 ] as const;
 
 /** Pressing Enter in the search field focuses the first result once it has loaded. */
-function useToFirst(isStale: boolean): (event: Event) => void {
+function useFocusFirst(isStale: boolean): (event: Event) => void {
   const isWanted = useRef(false);
   const follow = (): void => {
     if (!isWanted.current || isStale) return;
@@ -175,7 +175,7 @@ type FiltersProps = {
 };
 
 function Filters({ filters, jobs, spaces, isStale }: FiltersProps) {
-  const toFirst = useToFirst(isStale);
+  const toFirst = useFocusFirst(isStale);
   const owners = [...new Set(jobs.flatMap((job) => job.owner ?? []))].sort().slice(0, LABELS_MAX);
   const labels = new Set(jobs.flatMap((job) => Object.entries(job.labels).map(([name, value]) => `${name}=${value}`)));
   const types = new Set(["http", "shell", "container", "noop", ...jobs.map((job) => job.job_type)]);
@@ -187,8 +187,8 @@ function Filters({ filters, jobs, spaces, isStale }: FiltersProps) {
         placeholder="ID, URL, command…"
         aria-label="Search by ID, description, owner, URL, command or label"
         maxLength={SEARCH_MAX_CHARS}
-        value={place.value.query.get("q") ?? ""}
-        onInput={(event) => refine({ q: event.currentTarget.value })}
+        value={currentRoute.value.query.get("q") ?? ""}
+        onInput={(event) => updateQuery({ q: event.currentTarget.value })}
       />
       {spaces.length === 0 && filters.namespace === "" ? null : (
         <Filter label="Namespace" name="namespace" value={filters.namespace} words={spaces} />
@@ -222,23 +222,23 @@ function None({ isFiltered }: { readonly isFiltered: boolean }) {
 }
 
 type Sorting = { readonly by: Column | undefined; readonly isReversed: boolean };
-type TableProps = Picking & {
+type TableProps = SelectionState & {
   readonly jobs: readonly ListedJob[];
   /** Undefined if the list can't be sorted. */
   readonly sorting: Sorting | undefined;
   readonly hasSpaces: boolean;
   readonly gone: ReadonlySet<string>;
 };
-type OrderProps = Pick<TableProps, "sorting"> & { readonly column: Column; readonly children: string; readonly look?: string };
+type SortHeaderProps = Pick<TableProps, "sorting"> & { readonly column: Column; readonly children: string; readonly look?: string };
 
 /** A sortable column header. Clicking cycles through sorted, reversed and unsorted. */
-function Order({ column, sorting, children, look = "" }: OrderProps) {
+function SortHeader({ column, sorting, children, look = "" }: SortHeaderProps) {
   if (sorting === undefined) return <th class={look}>{children}</th>;
   const isBy = sorting.by === column;
   const next = { by: isBy && sorting.isReversed ? undefined : column, reverse: isBy && !sorting.isReversed ? 1 : undefined };
   return (
     <th class={look} aria-sort={isBy ? directionOf(column, sorting.isReversed) : undefined}>
-      <button type="button" class="link order" onClick={() => refine(next)}>
+      <button type="button" class="link order" onClick={() => updateQuery(next)}>
         {children}
       </button>
     </th>
@@ -259,29 +259,29 @@ function Table({ jobs, sorting, hasSpaces, gone, picked, pick }: TableProps) {
               onChange={() => pick(new Set(isAll ? [] : jobs.map(idOf)))}
             />
           </th>
-          <Order column="state" sorting={sorting}>
+          <SortHeader column="state" sorting={sorting}>
             Last run
-          </Order>
-          <Order column="job" sorting={sorting}>
+          </SortHeader>
+          <SortHeader column="job" sorting={sorting}>
             Job
-          </Order>
+          </SortHeader>
           {hasSpaces ? (
-            <Order column="namespace" sorting={sorting}>
+            <SortHeader column="namespace" sorting={sorting}>
               Namespace
-            </Order>
+            </SortHeader>
           ) : null}
           <th class="what">What it does</th>
           <th>Schedule</th>
           <th class="strips">Last 24 runs</th>
-          <Order column="started" sorting={sorting}>
+          <SortHeader column="started" sorting={sorting}>
             Started
-          </Order>
-          <Order column="took" sorting={sorting} look="took">
+          </SortHeader>
+          <SortHeader column="took" sorting={sorting} look="took">
             Took
-          </Order>
-          <Order column="next" sorting={sorting} look="num">
+          </SortHeader>
+          <SortHeader column="next" sorting={sorting} look="num">
             Next run
-          </Order>
+          </SortHeader>
         </tr>
       </thead>
       <tbody>
@@ -293,21 +293,21 @@ function Table({ jobs, sorting, hasSpaces, gone, picked, pick }: TableProps) {
   );
 }
 
-function untimedWords({ status, schedule, running }: ListedJob): string {
+function nextRunFallback({ status, schedule, running }: ListedJob): string {
   if (status === "waiting") return "after other jobs";
   if (schedule?.at_boot === true) return "at boot";
   return schedule?.after_end === true && running > 0 ? "after this run" : "none";
 }
 
-type RowProps = Picking & { readonly job: ListedJob; readonly hasSpaces: boolean; readonly isGone: boolean };
+type RowProps = SelectionState & { readonly job: ListedJob; readonly hasSpaces: boolean; readonly isGone: boolean };
 
 function Row({ job, hasSpaces, isGone, picked, pick }: RowProps) {
   const { job_id: id, description, owner, error, start_time: start, next_run: next, recent = [] } = job;
   const wait = isHeldUp(job) ? job.waiting_for : undefined;
   const trouble = job.copies !== undefined && job.copies.completed < job.copies.total ? job.copies.text : (error ?? job.warning);
-  const told = wait === undefined ? (trouble ?? [description, owner && `Owner: ${owner}`].filter(Boolean).join(" · ")) : waitText(wait);
+  const summary = wait === undefined ? (trouble ?? [description, owner && `Owner: ${owner}`].filter(Boolean).join(" · ")) : waitText(wait);
   const took = tookMs(job, nowMs.value);
-  const flip = (): void =>
+  const toggle = (): void =>
     pick((was) => {
       const ids = new Set(was);
       if (!ids.delete(id)) ids.add(id);
@@ -316,7 +316,7 @@ function Row({ job, hasSpaces, isGone, picked, pick }: RowProps) {
   return (
     <tr class={isGone ? "gone" : ""}>
       <td class="fit pick">
-        <input type="checkbox" aria-label={`Select ${id}`} checked={picked.has(id)} onChange={flip} />
+        <input type="checkbox" aria-label={`Select ${id}`} checked={picked.has(id)} onChange={toggle} />
       </td>
       <td class="fit">
         <State {...lastRun(job)} />
@@ -325,21 +325,21 @@ function Row({ job, hasSpaces, isGone, picked, pick }: RowProps) {
         <a class="job" href={to(["jobs", id])} title={id}>
           {id}
         </a>
-        {marksOf(job).map(({ word, detail }) => (
+        {badgesOf(job).map(({ word, detail }) => (
           <span key={word} class="mark" title={detail}>
             {word}
           </span>
         ))}
       </td>
       {hasSpaces ? <td class="fit soft space">{job.namespace}</td> : null}
-      <td class={wait === undefined && job.warning === undefined ? "cut soft what" : "cut soft what waits"} title={told}>
-        {told}
-        {job.end_time === null ? null : <LastLine id={job.execution_id} error={told === error ? error : undefined} />}
+      <td class={wait === undefined && job.warning === undefined ? "cut soft what" : "cut soft what waits"} title={summary}>
+        {summary}
+        {job.end_time === null ? null : <LastLine id={job.execution_id} error={summary === error ? error : undefined} />}
       </td>
-      <td class="fit cron" title={scheduleWords(job)}>
-        {scheduleWords(job)}
+      <td class="fit cron" title={scheduleSummary(job)}>
+        {scheduleSummary(job)}
       </td>
-      <td class="fit strips">{recent.length === 0 ? null : <Strip runs={recent} />}</td>
+      <td class="fit strips">{recent.length === 0 ? null : <RunStrip runs={recent} />}</td>
       <td class="fit when">
         <Time at={start} />
       </td>
@@ -350,7 +350,7 @@ function Row({ job, hasSpaces, isGone, picked, pick }: RowProps) {
         ) : (
           <>
             <span class="narrow soft">next </span>
-            <Time at={next} none={untimedWords(job)} />
+            <Time at={next} none={nextRunFallback(job)} />
           </>
         )}
       </td>

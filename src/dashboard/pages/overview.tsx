@@ -1,42 +1,42 @@
 // The Overview page: health headline, live statistics, activity chart, failing jobs, upcoming runs and nodes.
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { jobActions, letterActions } from "../actions/actions.ts";
-import { useAnswer } from "../app/use-query.ts";
+import { jobActions, deadLetterActions } from "../actions/actions.ts";
+import { useQuery } from "../app/use-query.ts";
 import {
   JOBS_MAX,
-  byTrouble,
+  sortByFailure,
   findFailing,
-  findUndecided,
-  needing,
-  troubleOf,
-  troubleSince,
-  whatHappened,
+  findUnhandled,
+  failureCount,
+  failedRuns,
+  failingSince,
+  failureSummary,
 } from "../overview/failing-jobs.ts";
-import { useSameRows, useStill } from "../app/stable-list.ts";
+import { useFrozenRows, useFreeze } from "../app/stable-list.ts";
 import { lastRun } from "../jobs/last-run.ts";
 import type { FailingJob } from "../overview/failing-jobs.ts";
-import { ELECTING, isWithheld, live, nowMs, standing } from "../app/live-stats.ts";
-import { Act } from "../actions/buttons.tsx";
+import { ELECTING, areStatsForbidden, live, nowMs, leaderStatus } from "../app/live-stats.ts";
+import { ActionButton } from "../actions/buttons.tsx";
 import { DataTable } from "../ui/data-table.tsx";
 import { Command } from "../ui/copy-command.tsx";
-import { Among, notable } from "../overview/job-sample.tsx";
-import { EndingCertificates } from "../cluster/certificates.tsx";
+import { JobSample, peakMinutes } from "../overview/job-sample.tsx";
+import { ExpiringCertificates } from "../cluster/certificates.tsx";
 import { Errors } from "../runs/error-groups.tsx";
 import { Empty, Head, Section } from "../ui/page-layout.tsx";
 import { LastLine } from "../runs/last-line.tsx";
-import { Behind } from "../overview/bar-details.tsx";
+import { BarDetails } from "../overview/bar-details.tsx";
 import { LastNight } from "../overview/last-night.tsx";
-import type { Said } from "../ui/time-axis.tsx";
+import type { ChartLabel } from "../ui/time-axis.tsx";
 import { NeverDue } from "../overview/never-due.tsx";
-import { Ribbon, useRibbon } from "../overview/activity-chart.tsx";
+import { ActivityChart, useActivityChart } from "../overview/activity-chart.tsx";
 import { NodeState } from "../cluster/node-status.tsx";
 import { Slots } from "../cluster/slots.tsx";
 import { State } from "../ui/status-badge.tsx";
-import { Strip } from "../jobs/run-strip.tsx";
+import { RunStrip } from "../jobs/run-strip.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { Undelivered } from "../alerts/undelivered.tsx";
-import { NoNode, needingAll, verdict } from "../overview/health-headline.tsx";
+import { NoNode, attentionCount, healthHeadline } from "../overview/health-headline.tsx";
 import { to } from "../app/router.ts";
 import { byName } from "../ui/row-order.ts";
 import type { Alert, Cluster, DeadErrors, Execution, Forecast, ListedCalendar, ListedJob, Live, WorkerNode } from "../app/types.ts";
@@ -45,46 +45,50 @@ import { count, duration } from "../format/humanize.ts";
 
 /** Shorter runs are left off the chart, because they would keep shifting the layout. */
 const LONG_MS = 30_000;
-const FAILING_EVERY_MS = 10_000;
-const CLUSTER_EVERY_MS = 60_000;
+const FAILING_POLL_MS = 10_000;
+const CLUSTER_POLL_MS = 60_000;
 
 export function Overview() {
-  const ribbon = useRibbon("1h");
-  const running = useAnswer<Execution[]>("/executions?status=running&limit=100");
+  const chart = useActivityChart("1h");
+  const running = useQuery<Execution[]>("/executions?status=running&limit=100");
   const { found, again } = useFailing();
-  const errors = useAnswer<DeadErrors>(needing(live.value) > JOBS_MAX ? "/dead-letters/errors" : undefined, FAILING_EVERY_MS);
-  const alerts = useAnswer<Alert[]>("/alerts", FAILING_EVERY_MS);
-  const cluster = useAnswer<Cluster>("/cluster", CLUSTER_EVERY_MS);
-  const calendars = useAnswer<ListedCalendar[]>("/calendars", CLUSTER_EVERY_MS);
-  const { isStill, box, moved } = useStill();
+  const errors = useQuery<DeadErrors>(failureCount(live.value) > JOBS_MAX ? "/dead-letters/errors" : undefined, FAILING_POLL_MS);
+  const alerts = useQuery<Alert[]>("/alerts", FAILING_POLL_MS);
+  const cluster = useQuery<Cluster>("/cluster", CLUSTER_POLL_MS);
+  const calendars = useQuery<ListedCalendar[]>("/calendars", CLUSTER_POLL_MS);
+  const { isStill, box, moved } = useFreeze();
   const long = running.body?.filter((run) => nowMs.value - Date.parse(run.start_time ?? run.scheduled_at) > LONG_MS);
-  const lanes = useSameRows(long, isStill, ({ execution_id: id }) => id ?? "") ?? [];
-  const failing = useSameRows(found && byTrouble(found), isStill, ({ job_id: id }) => id);
-  const kinds = useSameRows(errors.body?.errors, isStill, ({ error }) => error);
-  const told = useSameRows(alerts.body, isStill, ({ job_id: id }) => id) ?? [];
+  const lanes = useFrozenRows(long, isStill, ({ execution_id: id }) => id ?? "") ?? [];
+  const failing = useFrozenRows(found && sortByFailure(found), isStill, ({ job_id: id }) => id);
+  const kinds = useFrozenRows(errors.body?.errors, isStill, ({ error }) => error);
+  const alertRows = useFrozenRows(alerts.body, isStill, ({ job_id: id }) => id) ?? [];
   return (
     <div ref={box} onPointerMove={moved} onPointerDown={moved}>
       <Headline failing={failing} />
       {live.value?.jobs === 0 ? <FirstSteps /> : <LastNight />}
-      {isWithheld.value ? (
+      {areStatsForbidden.value ? (
         <Empty>The activity chart needs the permission cluster:read.</Empty>
       ) : (
         <>
-          <Ribbon {...ribbon} running={lanes} said={(failing ?? []).flatMap(saidOf)} opens />
-          <Behind scale={ribbon.scale} steps={ribbon.steps} />
+          <ActivityChart {...chart} running={lanes} said={(failing ?? []).flatMap(failureLabel)} opens />
+          <BarDetails scale={chart.scale} steps={chart.steps} />
         </>
       )}
       {failing === undefined || long === undefined ? null : (
         <>
-          <Undelivered alerts={told} />
-          <EndingCertificates cluster={cluster.body} />
+          <Undelivered alerts={alertRows} />
+          <ExpiringCertificates cluster={cluster.body} />
           <NeverDue calendars={calendars.body} />
           <div id="needs">
             <NoNode found={live.value?.no_node} />
           </div>
-          {kinds === undefined || needing(live.value) <= JOBS_MAX ? <NeedsYou failing={failing} again={again} /> : <Storm errors={kinds} />}
+          {kinds === undefined || failureCount(live.value) <= JOBS_MAX ? (
+            <NeedsYou failing={failing} again={again} />
+          ) : (
+            <FailuresByError errors={kinds} />
+          )}
           <div class="two">
-            {isWithheld.value ? <Running running={running.body ?? []} /> : <Coming forecast={ribbon.forecast} />}
+            {areStatsForbidden.value ? <Running running={running.body ?? []} /> : <Upcoming forecast={chart.forecast} />}
             <Nodes />
           </div>
         </>
@@ -94,8 +98,8 @@ export function Overview() {
 }
 
 /** Labels the chart with the job's name at the time it started failing. */
-export function saidOf(job: FailingJob): readonly Said[] {
-  const { newest, first } = troubleOf(job);
+export function failureLabel(job: FailingJob): readonly ChartLabel[] {
+  const { newest, first } = failedRuns(job);
   const [since, state] = [job.letter?.failing_since ?? first?.scheduled_at, job.letter?.status ?? newest?.status];
   if (since === undefined || state === undefined) return [];
   return [{ atMs: Date.parse(since), state, text: job.job_id, address: to(["jobs", job.job_id]) }];
@@ -126,18 +130,18 @@ function FirstSteps() {
 
 function Headline({ failing: found }: { readonly failing: readonly ListedJob[] | undefined }) {
   const now = live.value;
-  if (isWithheld.value) return <Head title="Overview">{found === undefined ? "Loading…" : ownSentence(found.length)}</Head>;
-  const failing = now === undefined ? 0 : needingAll(now, found);
+  if (areStatsForbidden.value) return <Head title="Overview">{found === undefined ? "Loading…" : restrictedHeadline(found.length)}</Head>;
+  const failing = now === undefined ? 0 : attentionCount(now, found);
   const title = failing === 0 ? "Overview" : `${count(failing, "job")} ${failing === 1 ? "needs" : "need"} you`;
   return (
     <Head title={title} below={now === undefined ? <p class="facts">&nbsp;</p> : <Facts now={now} />}>
-      {now === undefined ? "Loading…" : verdict(now, found, "#needs")}
+      {now === undefined ? "Loading…" : healthHeadline(now, found, "#needs")}
     </Head>
   );
 }
 
 /** The headline for users who can't see statistics. */
-function ownSentence(failing: number) {
+function restrictedHeadline(failing: number) {
   if (failing === 0) return "None of your jobs needs you.";
   return (
     <>
@@ -197,9 +201,9 @@ function Facts({ now }: { readonly now: Live }) {
 }
 
 export function useFailing() {
-  const [found, find] = useState<readonly FailingJob[] | undefined>(undefined);
+  const [found, setFound] = useState<readonly FailingJob[] | undefined>(undefined);
   const [pulse, again] = useState(0);
-  const failing = needing(live.value);
+  const failing = failureCount(live.value);
   const hasLetters = live.value === undefined ? undefined : live.value.dead_letters !== undefined;
   const seen = useRef(pulse);
   useEffect(() => {
@@ -208,10 +212,10 @@ export function useFailing() {
     const isOwn = seen.current !== pulse;
     seen.current = pulse;
     // If a request fails, keep the current list; the connection banner reports network errors.
-    const ways = hasLetters === false ? findFailing : findUndecided;
-    const look = (maxAgeS: number): void => void ways(stop.signal, maxAgeS).then(find, () => undefined);
-    look(isOwn ? 0 : 1);
-    const timer = setInterval(() => document.hidden || look(8), FAILING_EVERY_MS);
+    const fetchFailing = hasLetters === false ? findFailing : findUnhandled;
+    const poll = (maxAgeS: number): void => void fetchFailing(stop.signal, maxAgeS).then(setFound, () => undefined);
+    poll(isOwn ? 0 : 1);
+    const timer = setInterval(() => document.hidden || poll(8), FAILING_POLL_MS);
     return () => {
       stop.abort();
       clearInterval(timer);
@@ -227,7 +231,7 @@ const toFailures = (
 );
 
 /** Groups a large number of failures by error, since they usually share a few causes. */
-function Storm({ errors }: { readonly errors: Readonly<DeadErrors["errors"]> }) {
+function FailuresByError({ errors }: { readonly errors: Readonly<DeadErrors["errors"]> }) {
   return (
     <Section title="Needs you" note="By error" more={toFailures}>
       <Errors errors={errors.slice(0, JOBS_MAX)} />
@@ -257,11 +261,11 @@ function NeedsYou({ failing, again }: { readonly failing: readonly ListedJob[]; 
 
 function FailingRow({ job, again }: { readonly job: FailingJob; readonly again: () => void }) {
   const { job_id: id, recent = [], next_run: next, letter } = job;
-  const { newest, first } = troubleOf(job);
-  const what = whatHappened(job);
+  const { newest, first } = failedRuns(job);
+  const what = failureSummary(job);
   const isBefore = letter === undefined && first === recent.at(-1) && recent.length === 24;
   const run = to(["executions", newest?.execution_id ?? ""]);
-  const redrive = live.value?.dead_letters === undefined ? jobActions.trigger : letterActions(new Map()).redrive;
+  const redrive = live.value?.dead_letters === undefined ? jobActions.trigger : deadLetterActions(new Map()).redrive;
   return (
     <tr>
       <td class="fit">
@@ -279,11 +283,11 @@ function FailingRow({ job, again }: { readonly job: FailingJob; readonly again: 
         </a>
       </td>
       <td class="fit strips">
-        <Strip runs={recent} />
+        <RunStrip runs={recent} />
       </td>
       <td class="fit when">
         {(letter === undefined ? first === newest : letter.failures === 1) ? "" : isBefore ? "before " : "since "}
-        <Time at={troubleSince(job)} />
+        <Time at={failingSince(job)} />
       </td>
       <td class="fit soft later">{job.status === "paused" ? "when resumed" : <Time at={next} relative none="none" />}</td>
       <td class="fit num">
@@ -292,7 +296,7 @@ function FailingRow({ job, again }: { readonly job: FailingJob; readonly again: 
             Review
           </a>
         ) : (
-          <Act action={redrive} ids={[id]} spaces={job.namespace} after={again} look="small" label="Run again" />
+          <ActionButton action={redrive} ids={[id]} spaces={job.namespace} after={again} look="small" label="Run again" />
         )}
       </td>
     </tr>
@@ -333,15 +337,15 @@ const SOON = 3;
 const PEAKS = 3;
 
 /** Lists the next few minutes that have runs, and the busiest minutes in the chart's range. */
-function Coming({ forecast }: { readonly forecast: Forecast | undefined }) {
+function Upcoming({ forecast }: { readonly forecast: Forecast | undefined }) {
   const minuteMs = Math.floor(nowMs.value / 60_000) * 60_000;
-  const steps = notable(
+  const steps = peakMinutes(
     (forecast?.steps ?? []).filter(({ at }) => Date.parse(at) > nowMs.value),
     forecast,
   );
   const untilMs = Date.parse(steps[SOON - 1]?.at ?? steps.at(-1)?.at ?? new Date(minuteMs).toISOString()) + 60_000;
   // The API only names jobs for the busiest minutes in a range, so query a short range to get names for the next few.
-  const soon = useAnswer<Forecast>(steps.length === 0 ? undefined : `/forecast?to=${new Date(untilMs).toISOString()}`, 0, true);
+  const soon = useQuery<Forecast>(steps.length === 0 ? undefined : `/forecast?to=${new Date(untilMs).toISOString()}`, 0, true);
   const named = new Map([...(forecast?.busiest ?? []), ...(soon.body?.busiest ?? [])].map((each) => [each.at, each.jobs]));
   const near = steps.slice(0, SOON);
   const isNear = (at: string): boolean => near.some((step) => step.at === at);
@@ -372,7 +376,7 @@ function Coming({ forecast }: { readonly forecast: Forecast | undefined }) {
                 <b>{due.toLocaleString("en")}</b>
               </td>
               <td class="cut">
-                <Among jobs={named.get(at) ?? []} of={due} />
+                <JobSample jobs={named.get(at) ?? []} of={due} />
               </td>
             </tr>
           ))}
@@ -383,7 +387,7 @@ function Coming({ forecast }: { readonly forecast: Forecast | undefined }) {
 }
 
 function Nodes() {
-  const { body: nodes } = useAnswer<WorkerNode[]>("/nodes");
+  const { body: nodes } = useQuery<WorkerNode[]>("/nodes");
   return (
     <Section
       title="Nodes"
@@ -405,7 +409,7 @@ function Nodes() {
                 <a class="bare" href={to(["nodes", id])} title={id}>
                   <b>{id}</b>
                 </a>{" "}
-                <span class="soft">{standing.value?.leaderId === id ? "leader" : ""}</span>
+                <span class="soft">{leaderStatus.value?.leaderId === id ? "leader" : ""}</span>
               </td>
               <td>
                 <Slots busy={running} of={slots} />

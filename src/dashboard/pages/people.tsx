@@ -1,47 +1,47 @@
 // The Users page: users and tokens with their permissions, and forms to add more.
 
-import { removingToken, userActions } from "../access/actions.ts";
-import { tokenStanding, userStanding } from "../access/grants.ts";
-import { useAnswer } from "../app/use-query.ts";
+import { deleteTokenAction, userActions } from "../access/actions.ts";
+import { tokenStatus, userStatus } from "../access/grants.ts";
+import { useQuery } from "../app/use-query.ts";
 import { nowMs } from "../app/live-stats.ts";
-import { Act } from "../actions/buttons.tsx";
+import { ActionButton } from "../actions/buttons.tsx";
 import { DataTable } from "../ui/data-table.tsx";
 import { Command } from "../ui/copy-command.tsx";
-import { Empty, Head, Section, Waiting } from "../ui/page-layout.tsx";
+import { Empty, Head, Section, QueryStatus } from "../ui/page-layout.tsx";
 import { Groups } from "../access/oidc-groups.tsx";
 import { Namespaces } from "../cluster/namespaces.tsx";
 import { AddToken, AddUser } from "../access/user-token-forms.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
-import { grantObstacle, grantWords } from "../access/permissions.ts";
+import { whyCannotGrant, describeGrant } from "../access/permissions.ts";
 import { me, rights } from "../app/session.ts";
 import type { AccessToken, User } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
 
 export function People() {
-  const users = useAnswer<User[]>("/users");
-  const tokens = useAnswer<AccessToken[]>("/tokens");
-  const hasCompany = useAnswer<{ enabled: boolean }>("/auth/company").body?.enabled === true;
-  const mayGive = rights.value.mayAnywhere("access:admin");
+  const users = useQuery<User[]>("/users");
+  const tokens = useQuery<AccessToken[]>("/tokens");
+  const hasOidc = useQuery<{ enabled: boolean }>("/auth/company").body?.enabled === true;
+  const canGrant = rights.value.mayAnywhere("access:admin");
   return (
     <>
-      <Head title="Users">{headline(users.body, tokens.body, mayGive)}</Head>
-      {mayGive ? (
+      <Head title="Users">{headline(users.body, tokens.body, canGrant)}</Head>
+      {canGrant ? (
         <Section title="Users" note="They can log in to the dashboard and the command line">
-          <Waiting asked={users} what="Users" />
+          <QueryStatus asked={users} what="Users" />
           {users.body?.length === 0 ? <Empty>No users yet. Only the admin can log in, with the admin token.</Empty> : null}
           {users.body === undefined || users.body.length === 0 ? null : <Users users={users.body} again={users.again} />}
         </Section>
       ) : null}
-      <Section title="Tokens" note={mayGive ? "For programs and users' own scripts" : "Your own, for scripts and programs"}>
-        <Waiting asked={tokens} what="Tokens" />
+      <Section title="Tokens" note={canGrant ? "For programs and users' own scripts" : "Your own, for scripts and programs"}>
+        <QueryStatus asked={tokens} what="Tokens" />
         {tokens.body?.length === 0 ? <Empty>No tokens yet. Give each program its own, with only the access it needs.</Empty> : null}
         {tokens.body === undefined || tokens.body.length === 0 ? null : <Tokens tokens={tokens.body} again={tokens.again} />}
       </Section>
-      {mayGive && hasCompany ? <Groups after={users.again} /> : null}
+      {canGrant && hasOidc ? <Groups after={users.again} /> : null}
       <Namespaces />
-      {mayGive ? <AddUser after={users.again} /> : null}
-      {mayGive || (me.value?.via === "login" && me.value.company !== true) ? <AddToken after={tokens.again} /> : null}
+      {canGrant ? <AddUser after={users.again} /> : null}
+      {canGrant || (me.value?.via === "login" && me.value.company !== true) ? <AddToken after={tokens.again} /> : null}
       <details class="commands">
         <summary>CLI commands</summary>
         <Command text="pawl user ls" />
@@ -51,11 +51,12 @@ export function People() {
   );
 }
 
-function headline(users: readonly User[] | undefined, tokens: readonly AccessToken[] | undefined, mayGive: boolean) {
-  if (!mayGive)
+function headline(users: readonly User[] | undefined, tokens: readonly AccessToken[] | undefined, canGrant: boolean) {
+  if (!canGrant)
     return (
       <>
-        You are {me.value?.name}. <span>You {(me.value?.grants ?? []).map(grantWords).join("; you ") || "have no permissions yet"}.</span>
+        You are {me.value?.name}.{" "}
+        <span>You {(me.value?.grants ?? []).map(describeGrant).join("; you ") || "have no permissions yet"}.</span>
       </>
     );
   if (users === undefined || tokens === undefined) return "Loading…";
@@ -76,13 +77,13 @@ function headline(users: readonly User[] | undefined, tokens: readonly AccessTok
   );
 }
 
-function May({ grants }: { readonly grants: readonly string[] }) {
+function GrantList({ grants }: { readonly grants: readonly string[] }) {
   if (grants.length === 0) return <span class="soft">no permissions</span>;
   return (
     <ul class="may">
       {grants.map((grant) => (
         <li key={grant} title={grant}>
-          {grantWords(grant)}
+          {describeGrant(grant)}
         </li>
       ))}
     </ul>
@@ -94,17 +95,17 @@ function Users({ users, again }: { readonly users: readonly User[]; readonly aga
     <DataTable class="stack people" ascending="User" names={["State", "User", "Permissions", "Created"]} hasActions>
       {users.map((user) => {
         const { set, code, remove } = userActions(user);
-        const shared = { ids: [user.name], after: again, look: "small", over: grantObstacle(rights.value, user.grants) };
+        const shared = { ids: [user.name], after: again, look: "small", over: whyCannotGrant(rights.value, user.grants) };
         return (
           <tr key={user.name}>
             <td class="fit">
-              <State {...userStanding(user, nowMs.value)} />
+              <State {...userStatus(user, nowMs.value)} />
             </td>
             <td class="name" title={user.name}>
               <b>{user.name}</b>
             </td>
             <td class="cut">
-              <May grants={user.grants} />
+              <GrantList grants={user.grants} />
             </td>
             <td class="fit soft later">
               <Time at={user.made_at} /> by {user.made_by}
@@ -112,10 +113,10 @@ function Users({ users, again }: { readonly users: readonly User[]; readonly aga
             <td class="fit num">
               {user.company === true ? null : (
                 <>
-                  <Act action={set} {...shared} /> <Act action={code} {...shared} />{" "}
+                  <ActionButton action={set} {...shared} /> <ActionButton action={code} {...shared} />{" "}
                 </>
               )}
-              <Act action={remove} {...shared} />
+              <ActionButton action={remove} {...shared} />
             </td>
           </tr>
         );
@@ -131,12 +132,12 @@ function Tokens({ tokens, again }: { readonly tokens: readonly AccessToken[]; re
       {tokens.map((token) => (
         <tr key={token.id}>
           <td class="fit">
-            <State {...tokenStanding(token, nowMs.value)} />
+            <State {...tokenStatus(token, nowMs.value)} />
           </td>
           <td class="name" title={token.name}>
             <b>{token.name}</b>
           </td>
-          <td class="cut">{token.owner === null ? <May grants={token.grants} /> : `same as ${token.owner}`}</td>
+          <td class="cut">{token.owner === null ? <GrantList grants={token.grants} /> : `same as ${token.owner}`}</td>
           <td class="fit soft later">
             <Time at={token.made_at} /> by {token.made_by}
           </td>
@@ -145,12 +146,12 @@ function Tokens({ tokens, again }: { readonly tokens: readonly AccessToken[]; re
             <Time at={token.expires_at} none="never" />
           </td>
           <td class="fit num">
-            <Act
-              action={removingToken(token, own)}
+            <ActionButton
+              action={deleteTokenAction(token, own)}
               ids={[token.name]}
               after={again}
               look="small"
-              over={token.owner === own ? undefined : grantObstacle(rights.value, token.owner === null ? token.grants : [])}
+              over={token.owner === own ? undefined : whyCannotGrant(rights.value, token.owner === null ? token.grants : [])}
             />
           </td>
         </tr>

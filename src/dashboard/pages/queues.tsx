@@ -1,38 +1,38 @@
 // The Queues page: each queue's running and waiting runs, limits and pause state.
 
-import { queueActions, settingQueue } from "../actions/actions.ts";
-import { useAnswer } from "../app/use-query.ts";
-import { useHeld } from "../app/stable-list.ts";
-import { nowMs, standing } from "../app/live-stats.ts";
-import { Act } from "../actions/buttons.tsx";
+import { queueActions, updateQueueAction } from "../actions/actions.ts";
+import { useQuery } from "../app/use-query.ts";
+import { useStableList } from "../app/stable-list.ts";
+import { nowMs, leaderStatus } from "../app/live-stats.ts";
+import { ActionButton } from "../actions/buttons.tsx";
 import { DataTable } from "../ui/data-table.tsx";
 import { Command } from "../ui/copy-command.tsx";
-import { Head, Waiting } from "../ui/page-layout.tsx";
-import { Halted } from "../cluster/pause-banner.tsx";
-import { Fresh } from "../runs/run-table.tsx";
+import { Head, QueryStatus } from "../ui/page-layout.tsx";
+import { PauseDetails } from "../cluster/pause-banner.tsx";
+import { UpdatesButton } from "../runs/run-table.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
-import { rateWords, reasonWords, reasonsIn, waitingIn } from "../cluster/queues.ts";
+import { describeRate, describeReasons, reasonsIn, waitingIn } from "../cluster/queues.ts";
 import { to } from "../app/router.ts";
 import type { Queue } from "../app/types.ts";
 import { count, duration } from "../format/humanize.ts";
 
-const MOST = 1000;
-const EVERY_MS = 2_000;
+const QUEUES_MAX = 1000;
+const POLL_MS = 2_000;
 const nameOf = ({ name }: Queue): string => name;
 
 export function Queues() {
-  const asked = useAnswer<Queue[]>(`/queues?limit=${MOST}`, EVERY_MS);
-  const { rows = [], fresh, gone, show } = useHeld(asked.body, "", nameOf);
+  const result = useQuery<Queue[]>(`/queues?limit=${QUEUES_MAX}`, POLL_MS);
+  const { rows = [], fresh, gone, show } = useStableList(result.body, "", nameOf);
   return (
     <>
       <Head title="Queues">
-        {asked.status === 403 ? "Queues." : asked.body === undefined ? "Loading…" : headline(asked.body, asked.next !== undefined)}
+        {result.status === 403 ? "Queues." : result.body === undefined ? "Loading…" : headline(result.body, result.next !== undefined)}
       </Head>
-      <Waiting asked={asked} what="Queues" />
-      <Fresh fresh={fresh} gone={gone.size} show={show} />
-      {rows.length === 0 ? null : <Table queues={rows} gone={gone} again={asked.again} />}
-      {asked.next === undefined ? null : <p class="more soft">Showing the first {MOST} by name.</p>}
+      <QueryStatus asked={result} what="Queues" />
+      <UpdatesButton fresh={fresh} gone={gone.size} show={show} />
+      {rows.length === 0 ? null : <Table queues={rows} gone={gone} again={result.again} />}
+      {result.next === undefined ? null : <p class="more soft">Showing the first {QUEUES_MAX} by name.</p>}
       <details class="commands">
         <summary>CLI commands</summary>
         <Command text="pawl queue ls" />
@@ -46,7 +46,7 @@ export function Queues() {
 function headline(queues: readonly Queue[], isMore: boolean) {
   const waiting = waitingIn(queues);
   const running = queues.reduce((sum, queue) => sum + queue.running, 0);
-  const runs = `${count(running, "run")} in progress${isMore ? ` in the first ${MOST} queues` : ""}.`;
+  const runs = `${count(running, "run")} in progress${isMore ? ` in the first ${QUEUES_MAX} queues` : ""}.`;
   if (waiting === undefined)
     return (
       <>
@@ -67,7 +67,7 @@ function headline(queues: readonly Queue[], isMore: boolean) {
       </>
     );
   const reasons = reasonsIn(queues);
-  const why = reasons.length === 0 ? "" : `${reasons.length > 1 ? ", mostly" : ""} ${reasonWords(reasons.slice(0, 1))}`;
+  const why = reasons.length === 0 ? "" : `${reasons.length > 1 ? ", mostly" : ""} ${describeReasons(reasons.slice(0, 1))}`;
   const oldest = queues.flatMap(({ oldest_due_at: at }) => (at === null ? [] : [Date.parse(at)]));
   return (
     <>
@@ -98,7 +98,7 @@ function Table({ queues, gone, again }: TableProps) {
 }
 
 function stateOf({ paused, waiting, running }: Queue): { readonly state: string; readonly word: string } {
-  if (paused !== null || (standing.value?.paused ?? null) !== null) return { state: "paused", word: "Paused" };
+  if (paused !== null || (leaderStatus.value?.paused ?? null) !== null) return { state: "paused", word: "Paused" };
   if ((waiting ?? 0) > 0) return { state: "queued", word: "Waiting" };
   return running > 0 ? { state: "running", word: "Running" } : { state: "scheduled", word: "Idle" };
 }
@@ -106,7 +106,7 @@ function stateOf({ paused, waiting, running }: Queue): { readonly state: string;
 type RowProps = { readonly queue: Queue; readonly isGone: boolean; readonly again: () => void };
 
 function Row({ queue, isGone, again }: RowProps) {
-  const { name, weight, running, waiting, max_concurrent: most, rate_limit: rate, paused, oldest_due_at: oldest } = queue;
+  const { name, weight, running, waiting, max_concurrent: max, rate_limit: rate, paused, oldest_due_at: oldest } = queue;
   const ids = [name];
   return (
     <tr class={isGone ? "gone" : ""}>
@@ -120,7 +120,7 @@ function Row({ queue, isGone, again }: RowProps) {
       </td>
       <td class="fit num">
         {running.toLocaleString("en")}
-        {most === null ? "" : ` of ${most.toLocaleString("en")}`}
+        {max === null ? "" : ` of ${max.toLocaleString("en")}`}
         <span class="narrow soft"> running</span>
       </td>
       <td class="fit num">
@@ -129,21 +129,21 @@ function Row({ queue, isGone, again }: RowProps) {
       </td>
       <td class="cut soft" title={paused?.reason}>
         {paused === null ? (
-          reasonWords(reasonsIn([queue]))
+          describeReasons(reasonsIn([queue]))
         ) : (
           <>
-            Paused <Halted halt={paused} />
+            Paused <PauseDetails halt={paused} />
           </>
         )}
       </td>
       <td class="fit num soft later">
         <Time at={oldest} relative />
       </td>
-      <td class="fit later">{rateWords(rate)}</td>
+      <td class="fit later">{describeRate(rate)}</td>
       <td class="fit num later">{weight}</td>
       <td class="fit num">
-        <Act action={settingQueue(queue)} ids={ids} after={again} look="small" />{" "}
-        <Act action={paused === null ? queueActions.pause : queueActions.resume} ids={ids} after={again} look="small" />
+        <ActionButton action={updateQueueAction(queue)} ids={ids} after={again} look="small" />{" "}
+        <ActionButton action={paused === null ? queueActions.pause : queueActions.resume} ids={ids} after={again} look="small" />
       </td>
     </tr>
   );

@@ -2,21 +2,21 @@
 
 import { useState } from "preact/hooks";
 import { typeable } from "../../base/values.ts";
-import { secretActions, secretIn } from "../access/actions.ts";
+import { secretActions, trimSecret } from "../access/actions.ts";
 import { secretName } from "../access/grants.ts";
 import { change } from "../app/api.ts";
-import { useAnswer } from "../app/use-query.ts";
-import { obstacle, type Notice } from "../actions/run-action.ts";
-import { Act } from "../actions/buttons.tsx";
+import { useQuery } from "../app/use-query.ts";
+import { disabledReason, type Notice } from "../actions/run-action.ts";
+import { ActionButton } from "../actions/buttons.tsx";
 import { DataTable } from "../ui/data-table.tsx";
 import { Command } from "../ui/copy-command.tsx";
 import { Text } from "../editor/text-field.tsx";
 import { Filter } from "../ui/filter.tsx";
-import { Empty, Head, Waiting } from "../ui/page-layout.tsx";
-import { Making } from "../access/user-token-forms.tsx";
+import { Empty, Head, QueryStatus } from "../ui/page-layout.tsx";
+import { CreateForm } from "../access/user-token-forms.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
-import { place } from "../app/router.ts";
+import { currentRoute } from "../app/router.ts";
 import { rights } from "../app/session.ts";
 import type { Secret } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
@@ -25,26 +25,26 @@ const PAGE = 1000;
 const DEFAULT = "default";
 
 export function Secrets() {
-  const space = place.value.query.get("namespace") ?? "";
+  const space = currentRoute.value.query.get("namespace") ?? "";
   const only = space === "" ? "" : `&namespace=${encodeURIComponent(space)}`;
-  const asked = useAnswer<Secret[]>(`/secrets?limit=${PAGE}${only}`);
-  const { body: secrets } = asked;
+  const result = useQuery<Secret[]>(`/secrets?limit=${PAGE}${only}`);
+  const { body: secrets } = result;
   const spaces = new Set(secrets?.map(({ namespace }) => namespace));
   return (
     <>
       <Head title="Secrets">
-        {asked.status === 403 ? "Secrets." : secrets === undefined ? "Loading…" : headline(secrets, asked.next !== undefined)}
+        {result.status === 403 ? "Secrets." : secrets === undefined ? "Loading…" : headline(secrets, result.next !== undefined)}
       </Head>
       {space === "" && spaces.size < 2 ? null : (
         <form class="filters" role="search" onSubmit={(event) => event.preventDefault()}>
           <Filter label="Namespace" name="namespace" value={space} words={[...spaces]} any="all" />
         </form>
       )}
-      <Waiting asked={asked} what="Secrets" />
+      <QueryStatus asked={result} what="Secrets" />
       {secrets?.length === 0 ? <Empty>Jobs refer to passwords and keys by name, so responses and output never show them.</Empty> : null}
-      {secrets === undefined || secrets.length === 0 ? null : <Table secrets={secrets} again={asked.again} />}
-      {asked.next === undefined ? null : <p class="more soft">Showing the first {PAGE}. Choose a namespace to narrow the list.</p>}
-      {asked.status === 403 ? null : <AddSecret after={asked.again} />}
+      {secrets === undefined || secrets.length === 0 ? null : <Table secrets={secrets} again={result.again} />}
+      {result.next === undefined ? null : <p class="more soft">Showing the first {PAGE}. Choose a namespace to narrow the list.</p>}
+      {result.status === 403 ? null : <AddSecret after={result.again} />}
       <details class="commands">
         <summary>CLI commands</summary>
         <Command text={typeable(["pawl", "secret", "ls", ...(space === "" ? [] : ["--namespace", space])])} />
@@ -106,7 +106,7 @@ function Table({ secrets, again }: { readonly secrets: readonly Secret[]; readon
               </td>
               <td class="fit num later">{revision}</td>
               <td class="fit num">
-                <Act action={replace} {...shared} /> <Act action={remove} {...shared} />
+                <ActionButton action={replace} {...shared} /> <ActionButton action={remove} {...shared} />
               </td>
             </tr>
           );
@@ -118,24 +118,24 @@ function Table({ secrets, again }: { readonly secrets: readonly Secret[]; readon
 
 function AddSecret({ after }: { readonly after: () => void }) {
   const [own = DEFAULT] = rights.value.where("secrets:write") ?? [];
-  const [typed, type] = useState({ name: "", namespace: own, value: "" });
-  const put = (changes: Partial<typeof typed>): void => type((was) => ({ ...was, ...changes }));
+  const [typed, setForm] = useState({ name: "", namespace: own, value: "" });
+  const put = (changes: Partial<typeof typed>): void => setForm((previous) => ({ ...previous, ...changes }));
   const [name, namespace] = [typed.name.trim(), typed.namespace.trim() || DEFAULT];
   const add = async (): Promise<Notice> => {
     secretName(name);
-    const value = secretIn(typed.value);
+    const value = trimSecret(typed.value);
     if (value === "") throw new Error("Value is required");
     await change(`Setting ${name}`, "PUT", `/secrets/${encodeURIComponent(name)}`, { namespace, value });
     put({ name: "", value: "" });
     return { text: `${name} was saved. To use it in a job, write {"$secret": "${name}"}.` };
   };
-  const why = obstacle({ permission: "secrets:write" }, namespace);
+  const why = disabledReason({ permission: "secrets:write" }, namespace);
   const command = typeable(["pawl", "secret", "set", name || "stripe", "--namespace", namespace]);
   return (
-    <Making title="Set a secret" id="add" label="Save secret" add={add} after={after} why={why} command={command}>
+    <CreateForm title="Set a secret" id="add" label="Save secret" add={add} after={after} why={why} command={command}>
       <Text label="Name" hint="stripe" value={typed.name} set={(text) => put({ name: text })} />
       <Text label="Namespace" hint={DEFAULT} value={typed.namespace} set={(text) => put({ namespace: text })} />
       <Text label="Value" note="It can't be viewed after you save it" value={typed.value} set={(text) => put({ value: text })} isHidden />
-    </Making>
+    </CreateForm>
   );
 }

@@ -6,7 +6,7 @@ import { Head, Section } from "../ui/page-layout.tsx";
 import { Holidays } from "../overview/holidays.tsx";
 import { KeyList } from "../app/shortcut-list.tsx";
 import { Time } from "../ui/timestamp.tsx";
-import { NewPassword } from "../access/password-form.tsx";
+import { PasswordForm } from "../access/password-form.tsx";
 import { me, signOut } from "../app/session.ts";
 import { localZone, theme, zoneChoice, type Theme, type ZoneChoice } from "../app/preferences.ts";
 
@@ -57,7 +57,7 @@ export function Settings() {
               Log out
             </button>
           </div>
-          {session?.via === "login" && session.company !== true ? <NewPassword /> : null}
+          {session?.via === "login" && session.company !== true ? <PasswordForm /> : null}
         </Section>
       </div>
     </>

@@ -2,16 +2,16 @@
 
 import { signedOut } from "../app/api.ts";
 import { moment } from "../format/timestamps.ts";
-import { heardAtMs, isWithheld, live, lostSinceMs, nowMs } from "../app/live-stats.ts";
+import { heardAtMs, areStatsForbidden, live, lostSinceMs, nowMs } from "../app/live-stats.ts";
 import { Head } from "../ui/page-layout.tsx";
 import { LastNight } from "../overview/last-night.tsx";
-import { Ribbon, useRibbon } from "../overview/activity-chart.tsx";
+import { ActivityChart, useActivityChart } from "../overview/activity-chart.tsx";
 import { Time } from "../ui/timestamp.tsx";
-import { verdict } from "../overview/health-headline.tsx";
+import { healthHeadline } from "../overview/health-headline.tsx";
 import { to } from "../app/router.ts";
 import { me } from "../app/session.ts";
-import { zone, zoneWord } from "../app/preferences.ts";
-import { saidOf, useFailing } from "./overview.tsx";
+import { zone, zoneLabel } from "../app/preferences.ts";
+import { failureLabel, useFailing } from "./overview.tsx";
 
 /** Returns a warning if the data is stale, or undefined while it is live. */
 function staleness() {
@@ -25,19 +25,21 @@ function staleness() {
 }
 
 export function Wall() {
-  const ribbon = useRibbon("24h");
+  const ribbon = useActivityChart("24h");
   const { found } = useFailing();
   const stale = staleness();
   const now = live.value;
-  const waiting = isWithheld.value ? "The wall needs the permission cluster:read." : "Loading…";
+  const waiting = areStatsForbidden.value ? "The wall needs the permission cluster:read." : "Loading…";
   const ends = me.value?.expires_at;
   return (
     <div class={stale === undefined ? "wall" : "wall stale"}>
       <Head title="Wall" trail={me.value?.cluster.name}>
-        {stale ?? (now === undefined ? waiting : verdict(now, found, to([])))}
+        {stale ?? (now === undefined ? waiting : healthHeadline(now, found, to([])))}
       </Head>
       {stale === undefined ? <LastNight /> : null}
-      {stale === undefined && !isWithheld.value ? <Ribbon {...ribbon} running={[]} said={(found ?? []).flatMap(saidOf)} /> : null}
+      {stale === undefined && !areStatsForbidden.value ? (
+        <ActivityChart {...ribbon} running={[]} said={(found ?? []).flatMap(failureLabel)} />
+      ) : null}
       <p class="acts soft">
         <a href={to([])}>Leave the wall</a>
         {document.fullscreenEnabled && document.fullscreenElement === null ? (
@@ -45,7 +47,7 @@ export function Wall() {
             Full screen
           </button>
         ) : null}
-        <span>{zoneWord.value}</span>
+        <span>{zoneLabel.value}</span>
         {ends && !signedOut.value ? (
           <span>
             This session ends <Time at={ends} worded />

@@ -8,7 +8,7 @@ import { Time } from "../ui/timestamp.tsx";
 
 type Attempt = NonNullable<Execution["attempts"]>[number];
 
-const WIDE = 500;
+const WIDTH = 500;
 
 export function Attempts({ run }: { readonly run: Execution }) {
   const { attempts = [], next_attempt_at: next, end_time: end } = run;
@@ -16,7 +16,7 @@ export function Attempts({ run }: { readonly run: Execution }) {
   // Start at the first attempt rather than the due time, which can be days earlier for a backfill.
   const fromMs = Date.parse(attempts[0].start_time);
   const endMs = end === null ? Math.max(nowMs.value, next === undefined ? 0 : Date.parse(next)) : Date.parse(end);
-  const scale = WIDE / Math.max(1, endMs - fromMs);
+  const scale = WIDTH / Math.max(1, endMs - fromMs);
   const xOf = (at: string): number => Math.max(0, (Date.parse(at) - fromMs) * scale);
   return (
     <table class="tries">
@@ -86,11 +86,11 @@ function Row({ attempt: each, x, scale }: { readonly attempt: Attempt; readonly 
 }
 
 function Bar({ x, width, state }: { readonly x: number; readonly width: number; readonly state: string }) {
-  const left = Math.min(x, WIDE - 3);
+  const left = Math.min(x, WIDTH - 3);
   return (
-    <svg viewBox={`0 0 ${WIDE} 14`} height="14" preserveAspectRatio="none" aria-hidden="true">
-      <rect class="ground" y="9" width={WIDE} height="1" />
-      <rect class={`bar-${state}`} x={left} y="4" width={Math.max(3, Math.min(width, WIDE - left))} height="6" />
+    <svg viewBox={`0 0 ${WIDTH} 14`} height="14" preserveAspectRatio="none" aria-hidden="true">
+      <rect class="ground" y="9" width={WIDTH} height="1" />
+      <rect class={`bar-${state}`} x={left} y="4" width={Math.max(3, Math.min(width, WIDTH - left))} height="6" />
     </svg>
   );
 }

@@ -1,12 +1,12 @@
 // The details of a dead letter: its attempts, output and payload, how long the job has been failing, and the jobs it blocks.
 
 import type { ComponentChildren } from "preact";
-import { useAnswer } from "../app/use-query.ts";
+import { useQuery } from "../app/use-query.ts";
 import { blockedBy } from "../graph/job-states.ts";
 import { to } from "../app/router.ts";
 import type { DeadLetter, Execution, Graph, Job } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
-import { Among } from "../overview/job-sample.tsx";
+import { JobSample } from "../overview/job-sample.tsx";
 import { Attempts } from "./attempts.tsx";
 import { FactList, type FactRow } from "../ui/description-list.tsx";
 import { LastLine } from "./last-line.tsx";
@@ -15,13 +15,13 @@ import { Time } from "../ui/timestamp.tsx";
 
 const NAMED = 5;
 
-export function Letter({ letter }: { readonly letter: DeadLetter }) {
+export function DeadLetterDetails({ letter }: { readonly letter: DeadLetter }) {
   const { job_id: id, execution_id: execution, error } = letter;
   const job = `/jobs/${encodeURIComponent(id)}`;
-  const run = useAnswer<Execution>(execution === null ? undefined : `/executions/${encodeURIComponent(execution)}`, 0);
-  const definition = useAnswer<Job>(job, 0);
-  const good = useAnswer<Execution[]>(`${job}/executions?status=completed&limit=1`, 0);
-  const graph = useAnswer<Graph>(`${job}/graph`, 0);
+  const run = useQuery<Execution>(execution === null ? undefined : `/executions/${encodeURIComponent(execution)}`, 0);
+  const definition = useQuery<Job>(job, 0);
+  const good = useQuery<Execution[]>(`${job}/executions?status=completed&limit=1`, 0);
+  const graph = useQuery<Graph>(`${job}/graph`, 0);
   const { body: ended } = run;
   const payload = definition.body?.payload;
   const rows: readonly FactRow[] = [
@@ -29,7 +29,7 @@ export function Letter({ letter }: { readonly letter: DeadLetter }) {
     ["Last success", good.body === undefined ? (good.error ?? "…") : <Time at={good.body[0]?.end_time} none="none on record" />],
     ["Due", <Time at={letter.scheduled_at} seconds />],
     ["Next run", definition.body === undefined ? "…" : <Time at={definition.body.next_run} none="none" />],
-    ["Blocked jobs", graph.body === undefined ? (graph.error ?? "…") : <Waiting graph={graph.body} id={id} />],
+    ["Blocked jobs", graph.body === undefined ? (graph.error ?? "…") : <BlockedJobs graph={graph.body} id={id} />],
   ];
   return (
     <div class="two letter">
@@ -82,7 +82,7 @@ function since({ failures, failing_since: at }: DeadLetter): ComponentChildren {
 }
 
 /** Lists the blocked downstream jobs, nearest first. */
-function Waiting({ graph, id }: { readonly graph: Graph; readonly id: string }) {
+function BlockedJobs({ graph, id }: { readonly graph: Graph; readonly id: string }) {
   const found = new Set(blockedBy([id], graph).keys());
   found.delete(id);
   if (found.size === 0) return <>none</>;
@@ -90,7 +90,7 @@ function Waiting({ graph, id }: { readonly graph: Graph; readonly id: string }) 
   return (
     <>
       {found.size > NAMED ? `${count(found.size, "job")}: ` : ""}
-      <Among jobs={named} of={found.size} />
+      <JobSample jobs={named} of={found.size} />
     </>
   );
 }

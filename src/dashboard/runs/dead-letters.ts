@@ -2,7 +2,7 @@
 // (D8) Setting a failure aside, or redriving an unknown outcome, is a decision about one run, so the request names that execution.
 //      Redriving a plain failure doesn't, because it still applies if the job has failed again since.
 
-import { askPages, change, textOf } from "../app/api.ts";
+import { askPages, change, errorMessage } from "../app/api.ts";
 import type { DeadErrors, DeadLetter } from "../app/types.ts";
 
 export type LetterFilters = { readonly prefix: string; readonly error: string; readonly namespace: string };
@@ -11,7 +11,7 @@ const SELECT_MAX = 10_000;
 const PAGE = 1_000;
 
 /** Returns the longest number-free part of an error, for finding similar errors. HTTP statuses and exit codes count as text. */
-export function partOf(error: string): string {
+export function errorSearchText(error: string): string {
   const parts = error.split(/(?<!(?:HTTP|exit code) \d*)(?:[0-9a-f]{8,}|\d+)/i).map((part) => part.trim());
   return parts.reduce((longest, part) => (part.length > longest.length ? part : longest), "") || error;
 }
@@ -21,43 +21,47 @@ export function letterQuery(filters: LetterFilters, others: Readonly<Record<stri
   return named.length === 0 ? "" : `?${new URLSearchParams(named).toString()}`;
 }
 
-export function sumOf({ errors }: Pick<DeadErrors, "errors">): number {
+export function totalFailures({ errors }: Pick<DeadErrors, "errors">): number {
   return errors.reduce((sum, { count }) => sum + count, 0);
 }
 
-export async function lettersLike(filters: LetterFilters): Promise<readonly DeadLetter[]> {
+export async function fetchDeadLetters(filters: LetterFilters): Promise<readonly DeadLetter[]> {
   const { body } = await askPages<DeadLetter>(`/dead-letters${letterQuery(filters, { limit: String(PAGE) })}`, { most: SELECT_MAX });
   return body.slice(0, SELECT_MAX);
 }
 
 /** The failure that the user saw, by job id. */
-export type Seen = ReadonlyMap<string, Pick<DeadLetter, "execution_id" | "status"> & Partial<Pick<DeadLetter, "namespace">>>;
+export type SeenFailures = ReadonlyMap<string, Pick<DeadLetter, "execution_id" | "status"> & Partial<Pick<DeadLetter, "namespace">>>;
 
-export function toPutAside(id: string, seen: Seen): { readonly execution_id?: string } {
+export function setAsideParams(id: string, seen: SeenFailures): { readonly execution_id?: string } {
   const execution = seen.get(id)?.execution_id ?? null;
   return execution === null ? {} : { execution_id: execution };
 }
 
 /** Includes the execution id only if the run's outcome is unknown (D8). */
-export function toRedrive(id: string, seen: Seen): { readonly execution_id?: string } {
-  return seen.get(id)?.status === "unknown" ? toPutAside(id, seen) : {};
+export function redriveParams(id: string, seen: SeenFailures): { readonly execution_id?: string } {
+  return seen.get(id)?.status === "unknown" ? setAsideParams(id, seen) : {};
 }
 
 const REDRIVES_MAX = 1_000;
-type Redriven = { readonly refused: readonly { readonly job_id: string; readonly message: string }[] };
+type RedriveResponse = { readonly refused: readonly { readonly job_id: string; readonly message: string }[] };
 
-export async function redriveMany(ids: readonly string[], seen: Seen, tell: (done: number) => void): Promise<readonly string[]> {
+export async function redriveMany(
+  ids: readonly string[],
+  seen: SeenFailures,
+  onProgress: (done: number) => void,
+): Promise<readonly string[]> {
   const refusals: string[] = [];
   for (let from = 0; from < ids.length; from += REDRIVES_MAX) {
     const part = ids.slice(from, from + REDRIVES_MAX);
-    const jobs = part.map((id) => ({ job_id: id, ...toRedrive(id, seen) }));
+    const jobs = part.map((id) => ({ job_id: id, ...redriveParams(id, seen) }));
     try {
-      const { refused } = await change<Redriven>(`Running ${part.length} jobs again`, "POST", "/dead-letters/redrive", { jobs });
+      const { refused } = await change<RedriveResponse>(`Running ${part.length} jobs again`, "POST", "/dead-letters/redrive", { jobs });
       refusals.push(...refused.map(({ job_id: id, message }) => `${id}: ${message}`));
     } catch (error) {
-      refusals.push(...part.map((id) => `${id}: ${textOf(error)}`));
+      refusals.push(...part.map((id) => `${id}: ${errorMessage(error)}`));
     }
-    tell(from + part.length);
+    onProgress(from + part.length);
   }
   return refusals;
 }

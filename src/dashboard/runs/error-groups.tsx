@@ -1,11 +1,11 @@
 // A table of failures grouped by error, with counts and example jobs.
 
 import type { ComponentChildren } from "preact";
-import { useAnswer } from "../app/use-query.ts";
-import { partOf } from "./dead-letters.ts";
+import { useQuery } from "../app/use-query.ts";
+import { errorSearchText } from "./dead-letters.ts";
 import { to } from "../app/router.ts";
 import type { DeadErrors, DeadLetter } from "../app/types.ts";
-import { Among } from "../overview/job-sample.tsx";
+import { JobSample } from "../overview/job-sample.tsx";
 import { DataTable } from "../ui/data-table.tsx";
 import { LastLine, wantsLine } from "./last-line.tsx";
 import { Time } from "../ui/timestamp.tsx";
@@ -18,7 +18,7 @@ const LETTER_EVERY_MS = 30_000;
 /** Jobs with the same exit code may have failed for different reasons, so in a group each line names its job. */
 function Example({ id, isAlone }: { readonly id: string; readonly isAlone: boolean }): ComponentChildren {
   // An id sorts before all longer ids with that prefix, so one result is enough.
-  const letter = useAnswer<DeadLetter[]>(`/dead-letters?prefix=${encodeURIComponent(id)}&limit=1`, LETTER_EVERY_MS).body?.[0];
+  const letter = useQuery<DeadLetter[]>(`/dead-letters?prefix=${encodeURIComponent(id)}&limit=1`, LETTER_EVERY_MS).body?.[0];
   if (letter?.job_id !== id) return null;
   const lead = (
     <>
@@ -42,7 +42,7 @@ export function Errors({ errors }: { readonly errors: Readonly<DeadErrors["error
             <b class="failed">{count.toLocaleString("en")}</b>
           </td>
           <td class="cut" title={error}>
-            <a class="bare" href={to(["failures"], { error: partOf(error) })}>
+            <a class="bare" href={to(["failures"], { error: errorSearchText(error) })}>
               {error === "" ? "No reason given" : error}
             </a>
             {withLines.includes(error) ? jobs.slice(0, NAMED_MAX).map((id) => <Example key={id} id={id} isAlone={count === 1} />) : null}
@@ -51,7 +51,7 @@ export function Errors({ errors }: { readonly errors: Readonly<DeadErrors["error
             <Time at={newest} relative />
           </td>
           <td class="cut soft some">
-            <Among jobs={jobs.slice(0, NAMED_MAX).map((id) => ({ job_id: id, count: 1 }))} of={count} noun="job" />
+            <JobSample jobs={jobs.slice(0, NAMED_MAX).map((id) => ({ job_id: id, count: 1 }))} of={count} noun="job" />
           </td>
         </tr>
       ))}

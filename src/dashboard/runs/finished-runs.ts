@@ -1,7 +1,7 @@
 // Fetches the runs with a given status in a time range. The API filters by due time but sorts by end time, newest first, so paging stops at
 // the first run that ended before the range.
 
-import { askPages, sharing } from "../app/api.ts";
+import { askPages, allowCached } from "../app/api.ts";
 import { endedMs, type NightHours } from "../overview/night-totals.ts";
 import type { Execution } from "../app/types.ts";
 
@@ -13,14 +13,18 @@ const PAGE_MAX = 500;
 
 export const iso = (atMs: number): string => new Date(atMs).toISOString();
 
-type Found = { readonly runs: readonly Execution[]; readonly isWhole: boolean };
-type Search = { readonly most: number; readonly maxAgeS: number; readonly signal: AbortSignal };
+type RunsResult = { readonly runs: readonly Execution[]; readonly isWhole: boolean };
+type SearchOptions = { readonly most: number; readonly maxAgeS: number; readonly signal: AbortSignal };
 
 /** The result may include runs that ended outside the range. */
-export async function runsAround(status: string, { fromMs, toMs }: NightHours, { most, maxAgeS, signal }: Search): Promise<Found> {
+export async function runsAround(
+  status: string,
+  { fromMs, toMs }: NightHours,
+  { most, maxAgeS, signal }: SearchOptions,
+): Promise<RunsResult> {
   const path = `/executions?status=${status}&from=${iso(fromMs - DUE_BEFORE_MS)}&to=${iso(toMs)}`;
   const pagePath = (page: number): string => `${path}&limit=${page === 0 ? 50 : Math.min(most, PAGE_MAX)}`;
   const isEnough = (runs: readonly Execution[]): boolean => runs.some((run) => run.end_time !== null && endedMs(run) < fromMs);
-  const { body, next } = await askPages(pagePath, { signal, ...sharing(maxAgeS), most, pagesMax: PAGES_MAX, isEnough });
+  const { body, next } = await askPages(pagePath, { signal, ...allowCached(maxAgeS), most, pagesMax: PAGES_MAX, isEnough });
   return { runs: body, isWhole: next === undefined };
 }

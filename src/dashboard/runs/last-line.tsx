@@ -2,12 +2,12 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { Problem, ask } from "../app/api.ts";
+import { Problem, fetchApi } from "../app/api.ts";
 import { lastLineOf, type OutputPiece } from "./describe.ts";
 import { me, rights } from "../app/session.ts";
 
-const KEPT_MAX = 200;
-const kept = new Map<string, string>();
+const CACHE_MAX = 200;
+const cache = new Map<string, string>();
 /** Each request waits for the one before it in its lane. */
 const lanes: Promise<unknown>[] = [Promise.resolve(), Promise.resolve()];
 
@@ -35,26 +35,26 @@ type LineProps = { readonly id: string; readonly attempt: number | undefined; re
 function Line({ id, attempt, lead }: LineProps): ComponentChildren {
   // Cache per user, since the next user of this tab may not be allowed to read the output.
   const key = `${me.value?.name} ${id} ${attempt}`;
-  const [line, show] = useState(kept.get(key));
+  const [line, setLine] = useState(cache.get(key));
   const span = useRef<HTMLSpanElement>(null);
   useEffect(() => {
-    const around = span.current?.parentElement;
-    if (line !== undefined || !around) return undefined;
-    let isSeen = false;
+    const parent = span.current?.parentElement;
+    if (line !== undefined || !parent) return undefined;
+    let isVisible = false;
     let isQueued = false;
-    const take = async (): Promise<void> => {
-      if (isSeen) show(kept.get(key) ?? (await fetchLine(key, id, attempt)));
+    const load = async (): Promise<void> => {
+      if (isVisible) setLine(cache.get(key) ?? (await fetchLine(key, id, attempt)));
       isQueued = false;
     };
     const observer = new IntersectionObserver((entries) => {
-      isSeen = entries.at(-1)?.isIntersecting === true;
-      if (!isSeen || isQueued) return;
+      isVisible = entries.at(-1)?.isIntersecting === true;
+      if (!isVisible || isQueued) return;
       isQueued = true;
-      lanes.push((lanes.shift() ?? Promise.resolve()).then(take));
+      lanes.push((lanes.shift() ?? Promise.resolve()).then(load));
     });
-    observer.observe(around);
+    observer.observe(parent);
     return () => {
-      isSeen = false;
+      isVisible = false;
       observer.disconnect();
     };
   }, [key, id, attempt, line]);
@@ -68,11 +68,11 @@ function Line({ id, attempt, lead }: LineProps): ComponentChildren {
 
 /** Returns undefined if the output is unavailable, in which case only the error is shown. */
 async function fetchLine(key: string, id: string, attempt: number | undefined): Promise<string | undefined> {
-  const line = await ask<OutputPiece[]>(`/executions/${encodeURIComponent(id)}/logs`).then(
+  const line = await fetchApi<OutputPiece[]>(`/executions/${encodeURIComponent(id)}/logs`).then(
     ({ body }) => lastLineOf(body, attempt),
     (error: unknown) => (error instanceof Problem && error.status === 404 ? "" : undefined),
   );
-  if (line !== undefined) kept.set(key, line);
-  if (kept.size > KEPT_MAX) kept.delete(kept.keys().next().value ?? "");
+  if (line !== undefined) cache.set(key, line);
+  if (cache.size > CACHE_MAX) cache.delete(cache.keys().next().value ?? "");
   return line;
 }

@@ -1,20 +1,20 @@
 // Streams an execution's output, grouped by attempt. The node resends all retained output on every connection.
 
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { ask } from "../app/api.ts";
+import { fetchApi } from "../app/api.ts";
 import { to } from "../app/router.ts";
 import type { Execution } from "../app/types.ts";
 import { Empty } from "../ui/page-layout.tsx";
 
-type Piece = { readonly attempt: number; readonly stream: string; readonly text: string };
-type Output = { readonly pieces: readonly Piece[]; readonly isWhole: boolean; readonly isCut: boolean };
+type Chunk = { readonly attempt: number; readonly stream: string; readonly text: string };
+type Output = { readonly pieces: readonly Chunk[]; readonly isWhole: boolean; readonly isCut: boolean };
 
 const CHARS_MAX = 1_000_000;
-const AGAIN_MS = 3_000;
+const RETRY_MS = 3_000;
 const COLOURS = new RegExp(`${String.fromCharCode(27)}\\[[\\d;]*m`, "g");
 
 /** Merges consecutive chunks of the same stream, and drops the oldest chunks beyond `CHARS_MAX`. */
-function added({ pieces, isWhole, isCut }: Output, { attempt, stream, text }: Piece): Output {
+function append({ pieces, isWhole, isCut }: Output, { attempt, stream, text }: Chunk): Output {
   const last = pieces.at(-1);
   const isSame = last !== undefined && last.attempt === attempt && last.stream === stream;
   const all = isSame ? [...pieces.slice(0, -1), { ...last, text: last.text + text }] : [...pieces, { attempt, stream, text }];
@@ -24,24 +24,24 @@ function added({ pieces, isWhole, isCut }: Output, { attempt, stream, text }: Pi
   return { pieces: all.slice(first), isWhole, isCut: isCut || first > 0 };
 }
 
-const NOTHING: Output = { pieces: [], isWhole: false, isCut: false };
+const EMPTY: Output = { pieces: [], isWhole: false, isCut: false };
 
 /** Streams the output, which arrives all at once for a finished run. Without EventSource, it is fetched once. */
 function useOutput(id: string): Output {
-  const [output, tell] = useState(NOTHING);
-  const isFollowed = typeof EventSource !== "undefined";
+  const [output, setOutput] = useState(EMPTY);
+  const canStream = typeof EventSource !== "undefined";
   useEffect(() => {
-    if (isFollowed) return undefined;
+    if (canStream) return undefined;
     const stop = new AbortController();
-    ask<readonly Piece[]>(`/executions/${encodeURIComponent(id)}/logs`, { signal: stop.signal }).then(
-      ({ body }) => tell({ pieces: body.filter(({ text }) => text !== ""), isWhole: true, isCut: false }),
+    fetchApi<readonly Chunk[]>(`/executions/${encodeURIComponent(id)}/logs`, { signal: stop.signal }).then(
+      ({ body }) => setOutput({ pieces: body.filter(({ text }) => text !== ""), isWhole: true, isCut: false }),
       // Treat an error as no output.
-      () => stop.signal.aborted || tell({ ...NOTHING, isWhole: true }),
+      () => stop.signal.aborted || setOutput({ ...EMPTY, isWhole: true }),
     );
     return () => stop.abort();
-  }, [id, isFollowed]);
+  }, [id, canStream]);
   useEffect(() => {
-    if (!isFollowed) return undefined;
+    if (!canStream) return undefined;
     let stream: EventSource;
     let timer: ReturnType<typeof setTimeout> | undefined;
     const open = (): void => {
@@ -49,18 +49,18 @@ function useOutput(id: string): Output {
       stream = new EventSource(`/api/v1/executions/${encodeURIComponent(id)}/logs?follow=true`);
       stream.addEventListener("open", () => (isFirst = true));
       stream.addEventListener("output", (event) => {
-        const piece = JSON.parse((event as MessageEvent<string>).data) as Piece;
-        const isAgain = isFirst;
+        const piece = JSON.parse((event as MessageEvent<string>).data) as Chunk;
+        const isReplay = isFirst;
         isFirst = false;
-        tell((was) => added(isAgain ? NOTHING : was, piece));
+        setOutput((previous) => append(isReplay ? EMPTY : previous, piece));
       });
       stream.addEventListener("end", () => {
         stream.close();
-        tell((was) => ({ ...was, isWhole: true }));
+        setOutput((previous) => ({ ...previous, isWhole: true }));
       });
       // EventSource reconnects after a dropped connection, but not after an HTTP error.
       stream.addEventListener("error", () => {
-        if (stream.readyState === EventSource.CLOSED) timer = setTimeout(open, AGAIN_MS);
+        if (stream.readyState === EventSource.CLOSED) timer = setTimeout(open, RETRY_MS);
       });
     };
     open();
@@ -68,7 +68,7 @@ function useOutput(id: string): Output {
       clearTimeout(timer);
       stream?.close();
     };
-  }, [id, isFollowed]);
+  }, [id, canStream]);
   return output;
 }
 
@@ -116,20 +116,20 @@ export function Outputs({ run }: { readonly run: Execution }) {
 const END_PX = 24;
 
 /** Follows new output as long as the user is scrolled to the bottom. */
-function Text({ pieces, attempt }: { readonly pieces: readonly Piece[]; readonly attempt: number }) {
+function Text({ pieces, attempt }: { readonly pieces: readonly Chunk[]; readonly attempt: number }) {
   const box = useRef<HTMLPreElement>(null);
-  const [isAtEnd, stay] = useState(true);
+  const [isAtEnd, setAtEnd] = useState(true);
   const goToEnd = (): void => {
     if (box.current !== null) box.current.scrollTop = box.current.scrollHeight;
   };
   useLayoutEffect(() => {
     if (isAtEnd) goToEnd();
   }, [pieces, isAtEnd]);
-  const look = ({ currentTarget: { scrollHeight, scrollTop, clientHeight } }: { readonly currentTarget: HTMLPreElement }): void =>
-    stay(scrollHeight - scrollTop - clientHeight < END_PX);
+  const onScroll = ({ currentTarget: { scrollHeight, scrollTop, clientHeight } }: { readonly currentTarget: HTMLPreElement }): void =>
+    setAtEnd(scrollHeight - scrollTop - clientHeight < END_PX);
   return (
     <>
-      <pre ref={box} tabIndex={0} aria-label={`Output of attempt ${attempt}`} onScroll={look}>
+      <pre ref={box} tabIndex={0} aria-label={`Output of attempt ${attempt}`} onScroll={onScroll}>
         {pieces.map(({ stream, text }, i) => (
           <span key={i} class={stream === "stderr" ? "failed" : ""}>
             {text.replace(COLOURS, "")}
@@ -138,7 +138,7 @@ function Text({ pieces, attempt }: { readonly pieces: readonly Piece[]; readonly
       </pre>
       {isAtEnd ? null : (
         <p>
-          <button type="button" class="link" onClick={() => stay(true)}>
+          <button type="button" class="link" onClick={() => setAtEnd(true)}>
             Jump to the end
           </button>
         </p>

@@ -8,12 +8,12 @@ import { Section } from "../ui/page-layout.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
 
-export function Followed({ run }: { readonly run: Execution }) {
+export function RelatedSections({ run }: { readonly run: Execution }) {
   const { upstream = [], news, result, checkpoint, checkpoint_at: savedAt } = run;
   return (
     <>
-      {upstream.length === 0 ? null : <Before upstream={upstream} />}
-      {news === undefined ? null : <News news={news} />}
+      {upstream.length === 0 ? null : <UpstreamRuns upstream={upstream} />}
+      {news === undefined ? null : <AlertEvents news={news} />}
       {result === undefined ? null : (
         <Section title="Result">
           <Json value={result} label="Result" />
@@ -40,12 +40,12 @@ function Json({ value, label }: { readonly value: unknown; readonly label: strin
   );
 }
 
-function Before({ upstream }: { readonly upstream: NonNullable<Execution["upstream"]> }) {
+function UpstreamRuns({ upstream }: { readonly upstream: NonNullable<Execution["upstream"]> }) {
   return (
     <Section title="Upstream runs">
       <DataTable class="stack" names={["State", "Job", "Run", "Result"]}>
         {upstream.map(({ job_id: job, execution_id: id, status, result }) => {
-          const told = result === undefined ? "" : JSON.stringify(result);
+          const resultText = result === undefined ? "" : JSON.stringify(result);
           return (
             <tr key={job}>
               <td class="fit">
@@ -57,8 +57,8 @@ function Before({ upstream }: { readonly upstream: NonNullable<Execution["upstre
                 </a>
               </td>
               <td class="fit">{id === null ? "no longer known" : <LinkTo id={id} />}</td>
-              <td class="cut" title={told}>
-                <code>{told}</code>
+              <td class="cut" title={resultText}>
+                <code>{resultText}</code>
               </td>
             </tr>
           );
@@ -76,7 +76,7 @@ function LinkTo({ id }: { readonly id: string }) {
   );
 }
 
-function News({ news: { events, more } }: { readonly news: NonNullable<Execution["news"]> }) {
+function AlertEvents({ news: { events, more } }: { readonly news: NonNullable<Execution["news"]> }) {
   return (
     <Section title="Events reported">
       <ul class="times">
@@ -99,7 +99,7 @@ function News({ news: { events, more } }: { readonly news: NonNullable<Execution
 type Rows = readonly (readonly [string, ComponentChildren])[];
 
 /** Extra rows for the run's "What happened" list. */
-export function decisions({ redrive_of: failed, for_run: first, put_aside: aside }: Execution): Rows {
+export function relatedRows({ redrive_of: failed, for_run: first, put_aside: aside }: Execution): Rows {
   return [
     ...(failed === undefined ? [] : [["Redrive of", <LinkTo id={failed} />] as const]),
     ...(first === undefined ? [] : [["For run", <LinkTo id={first} />] as const]),

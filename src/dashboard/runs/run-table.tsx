@@ -1,6 +1,6 @@
 // A table of executions. Visible rows update in place, and new ones appear on request, so nothing moves under the pointer.
 
-import type { Held } from "../app/stable-list.ts";
+import type { StableList } from "../app/stable-list.ts";
 import { isOpen, tookMs } from "../jobs/last-run.ts";
 import { nowMs } from "../app/live-stats.ts";
 import { to } from "../app/router.ts";
@@ -8,16 +8,16 @@ import { isForPast, unstartedBefore } from "./describe.ts";
 import type { Execution } from "../app/types.ts";
 import type { TimedRun } from "./usual-duration.ts";
 import { waitText } from "../format/wait-reason.ts";
-import { duration, whyOf } from "../format/humanize.ts";
+import { duration, outcomeText } from "../format/humanize.ts";
 import { LastLine } from "./last-line.tsx";
-import { Slower } from "./slow-badge.tsx";
+import { SlowBadge } from "./slow-badge.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
 
 export const runId = ({ execution_id: id, job_id: job, scheduled_at: due }: Execution): string => id ?? `${job} ${due}`;
 
 /** The button that shows pending updates to a list. */
-export function Fresh({ fresh, gone = 0, show }: { readonly fresh: number; readonly gone?: number; readonly show: () => void }) {
+export function UpdatesButton({ fresh, gone = 0, show }: { readonly fresh: number; readonly gone?: number; readonly show: () => void }) {
   if (fresh + gone === 0) return null;
   return (
     <p class="fresh">
@@ -30,8 +30,8 @@ export function Fresh({ fresh, gone = 0, show }: { readonly fresh: number; reado
   );
 }
 
-type RunsProps = {
-  readonly held: Held<Execution>;
+type RunTableProps = {
+  readonly held: StableList<Execution>;
   /** The column that the rows are already sorted by. */
   readonly by: "Ended" | "Due" | "State";
   readonly ofJob?: boolean;
@@ -39,13 +39,13 @@ type RunsProps = {
   readonly timesOf?: (jobId: string) => readonly TimedRun[] | undefined;
 };
 
-export function Runs({ held: { rows = [], fresh, gone, show }, by, ofJob = false, most = Infinity, timesOf }: RunsProps) {
+export function RunTable({ held: { rows = [], fresh, gone, show }, by, ofJob = false, most = Infinity, timesOf }: RunTableProps) {
   // Old runs drop off the end of the list all the time, so only unfinished runs that disappeared count as stale.
   const stale = rows.filter((run) => isOpen(run) && gone.has(runId(run)));
   const shared = { rows, ofJob, hasEnd: by === "Ended" };
   return (
     <>
-      <Fresh fresh={fresh} gone={stale.length} show={show} />
+      <UpdatesButton fresh={fresh} gone={stale.length} show={show} />
       <table class="stack runs">
         <thead>
           <tr>
@@ -72,11 +72,11 @@ export function Runs({ held: { rows = [], fresh, gone, show }, by, ofJob = false
 
 const KINDS = { trigger: "started manually", backfill: "backfill", redrive: "redriven after a failure" } as const;
 
-function whyIn(run: Execution, rows: readonly Execution[]): string {
+function explainRun(run: Execution, rows: readonly Execution[]): string {
   const { waiting_for: wait, kind } = run;
   if (wait !== undefined) return waitText(wait);
   const before = unstartedBefore(run, rows);
-  if (before === undefined) return whyOf(run) || (kind === undefined ? "" : KINDS[kind]);
+  if (before === undefined) return outcomeText(run) || (kind === undefined ? "" : KINDS[kind]);
   return `an earlier run was still waiting to start${before.waiting_for === undefined ? "" : `. ${waitText(before.waiting_for)}`}`;
 }
 
@@ -91,7 +91,7 @@ type RowProps = {
 
 function Row({ run, rows, times, ofJob, hasEnd, isGone }: RowProps) {
   const { execution_id: id, job_id: job, range_count: many = 1 } = run;
-  const why = whyIn(run, rows);
+  const why = explainRun(run, rows);
   const took = tookMs(run, nowMs.value);
   const lateMs = run.attempt > 1 || isForPast(run) ? null : run.lateness_ms;
   const due = <Time at={run.scheduled_at} seconds />;
@@ -123,7 +123,7 @@ function Row({ run, rows, times, ofJob, hasEnd, isGone }: RowProps) {
       <td class="fit num later minor">{run.attempt || ""}</td>
       <td class="fit later minor">{run.node_id}</td>
       <td class="cut soft" title={why}>
-        {isGone ? null : <Slower run={run} times={times} />}
+        {isGone ? null : <SlowBadge run={run} times={times} />}
         {why}
         {isOpen(run) ? null : <LastLine id={id} error={why} attempt={run.attempt} />}
       </td>

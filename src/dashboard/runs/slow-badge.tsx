@@ -4,14 +4,14 @@ import type { ComponentChildren } from "preact";
 import { tookMs } from "../jobs/last-run.ts";
 import { nowMs } from "../app/live-stats.ts";
 import type { Execution } from "../app/types.ts";
-import { isSlow, usualOf, type TimedRun } from "./usual-duration.ts";
+import { isSlow, typicalDuration, type TimedRun } from "./usual-duration.ts";
 import { duration } from "../format/humanize.ts";
 import { State } from "../ui/status-badge.tsx";
 
-type SlowerProps = { readonly run: Execution; readonly times: readonly TimedRun[] | undefined };
+type SlowBadgeProps = { readonly run: Execution; readonly times: readonly TimedRun[] | undefined };
 
-export function Slower({ run, times }: SlowerProps): ComponentChildren {
-  const usual = usualOf(times, run.execution_id);
+export function SlowBadge({ run, times }: SlowBadgeProps): ComponentChildren {
+  const usual = typicalDuration(times, run.execution_id);
   // A lost run's end time is when its node was declared dead, so its duration is meaningless.
   if (usual === undefined || run.status === "unknown" || !isSlow(tookMs(run, nowMs.value), usual)) return null;
   return (

@@ -4,7 +4,7 @@ import type { RecentRun } from "../app/types.ts";
 
 export type TimedRun = Pick<RecentRun, "execution_id" | "status" | "took_ms">;
 /** `slowMs` is the threshold for a slow run. It is infinite until there are enough runs. */
-export type Usual = { readonly ms: number; readonly slowMs: number };
+export type TypicalDuration = { readonly ms: number; readonly slowMs: number };
 
 /** The number of recent runs to sample. */
 export const USUAL_RUNS = 24;
@@ -14,7 +14,7 @@ const RUNS_FOR_MEDIAN = 3;
 const RUNS_FOR_SLOW = 5;
 
 /** The median of the completed runs other than `except`. Quartiles measure their spread, so a few outliers change nothing. */
-export function usualOf(runs: readonly TimedRun[] = [], except?: string | null): Usual | undefined {
+export function typicalDuration(runs: readonly TimedRun[] = [], except?: string | null): TypicalDuration | undefined {
   const times = runs.flatMap(({ execution_id: id, status, took_ms: ms }) => (status === "completed" && id !== except ? (ms ?? []) : []));
   if (times.length < RUNS_FOR_MEDIAN) return undefined;
   times.sort((a, b) => a - b);
@@ -22,6 +22,6 @@ export function usualOf(runs: readonly TimedRun[] = [], except?: string | null):
   return { ms, slowMs: times.length < RUNS_FOR_SLOW ? Infinity : Math.max(1.5 * ms, ms + SLOWER_BY_MS, high + 3 * (high - low)) };
 }
 
-export function isSlow(tookMs: number | undefined, usual: Usual | undefined): boolean {
+export function isSlow(tookMs: number | undefined, usual: TypicalDuration | undefined): boolean {
   return (tookMs ?? 0) > (usual?.slowMs ?? Infinity);
 }

@@ -3,18 +3,18 @@
 import { useState } from "preact/hooks";
 
 export function Copy({ text, label = "Copy" }: { readonly text: string; readonly label?: string }) {
-  const [said, say] = useState<string | undefined>(undefined);
+  const [status, setStatus] = useState<string | undefined>(undefined);
   const copy = (): void => {
     // The clipboard API needs a secure origin. Without one, the user can still select the text.
     const done = navigator.clipboard?.writeText(text) ?? Promise.reject(new Error("no clipboard"));
     done.then(
-      () => say("Copied"),
-      () => say("Copy it manually"),
+      () => setStatus("Copied"),
+      () => setStatus("Copy it manually"),
     );
   };
   return (
-    <button type="button" class="plain" onClick={copy} onBlur={() => say(undefined)}>
-      {said ?? label}
+    <button type="button" class="plain" onClick={copy} onBlur={() => setStatus(undefined)}>
+      {status ?? label}
     </button>
   );
 }

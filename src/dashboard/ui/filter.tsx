@@ -1,6 +1,6 @@
 // A dropdown filter whose value is stored in the URL.
 
-import { refine } from "../app/router.ts";
+import { updateQuery } from "../app/router.ts";
 
 type FilterProps = {
   readonly label: string;
@@ -18,7 +18,7 @@ export function Filter({ label, name, value, words, any = "any" }: FilterProps) 
   return (
     <label class={value === "" ? "filter" : "filter on"}>
       <span>{label}</span>
-      <select value={value} onChange={(event) => refine({ [name]: event.currentTarget.value, cursor: undefined })}>
+      <select value={value} onChange={(event) => updateQuery({ [name]: event.currentTarget.value, cursor: undefined })}>
         <option value="">{any}</option>
         {Object.entries(shown).map(option)}
       </select>

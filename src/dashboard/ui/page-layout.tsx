@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
-import type { Asked } from "../app/use-query.ts";
+import type { QueryResult } from "../app/use-query.ts";
 
 type Children = { readonly children?: ComponentChildren };
 
@@ -43,7 +43,13 @@ export function Section({
   );
 }
 
-export function Waiting({ asked, what }: { readonly asked: Pick<Asked<unknown>, "error" | "body" | "status">; readonly what: string }) {
+export function QueryStatus({
+  asked,
+  what,
+}: {
+  readonly asked: Pick<QueryResult<unknown>, "error" | "body" | "status">;
+  readonly what: string;
+}) {
   // A missing permission isn't styled as an error.
   if (asked.status === 403)
     return (

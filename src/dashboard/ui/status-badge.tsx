@@ -26,11 +26,11 @@ export function Glyph({ state }: { readonly state: string }) {
 }
 
 export function State({ state, word }: { readonly state: string; readonly word?: string }) {
-  const told = word ?? `${state.charAt(0).toUpperCase()}${state.slice(1)}`;
+  const label = word ?? `${state.charAt(0).toUpperCase()}${state.slice(1)}`;
   return (
     <span class={`s ${state}`}>
       <Glyph state={state} />
-      {told}
+      {label}
     </span>
   );
 }

@@ -5,11 +5,11 @@ import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { clock, date, offsetMinutes } from "../format/timestamps.ts";
 import { nowMs } from "../app/live-stats.ts";
-import { place, to } from "../app/router.ts";
-import { spans, ticksOf, inLines, type Scale, type SpanName, type Step } from "./time-scale.ts";
+import { currentRoute, to } from "../app/router.ts";
+import { spans, ticksOf, packLabels, type Scale, type SpanName, type Step } from "./time-scale.ts";
 import { zone } from "../app/preferences.ts";
 
-const WIDE = 1000;
+const WIDTH = 1000;
 const LINE = 86;
 const DAY_MS = 86_400_000;
 /** The widths of the "now" marker and of an hour label, as fractions of the chart. */
@@ -18,18 +18,18 @@ const HOUR = 0.045;
 /** On charts narrower than this, labels take up a larger fraction. */
 const ROOMY_PX = 1200;
 /** The initial position of "now" on a narrow screen, as a fraction of its width. */
-const SEEN = 0.36;
+const NOW_POSITION = 0.36;
 
 /** The chart's rendered width, which may exceed the screen's. */
-const planePx = signal(WIDE);
+const chartPx = signal(WIDTH);
 
-export function spanName(otherwise: SpanName): SpanName {
-  const chosen = place.value.query.get("span");
-  return chosen !== null && Object.hasOwn(spans, chosen) ? (chosen as SpanName) : otherwise;
+export function spanName(fallback: SpanName): SpanName {
+  const chosen = currentRoute.value.query.get("span");
+  return chosen !== null && Object.hasOwn(spans, chosen) ? (chosen as SpanName) : fallback;
 }
 
 function Spans({ names, chosen }: { readonly names: readonly SpanName[]; readonly chosen: SpanName }) {
-  const { parts, query } = place.value;
+  const { parts, query } = currentRoute.value;
   return (
     <p class="span" role="group" aria-label="Time range">
       {names.map((name) => (
@@ -41,13 +41,13 @@ function Spans({ names, chosen }: { readonly names: readonly SpanName[]; readonl
   );
 }
 
-export function placeOn({ fromMs, toMs }: Scale, atMs: number): number {
+export function positionOn({ fromMs, toMs }: Scale, atMs: number): number {
   return Math.min(1, Math.max(0, (atMs - fromMs) / (toMs - fromMs)));
 }
 
 export const percent = (part: number): string => `${(100 * part).toFixed(2)}%`;
 
-type PlaneProps = {
+type TimeChartProps = {
   readonly label: string;
   readonly scale: Scale;
   readonly names: readonly SpanName[];
@@ -56,8 +56,8 @@ type PlaneProps = {
   readonly children: ComponentChildren;
 };
 
-export function Plane({ label, scale, names, chosen, legend, children }: PlaneProps) {
-  const now = placeOn(scale, nowMs.value);
+export function TimeChart({ label, scale, names, chosen, legend, children }: TimeChartProps) {
+  const now = positionOn(scale, nowMs.value);
   const offsetMs = offsetMinutes(nowMs.value, zone.value) * 60_000;
   const view = useRef<HTMLDivElement>(null);
   const latest = useRef(now);
@@ -71,14 +71,14 @@ export function Plane({ label, scale, names, chosen, legend, children }: PlanePr
       // Phones fire resize events while scrolling, so ignore those that don't change the width.
       if (current.clientWidth === shownPx) return;
       shownPx = current.clientWidth;
-      planePx.value = current.scrollWidth || WIDE;
-      current.scrollLeft = latest.current * current.scrollWidth - SEEN * shownPx;
+      chartPx.value = current.scrollWidth || WIDTH;
+      current.scrollLeft = latest.current * current.scrollWidth - NOW_POSITION * shownPx;
     };
     showNow();
     addEventListener("resize", showNow);
     return () => removeEventListener("resize", showNow);
   }, [chosen]);
-  const crowding = Math.max(1, ROOMY_PX / planePx.value);
+  const crowding = Math.max(1, ROOMY_PX / chartPx.value);
   const hasRoom = (at: number): boolean => at + HOUR * crowding < now || (at > now + FLAG * crowding && at < 1 - HOUR * crowding);
   return (
     <figure class="ribbon">
@@ -90,8 +90,8 @@ export function Plane({ label, scale, names, chosen, legend, children }: PlanePr
         <div class="plane" style={{ "--now": now.toFixed(4) }}>
           <div class="hours" aria-hidden="true">
             {ticksOf(scale, offsetMs).map((tickMs) => (
-              <span key={tickMs} style={{ left: percent(placeOn(scale, tickMs)) }}>
-                {hasRoom(placeOn(scale, tickMs)) ? (scale.tickMs >= DAY_MS ? date : clock)(tickMs, zone.value) : ""}
+              <span key={tickMs} style={{ left: percent(positionOn(scale, tickMs)) }}>
+                {hasRoom(positionOn(scale, tickMs)) ? (scale.tickMs >= DAY_MS ? date : clock)(tickMs, zone.value) : ""}
               </span>
             ))}
           </div>
@@ -116,18 +116,18 @@ type BarsProps = {
 };
 
 export function Bars({ steps, scale, told, knownMs = 0, children }: BarsProps) {
-  const now = placeOn(scale, nowMs.value);
-  const most = Math.max(1, ...steps.map((step) => step.up + step.coming));
-  const wide = WIDE / steps.length;
-  const height = (n: number): number => (n === 0 ? 0 : Math.max(2, (66 * n) / most));
+  const now = positionOn(scale, nowMs.value);
+  const max = Math.max(1, ...steps.map((step) => step.up + step.coming));
+  const wide = WIDTH / steps.length;
+  const height = (n: number): number => (n === 0 ? 0 : Math.max(2, (66 * n) / max));
   return (
-    <svg class="time" viewBox={`0 0 ${WIDE} 116`} height="116" preserveAspectRatio="none" role="img" aria-label={told}>
+    <svg class="time" viewBox={`0 0 ${WIDTH} 116`} height="116" preserveAspectRatio="none" role="img" aria-label={told}>
       {knownMs <= scale.fromMs ? null : (
         <>
           <pattern id="hatch" width="8" height="8" patternUnits="userSpaceOnUse">
             <path d="M0 8L8 0" />
           </pattern>
-          <rect class="blank" y="20" width={percent(placeOn(scale, knownMs))} height="96" />
+          <rect class="blank" y="20" width={percent(positionOn(scale, knownMs))} height="96" />
         </>
       )}
       {steps.map(({ up, bad, odd, coming }, i) => {
@@ -145,8 +145,8 @@ export function Bars({ steps, scale, told, knownMs = 0, children }: BarsProps) {
           </g>
         );
       })}
-      <path class="rack ahead" d={teeth(now * WIDE, WIDE, wide)} />
-      <path class="rack" d={teeth(0, now * WIDE, wide)} />
+      <path class="rack ahead" d={teeth(now * WIDTH, WIDTH, wide)} />
+      <path class="rack" d={teeth(0, now * WIDTH, wide)} />
       {children}
     </svg>
   );
@@ -160,7 +160,7 @@ function teeth(from: number, until: number, wide: number): string {
   return `${points.join("")}L${until.toFixed(1)} 94V96z`;
 }
 
-export type Said = { readonly atMs: number; readonly state: string; readonly text: string; readonly address: string };
+export type ChartLabel = { readonly atMs: number; readonly state: string; readonly text: string; readonly address: string };
 
 const LETTER_PX = 8.5;
 /** On the wall page text scales with the chart, and each character takes about this fraction of its width. */
@@ -168,17 +168,17 @@ const WALL_LETTER = 0.0088;
 const LINES = 3;
 
 /** Labels the failures below the axis. Earlier items win if space is short. */
-export function Names({ said, scale }: { readonly said: readonly Said[]; readonly scale: Scale }) {
-  const now = placeOn(scale, nowMs.value);
-  const seen = said.filter(({ atMs }) => atMs >= scale.fromMs && atMs < scale.toMs);
-  const letter = Math.max(LETTER_PX / planePx.value, place.value.parts[0] === "wall" ? WALL_LETTER : 0);
-  const placed = seen.map((each) => {
+export function ChartLabels({ said, scale }: { readonly said: readonly ChartLabel[]; readonly scale: Scale }) {
+  const now = positionOn(scale, nowMs.value);
+  const visible = said.filter(({ atMs }) => atMs >= scale.fromMs && atMs < scale.toMs);
+  const letter = Math.max(LETTER_PX / chartPx.value, currentRoute.value.parts[0] === "wall" ? WALL_LETTER : 0);
+  const placed = visible.map((each) => {
     const wide = letter * each.text.length + 0.01;
     const step = Math.floor((each.atMs - scale.fromMs) / scale.stepMs);
     // Labels must end before the "now" line, so they don't cross it.
     return { ...each, wide, from: Math.max(0, Math.min((step + 0.1) / scale.steps, now - wide)) };
   });
-  const lines = inLines(placed, LINES);
+  const lines = packLabels(placed, LINES);
   return (
     <>
       {(lines.length === 0 ? [[]] : lines).map((line, i) => (

@@ -54,7 +54,7 @@ export function stepsOf(scale: Scale, activity: Activity | undefined, forecast: 
   return steps;
 }
 
-export function tookOf({ start_time: start, end_time: end }: Pick<Execution, "start_time" | "end_time">, nowMs: number): number {
+export function runDurationMs({ start_time: start, end_time: end }: Pick<Execution, "start_time" | "end_time">, nowMs: number): number {
   return start === null ? 0 : Math.max(1, (end === null ? nowMs : Date.parse(end)) - Date.parse(start));
 }
 
@@ -66,9 +66,9 @@ export function runSteps(scale: Scale, runs: readonly Execution[], coming: reado
     if (step === undefined) continue;
     if (run.status === "failed") step.bad++;
     else if (run.status === "unknown" || run.status === "missed") step.odd++;
-    else step.up = Math.max(step.up, Math.sqrt(tookOf(run, nowMs)));
+    else step.up = Math.max(step.up, Math.sqrt(runDurationMs(run, nowMs)));
   }
-  const usualMs = Math.sqrt(usual(runs) ?? 0) || Math.max(1, ...steps.map(({ up }) => up)) / 2;
+  const usualMs = Math.sqrt(medianDurationMs(runs) ?? 0) || Math.max(1, ...steps.map(({ up }) => up)) / 2;
   for (const at of coming) {
     const step = steps[indexOf(scale, at)];
     if (step !== undefined && step.up === 0) step.coming = usualMs;
@@ -76,8 +76,8 @@ export function runSteps(scale: Scale, runs: readonly Execution[], coming: reado
   return steps;
 }
 
-export function usual(runs: readonly Pick<Execution, "status" | "start_time" | "end_time">[]): number | undefined {
-  const took = runs.filter(({ status }) => status === "completed").map((run) => tookOf(run, 0));
+export function medianDurationMs(runs: readonly Pick<Execution, "status" | "start_time" | "end_time">[]): number | undefined {
+  const took = runs.filter(({ status }) => status === "completed").map((run) => runDurationMs(run, 0));
   return took.sort((a, b) => a - b)[Math.floor(took.length / 2)];
 }
 
@@ -96,14 +96,14 @@ export function ticksOf({ fromMs, toMs, tickMs }: Scale, offsetMs = 0): readonly
 
 type Placed = { readonly from: number; readonly wide: number };
 
-/** Packs labels into up to `most` lines, dropping later ones that don't fit. `from` and `wide` are fractions of the width. */
-export function inLines<T extends Placed>(texts: readonly T[], most: number): readonly (readonly T[])[] {
+/** Packs labels into up to `maxLines` lines, dropping later ones that don't fit. `from` and `wide` are fractions of the width. */
+export function packLabels<T extends Placed>(texts: readonly T[], maxLines: number): readonly (readonly T[])[] {
   const lines: T[][] = [];
   for (const text of texts) {
-    const isBeside = ({ from, wide }: T): boolean => text.from + text.wide <= from || text.from >= from + wide;
-    const line = lines.find((each) => each.every(isBeside));
+    const isClearOf = ({ from, wide }: T): boolean => text.from + text.wide <= from || text.from >= from + wide;
+    const line = lines.find((each) => each.every(isClearOf));
     if (line !== undefined) line.push(text);
-    else if (lines.length < most) lines.push([text]);
+    else if (lines.length < maxLines) lines.push([text]);
   }
   return lines;
 }

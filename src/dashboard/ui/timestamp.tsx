@@ -18,10 +18,10 @@ export function Time({ at, relative = false, seconds = false, worded = false, no
   if (at === null || at === undefined) return <>{none}</>;
   const atMs = Date.parse(at);
   const absolute = worded ? atMoment(atMs, nowMs.value, zone.value) : moment(atMs, nowMs.value, zone.value, seconds);
-  const beside = fromNow(atMs, nowMs.value);
+  const distance = fromNow(atMs, nowMs.value);
   return (
-    <time dateTime={at} title={`${at}, ${relative ? absolute : beside}`}>
-      {relative ? beside : absolute}
+    <time dateTime={at} title={`${at}, ${relative ? absolute : distance}`}>
+      {relative ? distance : absolute}
     </time>
   );
 }

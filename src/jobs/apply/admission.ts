@@ -8,7 +8,7 @@ import type { State } from "../state.ts";
 import { nodeTag } from "../../definition/copies.ts";
 
 /** Job types that every node recognizes, if only to report that they are disabled. */
-const usualTypes: readonly string[] = ["noop", "http", "shell", "email"];
+const builtInTypes: readonly string[] = ["noop", "http", "shell", "email"];
 
 export type Obstacle = "job" | "key" | "queue" | "rate" | "queue_paused" | "cluster_paused";
 
@@ -16,8 +16,8 @@ export type Obstacle = "job" | "key" | "queue" | "rate" | "queue_paused" | "clus
 const SCHEDULED = 0;
 
 /** Counts of starts that have been proposed but not yet applied. */
-type Taken = { readonly queue: number; readonly key: number };
-const none: Taken = { queue: 0, key: 0 };
+type PendingStarts = { readonly queue: number; readonly key: number };
+const none: PendingStarts = { queue: 0, key: 0 };
 
 /** Checks the limits and pauses that all jobs of a class share. `nowMs` is the log entry's timestamp. */
 export function sharedObstacle(state: State, shared: ShardClass, nowMs: number, taken = none): Obstacle | undefined {
@@ -55,11 +55,11 @@ export function runsMost(state: State, slot: number, { isStrict, spec }: ShardCl
   const job = state.live.job[slot] as number;
   if (spec.everyNode && runsOfParent(state, job, spec) >= ownMax(spec)) return true;
   if (isStrict) return (state.jobs.running[job] as number) >= ownMax(spec);
-  return spec.overlap === "skip" && (state.jobs.liveCount[job] as number) > 1 && state.version > 1 && isBeside(state, job, slot);
+  return spec.overlap === "skip" && (state.jobs.liveCount[job] as number) > 1 && state.version > 1 && wouldOverlap(state, job, slot);
 }
 
 /** Whether this scheduled run would overlap another scheduled run. Only triggered runs may overlap them. */
-function isBeside(state: State, job: number, slot: number): boolean {
+function wouldOverlap(state: State, job: number, slot: number): boolean {
   const { live, jobs } = state;
   if (live.originOf(slot) !== SCHEDULED) return false;
   for (let other = jobs.liveHead[job] as number; other !== 0; other = live.nextOfJob[other] as number) {
@@ -70,16 +70,19 @@ function isBeside(state: State, job: number, slot: number): boolean {
 
 /** Whether a node may run the job and has a free slot and enough resources. `pinned` is the execution's own spec (H12). */
 export function hasRoom(node: NodeRow, spec: ClassSpec, pinned = spec): boolean {
-  return node.running < node.slots && placeable(node, spec.placement) && takes(node, pinned) && spares(node, pinned);
+  return node.running < node.slots && placeable(node, spec.placement) && acceptsJob(node, pinned) && hasResources(node, pinned);
 }
 
 /** Whether a node is eligible for a class of jobs, regardless of its load. */
 export function mayRun(node: NodeRow, spec: ClassSpec): boolean {
-  return placeable(node, spec.placement) && takes(node, spec);
+  return placeable(node, spec.placement) && acceptsJob(node, spec);
 }
 
-export function takes({ offer, worker, rules }: Pick<NodeRow, "offer" | "worker" | "rules">, { jobType, namespace }: ClassSpec): boolean {
-  const types = offer?.types ?? (rules.tellTypes ? usualTypes : undefined);
+export function acceptsJob(
+  { offer, worker, rules }: Pick<NodeRow, "offer" | "worker" | "rules">,
+  { jobType, namespace }: ClassSpec,
+): boolean {
+  const types = offer?.types ?? (rules.tellTypes ? builtInTypes : undefined);
   if (types !== undefined && !types.includes(jobType)) return false;
   if (worker === undefined || worker.offer.namespaces.length === 0) return true;
   return namespace === undefined
@@ -89,18 +92,18 @@ export function takes({ offer, worker, rules }: Pick<NodeRow, "offer" | "worker"
 
 /** Whether a node has the required tags and isn't draining. */
 export function placeable(node: NodeRow, placement: { readonly tags: readonly string[]; readonly mode: "any" | "all" }): boolean {
-  return node.halt === undefined && carries(node, placement);
+  return node.halt === undefined && matchesTags(node, placement);
 }
 
 /** Whether a node has the required tags, even if it is draining. */
-export function carries(node: NodeRow, placement: ClassSpec["placement"]): boolean {
+export function matchesTags(node: NodeRow, placement: ClassSpec["placement"]): boolean {
   if (placement.tags.length === 0) return true;
   const has = (tag: string): boolean => node.tags.includes(tag) || (node.rules.nameTags && tag === nodeTag(node.id));
   return placement.mode === "all" ? placement.tags.every(has) : placement.tags.some(has);
 }
 
 /** Whether a node has enough free CPU and memory. A node that reports no capacity gets no jobs that request resources. */
-export function spares(node: Pick<NodeRow, "offer" | "cpuMilli" | "memoryMib">, { resources }: ClassSpec): boolean {
+export function hasResources(node: Pick<NodeRow, "offer" | "cpuMilli" | "memoryMib">, { resources }: ClassSpec): boolean {
   const { offer, cpuMilli, memoryMib } = node;
   if (resources === undefined) return true;
   if (offer === undefined) return false;

@@ -19,12 +19,12 @@ export function applyNotice(state: State, body: ByteReader): void {
   const alert = state.alerts.rows.get(job);
   if (alert === undefined || alert.overdueSeenMs !== fromMs) return;
   state.alerts.set(job, { ...alert, overdueSeenMs: untilMs });
-  tellAlert(state, job, events, more);
+  notifyAlert(state, job, events, more);
 }
 
 /** Adds events to a subscribed alert. A muted or paused alert drops them. */
-export function tellAlert(state: State, job: number, events: readonly StoredNewsEvent[], more = 0): void {
-  if (!isHeard(state, job)) return countDropped(state, job, events.length + more);
+export function notifyAlert(state: State, job: number, events: readonly StoredNewsEvent[], more = 0): void {
+  if (!isAlertActive(state, job)) return countDropped(state, job, events.length + more);
   for (const event of events) state.alerts.add(job, event, state);
   const now = state.alerts.rows.get(job) as AlertRow;
   if (more > 0) state.alerts.set(job, { ...now, more: now.more + more });
@@ -35,18 +35,18 @@ export function countDropped(state: State, job: number, count: number): void {
 }
 
 /** Alerts on cluster problems that started or cleared. `before` and `now` are the setting's old and new JSON values. */
-export function tellTroubles(state: State, before: string, now: string): void {
+export function notifyTroubles(state: State, before: string, now: string): void {
   const { alerts, clockMs } = state;
   const [old, present] = [before, now].map((text) => (text === "" ? [] : (JSON.parse(text) as Trouble[]))) as [Trouble[], Trouble[]];
   const isIn = (list: readonly Trouble[], { name }: Trouble): boolean => list.some((each) => each.name === name);
-  const begun = present.filter((each) => !isIn(old, each)).map(({ text }) => ({ event: "cluster", atMs: clockMs, text }) as const);
-  const over = old.filter((each) => !isIn(present, each)).map(({ text }) => ({ event: "recovered", atMs: clockMs, text }) as const);
+  const started = present.filter((each) => !isIn(old, each)).map(({ text }) => ({ event: "cluster", atMs: clockMs, text }) as const);
+  const resolved = old.filter((each) => !isIn(present, each)).map(({ text }) => ({ event: "recovered", atMs: clockMs, text }) as const);
   for (const [job, { spec }] of alerts.rows) {
-    if (spec.on.includes("cluster")) tellAlert(state, job, [...begun, ...over]);
+    if (spec.on.includes("cluster")) notifyAlert(state, job, [...started, ...resolved]);
   }
 }
 
-function isHeard({ alerts, jobs, clockMs }: State, job: number): boolean {
+function isAlertActive({ alerts, jobs, clockMs }: State, job: number): boolean {
   return clockMs >= (alerts.rows.get(job)?.mutedUntilMs ?? 0) && !jobs.has(job, jobFlags.paused);
 }
 

@@ -45,7 +45,7 @@ function isRepeated(state: State, inner: Uint8Array): boolean {
 export type StoredSecret = { readonly revision: number; readonly atMs: number; readonly by: string; readonly sealed: string };
 
 /** The sender may not know yet that the cluster key was rotated. A ciphertext's key id is a prefix of the key's fingerprint. */
-function isByKeyInForce({ settings }: State, ciphertext: string): boolean {
+function usesCurrentKey({ settings }: State, ciphertext: string): boolean {
   const text = settings.get(settingNames.key);
   if (text === "" || ciphertext === "") return true;
   const [, keyId = ""] = ciphertext.split(".");
@@ -58,7 +58,7 @@ export function applySecret(state: State, body: ByteReader, index: number): Repl
   const key = coldKeys.secret(namespace, name);
   const stored = cold.get(key);
   const done = { kind: "done", status: "changed", jobId: undefined, sequence: undefined, index } as const;
-  if (!isByKeyInForce(state, sealed)) return refused("unavailable", "the cluster key was just replaced; try again in a moment");
+  if (!usesCurrentKey(state, sealed)) return refused("unavailable", "the cluster key was just replaced; try again in a moment");
   if (from !== "") {
     const present = stored && (JSON.parse(utf8Text(stored)) as StoredSecret);
     if (present?.sealed !== from) return refused("conflict", `the secret ${name} in ${namespace} was changed by another request`);
@@ -100,8 +100,8 @@ export function applyPrincipal(state: State, body: ByteReader, index: number): R
   if (present === undefined && principals.rows.size >= limits.principalsMax) {
     return refused("capacity", `the limit of ${limits.principalsMax} users and tokens has been reached; delete some`);
   }
-  const made = present ?? { number: principals.last + 1, madeAtMs: clockMs, madeBy: by };
-  principals.put({ ...fields, number: made.number, index, madeAtMs: made.madeAtMs, madeBy: made.madeBy });
+  const base = present ?? { number: principals.last + 1, madeAtMs: clockMs, madeBy: by };
+  principals.put({ ...fields, number: base.number, index, madeAtMs: base.madeAtMs, madeBy: base.madeBy });
   if (fields.kind === "group" || fields.company !== undefined) regrant(state, index);
   return done;
 }

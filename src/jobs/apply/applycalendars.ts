@@ -14,14 +14,14 @@ import { leaveIfDone } from "./executions.ts";
 export function applyCalendar(state: State, body: ByteReader, index: number): Reply {
   const [name, by, text] = [body.string(), body.string(), body.string()];
   const { calendars, clockMs } = state;
-  const isThere = calendars.rows.has(name);
-  const isUsed = isThere && calendars.schedulesWith(name).size > 0;
+  const exists = calendars.rows.has(name);
+  const isUsed = exists && calendars.schedulesWith(name).size > 0;
   if (text === "") {
-    if (!isThere) return refused("not_found", `there is no calendar ${name}`);
+    if (!exists) return refused("not_found", `there is no calendar ${name}`);
     if (isUsed) return refused("in_use", `the calendar ${name} is in use; remove it from the jobs that use it first`);
     calendars.remove(name);
   } else {
-    if (!isThere && calendars.rows.size >= limits.calendarsMax) {
+    if (!exists && calendars.rows.size >= limits.calendarsMax) {
       return refused("capacity", `the limit of ${limits.calendarsMax} calendars has been reached; delete some`);
     }
     calendars.put({ ...(JSON.parse(text) as CalendarFields), name, index, atMs: clockMs, by });

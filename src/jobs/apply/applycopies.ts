@@ -2,7 +2,7 @@
 
 import type { ByteReader } from "../../base/bytes.ts";
 import type { JobRef } from "../command.ts";
-import { lacksCopy, NODE_GONE, selects, statusIfDropped, type CopiesOrder, type MissedRuns } from "../everynode.ts";
+import { lacksCopy, NODE_GONE, selectsNode, statusIfDropped, type CopiesOrder, type MissedRuns } from "../everynode.ts";
 import type { State } from "../state.ts";
 import type { NodeOffer, NodeRow } from "../tables/nodes.ts";
 import { isUsedUp } from "../tables/runcounts.ts";
@@ -42,7 +42,7 @@ export function noteBoot(state: State, node: NodeRow, before: NodeOffer | undefi
   if (everyNode.isEmpty || !hasBooted(state, node, before)) return;
   for (const parent of everyNode.sortedParents()) {
     const copy = everyNode.parents.get(parent)?.isAtBoot === true ? everyNode.copyOn(parent, node.id) : 0;
-    if (copy === 0 || !jobs.enabled(copy) || jobs.dueAtMs[copy] !== 0 || !selects(state.classOf(parent).spec, node)) continue;
+    if (copy === 0 || !jobs.enabled(copy) || jobs.dueAtMs[copy] !== 0 || !selectsNode(state.classOf(parent).spec, node)) continue;
     // A member reports its boot shortly after it gets a session. Skip jobs created in between, as the node was already up.
     if (everyNode.copies.get(copy)?.backAtMs === 0) continue;
     makeDue(state, copy, Math.max(clockMs, (jobs.lastAtMs[copy] as number) + 1));
@@ -72,12 +72,12 @@ export function applyCopies(state: State, body: ByteReader): void {
   const { everyNode, jobs, nodes } = state;
   const isAsSeen = ({ job, generation, revision }: JobRef): boolean => jobs.is(job, generation, revision);
   for (const each of dated) {
-    if (isAsSeen(each) && everyNode.copies.get(each.job)?.undatedSinceMs === each.sinceMs) date(state, each.job, each.dueMs);
+    if (isAsSeen(each) && everyNode.copies.get(each.job)?.undatedSinceMs === each.sinceMs) scheduleCopy(state, each.job, each.dueMs);
   }
   for (const each of dropped) {
     const copy = isAsSeen(each) ? everyNode.copies.get(each.job) : undefined;
     if (copy === undefined || (nodes.find(copy.node)?.session ?? 0) !== each.session) continue;
-    if (each.missed !== undefined) miss(state, each.job, each.missed);
+    if (each.missed !== undefined) recordMissed(state, each.job, each.missed);
     if (!everyNode.copies.has(each.job) || current(state, each) !== undefined) continue;
     copier.dropCopy(state, each.job, false, statusIfDropped(state, each.job));
   }
@@ -98,7 +98,7 @@ export function applyCopies(state: State, body: ByteReader): void {
   }
 }
 
-function date(state: State, copy: number, dueMs: number): void {
+function scheduleCopy(state: State, copy: number, dueMs: number): void {
   const { everyNode, jobs } = state;
   if (notAnInstant(dueMs) !== undefined || (dueMs !== 0 && dueMs <= (jobs.lastAtMs[copy] as number))) return;
   everyNode.changeCopy(copy, { undatedSinceMs: 0 });
@@ -108,7 +108,7 @@ function date(state: State, copy: number, dueMs: number): void {
   leaveIfDone(state, copy);
 }
 
-function miss(state: State, copy: number, { fromMs, toMs, count, nextMs }: MissedRuns): void {
+function recordMissed(state: State, copy: number, { fromMs, toMs, count, nextMs }: MissedRuns): void {
   const { jobs, everyNode } = state;
   if (jobs.dueAtMs[copy] !== fromMs || toMs > state.clockMs) return;
   jobs.lastAtMs[copy] = toMs;

@@ -21,7 +21,7 @@ import { splitCopyId } from "../../definition/copies.ts";
 import { decodeDefinition, specOf, type Ended } from "../definition.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 
-function decided(state: State, jobId: string, sequence: number): DeadLetterRow | Reply {
+function targetLetter(state: State, jobId: string, sequence: number): DeadLetterRow | Reply {
   const letter = findDeadLetter(state, jobId);
   if (letter === undefined) {
     const known = findJob(state, jobId) !== 0 || findEnded(state, jobId) !== undefined;
@@ -40,9 +40,9 @@ export function applyRedrive(state: State, body: ByteReader, index: number): Rep
   return redrive(state, jobId, body.u48(), index);
 }
 
-/** `asked` is the sequence number of the execution to redrive, or 0 for whichever failed last. */
-export function redrive(state: State, jobId: string, asked: number, index: number): Reply {
-  const letter = decided(state, jobId, asked);
+/** `requested` is the sequence number of the execution to redrive, or 0 for whichever failed last. */
+export function redrive(state: State, jobId: string, requested: number, index: number): Reply {
+  const letter = targetLetter(state, jobId, requested);
   if ("kind" in letter) return letter;
   if (state.live.pool.count >= state.capacity.liveMax) {
     return refused("capacity", `all ${state.capacity.liveMax} live executions are in use; retry when some have ended`);
@@ -58,10 +58,10 @@ export function redrive(state: State, jobId: string, asked: number, index: numbe
   const problem = everyNodeProblem(state, jobId, ended) ?? (ended && reviveProblem(state, ended));
   if (problem !== undefined) return problem;
   const job = ended === undefined ? found : revive(state, ended);
-  settle(state, job, jobId);
+  clearDeadLetter(state, job, jobId);
   const slot = makeExecution(state, job, letter.scheduledAtMs, origin.redrive);
   const sequence = state.live.sequence[slot] as number;
-  const { after, news: carried }: Partial<About> = aboutOf(state, letter) ?? {};
+  const { after, news: carried }: Partial<About> = readExtras(state, letter) ?? {};
   const inputs = letter.inputs && inputsOfRun(specOf(definitionOf(state, job)).inputs, letter.inputs);
   const news = isPutBack ? takeNow(state, job) : carried;
   const again = letter.sequence === 0 ? {} : { redriveOf: letter.sequence, ...(inputs && { inputs }) };
@@ -88,30 +88,30 @@ function everyNodeProblem(state: State, jobId: string, ended: Ended | undefined)
 
 export function applyAside(state: State, body: ByteReader, index: number): Reply {
   const jobId = body.string();
-  const letter = decided(state, jobId, body.u48());
+  const letter = targetLetter(state, jobId, body.u48());
   const [by, reason] = [body.string(), body.string()];
   if ("kind" in letter) return letter;
-  const about = { atMs: state.clockMs, ...aboutOf(state, letter), aside: { atMs: state.clockMs, by, reason } };
-  state.cold.put(keyOf(letter), encodeAbout(about));
+  const about = { atMs: state.clockMs, ...readExtras(state, letter), aside: { atMs: state.clockMs, by, reason } };
+  state.cold.put(extrasKey(letter), encodeAbout(about));
   const job = findJob(state, jobId);
-  settle(state, job, jobId);
+  clearDeadLetter(state, job, jobId);
   // Dependent jobs no longer need to wait for a redrive.
   if (job !== 0 && state.jobs.has(job, jobFlags.held)) tellFollowers(state, job, noEnd);
   else if (job !== 0) leaveIfDone(state, job);
   return { kind: "done", status: "put_aside", jobId, sequence: undefined, index };
 }
 
-function settle(state: State, job: number, jobId: string): void {
+function clearDeadLetter(state: State, job: number, jobId: string): void {
   if (job !== 0) state.jobs.mark(job, jobFlags.dead, false);
   dropDeadLetter(state, jobId);
 }
 
-function keyOf({ sequence, ordinal }: DeadLetterRow): string {
+function extrasKey({ sequence, ordinal }: DeadLetterRow): string {
   return sequence === 0 ? coldKeys.aboutRecord(ordinal) : coldKeys.about(sequence);
 }
 
-function aboutOf(state: State, letter: DeadLetterRow): About | undefined {
-  const stored = state.cold.get(keyOf(letter));
+function readExtras(state: State, letter: DeadLetterRow): About | undefined {
+  const stored = state.cold.get(extrasKey(letter));
   return stored && decodeAbout(stored);
 }
 

@@ -4,7 +4,15 @@ import { ByteReader, utf8Text } from "../../base/bytes.ts";
 import { digest } from "../../base/checksum.ts";
 import { limits } from "../../limits.ts";
 import { decodeDefinition, type Definition } from "../definition.ts";
-import { ownCommit, type ApplyBegin, type ApplyStep, type ItemRow, type ItemStanding, type ManagedItem, type SetRow } from "../managed.ts";
+import {
+  ownCommit,
+  type ApplyBegin,
+  type ApplyStep,
+  type ItemRow,
+  type ManagedItemState,
+  type ManagedItem,
+  type SetRow,
+} from "../managed.ts";
 import { refused, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
@@ -17,9 +25,9 @@ import { findJob } from "./applychanges.ts";
 const FINGERPRINT_CHARS = 16;
 const gone = { hasEnded: true, isPaused: false, lastScheduledAtMs: 0, followers: 0, isFollower: false } as const;
 
-export function standingOf(state: State, item: ManagedItem): ItemStanding {
+export function itemState(state: State, item: ManagedItem): ManagedItemState {
   const row = findItem(state, item);
-  if (item.kind === "job") return standingOfJob(state, item.id, row);
+  if (item.kind === "job") return jobItemState(state, item.id, row);
   const text = settingText(state, item);
   if (text === "") return { fingerprint: "", row, text: undefined, isManaged: false };
   return { fingerprint: digest(text).slice(0, FINGERPRINT_CHARS), row, text, isManaged: row !== undefined };
@@ -31,11 +39,11 @@ function settingText({ calendars, settings }: State, { kind, id }: ManagedItem):
   return calendar === undefined ? "" : JSON.stringify({ dates: calendar.dates, weekend: calendar.weekend });
 }
 
-function standingOfJob(state: State, jobId: string, row: ItemRow | undefined): ItemStanding {
+function jobItemState(state: State, jobId: string, row: ItemRow | undefined): ManagedItemState {
   const { jobs, links } = state;
   const untouched = row?.mark !== undefined && isUntouched(state, jobId, row.mark) ? row : undefined;
   const number = untouched?.mark?.[0] ?? findJob(state, jobId);
-  if (number === 0) return standingOfEnded(state, jobId, row);
+  if (number === 0) return endedItemState(state, jobId, row);
   const { uid = 0, text } = untouched ?? storedOf(definitionOf(state, number));
   const job = {
     uid,
@@ -52,7 +60,7 @@ function storedOf({ uid, specJson }: Definition): { readonly uid: number; readon
   return { uid, text: utf8Text(specJson) };
 }
 
-function standingOfEnded(state: State, jobId: string, row: ItemRow | undefined): ItemStanding {
+function endedItemState(state: State, jobId: string, row: ItemRow | undefined): ManagedItemState {
   const ended = findEnded(state, jobId);
   if (ended !== undefined) {
     const { uid, specJson } = decodeDefinition(ended.definition);
@@ -89,10 +97,10 @@ export function applyManageStep(state: State, body: ByteReader, index: number, a
   const step = JSON.parse(body.string()) as ApplyStep;
   const set = findSet(state, step.set);
   if (set?.apply !== step.apply) return refused("superseded", `a newer apply of ${step.set} has started; plan again`);
-  const standing = standingOf(state, step);
-  const counts = countsAfter(set, standing.row, step);
+  const current = itemState(state, step);
+  const counts = countsAfter(set, current.row, step);
   const hasCommand = body.left > 0;
-  const problem = stepProblem(step, standing, hasCommand) ?? roomProblem(step.set, counts);
+  const problem = stepProblem(step, current, hasCommand) ?? capacityProblem(step.set, counts);
   if (problem !== undefined) return problem;
   if (hasCommand) {
     const kind = body.u8();
@@ -102,18 +110,18 @@ export function applyManageStep(state: State, body: ByteReader, index: number, a
     state.appliedBy = undefined;
     if (reply !== undefined && reply.kind !== "done") return reply;
   }
-  writeRow(state, step, standing, index);
+  writeRow(state, step, current, index);
   putSet(state, step.set, { ...set, version: index, counts });
   return done(index);
 }
 
-function stepProblem(step: ApplyStep, { fingerprint, row, isManaged }: ItemStanding, hasCommand: boolean): Reply | undefined {
+function stepProblem(step: ApplyStep, { fingerprint, row, isManaged }: ManagedItemState, hasCommand: boolean): Reply | undefined {
   const what = `${step.kind} ${step.id}`;
   if (fingerprint !== step.from) return refused("conflict", `${what} changed after the plan; plan again`);
   if (row !== undefined && row.set !== step.set) return refused("exists", `${what} is managed under another name`);
   const isForeign = fingerprint !== "" && !isManaged;
-  const onlyLetsGo = step.row === "drop" && !hasCommand;
-  return isForeign && !step.adopts && !onlyLetsGo ? refused("exists", `${what} exists, and no apply created it`) : undefined;
+  const onlyReleases = step.row === "drop" && !hasCommand;
+  return isForeign && !step.adopts && !onlyReleases ? refused("exists", `${what} exists, and no apply created it`) : undefined;
 }
 
 function countsAfter({ counts }: SetRow, before: ItemRow | undefined, step: ApplyStep): SetRow["counts"] {
@@ -124,13 +132,13 @@ function countsAfter({ counts }: SetRow, before: ItemRow | undefined, step: Appl
   return [...all].filter(([, count]) => count > 0);
 }
 
-function roomProblem(set: string, counts: SetRow["counts"]): Reply | undefined {
+function capacityProblem(set: string, counts: SetRow["counts"]): Reply | undefined {
   const { applyItemsMax: items, applyNamespacesMax: namespaces } = limits;
   if (counts.length <= namespaces && counts.reduce((sum, [, count]) => sum + count, 0) <= items) return undefined;
   return refused("capacity", `${set} can manage up to ${items} items in up to ${namespaces} namespaces; apply the rest under another name`);
 }
 
-function writeRow(state: State, step: ApplyStep, { row, job, text: present }: ItemStanding, index: number): void {
+function writeRow(state: State, step: ApplyStep, { row, job, text: present }: ManagedItemState, index: number): void {
   const { set, namespace, text } = step;
   if (step.row === "keep") return;
   if (step.row === "drop") return row === undefined ? undefined : dropItem(state, step, set);
@@ -143,11 +151,11 @@ function writeRow(state: State, step: ApplyStep, { row, job, text: present }: It
   putItem(state, step, { set, namespace, text, ...own }, step.source, row === undefined);
 }
 
-const byHand: ReadonlySet<string> = new Set(["updated", "cancelled", "paused", "resumed"]);
+const manualStatuses: ReadonlySet<string> = new Set(["updated", "cancelled", "paused", "resumed"]);
 
 /** If a manual change affects a managed job, adds the name of the job's set to the reply. */
 export function withManager(state: State, reply: Reply | undefined): Reply | undefined {
-  if (reply?.kind !== "done" || reply.jobId === undefined || !byHand.has(reply.status)) return reply;
+  if (reply?.kind !== "done" || reply.jobId === undefined || !manualStatuses.has(reply.status)) return reply;
   const row = findItem(state, { kind: "job", id: reply.jobId });
   if (row === undefined) return reply;
   const number = findJob(state, reply.jobId);

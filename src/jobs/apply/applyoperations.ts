@@ -10,9 +10,9 @@ import { limits } from "../../limits.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import type { BackfillOf, OperationFields, OperationRow, RefusedChange } from "../tables/operations.ts";
+import type { BackfillSpec, OperationFields, OperationRow, RefusedChange } from "../tables/operations.ts";
 import type { JobRef } from "../command.ts";
-import { lettersIn, runsIn, type JobRun } from "../operationitems.ts";
+import { decodeLetters, decodeRanges, type JobRange } from "../operationitems.ts";
 import { refused, stale, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { cancel, current, notAnInstant, pauseRow, resumeRow, trigger } from "./applychanges.ts";
@@ -42,7 +42,7 @@ export function applyBegin(state: State, body: ByteReader, index: number): Reply
 }
 
 /** Allows one backfill per job at a time, because two would run the same due times. */
-function backfillProblem(state: State, { jobId, job, generation }: BackfillOf): Reply | undefined {
+function backfillProblem(state: State, { jobId, job, generation }: BackfillSpec): Reply | undefined {
   if (!isThere(state, job, generation)) return refused("not_found", "no such job");
   for (const { backfill, endedAtMs, number } of state.operations.rows.values()) {
     const isSame = backfill?.job === job && backfill.generation === generation && endedAtMs === 0;
@@ -60,11 +60,11 @@ export function applyFinish(state: State, body: ByteReader, index: number): Repl
   const operation = state.operations.rows.get(number);
   if (operation === undefined) return refused("not_found", `there is no operation ${number}`);
   if (operation.endedAtMs !== 0) return refused("conflict", `operation ${number} has already finished`);
-  end(state, { ...operation, reason: body.string() });
+  endOperation(state, { ...operation, reason: body.string() });
   return { kind: "done", status: "cancelled", jobId: String(number), sequence: undefined, index };
 }
 
-function end(state: State, operation: OperationRow): void {
+function endOperation(state: State, operation: OperationRow): void {
   state.operations.put({ ...operation, endedAtMs: state.clockMs });
   if (operation.backfill) state.cold.del(coldKeys.backfill(operation.number));
 }
@@ -117,19 +117,19 @@ class Step {
       refusals: [...operation.refusals, ...this.refusals].slice(0, limits.operationRefusalsMax),
       ...(reason === undefined ? {} : { reason }),
     };
-    if (reason !== undefined || (isLast && this.stoppedAt === undefined)) end(state, after);
+    if (reason !== undefined || (isLast && this.stoppedAt === undefined)) endOperation(state, after);
     else state.operations.put(after);
   }
 
   change(items: Uint8Array): void {
-    for (const run of runsIn(items)) {
+    for (const run of decodeRanges(items)) {
       if (run.isForbidden) this.forbidRun(run);
       else if (this.operation.isDry === true) this.countRun(run);
       else if (!this.changeRun(run)) return;
     }
   }
 
-  private countRun({ first, count }: JobRun): void {
+  private countRun({ first, count }: JobRange): void {
     const {
       state,
       operation: { action },
@@ -142,7 +142,7 @@ class Step {
     }
   }
 
-  private changeRun({ first, count, generation, revision, value }: JobRun): boolean {
+  private changeRun({ first, count, generation, revision, value }: JobRange): boolean {
     const ref = { job: first, generation, revision };
     for (; ref.job < first + count; ref.job++) {
       const copies = copiesReached(this.state, ref.job, this.operation.action);
@@ -194,7 +194,7 @@ class Step {
     if (this.operation.refusals.length + length < limits.operationRefusalsMax) this.refusals.push({ jobId: jobId(), code, message });
   }
 
-  private forbidRun({ first, count, generation }: JobRun): void {
+  private forbidRun({ first, count, generation }: JobRange): void {
     for (let job = first; job < first + count; job++) {
       if (isThere(this.state, job, generation)) this.forbid(() => definitionOf(this.state, job).jobId);
     }
@@ -205,7 +205,7 @@ class Step {
   }
 
   redrive(items: Uint8Array): void {
-    for (const { isForbidden, jobId, sequence } of lettersIn(items)) {
+    for (const { isForbidden, jobId, sequence } of decodeLetters(items)) {
       if (isForbidden) this.forbid(() => jobId);
       else if (this.operation.isDry === true) this.done++;
       else {
@@ -217,7 +217,7 @@ class Step {
   }
 
   /** Creates executions for the next due times, up to the backfill's concurrency limit. */
-  fill({ job, generation, most, count }: BackfillOf, asked: number): void {
+  fill({ job, generation, most, count }: BackfillSpec, asked: number): void {
     const { state, operation } = this;
     let at = Number(operation.at);
     // Older leaders could start a backfill for job 0, which means no job.

@@ -12,7 +12,7 @@ import { carryRuns, runCountOf } from "../tables/runcounts.ts";
 import { addJob, additionProblem, cancel, cancelEnded, current, definitionIn, findJob, hasDependants } from "./applychanges.ts";
 import type { JobToAdd } from "./applychanges.ts";
 import { runsOfCopies } from "./conversion.ts";
-import { skipsAhead } from "./copyskips.ts";
+import { upcomingSkips } from "./copyskips.ts";
 import type { NodeCounts } from "./everynode.ts";
 
 export function applyReplace(state: State, body: ByteReader, index: number): Reply {
@@ -21,9 +21,9 @@ export function applyReplace(state: State, body: ByteReader, index: number): Rep
   const { jobId } = added;
   const old = ref.job;
   const found = findJob(state, jobId);
-  const problem = (old === 0 && found === 0 ? undefined : old === 0 ? stale : current(state, ref)) ?? problemOf(state, old, added);
+  const problem = (old === 0 && found === 0 ? undefined : old === 0 ? stale : current(state, ref)) ?? replaceProblem(state, old, added);
   if (problem) return problem;
-  const skips = skipsAhead(state, old);
+  const skips = upcomingSkips(state, old);
   const mutedUntilMs = state.alerts.rows.get(old)?.mutedUntilMs;
   const runCount = old === 0 ? 0 : runsMade(state, old);
   const counts = countsByNode(state, old);
@@ -62,6 +62,6 @@ function countsByNode(state: State, job: number): NodeCounts | undefined {
 }
 
 /** `old` is 0 if the job isn't in the table. */
-function problemOf(state: State, old: number, added: JobToAdd): Reply | undefined {
+function replaceProblem(state: State, old: number, added: JobToAdd): Reply | undefined {
   return old !== 0 && state.jobs.has(old, jobFlags.followed) ? hasDependants(state, old) : additionProblem(state, added, old);
 }

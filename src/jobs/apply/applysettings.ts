@@ -7,7 +7,7 @@ import { refused, type Reply } from "../reply.ts";
 import type { NodeOffer } from "../tables/nodes.ts";
 import { knownTypes, settingNames } from "../tables/settings.ts";
 import type { State } from "../state.ts";
-import { tellTroubles } from "./alerting.ts";
+import { notifyTroubles } from "./alerting.ts";
 import { settingChanged } from "./applycopies.ts";
 
 function isHalt(name: string): boolean {
@@ -24,7 +24,7 @@ export function applyPut(state: State, body: ByteReader, index: number): Reply {
   if (text !== "" && !settings.makeRoom(name)) {
     return refused("capacity", "too many queues and nodes have settings; delete the settings you no longer need");
   }
-  if (name === settingNames.trouble) tellTroubles(state, settings.get(name), text);
+  if (name === settingNames.trouble) notifyTroubles(state, settings.get(name), text);
   const before = settings.get(name);
   if (text === "" && isHalt(name)) settings.resume(name, state.clockMs);
   else settings.put(name, text);

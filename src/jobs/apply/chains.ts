@@ -31,13 +31,13 @@ const CONTRADICTION = (1 << countingEnds.indexOf("success")) | (1 << countingEnd
 
 /** An upstream job that has ended has no root job, because its outcome matches any run. */
 export function newChain(state: State, edges: readonly Edge[]): Chain {
-  const firsts = new Set(edges.map(({ upstream }) => (upstream === 0 ? "" : firstOf(state, upstream))));
+  const roots = new Set(edges.map(({ upstream }) => (upstream === 0 ? "" : rootKey(state, upstream))));
   const asks = edges.reduce((bits, { upstream, on }) => bits | (chainOf(state, upstream)?.asks || 1 << on), 0);
-  const [first = ""] = firsts.size === 1 && (asks & CONTRADICTION) !== CONTRADICTION ? firsts : [];
+  const [first = ""] = roots.size === 1 && (asks & CONTRADICTION) !== CONTRADICTION ? roots : [];
   return { first, asks: first === "" ? 0 : asks, done: 0, last: unnumbered, skippedFrom: 0 };
 }
 
-function firstOf(state: State, job: number): string {
+function rootKey(state: State, job: number): string {
   const first = chainOf(state, job)?.first;
   if (first) return first;
   const { uid, jobId } = definitionOf(state, job);

@@ -63,7 +63,7 @@ export function inheritSkips(state: State, parent: number, copy: number): void {
 }
 
 /** The skips that can still take effect (for a parent, on any node). */
-export function skipsAhead(state: State, job: number): SkipRow[] {
+export function upcomingSkips(state: State, job: number): SkipRow[] {
   const passedMs = state.everyNode.isParent(job) ? new CopyTimes(state, job).passedMs : state.clockMs;
   return state.skips.of(job).filter(({ atMs }) => isAhead(atMs, passedMs));
 }
@@ -78,7 +78,7 @@ export function copiesWithOwnSkips(state: State, parent: number): number[] {
       .filter((atMs) => isAhead(atMs, state.clockMs));
     return (
       inherited.join() !==
-      skipsAhead(state, copy)
+      upcomingSkips(state, copy)
         .map(({ atMs }) => atMs)
         .join()
     );

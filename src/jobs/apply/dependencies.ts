@@ -11,7 +11,7 @@ import { limits } from "../../limits.ts";
 import { KEPT, type EndRef } from "../about.ts";
 import { endings } from "../history.ts";
 import { isStopped } from "../refresh.ts";
-import { merged, unnumbered, withEnd, type DueSpan, type End } from "../spans.ts";
+import { mergeEnds, unnumbered, withEnd, type DueSpan, type End } from "../spans.ts";
 import type { State } from "../state.ts";
 import { isFailure, jobFlags } from "../tables/jobtable.ts";
 import { noEnds, type Edge } from "../tables/linkrows.ts";
@@ -25,7 +25,7 @@ const FAILED = endings.indexOf("failed");
 const CANCELLED = endings.indexOf("cancelled");
 
 /** Whether an outcome satisfies the condition `on`. Returns undefined if the run was missed or skipped. */
-function counts(on: number, ending: number): boolean | undefined {
+function satisfies(on: number, ending: number): boolean | undefined {
   if (ending % KEPT === COMPLETED) return on !== 1;
   if (isFailure(ending)) return on !== 0;
   return ending === CANCELLED ? on === 2 : undefined;
@@ -48,7 +48,7 @@ export function hear(state: State, follower: number, job: number, end: End, isNe
   if (row === undefined || edge === undefined) return;
   const done = (row.chain ?? chainOf(state, follower))?.done ?? 0;
   const wasReleased = isReady(row);
-  const isGood = end.ordinal === 0 ? undefined : counts(edge.on, end.ending);
+  const isGood = end.ordinal === 0 ? undefined : satisfies(edge.on, end.ending);
   if (!isJoin(row)) links.setEnds(edge, newestOf(edge.ends, end, isGood, wasReleased));
   else if (isGood && (end.to > done || done === 0)) links.setEnds(edge, endsOfJoin(state, edge.ends, end, wasReleased));
   const isLast = isNewest && jobs.liveCount[job] === 0 && isOver(state, job);
@@ -59,7 +59,7 @@ export function hear(state: State, follower: number, job: number, end: End, isNe
 
 /** Keeps the newest matching outcome. A mismatch resets the dependency, unless the job is already released (F1). */
 function newestOf(ends: readonly End[], end: End, isGood: boolean | undefined, isReleased: boolean): readonly End[] {
-  if (isGood) return [ends[0] === undefined ? end : merged(ends[0], end)];
+  if (isGood) return [ends[0] === undefined ? end : mergeEnds(ends[0], end)];
   return isGood === undefined || isReleased ? ends : noEnds;
 }
 
@@ -73,7 +73,7 @@ function endsOfJoin({ links }: State, ends: readonly End[], end: End, isReleased
 
 /** Whether to wait for a redrive of the final run (F2), even if an earlier run's outcome is still unused. */
 function awaitsRedrive({ jobs, version }: State, { upstream, on, ends }: Edge): boolean {
-  return jobs.has(upstream, jobFlags.dead) && (ends.length === 0 || (version > 2 && counts(on, FAILED) === false));
+  return jobs.has(upstream, jobFlags.dead) && (ends.length === 0 || (version > 2 && satisfies(on, FAILED) === false));
 }
 
 /**
@@ -89,7 +89,7 @@ export function spansByHand(state: State, job: number, repeated: number, isRedri
 
 /** Builds a new job's edge to an upstream job that has already finished. For `isRedrivable`, see F2. */
 export function edgeAfter(upstream: number, on: number, [ordinal, ending]: EndRef, isRedrivable: boolean): Edge {
-  if (ordinal !== 0 && counts(on, ending)) return { upstream: 0, on, ends: [{ ordinal, ending, ...unnumbered }] };
+  if (ordinal !== 0 && satisfies(on, ending)) return { upstream: 0, on, ends: [{ ordinal, ending, ...unnumbered }] };
   return { upstream: isRedrivable ? upstream : 0, on, ends: noEnds };
 }
 

@@ -9,13 +9,13 @@ import { splitText } from "../../definition/stored.ts";
 import { waitsThrough, type SpecAfter } from "../breaks.ts";
 import { encodeCommand, takeKey, type Command, type JobRef } from "../command.ts";
 import { decodeDefinition, specOf, type Ended } from "../definition.ts";
-import { copyFields, copyProblem, lacksCopy, refOfJob, selects, statusIfDropped } from "../everynode.ts";
+import { copyFields, copyProblem, lacksCopy, refOfJob, selectsNode, statusIfDropped } from "../everynode.ts";
 import { refused, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { dropDeadLetter } from "../tables/deadletters.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { changeEnded, findEnded } from "../tables/endedrows.ts";
-import { statusOfAll, valueOn, withValueOn, type CopyRow, type ParentRow } from "../tables/everynode.ts";
+import { combinedStatus, valueOn, withValueOn, type CopyRow, type ParentRow } from "../tables/everynode.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import type { NodeRow } from "../tables/nodes.ts";
 import { carryRuns, limitRuns, runCountOf, runsToCarry } from "../tables/runcounts.ts";
@@ -26,12 +26,12 @@ import { leaveIfDone } from "./executions.ts";
 
 /** The size of a command's kind and length fields. */
 const HEAD_BYTES = 5;
-const nobody: JobRef = { job: 0, generation: 0, revision: 0 };
+const noJob: JobRef = { job: 0, generation: 0, revision: 0 };
 
 type Applier = (state: State, body: ByteReader, index: number) => Reply;
 
 /** Injected by applychanges.ts, which itself calls into this file. */
-export type OwnCommands = Readonly<Record<"applyCreate" | "applyUpdate" | "applyPause" | "applyResume" | "applyCancel", Applier>> & {
+export type CopierCommands = Readonly<Record<"applyCreate" | "applyUpdate" | "applyPause" | "applyResume" | "applyCancel", Applier>> & {
   cancel(state: State, ref: JobRef, bits: number, asked: string, index: number): Reply;
   current(state: State, ref: JobRef): Reply | undefined;
   findJob(state: State, jobId: string): number;
@@ -40,9 +40,9 @@ export type OwnCommands = Readonly<Record<"applyCreate" | "applyUpdate" | "apply
 export type NodeCounts = Pick<ParentRow, "runCounts" | "earlierRuns">;
 
 export class Copier {
-  private readonly own: OwnCommands;
+  private readonly own: CopierCommands;
 
-  constructor(own: OwnCommands) {
+  constructor(own: CopierCommands) {
     this.own = own;
   }
 
@@ -76,7 +76,7 @@ export class Copier {
       dropDeadLetter(state, definitionOf(state, job).jobId);
       state.jobs.mark(job, jobFlags.dead, false);
     }
-    neverDue(state, job);
+    clearSchedule(state, job);
     for (const node of waiting === undefined ? [] : state.nodes.rows) endWaiting(state, job, node);
     for (const copy of everyNode.copiesOf(job)) this.updateCopy(state, copy, isRescheduled);
     for (const node of state.nodes.rows) if (node.session !== 0 && lacksCopy(state, job, node)) this.addCopy(state, job, node.id);
@@ -95,8 +95,8 @@ export class Copier {
     if (runCount >= runsMax) return everyNode.changeParent(parent, { ended: [...row.ended, [node, "completed"]] });
     if (copyProblem(state, parent, node) !== undefined) return noteWaiting(state, parent, node);
     // An earlier copy that has ended still holds the id.
-    passOn(state, this.own.applyCancel, { kind: "cancel", key: undefined, ref: nobody, jobId, cancelRunning: false });
-    const reply = passOn(state, this.own.applyCreate, { kind: "create", key: undefined, nextDueMs: 0, ...fields });
+    applyToCopy(state, this.own.applyCancel, { kind: "cancel", key: undefined, ref: noJob, jobId, cancelRunning: false });
+    const reply = applyToCopy(state, this.own.applyCreate, { kind: "create", key: undefined, nextDueMs: 0, ...fields });
     if (reply.kind !== "done") return;
     const copy = this.own.findJob(state, jobId);
     const waitedSinceMs = valueOn(row.waiting, node);
@@ -114,14 +114,14 @@ export class Copier {
     const { parent, node } = everyNode.copies.get(copy) as CopyRow;
     const row = nodes.find(node);
     const status = reschedule ? undefined : statusIfDropped(state, copy);
-    if (row === undefined || !selects(state.classOf(parent).spec, row)) return this.dropCopy(state, copy, false, status);
+    if (row === undefined || !selectsNode(state.classOf(parent).spec, row)) return this.dropCopy(state, copy, false, status);
     const paused = jobs.has(copy, jobFlags.paused);
     const { jobId: _, ...fields } = copyFields(state, parent, node, paused);
     const { runsMax = Number.POSITIVE_INFINITY } = splitText(fields.scheduleText);
     if (reschedule && (runCountOf(state, copy)?.made ?? 0) >= runsMax) return this.dropCopy(state, copy, false, "completed");
     if (reschedule && !paused) everyNode.changeCopy(copy, { undatedSinceMs: undatedFromNow(state, parent) });
     const ref = refOfJob(state, copy);
-    const reply = passOn(state, this.own.applyUpdate, { kind: "update", key: undefined, ref, nextDueMs: 0, reschedule, ...fields });
+    const reply = applyToCopy(state, this.own.applyUpdate, { kind: "update", key: undefined, ref, nextDueMs: 0, reschedule, ...fields });
     // If the new policies didn't fit, drop the copy rather than let it run with the old ones.
     if (reply.kind === "done") return;
     const dueMs = jobs.dueAtMs[copy] as number;
@@ -155,8 +155,8 @@ export class Copier {
     for (const node of state.version < 4 ? [] : state.nodes.rows) {
       const jobId = copyId(parentId, node.id);
       const redriven = this.own.findJob(state, jobId);
-      const ref = redriven === 0 ? nobody : refOfJob(state, redriven);
-      passOn(state, this.own.applyCancel, { kind: "cancel", key: undefined, ref, jobId, cancelRunning });
+      const ref = redriven === 0 ? noJob : refOfJob(state, redriven);
+      applyToCopy(state, this.own.applyCancel, { kind: "cancel", key: undefined, ref, jobId, cancelRunning });
     }
   }
 
@@ -174,7 +174,7 @@ export class Copier {
       const { uid } = decodeDefinition(before.definition);
       const own = nodes.rows.flatMap(({ id }) => copyOn(id) ?? []).filter((copy) => decodeDefinition(copy.definition).uid >= uid);
       const isRedriving = nodes.rows.some(({ id }) => this.own.findJob(state, copyId(parentId, id)) !== 0);
-      if (!isRedriving) changeEnded(state, parentId, before, { ...before, status: statusOfAll(own.map(({ status }) => status)) });
+      if (!isRedriving) changeEnded(state, parentId, before, { ...before, status: combinedStatus(own.map(({ status }) => status)) });
     }
   }
 
@@ -182,25 +182,25 @@ export class Copier {
     for (const copy of state.everyNode.copiesOf(parent)) {
       if (state.jobs.has(copy, jobFlags.paused)) continue;
       const { specJson } = copyFields(state, parent, (state.everyNode.copies.get(copy) as CopyRow).node, true);
-      passOn(state, this.own.applyPause, { kind: "pause", key: undefined, ref: refOfJob(state, copy), specJson });
+      applyToCopy(state, this.own.applyPause, { kind: "pause", key: undefined, ref: refOfJob(state, copy), specJson });
     }
   }
 
   resumeCopies(state: State, parent: number): void {
     const { everyNode } = state;
-    neverDue(state, parent);
+    clearSchedule(state, parent);
     // Nothing was due during the pause.
     if (everyNode.parents.get(parent)?.waiting !== undefined) everyNode.changeParent(parent, { waiting: undefined });
     for (const copy of everyNode.copiesOf(parent)) {
       if (!state.jobs.has(copy, jobFlags.paused)) continue;
       const { specJson } = copyFields(state, parent, (everyNode.copies.get(copy) as CopyRow).node, false);
       everyNode.changeCopy(copy, { undatedSinceMs: undatedFromNow(state, parent) });
-      passOn(state, this.own.applyResume, { kind: "resume", key: undefined, ref: refOfJob(state, copy), specJson, nextDueMs: 0 });
+      applyToCopy(state, this.own.applyResume, { kind: "resume", key: undefined, ref: refOfJob(state, copy), specJson, nextDueMs: 0 });
     }
   }
 }
 
-function passOn(state: State, apply: Applier, command: Command): Reply {
+function applyToCopy(state: State, apply: Applier, command: Command): Reply {
   const body = new ByteReader(encodeCommand(command), HEAD_BYTES);
   takeKey(body);
   state.everyNode.isPassingOn = true;
@@ -219,7 +219,7 @@ export function noteWaiting(state: State, parent: number, node: string, sinceMs 
 /** A node that is no longer selected stops waiting for a copy, so it accrues no missed runs. */
 export function endWaiting(state: State, parent: number, node: NodeRow): void {
   const { waiting } = state.everyNode.parents.get(parent) as ParentRow;
-  if (valueOn(waiting, node.id) === undefined || selects(state.classOf(parent).spec, node)) return;
+  if (valueOn(waiting, node.id) === undefined || selectsNode(state.classOf(parent).spec, node)) return;
   state.everyNode.changeParent(parent, { waiting: withValueOn(waiting, node.id, undefined) });
 }
 
@@ -229,7 +229,7 @@ function lastDueOn(state: State, parent: number, copy: number): number {
   return lastMs === 0 ? 0 : new CopyTimes(state, parent).on(copy, lastMs);
 }
 
-function neverDue(state: State, parent: number): void {
+function clearSchedule(state: State, parent: number): void {
   const { jobs } = state;
   if (jobs.schedule[parent] !== 0) state.schedules.release(jobs.schedule[parent] as number);
   jobs.schedule[parent] = 0;

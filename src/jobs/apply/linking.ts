@@ -18,18 +18,18 @@ import { edgeAfter, isOver, release } from "./dependencies.ts";
 import { revive, reviveProblem } from "./revive.ts";
 
 /** Returns a job's number, or 0 if it isn't in the table. */
-export type Find = (jobId: string) => number;
+export type JobFinder = (jobId: string) => number;
 
 /** Links that the same batch will add once all its jobs exist: the total, and the count per upstream job. */
-export type Ahead = { readonly edges: number; readonly followers: ReadonlyMap<number, number> };
-const nobody: Ahead = { edges: 0, followers: new Map() };
+export type PendingLinks = { readonly edges: number; readonly followers: ReadonlyMap<number, number> };
+const noLinks: PendingLinks = { edges: 0, followers: new Map() };
 
 export function tieProblem(
   state: State,
   jobId: string,
   when: AfterSpec | AlertSpec | undefined,
-  find: Find,
-  ahead = nobody,
+  find: JobFinder,
+  pending = noLinks,
 ): Reply | undefined {
   if (when === undefined) return undefined;
   if (when.kind === "alert") {
@@ -37,36 +37,36 @@ export function tieProblem(
     return isFull ? refused("capacity", `there are ${limits.alertsMax} alerts, which is all that fit; delete one`) : undefined;
   }
   const { upstreams } = when;
-  if (new Set(upstreams.map((each) => each.jobId)).size < upstreams.length) return wrong("names a job twice");
-  if (upstreams.length === 0 || upstreams.length > limits.upstreamsMax) return wrong(`names 1 to ${limits.upstreamsMax} jobs`);
-  if (state.links.count + ahead.edges + upstreams.length > limits.dependenciesMax) {
+  if (new Set(upstreams.map((each) => each.jobId)).size < upstreams.length) return invalid("names a job twice");
+  if (upstreams.length === 0 || upstreams.length > limits.upstreamsMax) return invalid(`names 1 to ${limits.upstreamsMax} jobs`);
+  if (state.links.count + pending.edges + upstreams.length > limits.dependenciesMax) {
     return refused("capacity", `all ${limits.dependenciesMax} dependencies between jobs are in use`);
   }
   for (const each of upstreams) {
-    const problem = each.jobId === jobId ? wrong("a job cannot run after itself") : upstreamProblem(state, each, find, ahead);
+    const problem = each.jobId === jobId ? invalid("a job cannot run after itself") : upstreamProblem(state, each, find, pending);
     if (problem !== undefined) return problem;
   }
   return undefined;
 }
 
-function upstreamProblem(state: State, { jobId }: UpstreamSpec, find: Find, ahead: Ahead): Reply | undefined {
+function upstreamProblem(state: State, { jobId }: UpstreamSpec, find: JobFinder, pending: PendingLinks): Reply | undefined {
   const job = find(jobId);
   if (job !== 0) {
-    if (state.classOf(job).spec.everyNode === true) return wrong(`${jobId} runs on every node, so no job can run after it`);
-    const isFull = state.links.followersOf(job).length + (ahead.followers.get(job) ?? 0) >= limits.dependantsMax;
+    if (state.classOf(job).spec.everyNode === true) return invalid(`${jobId} runs on every node, so no job can run after it`);
+    const isFull = state.links.followersOf(job).length + (pending.followers.get(job) ?? 0) >= limits.dependantsMax;
     return isFull ? refused("capacity", `${limits.dependantsMax} jobs run after ${jobId}, which is all that can`) : undefined;
   }
   const ended = findEnded(state, jobId);
-  if (ended === undefined || ended.status === "cancelled") return wrong(`there is no job ${jobId}; make it first`);
+  if (ended === undefined || ended.status === "cancelled") return invalid(`there is no job ${jobId}; make it first`);
   return findDeadLetter(state, jobId) === undefined ? undefined : reviveProblem(state, ended);
 }
 
-function wrong(why: string): Reply {
+function invalid(why: string): Reply {
   return refusedField("depends_on", why);
 }
 
 /** Call this once the job's row is filled in, before it has a due time. */
-export function tie(state: State, job: number, when: AfterSpec | AlertSpec | undefined, find: Find): void {
+export function tie(state: State, job: number, when: AfterSpec | AlertSpec | undefined, find: JobFinder): void {
   if (when === undefined) return;
   const { jobs, links, alerts, clockMs } = state;
   jobs.mark(job, jobFlags.follows, true);
@@ -82,7 +82,7 @@ export function tie(state: State, job: number, when: AfterSpec | AlertSpec | und
   closeIfOver(state, job);
 }
 
-function edgeTo(state: State, { jobId, on }: UpstreamSpec, find: Find): Edge {
+function edgeTo(state: State, { jobId, on }: UpstreamSpec, find: JobFinder): Edge {
   const { jobs } = state;
   const code = countingEnds.indexOf(on);
   const job = find(jobId);

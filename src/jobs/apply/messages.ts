@@ -4,7 +4,7 @@
 
 import { utf8Text } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
-import { countOf, type News } from "../about.ts";
+import { countEvents, type News } from "../about.ts";
 import { endings } from "../history.ts";
 import { messageOf } from "../alertretry.ts";
 import type { State } from "../state.ts";
@@ -51,7 +51,7 @@ export function noteUnsent(state: State, job: number, news: News | undefined, ho
 /** Requeues events. The older they are, the longer the next message waits, so a failing alert backs off. */
 function putBack(state: State, job: number, news: News, error: string): void {
   const { alerts, jobs, clockMs } = state;
-  if (jobs.has(job, jobFlags.paused)) return alerts.drop(job, countOf(news));
+  if (jobs.has(job, jobFlags.paused)) return alerts.drop(job, countEvents(news));
   const { toldAtMs, spec } = alerts.rows.get(job) as AlertRow;
   const waitMs = Math.min(clockMs - (news.events[0]?.atMs ?? clockMs), limits.alertResendMaxMs);
   alerts.putBack(job, news, error, state, Math.max(clockMs + waitMs, toldAtMs + spec.everyMs));

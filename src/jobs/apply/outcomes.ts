@@ -14,7 +14,7 @@ import { dropDeadLetter, findDeadLetter, putDeadLetter } from "../tables/deadlet
 import { definitionOf } from "../tables/definitionrows.ts";
 import { isFailure, jobFlags } from "../tables/jobtable.ts";
 import { isWarned } from "../warnings.ts";
-import { tellAlert } from "./alerting.ts";
+import { notifyAlert } from "./alerting.ts";
 import { noteMessage } from "./messages.ts";
 
 const COMPLETED = endings.indexOf("completed");
@@ -35,7 +35,7 @@ export function noteExecution(state: State, job: number, leaving: Definition | u
   if (state.version === 1 || jobs.has(job, jobFlags.deleted)) return;
   const definition = leaving ?? definitionOf(state, job);
   if (failed && state.alerts.rows.has(job)) state.alerts.lost++;
-  if (failed) letterOf(state, job, definition.jobId, wasDead);
+  if (failed) recordDeadLetter(state, job, definition.jobId, wasDead);
   else if (wasDead) {
     jobs.mark(job, jobFlags.dead, false);
     dropDeadLetter(state, definition.jobId);
@@ -53,11 +53,11 @@ export function noteUnrun(state: State, job: number, leaving: Definition | undef
   const isMissed = record.ending === MISSED || record.note === "capacity";
   if (!isLost && !(isMissed && state.alerts.hears("missed"))) return;
   const definition = leaving ?? definitionOf(state, job);
-  if (isLost) letterOf(state, job, definition.jobId, jobs.has(job, jobFlags.dead));
+  if (isLost) recordDeadLetter(state, job, definition.jobId, jobs.has(job, jobFlags.dead));
   tell(state, job, isLost ? "failed" : "missed", definition);
 }
 
-function letterOf(state: State, job: number, jobId: string, wasDead: boolean): void {
+function recordDeadLetter(state: State, job: number, jobId: string, wasDead: boolean): void {
   const { jobs, record } = state;
   // This run predates the switch to `every_node`. A parent has no later run that would clear its dead letter.
   if (state.version > 3 && state.everyNode.isParent(job)) return;
@@ -84,6 +84,6 @@ function tell(state: State, job: number, event: AlertEvent, definition: Definiti
   const ending = event === "failed" && state.version >= 4 ? { isUnknown: record.ending === UNKNOWN } : {};
   for (const [alert, { spec }] of alerts.rows) {
     if (!spec.on.includes(event) || !matches(spec.match, subject)) continue;
-    tellAlert(state, alert, [{ event, atMs: clockMs, jobId, ...id, ...ending, scheduledAtMs, text, ...(owner && { owner }) }]);
+    notifyAlert(state, alert, [{ event, atMs: clockMs, jobId, ...id, ...ending, scheduledAtMs, text, ...(owner && { owner }) }]);
   }
 }

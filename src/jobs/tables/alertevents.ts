@@ -21,7 +21,7 @@ export function withEvent({ events: before, more, counted }: Listing, event: Sto
   const events = [...before, event];
   if (events.length <= limits.alertEventsMax) return { events, more, counted };
   const { repeats = 0, recoveries = 0 } = counted ?? {};
-  const outdated = lastFollowed(events, true) ?? lastFollowed(events, false);
+  const outdated = lastSuperseded(events, true) ?? lastSuperseded(events, false);
   if (outdated !== undefined) {
     return { events: events.toSpliced(outdated, 1), more: more + 1, counted: { repeats: repeats + 1, recoveries } };
   }
@@ -29,7 +29,7 @@ export function withEvent({ events: before, more, counted }: Listing, event: Sto
 }
 
 /** Merges two event lists, oldest first. */
-export function merged(older: Listing, newer: Listing): Listing {
+export function mergeEvents(older: Listing, newer: Listing): Listing {
   const sum = (field: "repeats" | "recoveries"): number => (older.counted?.[field] ?? 0) + (newer.counted?.[field] ?? 0);
   const counted = (older.counted ?? newer.counted) && { repeats: sum("repeats"), recoveries: sum("recoveries") };
   const events = [...older.events, ...newer.events].sort((a, b) => a.atMs - b.atMs);
@@ -37,7 +37,7 @@ export function merged(older: Listing, newer: Listing): Listing {
 }
 
 /** The index of the last event that a later one supersedes: same subject and, if `isRepeat`, same kind. */
-function lastFollowed(events: readonly StoredNewsEvent[], isRepeat: boolean): number | undefined {
+function lastSuperseded(events: readonly StoredNewsEvent[], isRepeat: boolean): number | undefined {
   for (let at = events.length - 2; at >= 0; at--) {
     const first = events[at] as StoredNewsEvent;
     for (let next = at + 1; next < events.length; next++) {

@@ -3,9 +3,9 @@
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
-import { countOf, type News, type StoredNewsEvent, type Undelivered } from "../about.ts";
+import { countEvents, type News, type StoredNewsEvent, type Undelivered } from "../about.ts";
 import type { AlertEvent, AlertSpec, JobMatch, JobSpec } from "../../definition/spec.ts";
-import { merged, withEvent } from "./alertevents.ts";
+import { mergeEvents, withEvent } from "./alertevents.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
 import { splitCopyId } from "../../definition/copies.ts";
 
@@ -83,8 +83,8 @@ export class Alerts {
     const alert = this.rows.get(job) as AlertRow;
     const sinceMs = alert.sinceMs === 0 ? nowMs : alert.sinceMs;
     if (version >= 4) return this.set(job, { ...alert, sinceMs, ...withEvent(alert, event) });
-    const isWhole = alert.events.length < limits.alertEventsMax;
-    this.set(job, isWhole ? { ...alert, sinceMs, events: [...alert.events, event] } : { ...alert, sinceMs, more: alert.more + 1 });
+    const hasRoom = alert.events.length < limits.alertEventsMax;
+    this.set(job, hasRoom ? { ...alert, sinceMs, events: [...alert.events, event] } : { ...alert, sinceMs, more: alert.more + 1 });
   }
 
   take(job: number, nowMs: number): News | undefined {
@@ -99,9 +99,9 @@ export class Alerts {
   putBack(job: number, news: News, error: string, { clockMs: nowMs, version }: Now, resendAtMs: number): void {
     const alert = this.rows.get(job) as AlertRow;
     const events = [...news.events, ...alert.events].sort((a, b) => a.atMs - b.atMs).slice(0, limits.alertEventsMax);
-    const more = countOf(news) + countOf(alert) - events.length;
-    const undelivered = { count: countOf(news) + (alert.undelivered?.count ?? 0), error };
-    const listing = version >= 4 ? merged(news, alert) : { events, more };
+    const more = countEvents(news) + countEvents(alert) - events.length;
+    const undelivered = { count: countEvents(news) + (alert.undelivered?.count ?? 0), error };
+    const listing = version >= 4 ? mergeEvents(news, alert) : { events, more };
     this.set(job, { ...alert, ...listing, sinceMs: alert.sinceMs || nowMs, undelivered, resendAtMs });
   }
 
@@ -118,16 +118,16 @@ export class Alerts {
     const alert = this.rows.get(job);
     if (alert === undefined) return 0;
     this.set(job, { ...alert, ...nothingWaits });
-    return countOf(alert);
+    return countEvents(alert);
   }
 
   /** Clamps timestamps after the clock was set back to `toMs`. */
   setBack(toMs: number): void {
-    const least = (atMs: number): number => Math.min(atMs, toMs);
+    const clamp = (atMs: number): number => Math.min(atMs, toMs);
     for (const [job, alert] of this.rows) {
       const { sinceMs, toldAtMs, overdueSeenMs, resendAtMs, late } = alert;
-      const later = { resendAtMs: resendAtMs && least(resendAtMs), late: late && { ...late, atMs: least(late.atMs) } };
-      this.set(job, { ...alert, sinceMs: least(sinceMs), toldAtMs: least(toldAtMs), overdueSeenMs: least(overdueSeenMs), ...later });
+      const later = { resendAtMs: resendAtMs && clamp(resendAtMs), late: late && { ...late, atMs: clamp(late.atMs) } };
+      this.set(job, { ...alert, sinceMs: clamp(sinceMs), toldAtMs: clamp(toldAtMs), overdueSeenMs: clamp(overdueSeenMs), ...later });
     }
   }
 
@@ -153,12 +153,12 @@ function encodeAlert({ undelivered, resendAtMs, late, dropped, counted, ...alway
 export function matches({ namespace, jobId, labels = {} }: JobMatch, subject: Subject): boolean {
   if (namespace !== undefined && namespace !== subject.spec.namespace) return false;
   const { parentId = subject.jobId } = splitCopyId(subject.jobId) ?? {};
-  if (jobId !== undefined && !fitsPattern(jobId, subject.jobId) && !fitsPattern(jobId, parentId)) return false;
+  if (jobId !== undefined && !matchesGlob(jobId, subject.jobId) && !matchesGlob(jobId, parentId)) return false;
   return Object.entries(labels).every(([name, value]) => Object.hasOwn(subject.spec.labels, name) && subject.spec.labels[name] === value);
 }
 
 /** A * matches zero or more characters. */
-function fitsPattern(pattern: string, text: string): boolean {
+function matchesGlob(pattern: string, text: string): boolean {
   const [first = "", ...rest] = pattern.split("*");
   const last = rest.pop();
   if (last === undefined) return pattern === text;

@@ -11,23 +11,23 @@ import { books, type AuditEvent, type Book, type StoredAuditRecord } from "../au
 import { coldKeys, type ColdRows } from "./cold.ts";
 
 type Chain = { number: number; hash: string };
-type Sum = { seen: number; first: AuditEvent | undefined; more: number; last: string };
+type Tally = { seen: number; first: AuditEvent | undefined; more: number; last: string };
 
 const MINUTE_MS = 60_000;
-const NOTHING_BEFORE = "";
+const INITIAL_HASH = "";
 
-export function hashOf(record: StoredAuditRecord): string {
+export function hashRecord(record: StoredAuditRecord): string {
   return digest(JSON.stringify({ ...record, hash: undefined }));
 }
 
 export class Audit {
   private readonly cold: ColdRows;
   private readonly chains: Readonly<Record<Book, Chain>> = {
-    access: { number: 0, hash: NOTHING_BEFORE },
-    work: { number: 0, hash: NOTHING_BEFORE },
+    access: { number: 0, hash: INITIAL_HASH },
+    work: { number: 0, hash: INITIAL_HASH },
   };
   /** The current minute's tallies, keyed by principal, action and namespace. */
-  private readonly sums = new Map<string, Sum>();
+  private readonly sums = new Map<string, Tally>();
   private minute = 0;
 
   constructor(cold: ColdRows) {
@@ -42,12 +42,12 @@ export class Audit {
     if (book === "access") return this.write(book, event);
     this.turn(event.atMs);
     const key = `${event.principal} ${event.action} ${event.namespace ?? ""}`;
-    const sum = this.sums.get(key) ?? { seen: 0, first: undefined, more: 0, last: "" };
-    this.sums.set(key, sum);
-    if (sum.seen++ < limits.auditWholePerMinute) return this.write(book, event);
-    sum.first ??= event;
-    sum.more++;
-    sum.last = event.target ?? "";
+    const tally = this.sums.get(key) ?? { seen: 0, first: undefined, more: 0, last: "" };
+    this.sums.set(key, tally);
+    if (tally.seen++ < limits.auditWholePerMinute) return this.write(book, event);
+    tally.first ??= event;
+    tally.more++;
+    tally.last = event.target ?? "";
   }
 
   /** Writes the summary records once their minute is over (B1). */
@@ -66,7 +66,7 @@ export class Audit {
     chain.number++;
     const { atMs, ...told } = event;
     const record = { number: chain.number, at: formatInstant(atMs), book, ...told, previous };
-    chain.hash = hashOf({ ...record, hash: "" });
+    chain.hash = hashRecord({ ...record, hash: "" });
     this.cold.add(coldKeys.audit(book, chain.number), utf8Bytes(JSON.stringify({ ...record, hash: chain.hash })));
     if (chain.number > limits.auditRecordsMax) this.cold.del(coldKeys.audit(book, chain.number - limits.auditRecordsMax));
   }

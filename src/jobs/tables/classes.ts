@@ -11,11 +11,11 @@ export type ShardClass = {
   readonly space: Space;
   /** Whether the ownMax() limit applies to every run of a job. Users who set a limit expect it to cover triggered runs too. */
   readonly isStrict: boolean;
-  readonly runs: Runs;
+  readonly runs: ClassRunStats;
 };
 
 /** A class's running attempts, plus the count and total duration of those that this process has recently seen finish. */
-export type Runs = { running: number; ended: number; ranMs: number };
+export type ClassRunStats = { running: number; ended: number; ranMs: number };
 const RUNS_KEPT = 4_096;
 
 export function timeRun({ runs }: ShardClass, ranMs: number): void {

@@ -77,9 +77,9 @@ export class EveryNodeTable {
     return [...(this.byParent.get(parent)?.values() ?? [])].toSorted((a, b) => a - b);
   }
 
-  /** The order isn't deterministic, so `fits` must have no side effects. */
-  someCopy(parent: number, fits: (copy: number) => boolean): boolean {
-    for (const copy of this.byParent.get(parent)?.values() ?? []) if (fits(copy)) return true;
+  /** The order isn't deterministic, so `predicate` must have no side effects. */
+  someCopy(parent: number, predicate: (copy: number) => boolean): boolean {
+    for (const copy of this.byParent.get(parent)?.values() ?? []) if (predicate(copy)) return true;
     return false;
   }
 
@@ -106,7 +106,7 @@ export class EveryNodeTable {
   }
 
   statusOf(job: number): string | undefined {
-    return this.isParent(job) ? statusOfAll(this.parents.get(job)?.ended.map(([, status]) => status) ?? []) : undefined;
+    return this.isParent(job) ? combinedStatus(this.parents.get(job)?.ended.map(([, status]) => status) ?? []) : undefined;
   }
 
   putParent(job: number, { schedule, isAtBoot, ended, waiting, runCounts, earlierRuns, isOver }: ParentRow): void {
@@ -181,8 +181,8 @@ export class EveryNodeTable {
   }
 }
 
-export function statusOfAll(ofCopies: readonly string[]): string {
-  const statuses = new Set(ofCopies);
+export function combinedStatus(copyStatuses: readonly string[]): string {
+  const statuses = new Set(copyStatuses);
   statuses.delete("completed");
   if (statuses.size === 1 && statuses.has("skipped")) return "skipped";
   return ["failed", "unknown", "missed"].find((status) => statuses.has(status)) ?? (statuses.size === 0 ? "completed" : "failed");

@@ -6,34 +6,34 @@ import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
 
 /** `until` is the ordinal of the newest history record when the node lost its number. */
-type Former = { readonly number: number; readonly until: number; readonly id: string };
+type FormerNode = { readonly number: number; readonly until: number; readonly id: string };
 
 export class FormerNodes {
   private readonly cold: ColdRows;
   /** Oldest first. */
-  private readonly all: Former[] = [];
-  private readonly byNumber = new Map<number, Former[]>();
+  private readonly all: FormerNode[] = [];
+  private readonly byNumber = new Map<number, FormerNode[]>();
 
   constructor(cold: ColdRows) {
     this.cold = cold;
   }
 
-  add(former: Former): void {
+  add(former: FormerNode): void {
     this.cold.put(coldKeys.formerNode(former.until, former.number), utf8Bytes(former.id));
     this.keep(former);
     if (this.all.length <= limits.formerNodesMax) return;
-    const { number, until } = this.all.shift() as Former;
+    const { number, until } = this.all.shift() as FormerNode;
     this.cold.del(coldKeys.formerNode(until, number));
-    const left = (this.byNumber.get(number) as Former[]).slice(1);
+    const left = (this.byNumber.get(number) as FormerNode[]).slice(1);
     if (left.length === 0) this.byNumber.delete(number);
     else this.byNumber.set(number, left);
   }
 
-  private keep(former: Former): void {
+  private keep(former: FormerNode): void {
     this.all.push(former);
-    const ofNumber = this.byNumber.get(former.number);
-    if (ofNumber === undefined) this.byNumber.set(former.number, [former]);
-    else ofNumber.push(former);
+    const holders = this.byNumber.get(former.number);
+    if (holders === undefined) this.byNumber.set(former.number, [former]);
+    else holders.push(former);
   }
 
   /** Rows are loaded in key order, which is also the order they were added in. */

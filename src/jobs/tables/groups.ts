@@ -10,11 +10,7 @@ const EVENT_TYPES_MAX = 32;
 /** Allows `count` starts per `perMs`, plus `burst` more after an idle period. */
 export type Rate = { readonly count: number; readonly perMs: number; readonly burst: number };
 
-export type QueueSettings = {
-  readonly weight: number;
-  readonly maxConcurrent?: number | undefined;
-  readonly rate?: Rate | undefined;
-};
+export type QueueSettings = { readonly weight: number; readonly maxConcurrent?: number | undefined; readonly rate?: Rate | undefined };
 
 /** An operator's pause of new starts in a queue, on a node, or in the whole cluster. */
 export type StoredHalt = { readonly reason: string; readonly by: string; readonly atMs: number };
@@ -104,9 +100,9 @@ export class Groups {
   space(name: string): Space {
     const known = this.spaces.get(name);
     if (known) return known;
-    const made = new Space(name, this.spaces.size + 1);
-    this.spaces.set(name, made);
-    return made;
+    const created = new Space(name, this.spaces.size + 1);
+    this.spaces.set(name, created);
+    return created;
   }
 
   /** The namespaces that have jobs or a quota, sorted by name. */
@@ -119,9 +115,9 @@ export class Groups {
   queue(name: string): QueueRow {
     const known = this.queues.get(name);
     if (known) return known;
-    const made = new QueueRow(name);
-    this.queues.set(name, made);
-    return made;
+    const created = new QueueRow(name);
+    this.queues.set(name, created);
+    return created;
   }
 
   set(name: string, settings: QueueSettings | undefined): void {

@@ -20,11 +20,11 @@ export class FirstSpaces {
     this.jobsMax = jobsMax;
   }
 
-  /** `usual` is the namespace according to the job's class. */
-  of(job: number, generation: number, usual: Space): Space {
+  /** `fallback` is the namespace according to the job's class. */
+  of(job: number, generation: number, fallback: Space): Space {
     if (job > this.upTo) return this.nowhere;
     const found = this.places?.[job] ?? 0;
-    return found === 0 || found % GENERATIONS !== generation ? usual : (this.spaces[Math.floor(found / GENERATIONS)] as Space);
+    return found === 0 || found % GENERATIONS !== generation ? fallback : (this.spaces[Math.floor(found / GENERATIONS)] as Space);
   }
 
   /** Records a job whose definition has a different namespace than its class. */

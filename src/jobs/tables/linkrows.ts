@@ -31,7 +31,7 @@ export type Chain = {
 export type FollowerRow = { readonly edges: readonly Edge[]; chain: Chain | undefined };
 
 /** Outcomes still to be delivered to a job's dependents. Delivery of the first one resumes at job number `from`. */
-export type Telling = { from: number; readonly ends: End[]; isStored: boolean };
+export type FanOut = { from: number; readonly ends: End[]; isStored: boolean };
 
 export const noEnds: readonly End[] = [];
 
@@ -76,7 +76,7 @@ export function decodeFollower(value: Uint8Array): FollowerRow {
   return { edges, chain };
 }
 
-export function encodeTelling({ from, ends }: Telling): Uint8Array {
+export function encodeFanOut({ from, ends }: FanOut): Uint8Array {
   const form = ends.some(({ to }) => to !== 0) ? NUMBERED : PLAIN;
   scratch.u8(form);
   scratch.u32(from);
@@ -84,7 +84,7 @@ export function encodeTelling({ from, ends }: Telling): Uint8Array {
   return scratch.copy();
 }
 
-export function decodeTelling(value: Uint8Array): Telling {
+export function decodeFanOut(value: Uint8Array): FanOut {
   const input = new ByteReader(value);
   const form = input.u8();
   const from = input.u32();

@@ -4,23 +4,23 @@
 // - A large fan-out spans several log entries. Its progress is stored, and it goes by job number, which is stable across restarts.
 
 import { BugError } from "../../base/errors.ts";
-import { commonSpan, endFor, merged, noEnd, type DueSpan, type End } from "../spans.ts";
+import { commonSpan, endFor, mergeEnds, noEnd, type DueSpan, type End } from "../spans.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
-import { decodeFollower, decodeTelling, encodeFollower, encodeTelling, noEnds } from "./linkrows.ts";
-import type { Chain, Edge, FollowerRow, Telling } from "./linkrows.ts";
+import { decodeFollower, decodeFanOut, encodeFollower, encodeFanOut, noEnds } from "./linkrows.ts";
+import type { Chain, Edge, FollowerRow, FanOut } from "./linkrows.ts";
 import { SortedNumbers } from "./sortednumbers.ts";
 
-const nobody = new SortedNumbers();
+const noFollowers = new SortedNumbers();
 const unlinked: FollowerRow = { edges: [], chain: undefined };
 
 /** The upstream outcomes that a run consumes, and its span. A root job has no span. */
-export type Used = { readonly ends: readonly End[]; readonly span: DueSpan | undefined };
+export type ConsumedEnds = { readonly ends: readonly End[]; readonly span: DueSpan | undefined };
 
 export class LinkTable {
   private readonly cold: ColdRows;
   private readonly rows = new Map<number, FollowerRow>();
   private readonly followers = new Map<number, SortedNumbers>();
-  readonly tellings = new Map<number, Telling>();
+  readonly tellings = new Map<number, FanOut>();
   /** Caches the spans of live executions that have dependents. Complete above `unnotedSequence`. Not replicated. */
   readonly spans = new Map<number, DueSpan>();
   unnotedSequence = 0;
@@ -52,7 +52,7 @@ export class LinkTable {
   }
 
   followersOf(job: number): Pick<SortedNumbers, "length" | "from" | "first" | "last"> {
-    return this.followers.get(job) ?? nobody;
+    return this.followers.get(job) ?? noFollowers;
   }
 
   /** The number of dependent jobs that can still run. */
@@ -97,7 +97,7 @@ export class LinkTable {
   }
 
   /** Consumes a released job's upstream outcomes. If no run results, the job's next run catches up on this one. */
-  use(job: number, isRun: boolean): Used {
+  use(job: number, isRun: boolean): ConsumedEnds {
     const follower = this.rows.get(job) ?? unlinked;
     const { edges, chain } = follower;
     const common = isJoin(follower) ? readySpan(follower) : undefined;
@@ -136,12 +136,12 @@ export class LinkTable {
     }
     const same = telling.ends.findIndex(({ ending }, at) => at > 0 && ending === end.ending);
     const [earlier] = same > 0 ? telling.ends.splice(same, 1) : [];
-    telling.ends.push(earlier === undefined ? end : merged(earlier, end));
+    telling.ends.push(earlier === undefined ? end : mergeEnds(earlier, end));
   }
 
   /** Dequeues the first outcome once all dependents have it. Returns true if none are left. */
   told(job: number): boolean {
-    const telling = this.tellings.get(job) as Telling;
+    const telling = this.tellings.get(job) as FanOut;
     telling.ends.shift();
     telling.from = 1;
     if (telling.ends.length > 0) return false;
@@ -154,7 +154,7 @@ export class LinkTable {
     const telling = this.tellings.get(job);
     if (telling === undefined) return;
     telling.isStored = true;
-    this.cold.put(coldKeys.telling(job), encodeTelling(telling));
+    this.cold.put(coldKeys.telling(job), encodeFanOut(telling));
   }
 
   forgetTelling(job: number): void {
@@ -167,7 +167,7 @@ export class LinkTable {
   }
 
   restoreTelling(job: number, value: Uint8Array): void {
-    this.tellings.set(job, decodeTelling(value));
+    this.tellings.set(job, decodeFanOut(value));
   }
 
   private hold(job: number, follower: FollowerRow): void {

@@ -28,7 +28,7 @@ export type Selection = {
 export type RefusedChange = { readonly jobId: string; readonly code: string; readonly message: string };
 
 /** A backfill of one job. Its due times are in a separate cold row. */
-export type BackfillOf = {
+export type BackfillSpec = {
   readonly jobId: string;
   readonly job: number;
   readonly generation: number;
@@ -50,7 +50,7 @@ export type OperationFields = {
   /** For a cancel: whether to also cancel running executions and dependent jobs. */
   readonly running?: "cancel" | undefined;
   readonly dependants?: "cancel" | undefined;
-  readonly backfill?: BackfillOf | undefined;
+  readonly backfill?: BackfillSpec | undefined;
   readonly by: { readonly number: number; readonly principal: string };
   /** The size of the job table when the operation began. Rows added later are excluded. */
   readonly end: number;
@@ -103,11 +103,11 @@ export class Operations {
   /** Drops expired operations (O2), and the oldest finished ones if there are too many. History starts at `keptFromMs`. */
   forget(nowMs: number, keptFromMs: number): void {
     const ended = [...this.rows.values()].filter(({ endedAtMs }) => endedAtMs !== 0).sort((a, b) => a.number - b.number);
-    const more = this.rows.size - limits.operationsKeptMax;
+    const excess = this.rows.size - limits.operationsKeptMax;
     ended.forEach((operation, at) => {
       const { number, endedAtMs } = operation;
       const isKept = nowMs - endedAtMs < limits.operationShownMs || (hasPaused(operation) && endedAtMs >= keptFromMs);
-      if (at >= more && isKept) return;
+      if (at >= excess && isKept) return;
       this.rows.delete(number);
       this.cold.del(coldKeys.operation(number));
     });

@@ -52,14 +52,14 @@ export class Principals {
   }
 
   rightsOf(number: number): Rights | undefined {
-    const known = this.rights.get(number);
-    if (known !== undefined) return known;
+    const cached = this.rights.get(number);
+    if (cached !== undefined) return cached;
     const row = this.rows.get(number);
     const owner = row?.owner === undefined ? undefined : this.rows.get(row.owner);
     if (row === undefined || (row.owner !== undefined && owner === undefined)) return undefined;
-    const made = new Rights(row.grants, ...(owner === undefined ? [] : [owner.grants]));
-    this.rights.set(number, made);
-    return made;
+    const computed = new Rights(row.grants, ...(owner === undefined ? [] : [owner.grants]));
+    this.rights.set(number, computed);
+    return computed;
   }
 
   /** The log index at which a principal's rights last changed, or 0 if it doesn't exist. */

@@ -4,10 +4,10 @@
 
 import type { NumberPool } from "./numberpool.ts";
 
-type Given = { readonly pool: NumberPool; readonly session: Uint32Array };
+type LiveColumns = { readonly pool: NumberPool; readonly session: Uint32Array };
 
 /** Groups rows, in ascending order, by the session that runs their newest attempt. */
-export function rowsBySession({ pool, session }: Given): Map<number, number[]> {
+export function rowsBySession({ pool, session }: LiveColumns): Map<number, number[]> {
   const found = new Map<number, number[]>();
   for (let row = pool.nextUsed(0); row !== 0; row = pool.nextUsed(row)) {
     const of = session[row] as number;
@@ -26,7 +26,7 @@ export class SessionRows {
   private newestToken = 0;
 
   /** Returns rows in ascending order. Rescans if `newestToken` has changed, because more attempts have started. */
-  of(live: Given, session: number, newestToken: number): readonly number[] {
+  of(live: LiveColumns, session: number, newestToken: number): readonly number[] {
     if (this.found === undefined || this.newestToken !== newestToken) {
       this.found = rowsBySession(live);
       this.newestToken = newestToken;

@@ -96,21 +96,22 @@ export class Settings {
   }
 
   private takeEffect(name: string, value: unknown): void {
-    const [sort = "", ...rest] = name.split("/");
-    const of = rest.join("/");
-    if (sort === "namespace") this.groups.limit(of, (value as { readonly jobs?: number } | undefined)?.jobs ?? Number.POSITIVE_INFINITY);
-    if (sort === "queue") this.groups.set(of, value as QueueSettings | undefined);
+    const [kind = "", ...rest] = name.split("/");
+    const target = rest.join("/");
+    if (kind === "namespace")
+      this.groups.limit(target, (value as { readonly jobs?: number } | undefined)?.jobs ?? Number.POSITIVE_INFINITY);
+    if (kind === "queue") this.groups.set(target, value as QueueSettings | undefined);
     const resumedAtMs = resumedIn(value);
     const halt = resumedAtMs === 0 ? (value as StoredHalt | undefined) : undefined;
-    if (sort === "halt") {
-      this.groups.halt(of, halt);
-      if (resumedAtMs === 0) this.resumed.delete(of);
-      else this.resumed.set(of, resumedAtMs);
+    if (kind === "halt") {
+      this.groups.halt(target, halt);
+      if (resumedAtMs === 0) this.resumed.delete(target);
+      else this.resumed.set(target, resumedAtMs);
     }
     if (name === settingNames.halt) Object.assign(this, { halt, resumedAtMs });
-    const node = this.nodes.find(of);
-    if (node !== undefined && sort === "drain") node.halt = value as StoredHalt | undefined;
-    if (node !== undefined && sort === "offer") node.offer = value as NodeOffer | undefined;
+    const node = this.nodes.find(target);
+    if (node !== undefined && kind === "drain") node.halt = value as StoredHalt | undefined;
+    if (node !== undefined && kind === "offer") node.offer = value as NodeOffer | undefined;
   }
 
   encode(out: ByteWriter): void {

@@ -1,6 +1,6 @@
 // A sorted set of up to about 100,000 numbers, split into chunks so that an insert or delete shifts only one chunk.
 
-const PIECE_MAX = 512;
+const CHUNK_MAX = 512;
 
 export class SortedNumbers {
   length = 0;
@@ -9,36 +9,36 @@ export class SortedNumbers {
 
   add(number: number): void {
     const at = this.pieceOf(number);
-    const piece = this.pieces[at] as number[];
-    piece.splice(placeOf(piece, number), 0, number);
+    const chunk = this.pieces[at] as number[];
+    chunk.splice(lowerBound(chunk, number), 0, number);
     this.length++;
-    if (piece.length > PIECE_MAX) this.pieces.splice(at + 1, 0, piece.splice(piece.length - (PIECE_MAX >> 2)));
+    if (chunk.length > CHUNK_MAX) this.pieces.splice(at + 1, 0, chunk.splice(chunk.length - (CHUNK_MAX >> 2)));
   }
 
   /** Returns whether the number was in the set. */
   remove(number: number): boolean {
     const at = this.pieceOf(number);
-    const piece = this.pieces[at] as number[];
-    const place = placeOf(piece, number);
-    if (piece[place] !== number) return false;
-    piece.splice(place, 1);
+    const chunk = this.pieces[at] as number[];
+    const index = lowerBound(chunk, number);
+    if (chunk[index] !== number) return false;
+    chunk.splice(index, 1);
     this.length--;
-    if (piece.length === 0 && this.pieces.length > 1) this.pieces.splice(at, 1);
+    if (chunk.length === 0 && this.pieces.length > 1) this.pieces.splice(at, 1);
     return true;
   }
 
   /** The smallest element >= `number`, or 0 if there is none. */
   from(number: number): number {
     const at = this.pieceOf(number);
-    const piece = this.pieces[at] as number[];
-    return piece[placeOf(piece, number)] ?? this.pieces[at + 1]?.[0] ?? 0;
+    const chunk = this.pieces[at] as number[];
+    return chunk[lowerBound(chunk, number)] ?? this.pieces[at + 1]?.[0] ?? 0;
   }
 
-  first(most: number): number[] {
+  first(max: number): number[] {
     const found: number[] = [];
-    for (const piece of this.pieces) {
-      if (found.length >= most) break;
-      found.push(...piece.slice(0, most - found.length));
+    for (const chunk of this.pieces) {
+      if (found.length >= max) break;
+      found.push(...chunk.slice(0, max - found.length));
     }
     return found;
   }
@@ -60,7 +60,7 @@ export class SortedNumbers {
 }
 
 /** The index of the first element >= `number`. */
-function placeOf(numbers: readonly number[], number: number): number {
+function lowerBound(numbers: readonly number[], number: number): number {
   let [low, high] = [0, numbers.length];
   while (low < high) {
     const middle = (low + high) >>> 1;

@@ -16,7 +16,7 @@ import { omissionIn } from "../warnings.ts";
 
 export type RecordOf = (ordinal: number) => HistoryRow | undefined;
 
-export function aboutOf({ cold }: State, sequence: number): About | undefined {
+export function extrasOf({ cold }: State, sequence: number): About | undefined {
   const stored = cold.get(coldKeys.about(sequence));
   return stored && decodeAbout(stored);
 }
@@ -28,7 +28,7 @@ export function startAbout(state: State, slot: number, definition: Definition | 
   const secrets = secretsFor(state, definition);
   const isMadeDue = live.originOf(slot) === REDRIVE || isUntimed(definition.specJson);
   const mayHaveInputs = live.originOf(slot) === TRIGGER && utf8Text(definition.specJson).includes('"inputs":');
-  const { after, news, inputs } = ((isMadeDue || mayHaveInputs) && aboutOf(state, live.sequence[slot] as number)) || {};
+  const { after, news, inputs } = ((isMadeDue || mayHaveInputs) && extrasOf(state, live.sequence[slot] as number)) || {};
   const checkpoint = checkpointOf(state, slot)?.text;
   if (after === undefined && news === undefined && secrets === undefined && checkpoint === undefined && inputs === undefined) return "";
   return JSON.stringify({ news, upstream: after && upstreamRuns(state, definition, after, recordOf), secrets, checkpoint, inputs });
@@ -76,7 +76,7 @@ function upstreamRuns(state: State, definition: Definition, after: NonNullable<A
     const sequence = record?.sequence ?? 0;
     const id = sequence === 0 ? {} : { executionId: executionId(state.idSpace, sequence) };
     const run = { jobId, status: endings[ending % KEPT] as string, ...id };
-    const result = sequence === 0 || ending < KEPT ? undefined : aboutOf(state, sequence)?.result;
+    const result = sequence === 0 || ending < KEPT ? undefined : extrasOf(state, sequence)?.result;
     if (result !== undefined) return [{ ...run, result }];
     if (run.status !== "completed") return [run];
     // `KEPT` doesn't prove that there was a result: it is always set for a job added after its upstream job ended.
@@ -94,7 +94,7 @@ export function withAbout(
   definition: Definition | undefined,
   recordOf: RecordOf,
 ): ExecutionView {
-  const about = aboutOf(state, sequence);
+  const about = extrasOf(state, sequence);
   const checkpoint = checkpointOf(state, state.live.find(sequence));
   if (about === undefined && checkpoint === undefined) return execution;
   const { redriveOf, after, spans, news, result, aside, inputs }: Partial<About> = about ?? {};

@@ -135,10 +135,10 @@ export function parentBlockers({ spec, copies }: JobView, others: readonly Block
     jobType,
     placement: { tags },
   } = spec.class;
-  const nobody =
+  const noMatch =
     tags.length === 0
       ? `no member runs ${jobType} jobs, and workers count only if a tag names them`
       : `no node that runs ${jobType} jobs matches the ${tags.length === 1 ? "tag" : "tags"} ${tags.join(", ")}`;
-  const text = nodes[0] === undefined ? nobody : `there is no room for its copies: ${nodes[0].reason}`;
+  const text = nodes[0] === undefined ? noMatch : `there is no room for its copies: ${nodes[0].reason}`;
   return [...blockers, { kind: "placement", text }];
 }

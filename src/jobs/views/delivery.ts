@@ -1,7 +1,7 @@
 // An alert's delivery status: which events are stuck and why, and whether a recent message was late.
 
 import { limits } from "../../limits.ts";
-import { countOf, type News } from "../about.ts";
+import { countEvents, type News } from "../about.ts";
 import { lastErrorOf } from "../apply/messages.ts";
 import type { AlertView } from "../followups.ts";
 import { messageOf } from "../alertretry.ts";
@@ -10,7 +10,7 @@ import type { AlertRow } from "../tables/alerts.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import { executionWaitsFor, jobWaitsFor, rightNodes } from "./waiting.ts";
+import { executionWaitsFor, jobWaitsFor, eligibleNodes } from "./waiting.ts";
 
 type Delivery = Pick<AlertView, "error" | "undelivered" | "late">;
 type Message = { readonly slot: number; readonly news: News };
@@ -23,7 +23,7 @@ export function deliveryOf(state: State, job: number, alert: AlertRow): Delivery
   const recent = late !== undefined && state.clockMs - late.atMs < limits.alertLateShownMs ? { late } : {};
   if (error === undefined) return recent;
   if (unsent.length === 0) return { ...recent, error };
-  const count = unsent.reduce((sum, news) => sum + countOf(news), 0);
+  const count = unsent.reduce((sum, news) => sum + countEvents(news), 0);
   const sinceMs = Math.min(...unsent.map(({ events }) => events[0]?.atMs ?? state.clockMs));
   const attemptsAtMs = messages.map(({ slot }) => (state.occupies(slot) ? state.clockMs : (state.live.timerAtMs[slot] as number)));
   const nextAttemptAtMs = attemptsAtMs.length > 0 ? Math.min(...attemptsAtMs) : (state.jobs.dueAtMs[job] as number) || state.clockMs;
@@ -57,7 +57,7 @@ function obstacle(state: State, job: number, messages: readonly Message[]): stri
   const oldest = messages.at(-1)?.slot;
   const dueMs = (oldest === undefined ? state.jobs.dueAtMs[job] : state.live.scheduledAtMs[oldest]) as number;
   if (dueMs === 0 || (oldest !== undefined && state.occupies(oldest))) return undefined;
-  if (rightNodes(state, state.classOf(job).spec).length === 0) return "no available node can send it";
+  if (eligibleNodes(state, state.classOf(job).spec).length === 0) return "no available node can send it";
   if (state.clockMs - dueMs < limits.alertLateMs) return undefined;
   return (oldest === undefined ? jobWaitsFor(state, job) : executionWaitsFor(state, oldest))?.text;
 }

@@ -30,7 +30,7 @@ export type DemandView = {
 };
 
 /** Whether the filter's tags satisfy the job's. Untagged jobs match only a filter without tags, and vice versa. */
-export function isWanted({ tags, mode, jobType }: Omit<WorkerNeed, "count">, wanted: Wanted): boolean {
+export function matchesDemand({ tags, mode, jobType }: Omit<WorkerNeed, "count">, wanted: Wanted): boolean {
   if (wanted.types !== undefined && !wanted.types.includes(jobType)) return false;
   if (tags.length === 0 || wanted.tags.length === 0) return tags.length === wanted.tags.length;
   const has = (tag: string): boolean => wanted.tags.includes(tag);
@@ -41,27 +41,27 @@ export function needOf({ placement: { tags, mode }, jobType }: ClassSpec): Omit<
   return { tags, mode, jobType };
 }
 
-/** Counts running attempts and averages recent run times. Falls back to `otherwiseMs` if no run has finished yet. */
-export function runsOf(classes: Interned<ShardClass>, wanted: Wanted, otherwiseMs: number): Pick<DemandView, "running" | "runTimeMs"> {
+/** Counts running attempts and averages recent run times. Falls back to `fallbackMs` if no run has finished yet. */
+export function runStats(classes: Interned<ShardClass>, wanted: Wanted, fallbackMs: number): Pick<DemandView, "running" | "runTimeMs"> {
   let [running, ended, ranMs] = [0, 0, 0];
   classes.fitting(({ spec, runs }) => {
-    if (runs.running + runs.ended === 0 || !isWanted(needOf(spec), wanted)) return false;
+    if (runs.running + runs.ended === 0 || !matchesDemand(needOf(spec), wanted)) return false;
     running += runs.running;
     ended += runs.ended;
     ranMs += runs.ranMs;
     return true;
   });
-  return { running, runTimeMs: ended === 0 ? otherwiseMs : Math.max(1, Math.round(ranMs / ended)) };
+  return { running, runTimeMs: ended === 0 ? fallbackMs : Math.max(1, Math.round(ranMs / ended)) };
 }
 
 /** Counts the member slots and workers that can run these jobs now. */
 export function machinesFor(nodes: readonly NodeRow[], { tags, types }: Wanted): Pick<DemandView, "members" | "workers"> {
-  const able = nodes.filter(({ session, halt, tags: own, offer }) => {
+  const eligible = nodes.filter(({ session, halt, tags: own, offer }) => {
     const runs = types === undefined || offer?.types === undefined || types.some((type) => offer.types?.includes(type));
     return session !== 0 && halt === undefined && runs && tags.every((tag) => own.includes(tag));
   });
-  const members = able.filter(({ worker }) => worker === undefined);
-  return { members: members.reduce((sum, { slots }) => sum + slots, 0), workers: able.length - members.length };
+  const members = eligible.filter(({ worker }) => worker === undefined);
+  return { members: members.reduce((sum, { slots }) => sum + slots, 0), workers: eligible.length - members.length };
 }
 
 /** One slot can serve several runs if they are shorter than the target time, `withinMs`. */

@@ -9,16 +9,16 @@ import { DEFAULT_QUEUE, type JobSpec } from "../../definition/spec.ts";
 import type { OperationRow } from "../tables/operations.ts";
 import { matchesSearch, searchBy } from "./searchtext.ts";
 
-type Named = { readonly jobId: string; readonly uid: number; readonly spec: JobSpec };
+type JobIdentity = { readonly jobId: string; readonly uid: number; readonly spec: JobSpec };
 
 /** Oldest first. May include operations that found the job already paused or resumed. `job` is 0 if it has ended. */
-export function turnsByMany({ operations, principals, clockMs }: State, job: number, named: Named): Turn[] {
+export function turnsByMany({ operations, principals, clockMs }: State, job: number, identity: JobIdentity): Turn[] {
   const turns: Turn[] = [];
   for (const operation of operations.rows.values()) {
     const { action, by, beganAtMs, endedAtMs } = operation;
     if (action !== "pause" && action !== "resume") continue;
     const rights = by.number === 0 ? everything : principals.rightsOf(by.number);
-    if (!hasReached(operation, job, named, rights) || rights?.may("jobs:write", named.spec.namespace) === false) continue;
+    if (!hasReached(operation, job, identity, rights) || rights?.may("jobs:write", identity.spec.namespace) === false) continue;
     // The exact time is unknown, so assume the longest pause. Runs outside the real pause have their own records.
     const atMs = action === "pause" ? beganAtMs : endedAtMs || clockMs;
     turns.push({ atMs, did: action, by: by.principal, withOthers: operation.done > 1 });
@@ -26,7 +26,7 @@ export function turnsByMany({ operations, principals, clockMs }: State, job: num
   return turns.sort((a, b) => a.atMs - b.atMs);
 }
 
-function hasReached(operation: OperationRow, job: number, { jobId, uid, spec }: Named, rights: Rights | undefined): boolean {
+function hasReached(operation: OperationRow, job: number, { jobId, uid, spec }: JobIdentity, rights: Rights | undefined): boolean {
   const { isDry, done, index, at, select, action } = operation;
   if (isDry === true || done === 0 || uid > index || job >= Number(at)) return false;
   const { status } = select;

@@ -36,10 +36,10 @@ export function nodeState({ id, session, halt }: NodeRow, leaving: readonly stri
   return halt === undefined ? "up" : "draining";
 }
 
-type Known = { readonly nodes: { readonly rows: readonly NodeRow[] }; readonly elapsedMs: number; readonly clockMs: number };
+type NodesState = { readonly nodes: { readonly rows: readonly NodeRow[] }; readonly elapsedMs: number; readonly clockMs: number };
 
 /** Hides workers that left long ago (N1). Needs `wallMs` because the state's clock stops while the cluster is idle. */
-export function listedNodes({ nodes, elapsedMs, clockMs }: Known, wallMs: number): readonly NodeRow[] {
+export function listedNodes({ nodes, elapsedMs, clockMs }: NodesState, wallMs: number): readonly NodeRow[] {
   const nowMs = elapsedMs + Math.max(0, wallMs - clockMs);
   return nodes.rows.filter(({ session, worker }) => {
     return session !== 0 || worker === undefined || nowMs - worker.goneAtMs <= limits.workerListedMs;

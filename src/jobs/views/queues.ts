@@ -5,18 +5,18 @@ import { DEFAULT_QUEUE } from "../../definition/spec.ts";
 import { QueueRow } from "../tables/groups.ts";
 import type { Page, Query, QueueView, QueueWaits, WaitReason, Waits } from "../views.ts";
 
-/** `waits` is undefined if unknown. If given, `seen` maps the only queues that the caller may see to their running counts. */
+/** `waits` is undefined if unknown. If given, `visible` maps the only queues that the caller may see to their running counts. */
 export function queuesIn(
   state: Pick<State, "groups">,
   waits: Waits | undefined,
   query: Extract<Query, { kind: "queues" }>,
-  seen?: ReadonlyMap<string, number>,
+  visible?: ReadonlyMap<string, number>,
 ): Page<QueueView> {
   const { name, limit, cursor = "" } = query;
   const { queues } = state.groups;
-  const known = seen === undefined ? [...new Set([DEFAULT_QUEUE, ...queues.keys()])] : [...seen.keys()];
+  const known = visible === undefined ? [...new Set([DEFAULT_QUEUE, ...queues.keys()])] : [...visible.keys()];
   const wanted = name === undefined ? known.filter((each) => each > cursor).sort() : known.filter((each) => each === name);
-  const items = wanted.slice(0, limit).map((each) => show(queues.get(each) ?? new QueueRow(each), waits, seen?.get(each)));
+  const items = wanted.slice(0, limit).map((each) => show(queues.get(each) ?? new QueueRow(each), waits, visible?.get(each)));
   return wanted.length > limit ? { items, cursor: wanted[limit - 1] } : { items };
 }
 
@@ -29,20 +29,20 @@ function show({ name, settings, halt, ...all }: QueueRow, waits: Waits | undefin
 }
 
 /** Sums the waits of the given namespaces. Undefined if there is no breakdown by namespace. */
-export function waitsOfSome(waits: Waits | undefined, names: readonly string[]): Waits | undefined {
+export function waitsInNamespaces(waits: Waits | undefined, names: readonly string[]): Waits | undefined {
   const { spaces } = waits ?? {};
   if (waits === undefined || spaces === undefined) return undefined;
   const queues = new Map<string, QueueWaits>();
   const reasons: Record<WaitReason, number> = { slot: 0, self: 0, key: 0, queue: 0, rate: 0, paused: 0, placement: 0 };
   const found = names.flatMap((name) => (Object.hasOwn(spaces, name) ? Object.entries(spaces[name] ?? {}) : []));
   for (const [name, own] of found) {
-    queues.set(name, together(queues.get(name), own));
+    queues.set(name, mergeWaits(queues.get(name), own));
     for (const [reason, count] of Object.entries(own.reasons ?? {})) reasons[reason as WaitReason] += count;
   }
   return { queues: Object.fromEntries(queues), reasons };
 }
 
-function together(one: QueueWaits | undefined, other: QueueWaits): QueueWaits {
+function mergeWaits(one: QueueWaits | undefined, other: QueueWaits): QueueWaits {
   if (one === undefined) return other;
   const reasons: Partial<Record<string, number>> = { ...one.reasons };
   for (const [reason, count] of Object.entries(other.reasons ?? {})) reasons[reason] = (reasons[reason] ?? 0) + count;

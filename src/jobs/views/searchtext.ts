@@ -20,7 +20,7 @@ export type SearchedTexts = {
 };
 /** A job matches if one field contains all the terms. There is at least one term, and only an empty search has an empty one. */
 export type Search = { readonly terms: readonly string[]; readonly byWords: boolean };
-type Searched = Partial<Pick<JobSpec, "description" | "owner" | "labels" | "payload" | "namespace">>;
+type SearchableFields = Partial<Pick<JobSpec, "description" | "owner" | "labels" | "payload" | "namespace">>;
 
 const PAYLOAD_KEYS = ["url", "image", "entrypoint", "argv", "command"] as const;
 const HAS_MORE_THAN_ID = new RegExp(`"(?:description|owner|labels|${PAYLOAD_KEYS.join("|")})":`);
@@ -59,7 +59,10 @@ export function requiredTexts({ terms, byWords }: Search): readonly string[] {
   return byWords ? terms : terms.flatMap((term) => term.split(NOT_ASCII));
 }
 
-export function searchedTexts(jobId: string, { description, owner, labels, payload, namespace = "default" }: Searched): SearchedTexts {
+export function searchedTexts(
+  jobId: string,
+  { description, owner, labels, payload, namespace = "default" }: SearchableFields,
+): SearchedTexts {
   let open = jobId;
   if (description) open += `\n${description}`;
   if (owner) open += `\n${owner}`;
@@ -71,7 +74,7 @@ export function searchedTexts(jobId: string, { description, owner, labels, paylo
 /** Faster than `specOf`: it skips the schedule and policies, and parses nothing if only the id is searchable. */
 export function storedTexts({ jobId, specJson }: Definition): SearchedTexts {
   const json = utf8Text(specJson);
-  return searchedTexts(jobId, HAS_MORE_THAN_ID.test(json) ? (JSON.parse(json) as Searched) : {});
+  return searchedTexts(jobId, HAS_MORE_THAN_ID.test(json) ? (JSON.parse(json) as SearchableFields) : {});
 }
 
 function payloadText(payload: unknown): string {

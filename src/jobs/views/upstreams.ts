@@ -47,8 +47,8 @@ export function waitsForUpstream(state: State, job: number): WaitingFor | undefi
   const awaited = awaitedRunOf(state, job);
   const run = awaited === undefined ? "" : ` (for run ${awaited.executionId}${awaited.jobId === undefined ? "" : ` of ${awaited.jobId}`})`;
   const hasFailed = jobs.has(edge.upstream, jobFlags.dead) && (awaited === undefined || jobs.liveCount[edge.upstream] === 0);
-  const way = hasFailed ? `, which failed: \`pawl dead-letter redrive ${jobId}\` runs it again` : "";
-  return { reason: "upstream", text: `waits for ${jobId}${run}${way}` };
+  const hint = hasFailed ? `, which failed: \`pawl dead-letter redrive ${jobId}\` runs it again` : "";
+  return { reason: "upstream", text: `waits for ${jobId}${run}${hint}` };
 }
 
 /** The newest root run for which a waiting join has an outcome. Returns 0 for any other job. */

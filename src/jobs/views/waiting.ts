@@ -1,7 +1,7 @@
 // Explains why a due run is blocked, following apply/admission.ts. It reads only replicated rows, so it works on any node.
 
 import { formatInstant } from "../../base/time.ts";
-import { hasRoom, isFull, mayRun, placeable, runsMost, sharedObstacle, takes, type Obstacle } from "../apply/admission.ts";
+import { hasRoom, isFull, mayRun, placeable, runsMost, sharedObstacle, acceptsJob, type Obstacle } from "../apply/admission.ts";
 import { isNodeTag, nodeInTag } from "../../definition/copies.ts";
 import { ownMax, type ClassSpec, type PlacementSpec, type ResourcesSpec } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
@@ -61,13 +61,13 @@ export function blockersOf(state: State, job: number): Blocker[] {
   const blockers: Blocker[] = [];
   if (state.settings.halt !== undefined) blockers.push(pause("cluster_paused"));
   if (shared.queue.halt !== undefined) blockers.push(pause("queue_paused"));
-  if (rightNodes(state, shared.spec).length === 0) blockers.push({ kind: "placement", text: nowhereText(state, shared.spec) });
+  if (eligibleNodes(state, shared.spec).length === 0) blockers.push({ kind: "placement", text: explainNoNode(state, shared.spec) });
   return blockers;
 }
 
-function waitsForOwn(has: number, most: number): WaitingFor {
-  if (most === 1) return { reason: "self", text: "waits for its previous run to finish" };
-  return { reason: "self", text: `waits for its earlier runs: ${has} are unfinished, and the limit is ${most}` };
+function waitsForOwn(unfinished: number, max: number): WaitingFor {
+  if (max === 1) return { reason: "self", text: "waits for its previous run to finish" };
+  return { reason: "self", text: `waits for its earlier runs: ${unfinished} are unfinished, and the limit is ${max}` };
 }
 
 function sharedWait(state: State, shared: ShardClass, pinned: ClassSpec): WaitingFor | undefined {
@@ -75,9 +75,9 @@ function sharedWait(state: State, shared: ShardClass, pinned: ClassSpec): Waitin
   if (obstacle !== undefined) return { reason: obstacleReason[obstacle], text: obstacleText(state, shared, obstacle) };
   const up = state.nodes.rows.filter(({ session }) => session !== 0);
   if (up.some((node) => hasRoom(node, shared.spec, pinned))) return undefined;
-  const right = rightNodes(state, pinned);
-  if (right.length === 0) return { reason: "placement", text: nowhereText(state, pinned) };
-  const [running, slots] = [sumOf(right, ({ running: count }) => count), sumOf(right, (node) => node.slots)];
+  const eligible = eligibleNodes(state, pinned);
+  if (eligible.length === 0) return { reason: "placement", text: explainNoNode(state, pinned) };
+  const [running, slots] = [sumOf(eligible, ({ running: count }) => count), sumOf(eligible, (node) => node.slots)];
   if (running >= slots) return { reason: "slot", text: `no free slot: ${running} of ${slots} are in use` };
   return { reason: "slot", text: `no node has ${needText(pinned.resources)} free right now` };
 }
@@ -96,8 +96,8 @@ function obstacleText({ settings: { halt } }: State, { queue, key, spec }: Shard
       return `its queue ${queue.name} is rate limited to ${rate?.count} per ${(rate?.perMs ?? 0) / 1_000} s: next start at ${opening}`;
     default: {
       const name = key?.name.slice(key.name.indexOf("/") + 1);
-      const { maxConcurrent: most = 1 } = spec;
-      const condition = most === 1 ? "none is" : `fewer than ${most} are`;
+      const { maxConcurrent: max = 1 } = spec;
+      const condition = max === 1 ? "none is" : `fewer than ${max} are`;
       return `waits for its concurrency key ${name}: ${key?.running} running with it, and this job starts only while ${condition}`;
     }
   }
@@ -110,7 +110,7 @@ export function haltText(word: string, halt: StoredHalt | undefined): string {
 }
 
 /** Nodes that are up, aren't draining, and have the right tags and enough total resources, regardless of current load. */
-export function rightNodes({ nodes }: State, spec: ClassSpec): NodeRow[] {
+export function eligibleNodes({ nodes }: State, spec: ClassSpec): NodeRow[] {
   return nodes.rows.filter((node) => node.session !== 0 && mayRun(node, spec) && offers(node, spec.resources));
 }
 
@@ -119,21 +119,21 @@ function offers({ offer }: NodeRow, resources: ResourcesSpec | undefined): boole
   return offer !== undefined && offer.cpuMilli >= resources.cpuMilli && offer.memoryMib >= resources.memoryMib;
 }
 
-function nowhereText(state: State, spec: ClassSpec): string {
+function explainNoNode(state: State, spec: ClassSpec): string {
   const { placement, resources, jobType } = spec;
   const all = state.nodes.rows.filter(({ session }) => session !== 0);
   if (all.length === 0) return "no node is up";
-  const up = all.filter((node) => takes(node, spec));
+  const up = all.filter((node) => acceptsJob(node, spec));
   const tagged = up.filter((node) => hasTags(node, placement));
-  const unfit = tagged.length === 0 && placement.tags.length > 0 ? unfitText(state, spec) : undefined;
+  const unfit = tagged.length === 0 && placement.tags.length > 0 ? explainUnfit(state, spec) : undefined;
   if (unfit !== undefined) return unfit;
   if (up.length === 0) return `no available node runs ${jobType} jobs for this namespace`;
   if (tagged.length === 0) return `no node has ${tagText(placement)}`;
   const able = tagged.filter((node) => offers(node, resources));
   const drained = `${able.map(({ id }) => id).join(", ")} could run it, but ${able.length === 1 ? "is" : "are"} drained`;
   if (able.length > 0) return `${drained}: \`pawl node resume\` undoes that`;
-  const most = (of: (offer: ResourcesSpec) => number): number => Math.max(0, ...tagged.map(({ offer }) => (offer ? of(offer) : 0)));
-  const largest = needText({ cpuMilli: most(({ cpuMilli }) => cpuMilli), memoryMib: most(({ memoryMib }) => memoryMib) });
+  const max = (of: (offer: ResourcesSpec) => number): number => Math.max(0, ...tagged.map(({ offer }) => (offer ? of(offer) : 0)));
+  const largest = needText({ cpuMilli: max(({ cpuMilli }) => cpuMilli), memoryMib: max(({ memoryMib }) => memoryMib) });
   return `no node has ${needText(resources)}; the most any node has is ${largest}`;
 }
 
@@ -142,7 +142,7 @@ function hasTags(node: NodeRow, placement: PlacementSpec): boolean {
 }
 
 /** Explains why the nodes with the job's tags can't run it, live nodes first. Undefined if no node has the tags. */
-function unfitText(state: State, spec: ClassSpec): string | undefined {
+function explainUnfit(state: State, spec: ClassSpec): string | undefined {
   const tagged = listedNodes(state, state.clockMs).filter((node) => hasTags(node, spec.placement));
   if (tagged.length === 0) return undefined;
   const named = tagged.sort((a, b) => Number(a.session === 0) - Number(b.session === 0)).slice(0, NODES_NAMED);
@@ -150,15 +150,15 @@ function unfitText(state: State, spec: ClassSpec): string | undefined {
   const isPinned = tags.every(isNodeTag);
   const having = isPinned ? "" : ` has ${tags.length === 1 ? "it" : "them"}, but`;
   const more = tagged.length > named.length ? [`and ${tagged.length - named.length} more`] : [];
-  const lacks = [...named.map((node) => `${node.id}${having} ${lackOf(node, spec)}`), ...more].join("; ");
+  const lacks = [...named.map((node) => `${node.id}${having} ${unfitReason(node, spec)}`), ...more].join("; ");
   if (isPinned) return `it runs only on ${tags.map(nodeInTag).join(" or ")}, and ${lacks}`;
   return `no available node has ${tagText(spec.placement)} (${lacks})`;
 }
 
 /** Doesn't reveal the namespaces that a worker serves, because they may belong to another team. */
-function lackOf(node: NodeRow, spec: ClassSpec): string {
+function unfitReason(node: NodeRow, spec: ClassSpec): string {
   if (node.session === 0) return "is down";
-  if (!takes({ ...node, worker: undefined }, spec)) return `doesn't run ${spec.jobType} jobs`;
+  if (!acceptsJob({ ...node, worker: undefined }, spec)) return `doesn't run ${spec.jobType} jobs`;
   return `doesn't run jobs in the namespace ${spec.namespace ?? "default"}`;
 }
 

@@ -1,4 +1,4 @@
-// The grammar of English schedules. A phrase is a series of clauses in any order, each of which fills in fields of `Stated`.
+// The grammar of English schedules. A phrase is a series of clauses in any order, each of which fills in fields of `ParsedPhrase`.
 
 import { nearest } from "../../base/didyoumean.ts";
 import { WEEKDAYS } from "../expression.ts";
@@ -28,16 +28,16 @@ import {
   TIME,
   TO,
   UNIT_MS,
-  unreadable,
+  phraseError,
   WEEKDAY,
 } from "./vocabulary.ts";
 
 /** A local date and time, as if its zone were UTC. */
-export type StatedMoment = { readonly localMs: number; readonly hasTime: boolean; readonly zone: string | undefined };
+export type PhraseMoment = { readonly localMs: number; readonly hasTime: boolean; readonly zone: string | undefined };
 /** `isOnlyBound` marks the "from ... on" form that Pawl prints, which starts the window but doesn't anchor an interval. */
-export type StatedStart = StatedMoment & { readonly isOnlyBound: boolean };
+export type PhraseStart = PhraseMoment & { readonly isOnlyBound: boolean };
 
-export type Stated = {
+export type ParsedPhrase = {
   /** Seconds since midnight, like both ends of `window`. */
   times?: readonly number[];
   window?: readonly [from: number, to: number];
@@ -64,17 +64,17 @@ export type Stated = {
   day?: number | "today" | "tomorrow";
   delayMs?: number;
   once?: true;
-  anchor?: StatedMoment;
-  firstDay?: StatedMoment;
-  start?: StatedStart;
-  end?: StatedMoment;
+  anchor?: PhraseMoment;
+  firstDay?: PhraseMoment;
+  start?: PhraseStart;
+  end?: PhraseMoment;
   jitterMs?: number;
   runsMax?: number;
   calendar?: { readonly name: string; readonly on_holiday: "skip" | "next" | "previous" };
 };
 
 /** Times of day are read last, because "every night" can come after them. */
-type ClauseFields = Stated & { timeTexts?: readonly string[]; windowTexts?: readonly string[]; isNight?: true };
+type ClauseFields = ParsedPhrase & { timeTexts?: readonly string[]; windowTexts?: readonly string[]; isNight?: true };
 type Clause = readonly [pattern: string, read: (...groups: string[]) => ClauseFields];
 
 const ON = "(?:on )?(?:the )?";
@@ -87,23 +87,23 @@ const FROM_END = `(?:last day|(${ORDINAL}(?= day before)|(?:${ORDINAL}|second|th
 const HOLIDAYS = /^(?:christmas|easter)$/i;
 const PERIODS = { daily: "day", nightly: "day", weekly: "week", monthly: "month", yearly: "year", annually: "year" } as const;
 
-function moment(weekday?: string, date = "", time?: string, zone?: string): StatedMoment {
+function moment(weekday?: string, date = "", time?: string, zone?: string): PhraseMoment {
   const localMs = dayStartMs(date, weekday) + (time === undefined ? 0 : secondOfDay(time) * 1000);
   return { localMs, hasTime: time !== undefined, zone: zone === undefined ? undefined : knownZone(zone) };
 }
 
 function knownZone(text: string): string {
   const zone = HOLIDAYS.test(text) ? undefined : zoneNamed(text.replace(/ \(.*\)$/, ""));
-  if (zone === undefined) throw unreadable(`${JSON.stringify(text)} isn't a time zone: use a name like Europe/Berlin or UTC`);
+  if (zone === undefined) throw phraseError(`${JSON.stringify(text)} isn't a time zone: use a name like Europe/Berlin or UTC`);
   return zone;
 }
 
 function stepsOf(from: number, step: number, highest: number): number[] {
-  if (step < 1) throw unreadable("a step can't be 0");
+  if (step < 1) throw phraseError("a step can't be 0");
   return Array.from({ length: Math.floor((highest - from) / step) + 1 }, (_, at) => from + at * step);
 }
 
-function units(unit: string, values: (scale: (typeof scales)["second"]) => number[]): Stated {
+function units(unit: string, values: (scale: (typeof scales)["second"]) => number[]): ParsedPhrase {
   const name = unit.toLowerCase() as "second" | "minute" | "hour";
   return { [`${name}s`]: values(scales[name]) };
 }
@@ -115,30 +115,30 @@ function fromEnd(before: string | undefined): string {
   return days === 0 ? "L" : `L-${days}`;
 }
 
-function nthWeekdays(nths: string, days: string): Stated {
+function nthWeekdays(nths: string, days: string): ParsedPhrase {
   const mark = (nth: string): string => (nth === "last" ? "L" : `#${NTH_NAMES.indexOf(nth) + 1 || parseInt(nth)}`);
   const weekdays = numbersIn(days, scales.weekday).flatMap((day) => itemsOf(nths.toLowerCase()).map((nth) => `${day}${mark(nth)}`));
   return { weekdays, repeats: true };
 }
 
-function namedWeekdays(every: string | undefined, list: string): Stated {
+function namedWeekdays(every: string | undefined, list: string): ParsedPhrase {
   const days = numbersIn(list, scales.weekday);
   const circle = itemsOf(list).find((item) => new RegExp(TO, "i").test(item) && numbersIn(item, scales.weekday).length === 1);
-  if (circle !== undefined) throw unreadable(`"${circle}" could be one day or all seven. Name the day, or write "daily"`);
+  if (circle !== undefined) throw phraseError(`"${circle}" could be one day or all seven. Name the day, or write "daily"`);
   return { weekdays: days.map(String), ...((every !== undefined || days.length > 1 || /days$/i.test(list)) && { repeats: true }) };
 }
 
-function dayOfYear(date: string, month: string): Stated {
+function dayOfYear(date: string, month: string): ParsedPhrase {
   const [day, number] = [numberIn(date, scales.date), numberIn(month, scales.month)];
   // Validate against a leap year, so that 29 February is allowed.
-  if (new Date(Date.UTC(2000, number - 1, day)).getUTCDate() !== day) throw unreadable(`${month} has no day ${day}`);
+  if (new Date(Date.UTC(2000, number - 1, day)).getUTCDate() !== day) throw phraseError(`${month} has no day ${day}`);
   return { daysOfYear: [[day, number]] };
 }
 
 /** "From June to August" is a range, but "from June" is a start. */
 function checkRange(word: string | undefined, list: string): void {
   if (word?.trim().toLowerCase() !== "from" || itemsOf(list).every((item) => new RegExp(TO, "i").test(item))) return;
-  throw unreadable(`"from ${list}" can mean different things. Give the first day, like "starting 2027-06-01", or a range with "to"`);
+  throw phraseError(`"from ${list}" can mean different things. Give the first day, like "starting 2027-06-01", or a range with "to"`);
 }
 
 const bounds: readonly Clause[] = [
@@ -151,7 +151,7 @@ const bounds: readonly Clause[] = [
     },
   ],
   [`(?:until|ending(?: on)?) ${MOMENT}`, (...parts) => ({ end: moment(...parts) })],
-  [`always the same time later, (${DURATION}) at most`, (most) => ({ jitterMs: durationMs(most) })],
+  [`always the same time later, (${DURATION}) at most`, (max) => ({ jitterMs: durationMs(max) })],
   // Only these words may follow, because others could make it a rate, as in "3 times daily".
   [`(\\d{1,10}) times(?=$|,? (?:until|ending|starting|beginning|from ${DATE}|(?:in )?${ZONE}))`, (count) => ({ runsMax: Number(count) })],
   ["once (?:an?|per) (day|week|month|year)", (unit) => ({ period: unit.toLowerCase() as "day" })],
@@ -262,7 +262,7 @@ const ADDED: ReadonlySet<string> = new Set(["dates", "weekdays", "months", "days
 const REPEATED: ReadonlySet<string> = new Set(["repeats", "join"]);
 
 /** Parses one schedule. The text must have single spaces and no semicolons. */
-export function statedIn(text: string): Stated {
+export function parseClauses(text: string): ParsedPhrase {
   const stated: Record<string, unknown> = {};
   let lastAdded: string | undefined;
   for (let at = 0; at < text.length;) {
@@ -275,7 +275,7 @@ export function statedIn(text: string): Stated {
       const isListed = ADDED.has(name) && lastAdded === name && (/(?:,|&|\band)$/i.test(before) || !mayNarrow(name, stated[name], value));
       if (name in stated && !isListed && !REPEATED.has(name)) {
         const clause = JSON.stringify(text.slice(at, at + length));
-        throw unreadable(`${clause} conflicts with what comes before it. To combine schedules, separate them with a semicolon`);
+        throw phraseError(`${clause} conflicts with what comes before it. To combine schedules, separate them with a semicolon`);
       }
       stated[name] = ADDED.has(name) ? [...((stated[name] as unknown[] | undefined) ?? []), ...(value as unknown[])] : value;
       if (ADDED.has(name)) lastAdded = name;
@@ -285,7 +285,7 @@ export function statedIn(text: string): Stated {
   }
   const { timeTexts, windowTexts, isNight, ...others } = stated as ClauseFields;
   if (others.daysOfYear !== undefined && /(?:each|every) month|monthly/i.test(text)) {
-    throw unreadable("it names both a day of the year and every month. To combine schedules, separate them with a semicolon");
+    throw phraseError("it names both a day of the year and every month. To combine schedules, separate them with a semicolon");
   }
   checkFrequency(text, stated);
   return {
@@ -310,22 +310,22 @@ function mayNarrow(name: string, earlier: unknown, later: unknown): boolean {
 function checkFrequency(text: string, fields: ClauseFields): void {
   const { timeTexts, windowTexts, isNight, everyMs, seconds, minutes, hours, dates, weekdays, months, daysOfYear } = fields;
   const isWithinDay = (everyMs ?? seconds ?? minutes) !== undefined && timeTexts === undefined;
-  if (isNight && isWithinDay && !(windowTexts ?? hours)) throw unreadable('name the hours of the night, like "from 22:00 to 06:00"');
-  if (everyMs === UNIT_MS["m"] && /\bat :\d/i.test(text)) throw unreadable('write "every minute at second 30", or "hourly at :30"');
+  if (isNight && isWithinDay && !(windowTexts ?? hours)) throw phraseError('name the hours of the night, like "from 22:00 to 06:00"');
+  if (everyMs === UNIT_MS["m"] && /\bat :\d/i.test(text)) throw phraseError('write "every minute at second 30", or "hourly at :30"');
   const isDays = everyMs !== undefined && everyMs % (UNIT_MS["d"] as number) === 0;
   const lacksHour = isWithinDay && (seconds ?? minutes) !== undefined && !(windowTexts ?? hours) && !/every \w* ?minute/i.test(text);
-  if (lacksHour && (isDays || (fields.period && everyMs === undefined))) throw unreadable('add the time of day, like "at 9:30"');
+  if (lacksHour && (isDays || (fields.period && everyMs === undefined))) throw phraseError('add the time of day, like "at 9:30"');
   if (isDays && fields.end?.hasTime && !(timeTexts ?? hours ?? fields.anchor) && !(fields.firstDay ?? fields.start)?.hasTime) {
-    throw unreadable('is that the time of the runs or of the end? Write it like "every day at 9:00 until 2027-03-01"');
+    throw phraseError('is that the time of the runs or of the end? Write it like "every day at 9:00 until 2027-03-01"');
   }
   if ((dates ?? weekdays) && /(?:daily|every day),? and (?!at )|\band (?:daily|every day)/i.test(text)) {
-    throw unreadable("it names both every day and some days. To combine schedules, separate them with a semicolon");
+    throw phraseError("it names both every day and some days. To combine schedules, separate them with a semicolon");
   }
   const unit = /\bonce (?:an?|per) (\w+)/i.exec(text)?.[1]?.toLowerCase() ?? "";
   const depth = ["minute", "hour", "day", "week", "month", "year"].indexOf(unit) + 1;
   const lists = [seconds, minutes, timeTexts ?? hours, weekdays, dates, months ?? daysOfYear].slice(0, depth);
   if (lists.some((list) => (list?.length ?? 0) > 1) || (depth > 2 && isWithinDay && !hours)) {
-    throw unreadable(`it says once per ${unit}, but would run more than once`);
+    throw phraseError(`it says once per ${unit}, but would run more than once`);
   }
 }
 
@@ -342,7 +342,7 @@ function clauseAt(text: string, at: number): { readonly length: number; readonly
   const isNoZone = /\b(?:est|mst|hst)\b|^(?:wake|midway|center)$/i.test(rest) || HOLIDAYS.test(rest) || /\band $/i.test(text.slice(0, at));
   const zone = isNoZone ? undefined : zoneNamed(rest.replace(/^in /i, "").replace(/ time$/i, ""));
   if (zone !== undefined) return { length: rest.length, read: { zone } };
-  throw unreadable(whatIsWrong(rest));
+  throw phraseError(explainError(rest));
 }
 
 const EXAMPLES = 'Try something like "weekdays at 9:30", "every 15 minutes" or "in 2 hours"';
@@ -369,7 +369,7 @@ const UNCLEAR: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Names the first word that isn't part of the grammar, or else the words that don't fit together. */
-function whatIsWrong(rest: string): string {
+function explainError(rest: string): string {
   if (new RegExp(`^every (?:other|second|2nd) ${WEEKDAY}`, "i").test(rest)) {
     const weeks = '"every 2 weeks on Monday at 9:00, beginning with 2027-01-04"';
     return `can't read ${JSON.stringify(rest.slice(0, 40))}. Write ${weeks}, or "the second Monday of the month"`;
@@ -382,8 +382,8 @@ function whatIsWrong(rest: string): string {
     if (word === "except") return `unknown word ${shown}. Name the days on which it runs, like "Monday to Saturday"`;
     if (/^[\d:-]*(?:st|nd|rd|th|[ap]m)?$/.test(word) || new RegExp(`^(?:${WEEKDAY}|${MONTH})$`).test(word)) continue;
     if (KNOWN.includes(word) || KNOWN.includes(`${word}s`)) continue;
-    const meant = nearest(word, KNOWN);
-    return `unknown word ${shown}. ${meant === undefined ? EXAMPLES : `Did you mean "${meant}"?`}`;
+    const suggestion = nearest(word, KNOWN);
+    return `unknown word ${shown}. ${suggestion === undefined ? EXAMPLES : `Did you mean "${suggestion}"?`}`;
   }
   return `can't read ${JSON.stringify(rest.slice(0, 40))}. ${EXAMPLES}`;
 }

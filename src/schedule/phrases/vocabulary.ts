@@ -7,7 +7,7 @@ import { WEEKDAYS } from "../expression.ts";
 
 const FIELD = "schedule.when";
 
-export function unreadable(why: string): PawlError {
+export function phraseError(why: string): PawlError {
   return new PawlError("invalid", `${FIELD}: ${why}`, { field: FIELD });
 }
 
@@ -65,7 +65,7 @@ export const scales = {
 export function numberIn(word: string, { name, lowest, highest, valueOf }: Scale): number {
   const value = valueOf(word.toLowerCase());
   if (value >= lowest && value <= highest) return value;
-  throw unreadable(`${JSON.stringify(word)} isn't a ${name}: use ${lowest} to ${highest}`);
+  throw phraseError(`${JSON.stringify(word)} isn't a ${name}: use ${lowest} to ${highest}`);
 }
 
 /** The values of a list that `rangesOf` matched. A range can wrap around, like Friday to Monday. */
@@ -88,10 +88,10 @@ export function secondOfDay(text: string): number {
     .map((part) => parseInt(part));
   const half = /[ap]/.exec(word)?.[0];
   if (/^(?:[1-9]|1[0-2])$/.test(word)) {
-    throw unreadable(`${JSON.stringify(text)} could be morning or evening: write ${hour}am, ${hour}pm or ${hour}:00 (24-hour clock)`);
+    throw phraseError(`${JSON.stringify(text)} could be morning or evening: write ${hour}am, ${hour}pm or ${hour}:00 (24-hour clock)`);
   }
   if (minute > 59 || second > 59 || (half === undefined ? hour > 23 : hour < 1 || hour > 12)) {
-    throw unreadable(`${JSON.stringify(text)} isn't a time of day: write it like 9:30, 17:00 or 5pm`);
+    throw phraseError(`${JSON.stringify(text)} isn't a time of day: write it like 9:30, 17:00 or 5pm`);
   }
   return (half === undefined ? hour : (hour % 12) + (half === "p" ? 12 : 0)) * 3600 + minute * 60 + second;
 }
@@ -101,32 +101,32 @@ function isLoose(text: string): boolean {
   return /^(?:[1-9]|1[0-2])(?:[:.]\d\d)+$/.test(text);
 }
 
-function inDoubt(text: string): Error {
-  return unreadable(`${JSON.stringify(text)} could be morning or evening here: write ${text}am or ${text}pm`);
+function ambiguousTime(text: string): Error {
+  return phraseError(`${JSON.stringify(text)} could be morning or evening here: write ${text}am or ${text}pm`);
 }
 
 /** Parses a list of times, or the two ends of a range. `isNight` is set for phrases such as "every night". */
 export function secondsOfDay(texts: readonly string[], isRange: boolean, isNight = false): number[] {
   if (!isRange && texts.some((text, at) => text === "00" && /^\d+$/.test(texts[at - 1] ?? ""))) {
-    throw unreadable('"00" could be minutes or midnight: write times with a colon, like 18:00');
+    throw phraseError('"00" could be minutes or midnight: write times with a colon, like 18:00');
   }
   const seconds = texts.map(secondOfDay);
-  const hasHalf = (text: string): boolean => /[ap]\.?m|noon|midday/i.test(text);
+  const hasAmPm = (text: string): boolean => /[ap]\.?m|noon|midday/i.test(text);
   return texts.map((text, at) => {
     const own = seconds[at] as number;
     if (!isLoose(text)) return own;
     if (isNight && own >= 8 * HOUR_S) return (own + NOON_S) % (2 * NOON_S);
-    if (isNight && own >= 6 * HOUR_S) throw inDoubt(text);
+    if (isNight && own >= 6 * HOUR_S) throw ambiguousTime(text);
     // The pm applies to both ends of "1:00 to 5:00 pm", but can't in "9:00 to 5:00 pm".
-    const next = seconds[texts.findIndex((other, place) => place > at && hasHalf(other))];
-    if (next !== undefined && own >= NOON_S !== next >= NOON_S && own % NOON_S <= next % NOON_S) throw inDoubt(text);
+    const next = seconds[texts.findIndex((other, place) => place > at && hasAmPm(other))];
+    if (next !== undefined && own >= NOON_S !== next >= NOON_S && own % NOON_S <= next % NOON_S) throw ambiguousTime(text);
     const before = texts[at - 1];
     const last =
-      before !== undefined && (hasHalf(before) || (isRange && (isLoose(before) || before.startsWith("0"))))
+      before !== undefined && (hasAmPm(before) || (isRange && (isLoose(before) || before.startsWith("0"))))
         ? (seconds[at - 1] as number)
         : 0;
     // After "10pm", "2:00" is the next morning. After "9am" or "6pm", an earlier time may lack its pm.
-    if (own < last && own + NOON_S > last && !(isNight && isRange)) throw inDoubt(text);
+    if (own < last && own + NOON_S > last && !(isNight && isRange)) throw ambiguousTime(text);
     return own;
   });
 }
@@ -134,10 +134,10 @@ export function secondsOfDay(texts: readonly string[], isRange: boolean, isNight
 /** The start of a day, as if its zone were UTC. `weekday` is what was written in front of the date, if anything. */
 export function dayStartMs(date: string, weekday?: string): number {
   const localMs = parseLocalTime(`${date}T00:00`);
-  if (localMs === undefined) throw unreadable(`${date} isn't a date`);
+  if (localMs === undefined) throw phraseError(`${date} isn't a date`);
   const real = new Date(localMs).getUTCDay();
   if (weekday === undefined || numberIn(weekday, scales.weekday) === real) return localMs;
-  throw unreadable(`${date} is a ${capitalized(WEEKDAYS[real] as string)}, not ${JSON.stringify(weekday)}`);
+  throw phraseError(`${date} is a ${capitalized(WEEKDAYS[real] as string)}, not ${JSON.stringify(weekday)}`);
 }
 
 export function capitalized(word: string): string {
@@ -147,7 +147,7 @@ export function capitalized(word: string): string {
 /** Parses text that `INTERVAL` matched. */
 export function durationMs(text: string): number {
   const short = /\d+M(?![a-zA-Z])/.exec(text)?.[0];
-  if (short !== undefined) throw unreadable(`"${short}" could be minutes or months: write "minutes", or name the months`);
+  if (short !== undefined) throw phraseError(`"${short}" could be minutes or months: write "minutes", or name the months`);
   const amounts = text
     .toLowerCase()
     .replaceAll(" and ", " ")
@@ -155,7 +155,8 @@ export function durationMs(text: string): number {
   const seen = new Set<string>();
   let totalMs = 0;
   for (const [, digits, word = "a", unit = "s"] of amounts) {
-    if (seen.has(unit) && !word.startsWith("half")) throw unreadable(`${JSON.stringify(text)} isn't one duration: use each unit only once`);
+    if (seen.has(unit) && !word.startsWith("half"))
+      throw phraseError(`${JSON.stringify(text)} isn't one duration: use each unit only once`);
     seen.add(unit);
     const count = word === "other" ? 2 : word.startsWith("half") ? 0.5 : Math.max(1, NUMBER_NAMES.indexOf(word) + 1);
     totalMs += (digits === undefined ? count : Number(digits)) * (UNIT_MS[unit] as number);

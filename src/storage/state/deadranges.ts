@@ -9,7 +9,7 @@ import { limits } from "../../limits.ts";
 export type DeadRange = { readonly from: string; readonly to: string; readonly bytes: number };
 
 /** The prefix length after the table name. A hex timestamp keeps the same first four digits for fifty days. */
-const LETTERS = 4;
+const PREFIX_CHARS = 4;
 
 export class DeadRanges {
   private ranges = new Map<string, DeadRange>();
@@ -49,5 +49,5 @@ export class DeadRanges {
 
 /** Keys start with a one-letter kind and a table name, as in "x/ended/...". */
 function regionOf(key: string): string {
-  return key.slice(0, key.indexOf("/", key.indexOf("/") + 1) + 1 + LETTERS);
+  return key.slice(0, key.indexOf("/", key.indexOf("/") + 1) + 1 + PREFIX_CHARS);
 }

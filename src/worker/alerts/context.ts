@@ -14,7 +14,7 @@ export type FailedRun = {
 };
 
 /** The details that a member adds to an alert's events. */
-export type Findings = {
+export type AlertFindings = {
   readonly runs?: readonly FailedRun[] | undefined;
   /** Has no trailing slash. */
   readonly dashboardUrl?: string | undefined;
@@ -25,15 +25,15 @@ export type Findings = {
 /** `ageMs` counts from the first event. */
 export type Late = { readonly ageMs: number; readonly attempt: number };
 
-export type Briefing = News & Findings & { readonly late?: Late | undefined };
+export type Briefing = News & AlertFindings & { readonly late?: Late | undefined };
 
 /** Fetches the details for an alert's execution within about `withinMs`. Resolves to undefined if there are none. */
-export type Investigate = (executionId: string, withinMs: number) => Promise<Findings | undefined>;
+export type Investigate = (executionId: string, withinMs: number) => Promise<AlertFindings | undefined>;
 
 export type FailedEvent = StoredNewsEvent & { readonly jobId: string; readonly executionId: string };
 
 /** Whether the event is about a run whose output is worth including. */
-export function isOfRun({ event }: StoredNewsEvent): boolean {
+export function isRunProblem({ event }: StoredNewsEvent): boolean {
   return event === "failed" || event === "warned";
 }
 
@@ -41,7 +41,7 @@ export function isOfRun({ event }: StoredNewsEvent): boolean {
 export function detailedEvents({ events }: News): readonly FailedEvent[] {
   const failed = events
     .filter((each): each is FailedEvent => {
-      return isOfRun(each) && each.jobId !== undefined && each.executionId !== undefined;
+      return isRunProblem(each) && each.jobId !== undefined && each.executionId !== undefined;
     })
     .sort((a, b) => Number(a.event === "warned") - Number(b.event === "warned"));
   return failed.filter(({ jobId }, at) => failed.findIndex((each) => each.jobId === jobId) === at).slice(0, limits.alertRunsMax);
@@ -49,17 +49,17 @@ export function detailedEvents({ events }: News): readonly FailedEvent[] {
 
 export const NOT_FETCHED = "couldn't be fetched";
 
-export function withoutFindings(news: News): Findings {
+export function withoutFindings(news: News): AlertFindings {
   return { runs: detailedEvents(news).map(({ executionId }) => ({ executionId, outputError: NOT_FETCHED })) };
 }
 
-type Sending = { readonly nowMs: number; readonly dueAtMs: number; readonly everyMs: number; readonly attempt: number };
+type SendTiming = { readonly nowMs: number; readonly dueAtMs: number; readonly everyMs: number; readonly attempt: number };
 
 /**
  * Waiting for the alert's interval doesn't make a message late. A redriven message, or one that takes over undelivered events, can be
  * on time itself while its events are old.
  */
-export function latenessOf({ events }: News, { nowMs, dueAtMs, everyMs, attempt }: Sending): Late | undefined {
+export function latenessOf({ events }: News, { nowMs, dueAtMs, everyMs, attempt }: SendTiming): Late | undefined {
   const firstAtMs = Math.min(dueAtMs, ...events.map(({ atMs }) => atMs));
   const expectedAtMs = Math.min(dueAtMs, firstAtMs + Math.max(everyMs, limits.alertQuietMaxMs));
   return nowMs - expectedAtMs < limits.alertLateMs ? undefined : { ageMs: nowMs - firstAtMs, attempt };

@@ -3,8 +3,8 @@
 
 import { limits } from "../../limits.ts";
 import type { StoredNewsEvent } from "../../jobs/about.ts";
-import { isOfRun, type Briefing, type FailedRun } from "./context.ts";
-import { counted, cutTo, lineOf, linkTo, logsCommand, notesOf } from "./message.ts";
+import { isRunProblem, type Briefing, type FailedRun } from "./context.ts";
+import { formatCount, truncate, lineOf, linkTo, logsCommand, notesOf } from "./message.ts";
 
 export type TextStyle = {
   readonly maxChars: number;
@@ -38,50 +38,50 @@ const LINE_MIN_CHARS = 160;
 const COUNT_CHARS = 40;
 const GAP = "\n\n";
 
-export function detailedText(briefing: Briefing, style: TextStyle = plainStyle): string {
-  const { events, more } = briefing;
-  const notes = notesOf(briefing)
-    .map((note) => cutTo(style.escape(note), limits.alertNoteMaxChars))
+export function detailedText(content: Briefing, style: TextStyle = plainStyle): string {
+  const { events, more } = content;
+  const notes = notesOf(content)
+    .map((note) => truncate(style.escape(note), limits.alertNoteMaxChars))
     .join("\n");
   let roomChars = style.maxChars - notes.length - COUNT_CHARS;
-  const blocks = blocksOf(briefing, style, roomChars);
+  const blocks = blocksOf(content, style, roomChars);
   for (const block of blocks.values()) roomChars -= block.length + 2 * GAP.length;
   const lineMaxChars = Math.max(LINE_MIN_CHARS, Math.floor(roomChars / Math.max(1, events.length - blocks.size)) - 1);
   const parts = events.flatMap((event) => {
     const block = blocks.get(event);
     if (block !== undefined) return [`\n${block}\n`];
-    const id = isOfRun(event) && event.executionId !== undefined ? ` (run ${event.executionId})` : "";
-    const line = cutTo(headline(event, briefing, style), lineMaxChars - id.length) + id;
+    const id = isRunProblem(event) && event.executionId !== undefined ? ` (run ${event.executionId})` : "";
+    const line = truncate(headline(event, content, style), lineMaxChars - id.length) + id;
     roomChars -= line.length + 1;
     return roomChars < 0 ? [] : [line];
   });
   const others = events.length - parts.length + more;
-  const body = [...parts, ...(others === 0 ? [] : [`and ${counted(others)} more`])].join("\n").replaceAll("\n\n\n", GAP).trim();
+  const body = [...parts, ...(others === 0 ? [] : [`and ${formatCount(others)} more`])].join("\n").replaceAll("\n\n\n", GAP).trim();
   return notes === "" ? body : `${notes}${GAP}${body}`;
 }
 
-function blocksOf(briefing: Briefing, style: TextStyle, roomChars: number): ReadonlyMap<StoredNewsEvent, string> {
-  const { events, runs = [] } = briefing;
+function blocksOf(content: Briefing, style: TextStyle, roomChars: number): ReadonlyMap<StoredNewsEvent, string> {
+  const { events, runs = [] } = content;
   const shown = runs.slice(0, Math.floor(style.maxChars / RUN_MIN_CHARS));
   const maxChars = Math.floor((roomChars * (events.length > shown.length ? 1 - OTHERS_SHARE : 1)) / shown.length) - 2 * GAP.length;
   return new Map(
     shown.flatMap((run) => {
-      const event = events.find((each) => isOfRun(each) && each.executionId === run.executionId);
-      return event === undefined ? [] : [[event, blockOf(event, run, briefing, style, maxChars)] as const];
+      const event = events.find((each) => isRunProblem(each) && each.executionId === run.executionId);
+      return event === undefined ? [] : [[event, blockOf(event, run, content, style, maxChars)] as const];
     }),
   );
 }
 
-function blockOf(event: StoredNewsEvent, run: FailedRun, briefing: Briefing, style: TextStyle, maxChars: number): string {
+function blockOf(event: StoredNewsEvent, run: FailedRun, content: Briefing, style: TextStyle, maxChars: number): string {
   const { executionId, nodeId, output, outputError } = run;
-  const url = linkTo(briefing, executionId);
+  const url = linkTo(content, executionId);
   const head = [
-    cutTo(headline(event, briefing, style), Math.floor(maxChars / 3)),
+    truncate(headline(event, content, style), Math.floor(maxChars / 3)),
     style.escape(`Run ${executionId}${nodeId === undefined ? "" : ` on node ${nodeId}`}`),
   ];
   const foot = [`Full output: ${logsCommand(executionId)}`, ...(url === undefined ? [] : [`Dashboard: ${style.link(url)}`])];
   const around = (middle: readonly string[]): string => [...head, ...middle, ...foot].join("\n");
-  if (outputError !== undefined) return around([cutTo(style.escape(`The output ${outputError}.`), LINE_MIN_CHARS)]);
+  if (outputError !== undefined) return around([truncate(style.escape(`The output ${outputError}.`), LINE_MIN_CHARS)]);
   if (output === "") return around(["No output was found."]);
   for (const lines = output?.split("\n") ?? []; lines.length > 0; lines.shift()) {
     const block = around(["Last lines of output:", style.quote(lines)]);

@@ -6,7 +6,7 @@ import { formatInstant } from "../../base/time.ts";
 import type { News, StoredNewsEvent, Undelivered } from "../../jobs/about.ts";
 import { unlistedCount } from "../../jobs/tables/alertevents.ts";
 import { limits } from "../../limits.ts";
-import { isOfRun, type Briefing } from "./context.ts";
+import { isRunProblem, type Briefing } from "./context.ts";
 
 export function severityOf(news: News): "error" | "warning" | "info" {
   // Events that were counted but not listed may be failures.
@@ -18,29 +18,29 @@ export function severityOf(news: News): "error" | "warning" | "info" {
 
 const CONTROLS = /[\p{Cc}\p{Zl}\p{Zp}\s]+/gu;
 
-export function titleOf(news: News): string {
+export function alertTitle(news: News): string {
   const [first] = news.events;
   const others = news.events.length - 1 + news.more;
-  const head = first === undefined ? "" : cutTo(headOf(first), limits.alertTitleMaxChars - LAST_LINE_CHARS);
-  return others <= 0 ? head : `${head}, and ${counted(others)} more`;
+  const head = first === undefined ? "" : truncate(headline(first), limits.alertTitleMaxChars - LAST_LINE_CHARS);
+  return others <= 0 ? head : `${head}, and ${formatCount(others)} more`;
 }
 
 /** One line per event, as many as fit, then a count of the rest. */
-export function textOf(news: Briefing): string {
+export function alertText(news: Briefing): string {
   const { events, more } = news;
   const notes = notesOf(news);
-  const roomChars = limits.alertTextMaxChars - LAST_LINE_CHARS - notes.join("\n").length;
-  const lineMaxChars = Math.floor(roomChars / Math.min(Math.max(events.length, 1), LINES_SURE)) - 1;
+  const availableChars = limits.alertTextMaxChars - LAST_LINE_CHARS - notes.join("\n").length;
+  const lineMaxChars = Math.floor(availableChars / Math.min(Math.max(events.length, 1), GUARANTEED_LINES)) - 1;
   const lines: string[] = [];
   let usedChars = 0;
   for (const event of events) {
-    const line = cutTo(lineOf(event), lineMaxChars);
+    const line = truncate(lineOf(event), lineMaxChars);
     usedChars += line.length + 1;
-    if (usedChars > roomChars) break;
+    if (usedChars > availableChars) break;
     lines.push(line);
   }
   const others = events.length - lines.length + more;
-  return [...lines, ...(others === 0 ? [] : [`and ${counted(others)} more`]), ...notes].join("\n");
+  return [...lines, ...(others === 0 ? [] : [`and ${formatCount(others)} more`]), ...notes].join("\n");
 }
 
 /** Notes about late or failed delivery of the alert itself. */
@@ -52,9 +52,11 @@ export function notesOf({ late, undelivered }: Briefing): readonly string[] {
   }
   if (undelivered !== undefined) {
     const error = plain(undelivered.error);
-    notes.push(`An earlier message failed to deliver ${counted(undelivered.count)} of these events${error === "" ? "." : `: ${error}`}`);
+    notes.push(
+      `An earlier message failed to deliver ${formatCount(undelivered.count)} of these events${error === "" ? "." : `: ${error}`}`,
+    );
   }
-  return notes.map((note) => cutTo(note, limits.alertNoteMaxChars));
+  return notes.map((note) => truncate(note, limits.alertNoteMaxChars));
 }
 
 function ageText(ageMs: number): string {
@@ -63,16 +65,16 @@ function ageText(ageMs: number): string {
 }
 
 /** The number of events that always get a line, however long their errors are. */
-const LINES_SURE = 10;
+const GUARANTEED_LINES = 10;
 const LAST_LINE_CHARS = 40;
 const OWNER_CHARS = 40;
 
-export function counted(count: number): string {
+export function formatCount(count: number): string {
   return count.toLocaleString("en-US");
 }
 
 /** Describes the event without quoting the job's error. */
-function headOf(news: StoredNewsEvent): string {
+function headline(news: StoredNewsEvent): string {
   const { event, jobId, text } = news;
   if (event === "test") return "Test alert";
   if (jobId === undefined) return event === "recovered" ? `Resolved: ${plain(text)}` : plain(text) || "The cluster needs attention";
@@ -91,7 +93,7 @@ function hasUnknownOutcome({ event, isUnknown, text, executionId }: StoredNewsEv
 }
 
 /** Explanations for the reasons that Pawl stores as a single word. */
-const UNKNOWN_BECAUSE: ReadonlyMap<string, string> = new Map([
+const UNKNOWN_REASONS: ReadonlyMap<string, string> = new Map([
   ["restore", "a backup was restored, and the job may have run before that"],
   ["forced", "the cluster was recovered by force, and the job may have run before that"],
 ]);
@@ -107,13 +109,13 @@ const VERBS = {
 
 export function lineOf(event: StoredNewsEvent, timeText: (atMs: number) => string = formatInstant): string {
   const { jobId, atMs, scheduledAtMs, attempts = 0, text } = event;
-  const error = (hasUnknownOutcome(event) === true ? UNKNOWN_BECAUSE.get(text) : undefined) ?? plain(text);
+  const error = (hasUnknownOutcome(event) === true ? UNKNOWN_REASONS.get(text) : undefined) ?? plain(text);
   if (event.event === "test") return `Test alert: ${error}`;
-  const isOfDue = event.event === "missed" || event.event === "overdue";
-  const at = isOfDue && scheduledAtMs !== undefined ? `, due at ${timeText(scheduledAtMs)}` : ` at ${timeText(atMs)}`;
+  const showsDueTime = event.event === "missed" || event.event === "overdue";
+  const at = showsDueTime && scheduledAtMs !== undefined ? `, due at ${timeText(scheduledAtMs)}` : ` at ${timeText(atMs)}`;
   const tries = event.event === "failed" && attempts > 1 ? ` after ${attempts} attempts` : "";
-  const owner = event.owner === undefined ? "" : ` (owner: ${cutTo(plain(event.owner), OWNER_CHARS)})`;
-  return `${headOf(event)}${at}${tries}${owner}${jobId === undefined || error === "" ? "" : `: ${error}`}`;
+  const owner = event.owner === undefined ? "" : ` (owner: ${truncate(plain(event.owner), OWNER_CHARS)})`;
+  return `${headline(event)}${at}${tries}${owner}${jobId === undefined || error === "" ? "" : `: ${error}`}`;
 }
 
 export function plain(text: string): string {
@@ -125,7 +127,7 @@ export function plain(text: string): string {
 }
 
 /** Never splits a surrogate pair. */
-export function cutTo(text: string, maxChars: number): string {
+export function truncate(text: string, maxChars: number): string {
   return text.length <= maxChars ? text : `${text.slice(0, maxChars - 3).replace(/[\uD800-\uDBFF]$/, "")}...`;
 }
 
@@ -152,7 +154,7 @@ export function messageForm(news: Briefing): NewsForm & { readonly late?: object
 
 function runForm(event: StoredNewsEvent, news: Briefing): object {
   const { executionId } = event;
-  if (!isOfRun(event) || executionId === undefined) return {};
+  if (!isRunProblem(event) || executionId === undefined) return {};
   const { nodeId, output, outputError } = news.runs?.find((run) => run.executionId === executionId) ?? {};
   const url = linkTo(news, executionId);
   return {

@@ -3,7 +3,7 @@
 
 import { limits } from "../../limits.ts";
 import type { OutputStream } from "../executor.ts";
-import { cutTo } from "./message.ts";
+import { truncate } from "./message.ts";
 
 type Part = { readonly stream: OutputStream; readonly text: string };
 
@@ -34,7 +34,7 @@ function safeLine(line: string): string {
   const trimmed = line.trimEnd();
   const [first = "", ...rest] = trimmed.slice(trimmed.lastIndexOf("\r") + 1).split(ESC);
   const visible = first + rest.map(withoutSequence).join("");
-  return cutTo(
+  return truncate(
     visible
       .replaceAll("\t", "  ")
       .replace(INVISIBLE, "")

@@ -21,9 +21,9 @@ export function incidentEvents(news: Briefing, executionId: string): readonly In
   const triggers: IncidentEvent[] = isStorm ? [whole] : [];
   const resolves: IncidentEvent[] = [];
   for (const [subject, events] of Map.groupBy(news.events, subjectOf)) {
-    const key = keyOf(subject, executionId);
+    const key = dedupKey(subject, executionId);
     const problems = events.filter(isProblem);
-    if (problems.length > 0 && !isStorm) triggers.push({ action: "trigger", key, news: only(problems, news) });
+    if (problems.length > 0 && !isStorm) triggers.push({ action: "trigger", key, news: narrowTo(problems, news) });
     if (events.at(-1)?.event === "recovered") resolves.push({ action: "resolve", key });
   }
   return [...triggers, ...resolves];
@@ -34,12 +34,12 @@ function isProblem({ event }: StoredNewsEvent): boolean {
 }
 
 /** Execution ids start with the cluster's id space, which keeps the staging cluster from resolving production's incidents. */
-function keyOf(subject: string, executionId: string): string {
+function dedupKey(subject: string, executionId: string): string {
   const prefix = `pawl/${executionId.split("-", 1).join()}/`;
   return prefix + (Buffer.byteLength(prefix + subject) > KEY_MAX_CHARS ? digest(subject) : subject);
 }
 
-function only(events: readonly StoredNewsEvent[], news: Briefing): Briefing {
+function narrowTo(events: readonly StoredNewsEvent[], news: Briefing): Briefing {
   const runs = news.runs?.filter((run) => events.some(({ executionId }) => executionId === run.executionId));
   return { ...news, events, runs, more: 0, counted: undefined, undelivered: undefined };
 }

@@ -3,7 +3,7 @@
 
 import { limits } from "../../limits.ts";
 import { failedWith, type RunContext, type RunOutcome } from "../executor.ts";
-import { cutTo, plain } from "./message.ts";
+import { truncate, plain } from "./message.ts";
 import type { HttpRequest } from "../request.ts";
 import { serviceOf } from "./webhook.ts";
 
@@ -32,7 +32,7 @@ export class BodyReason {
     // An unknown receiver may echo the request in its response.
     const mayShowOutput = service === undefined && news?.runs?.some(({ output = "" }) => output !== "") === true;
     const reason = mayShowOutput || text.startsWith("<") ? "" : (fields && reasonIn(fields)) || text;
-    const quoted = JSON.stringify(cutTo(plain(withoutSecrets(reason, request, body?.routing_key)), limits.alertReasonMaxChars));
+    const quoted = JSON.stringify(truncate(plain(withoutSecrets(reason, request, body?.routing_key)), limits.alertReasonMaxChars));
     if (outcome.ok) return failedWith(`the receiver refused the message: ${quoted}`);
     return reason === "" ? outcome : { ...outcome, error: `${outcome.error} (${quoted})` };
   }

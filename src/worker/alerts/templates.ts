@@ -5,19 +5,25 @@
 import { limits } from "../../limits.ts";
 import type { Briefing } from "./context.ts";
 import { detailedText } from "./details.ts";
-import { severityOf, textOf, titleOf } from "./message.ts";
+import { severityOf, alertText, alertTitle } from "./message.ts";
 import { unprocessable } from "../payload.ts";
 
-const PLACES = /\{\{\s*(text|details|title|severity|execution_id)\s*\}\}/g;
+const PLACEHOLDERS = /\{\{\s*(text|details|title|severity|execution_id)\s*\}\}/g;
 
 export type TemplateValues = Readonly<Record<"text" | "details" | "title" | "severity" | "execution_id", string>>;
 
 export function wordsOf(news: Briefing, executionId: string): TemplateValues {
-  return { text: textOf(news), details: detailedText(news), title: titleOf(news), severity: severityOf(news), execution_id: executionId };
+  return {
+    text: alertText(news),
+    details: detailedText(news),
+    title: alertTitle(news),
+    severity: severityOf(news),
+    execution_id: executionId,
+  };
 }
 
-export function placeIn(text: string): keyof TemplateValues | undefined {
-  return [...text.matchAll(PLACES)][0]?.[1] as keyof TemplateValues | undefined;
+export function firstPlaceholder(text: string): keyof TemplateValues | undefined {
+  return [...text.matchAll(PLACEHOLDERS)][0]?.[1] as keyof TemplateValues | undefined;
 }
 
 export class Template {
@@ -29,11 +35,12 @@ export class Template {
   }
 
   /** Fills the placeholders in every string within `value`. Object keys are left alone. */
-  fill(value: unknown, write: (word: string) => string = (word) => word): unknown {
-    if (typeof value === "string") return value.replace(PLACES, (_, name: keyof TemplateValues) => this.take(write(this.words[name])));
-    if (Array.isArray(value)) return value.map((part) => this.fill(part, write));
+  fill(value: unknown, encode: (word: string) => string = (word) => word): unknown {
+    if (typeof value === "string")
+      return value.replace(PLACEHOLDERS, (_, name: keyof TemplateValues) => this.take(encode(this.words[name])));
+    if (Array.isArray(value)) return value.map((part) => this.fill(part, encode));
     if (typeof value !== "object" || value === null) return value;
-    return Object.fromEntries(Object.entries(value).map(([name, part]) => [name, this.fill(part, write)]));
+    return Object.fromEntries(Object.entries(value).map(([name, part]) => [name, this.fill(part, encode)]));
   }
 
   private take(word: string): string {

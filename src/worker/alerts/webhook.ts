@@ -6,7 +6,7 @@ import { limits } from "../../limits.ts";
 import type { Briefing } from "./context.ts";
 import { detailedText, discordStyle, plainStyle, slackStyle, type TextStyle } from "./details.ts";
 import { isJson } from "../request.ts";
-import { cutTo, messageForm } from "./message.ts";
+import { truncate, messageForm } from "./message.ts";
 import { Template, wordsOf, type TemplateValues } from "./templates.ts";
 import { incidentEvents } from "./pagerduty.ts";
 
@@ -21,29 +21,29 @@ export function serviceOf(body: unknown): Service | undefined {
 /** Returns the requests for one alert, in order: one per incident for PagerDuty, otherwise just one. */
 export function toldPayloads(payload: unknown, news: Briefing, executionId: string): readonly unknown[] {
   const fields = payload as { readonly body?: unknown };
-  if (serviceOf(fields.body) !== "pagerduty") return [toldPayload(payload, news, executionId)];
+  if (serviceOf(fields.body) !== "pagerduty") return [alertPayload(payload, news, executionId)];
   return incidentEvents(news, executionId).map((event) => {
-    const told = toldPayload(payload, event.action === "trigger" ? event.news : news, executionId);
+    const filled = alertPayload(payload, event.action === "trigger" ? event.news : news, executionId);
     const {
       body: { payload: details, ...head },
-    } = told as { readonly body: ReturnType<typeof serviceBodies.pagerduty> };
+    } = filled as { readonly body: ReturnType<typeof serviceBodies.pagerduty> };
     const body = { ...head, event_action: event.action, dedup_key: event.key, ...(event.action === "trigger" && { payload: details }) };
-    return { ...(told as object), body };
+    return { ...(filled as object), body };
   });
 }
 
 /** Fills the placeholders in the job's payload. If it has no body, the whole alert is sent as JSON. */
-export function toldPayload(payload: unknown, news: Briefing, executionId: string): unknown {
+export function alertPayload(payload: unknown, news: Briefing, executionId: string): unknown {
   const { url, headers, body, ...others } = payload as Readonly<Record<string, unknown>>;
-  const words = wordsOf(news, executionId);
-  const template = new Template(wordsFor(String(url), body, news, words));
+  const values = wordsOf(news, executionId);
+  const template = new Template(valuesFor(String(url), body, news, values));
   const hasOwn = (body ?? undefined) !== undefined || /^(?:GET|HEAD)$/i.test(String(others["method"]));
-  const whole = { text: words.text, details: words.details, ...messageForm(news) };
+  const whole = { text: values.text, details: values.details, ...messageForm(news) };
   return {
     ...others,
     url: template.fill(typeof url === "string" ? urlFor(url, body, others["expected_status"]) : url, encodeURIComponent),
-    ...(headers !== undefined && { headers: template.fill(headers, headerWord) }),
-    body: hasOwn ? filledBody(body, isForm(headers), template) : whole,
+    ...(headers !== undefined && { headers: template.fill(headers, escapeHeader) }),
+    body: hasOwn ? fillBody(body, isForm(headers), template) : whole,
   };
 }
 
@@ -58,18 +58,18 @@ function urlFor(url: string, body: unknown, expected: unknown): string {
  * A body that Pawl generated for a service gets the details instead of the short text. A custom Discord body may put the text in a code
  * block, where escapes would show, so only its links are broken up.
  */
-function wordsFor(url: string, body: unknown, news: Briefing, words: TemplateValues): TemplateValues {
+function valuesFor(url: string, body: unknown, news: Briefing, values: TemplateValues): TemplateValues {
   const service = serviceOf(body);
-  if (service !== undefined) return { ...words, text: detailedText(news, styles[service]) };
-  if (!isDiscordUrl(url)) return words;
-  const text = cutTo(words.text.replaceAll("](", "] ("), limits.alertTextMaxChars);
-  return { ...words, text, details: detailedText(news, { ...discordStyle, maxChars: limits.alertTextMaxChars }) };
+  if (service !== undefined) return { ...values, text: detailedText(news, styles[service]) };
+  if (!isDiscordUrl(url)) return values;
+  const text = truncate(values.text.replaceAll("](", "] ("), limits.alertTextMaxChars);
+  return { ...values, text, details: detailedText(news, { ...discordStyle, maxChars: limits.alertTextMaxChars }) };
 }
 
 /** A JSON string is parsed before it is filled, so a quote in an error can't break it. */
-function filledBody(body: unknown, isOfForm: boolean, template: Template): unknown {
+function fillBody(body: unknown, isFormBody: boolean, template: Template): unknown {
   if (typeof body !== "string") return template.fill(body);
-  if (isOfForm) return template.fill(body, encodeURIComponent);
+  if (isFormBody) return template.fill(body, encodeURIComponent);
   return isJson(body) ? JSON.stringify(template.fill(JSON.parse(body))) : template.fill(body);
 }
 
@@ -79,6 +79,6 @@ function isForm(headers: unknown): boolean {
 }
 
 /** Reduces a value to one line of characters that are valid in a header. */
-function headerWord(word: string): string {
+function escapeHeader(word: string): string {
   return word.replaceAll("\n", "; ").replace(/[^\x20-\x7e\xa0-\xff]/g, "?");
 }

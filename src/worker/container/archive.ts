@@ -20,9 +20,9 @@ const fields = {
 const FILE = "0";
 const FOLDER = "5";
 /** Extended header types, which hold metadata for the next entry. */
-const ADDITIONS: ReadonlySet<string> = new Set(["x", "g", "L", "K"]);
+const EXTENDED_TYPES: ReadonlySet<string> = new Set(["x", "g", "L", "K"]);
 
-export function archiveOf(entries: readonly ArchiveEntry[]): Buffer {
+export function createTar(entries: readonly ArchiveEntry[]): Buffer {
   const blocks = entries.flatMap(({ name, mode, text }) => {
     const content = Buffer.from(text ?? "");
     return [headerOf(name, mode, text === undefined ? FOLDER : FILE, content.length), content, Buffer.alloc(padding(content.length))];
@@ -68,7 +68,7 @@ export function firstFileIn(archive: Buffer): ArchivedFile | undefined {
     const type = field("type") || FILE;
     const size = number("size");
     const content = at + BLOCK;
-    if (!ADDITIONS.has(type)) {
+    if (!EXTENDED_TYPES.has(type)) {
       if (field("name") === "") return undefined;
       return { written: textAt(archive, content, type, Number(longSize ?? size)), changed: `${number("time")} ${size}` };
     }

@@ -6,7 +6,7 @@ import type { System } from "../../system.ts";
 import { containerExecutor } from "../container.ts";
 import type { Executor, Logger } from "../executor.ts";
 import { Engine } from "./engine.ts";
-import { ownerIn, removeLeft } from "./owner.ts";
+import { ownerIn, removeOrphans } from "./owner.ts";
 
 export type ContainerSettings = {
   /** The engine's socket. Defaults to the standard Docker or Podman path. */
@@ -31,7 +31,7 @@ export async function openEngine(
   }
   const owner = ownerIn(dataDir, system);
   try {
-    for (const { jobId, executionId } of await removeLeft(engine, owner, true)) {
+    for (const { jobId, executionId } of await removeOrphans(engine, owner, true)) {
       logger.warn({ jobId, executionId }, "removed a container left behind by an earlier process");
     }
   } catch (error) {
@@ -41,13 +41,13 @@ export async function openEngine(
 }
 
 /** Removes the containers left by an exited process that used this data directory. */
-export async function removeAllOf(dataDir: string, socket: string, system: System): Promise<void> {
+export async function removeContainersOf(dataDir: string, socket: string, system: System): Promise<void> {
   const engine = new Engine(socket, system);
-  if (await engine.answers()) await removeLeft(engine, ownerIn(dataDir, system));
+  if (await engine.answers()) await removeOrphans(engine, ownerIn(dataDir, system));
 }
 
-export function usualSocket(env = process.env, isThere = existsSync): string {
+export function usualSocket(env = process.env, exists = existsSync): string {
   const docker = "/var/run/docker.sock";
   const own = env["XDG_RUNTIME_DIR"] === undefined ? [] : [`${env["XDG_RUNTIME_DIR"]}/podman/podman.sock`];
-  return [docker, "/run/podman/podman.sock", ...own].find((path) => isThere(path)) ?? docker;
+  return [docker, "/run/podman/podman.sock", ...own].find((path) => exists(path)) ?? docker;
 }

@@ -7,19 +7,19 @@ import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 
 /** The preferred API version. If the engine doesn't support it, the closest supported version is used. */
-const API_MINOR_USUAL = 44;
+const API_MINOR_PREFERRED = 44;
 const API_MINOR_MIN = 40;
 
 export class EngineError extends Error {
   readonly status: number;
 
-  constructor(status: number, words: string) {
-    super(words);
+  constructor(status: number, reason: string) {
+    super(reason);
     this.status = status;
   }
 }
 
-export type Ask = {
+export type EngineRequest = {
   readonly method?: "GET" | "POST" | "PUT" | "DELETE";
   readonly query?: Readonly<Record<string, string>>;
   /** An object is sent as JSON, bytes as a tar archive. */
@@ -48,7 +48,7 @@ export class Engine {
         const { statusCode, headers, body } = await this.send("/_ping", { signal });
         await body.dump();
         const minor = minorOf(headers["api-version"]);
-        this.version = `/v1.${minor <= API_MINOR_USUAL ? minor : Math.max(API_MINOR_USUAL, await this.oldestMinor(signal))}`;
+        this.version = `/v1.${minor <= API_MINOR_PREFERRED ? minor : Math.max(API_MINOR_PREFERRED, await this.oldestMinor(signal))}`;
         return statusCode === 200 && minor >= API_MINOR_MIN;
       });
     } catch {
@@ -57,29 +57,29 @@ export class Engine {
   }
 
   private async oldestMinor(signal: AbortSignal): Promise<number> {
-    const text = await textOf((await this.send("/version", { signal })).body);
+    const text = await readText((await this.send("/version", { signal })).body);
     // A proxy in front of the socket may reject this path with a body that isn't JSON.
     return minorOf(/"MinAPIVersion"\s*:\s*"([^"]*)"/.exec(text)?.[1]);
   }
 
   /** Returns the JSON response to a short request, or undefined if it is empty. Throws EngineError or an undici error. */
-  ask(path: string, ask: Ask = {}): Promise<unknown> {
+  ask(path: string, ask: EngineRequest = {}): Promise<unknown> {
     return this.bounded(limits.engineAnswerMs, async (signal) => {
-      const text = await textOf(await this.stream(path, { ...ask, signal }));
+      const text = await readText(await this.stream(path, { ...ask, signal }));
       return text === "" ? undefined : (JSON.parse(text) as unknown);
     });
   }
 
   /** Streams the response until `signal` aborts. Throws EngineError or an undici error. */
-  async stream(path: string, ask: Ask): Promise<AsyncIterable<Uint8Array>> {
+  async stream(path: string, ask: EngineRequest): Promise<AsyncIterable<Uint8Array>> {
     const { statusCode, body } = await this.send(this.version + path, ask);
     if (statusCode < 400) return body;
-    const text = await textOf(body);
-    throw new EngineError(statusCode, wordsIn(text));
+    const text = await readText(body);
+    throw new EngineError(statusCode, parseErrorMessage(text));
   }
 
   /** Reads the start of a response, stopping as soon as at least `maxBytes` have arrived. */
-  beginningOf(path: string, ask: Ask, maxBytes: number): Promise<Buffer> {
+  beginningOf(path: string, ask: EngineRequest, maxBytes: number): Promise<Buffer> {
     return this.bounded(limits.engineAnswerMs, async (signal) => firstBytes(await this.stream(path, { ...ask, signal }), maxBytes));
   }
 
@@ -87,7 +87,7 @@ export class Engine {
     void this.agent.destroy();
   }
 
-  private send(path: string, { method = "GET", query = {}, body, headers = {}, signal }: Ask): Promise<Dispatcher.ResponseData> {
+  private send(path: string, { method = "GET", query = {}, body, headers = {}, signal }: EngineRequest): Promise<Dispatcher.ResponseData> {
     const url = `http://localhost${path}?${new URLSearchParams(query).toString()}`;
     const isArchive = body instanceof Uint8Array;
     return request(url, {
@@ -99,12 +99,12 @@ export class Engine {
     });
   }
 
-  /** Runs `act` with a timeout (N2). */
-  private async bounded<T>(timeoutMs: number, act: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  /** Runs `action` with a timeout (N2). */
+  private async bounded<T>(timeoutMs: number, action: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const controller = new AbortController();
     const timer = this.system.after(timeoutMs, () => controller.abort(new EngineError(504, `no response within ${timeoutMs / 1_000} s`)));
     try {
-      return await act(controller.signal);
+      return await action(controller.signal);
     } finally {
       timer.cancel();
     }
@@ -115,15 +115,15 @@ function minorOf(version: string | readonly string[] | undefined): number {
   return Number(/^1\.(\d+)$/.exec(String(version))?.[1] ?? API_MINOR_MIN);
 }
 
-export async function read(answer: AsyncIterable<Uint8Array>, take: (piece: Uint8Array) => void): Promise<void> {
-  for await (const piece of answer) take(piece);
+export async function read(response: AsyncIterable<Uint8Array>, onChunk: (chunk: Uint8Array) => void): Promise<void> {
+  for await (const chunk of response) onChunk(chunk);
 }
 
-export async function* linesOf(answer: AsyncIterable<Uint8Array>): AsyncIterable<string> {
+export async function* linesOf(response: AsyncIterable<Uint8Array>): AsyncIterable<string> {
   const decoder = new TextDecoder();
   let rest = "";
-  for await (const piece of answer) {
-    const lines = (rest + decoder.decode(piece, { stream: true })).split("\n");
+  for await (const chunk of response) {
+    const lines = (rest + decoder.decode(chunk, { stream: true })).split("\n");
     rest = lines.pop() ?? "";
     if (rest.length > limits.engineAnswerMaxBytes) throw new EngineError(502, "the response is too large");
     yield* lines;
@@ -133,24 +133,24 @@ export async function* linesOf(answer: AsyncIterable<Uint8Array>): AsyncIterable
 
 /** Stops reading once it has at least `maxBytes`. */
 async function firstBytes(body: AsyncIterable<Uint8Array>, maxBytes: number): Promise<Buffer> {
-  const pieces: Uint8Array[] = [];
+  const chunks: Uint8Array[] = [];
   let bytes = 0;
-  for await (const piece of body) {
-    pieces.push(piece);
-    bytes += piece.length;
+  for await (const chunk of body) {
+    chunks.push(chunk);
+    bytes += chunk.length;
     if (bytes >= maxBytes) break;
   }
-  return Buffer.concat(pieces);
+  return Buffer.concat(chunks);
 }
 
-async function textOf(body: AsyncIterable<Uint8Array>): Promise<string> {
+async function readText(body: AsyncIterable<Uint8Array>): Promise<string> {
   const bytes = await firstBytes(body, limits.engineAnswerMaxBytes + 1);
   if (bytes.length > limits.engineAnswerMaxBytes) throw new EngineError(502, "the response is too large");
   return bytes.toString();
 }
 
 /** Engine errors have the form {"message": "..."}. */
-function wordsIn(text: string): string {
+function parseErrorMessage(text: string): string {
   try {
     const { message } = JSON.parse(text) as { readonly message?: unknown };
     return typeof message === "string" ? message : text;

@@ -6,9 +6,9 @@ import { EngineError } from "./engine.ts";
 /** A failed step. Its message becomes the attempt's error. */
 export class StepError extends Error {}
 
-export async function step<T>(what: string, act: Promise<T>, explain = reasonOf): Promise<T> {
+export async function step<T>(what: string, work: Promise<T>, explain = reasonOf): Promise<T> {
   try {
-    return await act;
+    return await work;
   } catch (error) {
     throw new StepError(`${what}: ${explain(error)}`);
   }
@@ -17,22 +17,22 @@ export async function step<T>(what: string, act: Promise<T>, explain = reasonOf)
 /** Rewords well-known engine errors and passes the rest through. */
 export function reasonOf(error: unknown): string {
   if (!(error instanceof EngineError)) return "Docker or Podman didn't send a complete response";
-  const words = error.message.replaceAll(/[\p{Cc}\s]+/gu, " ").trim();
-  if (/manifest unknown|not found: manifest|No such image/i.test(words)) return "image not found";
-  const [, program] = /exec: "([^"]{1,200})": (?:executable file not found|stat .*no such file)/.exec(words) ?? [];
+  const message = error.message.replaceAll(/[\p{Cc}\s]+/gu, " ").trim();
+  if (/manifest unknown|not found: manifest|No such image/i.test(message)) return "image not found";
+  const [, program] = /exec: "([^"]{1,200})": (?:executable file not found|stat .*no such file)/.exec(message) ?? [];
   if (program !== undefined) return `program ${JSON.stringify(program)} not found in the image`;
-  const [, denied] = /exec: "([^"]{1,200})": (?:stat .*)?permission denied/.exec(words) ?? [];
+  const [, denied] = /exec: "([^"]{1,200})": (?:stat .*)?permission denied/.exec(message) ?? [];
   if (denied !== undefined) return `its program ${JSON.stringify(denied)} can't be executed: permission denied`;
-  return words.slice(0, limits.engineWordsMaxChars) || `Docker or Podman returned status ${error.status}`;
+  return message.slice(0, limits.engineWordsMaxChars) || `Docker or Podman returned status ${error.status}`;
 }
 
 /** Like `reasonOf`, but for a pull, the only step that involves a registry. */
 export function pullReasonOf(error: unknown): string {
-  const words = error instanceof EngineError ? error.message : "";
+  const message = error instanceof EngineError ? error.message : "";
   // "permission denied" on its own comes from this machine's kernel.
-  if (/(?<!permission )denied|unauthorized|authentication required/i.test(words)) {
+  if (/(?<!permission )denied|unauthorized|authentication required/i.test(message)) {
     return "image not found, or its registry requires different credentials in payload.registry";
   }
-  if (/connection refused|no such host|i\/o timeout|Client\.Timeout|server misbehaving/i.test(words)) return "can't reach its registry";
+  if (/connection refused|no such host|i\/o timeout|Client\.Timeout|server misbehaving/i.test(message)) return "can't reach its registry";
   return reasonOf(error);
 }

@@ -5,11 +5,11 @@
 import type { RunContext, RunOutcome } from "../executor.ts";
 import { limits } from "../../limits.ts";
 import { resultOmitted } from "../output/result.ts";
-import type { OwnFiles } from "../shell/environment.ts";
+import type { RunFiles } from "../shell/environment.ts";
 import { upstreamJson } from "../upstream.ts";
 import { keepingWarning } from "../exit-codes.ts";
-import { ProgressSaver, resultIn, textOfCheckpoint } from "../output/job-files.ts";
-import { archiveOf, firstFileIn, type ArchivedFile } from "./archive.ts";
+import { ProgressSaver, resultIn, checkpointFileText } from "../output/job-files.ts";
+import { createTar, firstFileIn, type ArchivedFile } from "./archive.ts";
 import { EngineError, type Engine } from "./engine.ts";
 import { reasonOf } from "./failures.ts";
 
@@ -18,7 +18,7 @@ const RESULT = `/${FOLDER}/result`;
 const UPSTREAM = `/${FOLDER}/upstream`;
 const CHECKPOINT = `/${FOLDER}/checkpoint`;
 
-export function fileNamesFor({ keepsResult, upstream }: RunContext): OwnFiles {
+export function fileNamesFor({ keepsResult, upstream }: RunContext): RunFiles {
   return { result: keepsResult === true ? RESULT : undefined, checkpoint: CHECKPOINT, upstream: upstream && UPSTREAM };
 }
 
@@ -40,12 +40,12 @@ export class ContainerFiles {
   /** Copies the initial files in before the container starts. */
   async begin(): Promise<void> {
     const { checkpoint, upstream } = this.context;
-    const text = checkpoint === undefined ? undefined : textOfCheckpoint(checkpoint);
+    const text = checkpoint === undefined ? undefined : checkpointFileText(checkpoint);
     const file = text === undefined ? [] : [{ name: CHECKPOINT.slice(1), mode: 0o666, text }];
-    const followed = upstream === undefined ? [] : [{ name: UPSTREAM.slice(1), mode: 0o444, text: upstreamJson(upstream) }];
-    const body = archiveOf([{ name: FOLDER, mode: 0o777 }, ...file, ...followed]); // writable by any user (P2)
+    const upstreamFile = upstream === undefined ? [] : [{ name: UPSTREAM.slice(1), mode: 0o444, text: upstreamJson(upstream) }];
+    const body = createTar([{ name: FOLDER, mode: 0o777 }, ...file, ...upstreamFile]); // writable by any user (P2)
     await this.engine.ask(`/containers/${this.container}/archive`, { method: "PUT", query: { path: "/" }, body });
-    if (text !== undefined) this.seen = stampOf(firstFileIn(archiveOf(file)));
+    if (text !== undefined) this.seen = stampOf(firstFileIn(createTar(file)));
   }
 
   /** Saves the checkpoint if it has changed. Read errors are ignored, since `end` tries again. */

@@ -3,12 +3,12 @@
 
 import type { OutputSink } from "../executor.ts";
 
-const HEAD_BYTES = 8;
+const HEADER_BYTES = 8;
 const STDERR = 2;
 
 export class OutputDemuxer {
   private readonly output: OutputSink;
-  private readonly head = Buffer.alloc(HEAD_BYTES);
+  private readonly head = Buffer.alloc(HEADER_BYTES);
   private headBytes = 0;
   private left = 0;
 
@@ -17,18 +17,18 @@ export class OutputDemuxer {
   }
 
   /** Forwards output immediately. Only an incomplete header is buffered. */
-  write(piece: Uint8Array): void {
-    for (let at = 0; at < piece.length;) {
+  write(chunk: Uint8Array): void {
+    for (let at = 0; at < chunk.length;) {
       if (this.left === 0) {
-        const taken = piece.subarray(at, at + HEAD_BYTES - this.headBytes);
+        const taken = chunk.subarray(at, at + HEADER_BYTES - this.headBytes);
         this.head.set(taken, this.headBytes);
         this.headBytes += taken.length;
         at += taken.length;
-        if (this.headBytes < HEAD_BYTES) return;
+        if (this.headBytes < HEADER_BYTES) return;
         this.headBytes = 0;
         this.left = this.head.readUInt32BE(4);
       } else {
-        const text = piece.subarray(at, at + this.left);
+        const text = chunk.subarray(at, at + this.left);
         this.output.write(this.head[0] === STDERR ? "stderr" : "stdout", text);
         this.left -= text.length;
         at += text.length;

@@ -32,9 +32,9 @@ export function randomId(system: System): string {
 export function ownerIn(dataDir: string, system: System): Owner {
   const file = join(dataDir, "containers");
   // A full disk may have left the file empty.
-  const isDrawn = existsSync(file) && statSync(file).size > 0;
-  if (!isDrawn) writeFileSync(file, randomId(system) + randomId(system), { mode: 0o600, flush: true });
-  return { id: readFileSync(file, "utf8").trim(), maker: makerOf(process.pid) ?? "" };
+  const hasId = existsSync(file) && statSync(file).size > 0;
+  if (!hasId) writeFileSync(file, randomId(system) + randomId(system), { mode: 0o600, flush: true });
+  return { id: readFileSync(file, "utf8").trim(), maker: processIdentity(process.pid) ?? "" };
 }
 
 export function labelsOf({ id, maker }: Owner, { jobId, executionId }: Pick<RunContext, "jobId" | "executionId">): Labels {
@@ -42,7 +42,7 @@ export function labelsOf({ id, maker }: Owner, { jobId, executionId }: Pick<RunC
 }
 
 /** Empty if the process has ended, and undefined if the system can't tell. */
-export function makerOf(pid: number): string | undefined {
+export function processIdentity(pid: number): string | undefined {
   try {
     return process.platform === "linux" ? makerFromProc(pid) : makerFromPs(pid);
   } catch {
@@ -69,38 +69,38 @@ function makerFromPs(pid: number): string | undefined {
 }
 
 /** Undefined if the process that created the container isn't visible from here. */
-function isMakerAlive(labels: Labels, own: Owner): boolean | undefined {
+function isCreatorAlive(labels: Labels, own: Owner): boolean | undefined {
   const maker = labels[MAKER] ?? "";
   const [boot = "", space = "", pid] = maker.split(" ");
   if (boot === "" || !own.maker.startsWith(`${boot} ${space} `)) return undefined;
-  const current = makerOf(Number(pid));
+  const current = processIdentity(Number(pid));
   return current === undefined ? undefined : current === maker;
 }
 
-function isLeft(labels: Labels, own: Owner, mayBeCopy: boolean): boolean {
-  const isAlive = isMakerAlive(labels, own);
+function isOrphan(labels: Labels, own: Owner, mayBeCopy: boolean): boolean {
+  const isAlive = isCreatorAlive(labels, own);
   if (labels[OWNER] !== own.id) return isAlive === false;
   return !(mayBeCopy && isAlive === true && labels[MAKER] !== own.maker);
 }
 
-type Listed = { readonly Id: string; readonly Labels: Labels | null };
+type ContainerSummary = { readonly Id: string; readonly Labels: Labels | null };
 
 /**
  * Call before `own` starts any container. Returns the executions whose containers were removed. Set `mayBeCopy` if the directory could be a
  * copy of a running node's, and so share its id.
  */
-export async function removeLeft(engine: Engine, own: Owner, mayBeCopy = false): Promise<RunLogFields[]> {
+export async function removeOrphans(engine: Engine, own: Owner, mayBeCopy = false): Promise<RunLogFields[]> {
   const filters = JSON.stringify({ label: [OWNER] });
-  const all = (await engine.ask("/containers/json", { query: { all: "true", filters } })) as readonly Listed[];
-  const left = all.filter(({ Labels: labels }) => isLeft(labels ?? {}, own, mayBeCopy));
-  for (const { Id: id } of left) await removeContainer(engine, id);
-  return left.map(({ Labels: labels }) => ({ jobId: labels?.[JOB], executionId: labels?.[EXECUTION] ?? "" }));
+  const all = (await engine.ask("/containers/json", { query: { all: "true", filters } })) as readonly ContainerSummary[];
+  const orphans = all.filter(({ Labels: labels }) => isOrphan(labels ?? {}, own, mayBeCopy));
+  for (const { Id: id } of orphans) await removeContainer(engine, id);
+  return orphans.map(({ Labels: labels }) => ({ jobId: labels?.[JOB], executionId: labels?.[EXECUTION] ?? "" }));
 }
 
 /** Cleans up after a create request whose outcome is unknown. */
 export async function removeIfOwn(engine: Engine, name: string, own: Owner): Promise<void> {
   try {
-    const { Config: config } = (await engine.ask(`/containers/${name}/json`)) as { readonly Config?: Pick<Listed, "Labels"> };
+    const { Config: config } = (await engine.ask(`/containers/${name}/json`)) as { readonly Config?: Pick<ContainerSummary, "Labels"> };
     if (config?.Labels?.[OWNER] === own.id && config.Labels[MAKER] === own.maker) await removeContainer(engine, name);
   } catch (error) {
     if ((error as { readonly status?: number }).status !== 404) throw error;

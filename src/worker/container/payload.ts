@@ -7,14 +7,14 @@ import { isAbsolute, normalize, relative } from "node:path";
 import { limits } from "../../limits.ts";
 import { payloadFields, recordOf, textOf, unprocessable } from "../payload.ts";
 import { revealed, uncheckedSecret, type SecretOf } from "../secrets/references.ts";
-import { parseEnvironment, passedText } from "../shell/command.ts";
+import { parseEnvironment, parseArgument } from "../shell/command.ts";
 import type { Environment } from "../shell/environment.ts";
-import { placeIn } from "../alerts/templates.ts";
+import { firstPlaceholder } from "../alerts/templates.ts";
 
 export type Mount = { readonly source: string; readonly target: string; readonly isReadOnly: boolean };
 export type RegistryLogin = { readonly user: string; readonly password: string };
 
-export type ContainerOrder = {
+export type ContainerSpec = {
   readonly image: string;
   /** Defaults to the image's command. */
   readonly command: readonly string[] | undefined;
@@ -35,17 +35,17 @@ const VOLUME = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,127}$/;
 
 /** Runs the checks that don't depend on a node's settings. */
 export function checkOrder(payload: unknown, isAlert = false): void {
-  parseOrder(payload);
-  if (isAlert) refuseTold(payload);
+  parseContainerSpec(payload);
+  if (isAlert) rejectPlaceholders(payload);
 }
 
-export function parseOrder(payload: unknown, secretOf?: SecretOf): ContainerOrder {
+export function parseContainerSpec(payload: unknown, secretOf?: SecretOf): ContainerSpec {
   const { image, entrypoint, command, cwd, env = {}, mounts = [], memory_mb, cpu, registry } = payloadFields(payload, "container");
   if (image === undefined) throw unprocessable("payload.image", "is required: an image like ghcr.io/acme/resize:3");
   return {
     image: parseImage(image),
-    command: command === undefined ? undefined : parseWords(command, "payload.command"),
-    entrypoint: entrypoint === undefined ? undefined : parseWords(entrypoint, "payload.entrypoint"),
+    command: command === undefined ? undefined : parseArgv(command, "payload.command"),
+    entrypoint: entrypoint === undefined ? undefined : parseArgv(entrypoint, "payload.entrypoint"),
     cwd: cwd === undefined ? undefined : parseCwd(cwd),
     env: parseEnvironment(env, secretOf ?? uncheckedSecret),
     mounts: parseMounts(mounts),
@@ -56,10 +56,10 @@ export function parseOrder(payload: unknown, secretOf?: SecretOf): ContainerOrde
 }
 
 /** Rejects placeholders, because a container receives an alert only through environment variables. */
-function refuseTold(payload: unknown): void {
-  const place = placeIn(JSON.stringify(payload) ?? "");
-  if (place === undefined) return;
-  throw unprocessable("payload", `{{${place}}} isn't substituted here: read $PAWL_${place.toUpperCase()} in the container`);
+function rejectPlaceholders(payload: unknown): void {
+  const placeholder = firstPlaceholder(JSON.stringify(payload) ?? "");
+  if (placeholder === undefined) return;
+  throw unprocessable("payload", `{{${placeholder}}} isn't substituted here: read $PAWL_${placeholder.toUpperCase()} in the container`);
 }
 
 function parseImage(value: unknown): string {
@@ -69,15 +69,15 @@ function parseImage(value: unknown): string {
   throw unprocessable("payload.image", `expected an image name, like ghcr.io/acme/resize:3, got ${got}`);
 }
 
-function parseWords(value: unknown, field: string): string[] {
+function parseArgv(value: unknown, field: string): string[] {
   if (!Array.isArray(value) || value.length === 0 || value.length > limits.argvMax) {
     throw unprocessable(field, `expected a list of 1 to ${limits.argvMax} strings, like ["resize", "--all"]`);
   }
-  return value.map((word: unknown, at) => passedText(word, `${field}.${at}`));
+  return value.map((word: unknown, at) => parseArgument(word, `${field}.${at}`));
 }
 
 function parseCwd(value: unknown): string {
-  const cwd = passedText(value, "payload.cwd");
+  const cwd = parseArgument(value, "payload.cwd");
   if (isAbsolute(cwd)) return cwd;
   throw unprocessable("payload.cwd", "expected an absolute path in the container, like /app");
 }
@@ -98,21 +98,21 @@ function parseMounts(value: unknown): Mount[] {
 }
 
 function parseSource(value: unknown, field: string): string {
-  const source = passedText(value, field);
+  const source = parseArgument(value, field);
   if (VOLUME.test(source) || isAbsolute(source)) return source;
   throw unprocessable(field, "expected a volume name or the absolute path of a directory");
 }
 
 function parseTarget(value: unknown, field: string): string {
-  const target = passedText(value, field);
+  const target = parseArgument(value, field);
   if (isAbsolute(target) && normalize(target) !== "/") return target;
   throw unprocessable(field, "expected an absolute path in the container, like /cache");
 }
 
 function numberIn(value: unknown, field: string, low: number, high: number, step: number): number | undefined {
   if (value === undefined) return undefined;
-  const isRight = typeof value === "number" && value >= low && value <= high && (step !== 1 || Number.isInteger(value));
-  if (!isRight) throw unprocessable(field, `expected ${step === 1 ? "an integer" : "a number"} from ${low} to ${high}`);
+  const isValid = typeof value === "number" && value >= low && value <= high && (step !== 1 || Number.isInteger(value));
+  if (!isValid) throw unprocessable(field, `expected ${step === 1 ? "an integer" : "a number"} from ${low} to ${high}`);
   return value;
 }
 
@@ -128,13 +128,13 @@ function parseLogin(value: unknown, secretOf: SecretOf | undefined): RegistryLog
 }
 
 /** Resolves each directory to its real path (O1). Throws if this node doesn't allow mounting it. */
-export function openedMounts(mounts: readonly Mount[], folders: readonly string[]): Mount[] {
-  const open = folders.flatMap((folder) => realPathOf(folder) ?? []);
+export function resolveMounts(mounts: readonly Mount[], folders: readonly string[]): Mount[] {
+  const allowed = folders.flatMap((folder) => realPathOf(folder) ?? []);
   return mounts.map((mount, at) => {
     if (!isAbsolute(mount.source)) return mount;
     const field = `payload.mounts.${at}.source`;
     const source = realPathOf(mount.source);
-    if (source !== undefined && open.some((folder) => isWithin(source, folder))) return { ...mount, source };
+    if (source !== undefined && allowed.some((folder) => isWithin(source, folder))) return { ...mount, source };
     // Reveal whether a path exists only within the allowed directories.
     const name = normalize(mount.source);
     if (source === undefined && folders.some((folder) => isWithin(name, normalize(folder)))) {
@@ -145,8 +145,8 @@ export function openedMounts(mounts: readonly Mount[], folders: readonly string[
 }
 
 function isWithin(path: string, folder: string): boolean {
-  const way = relative(folder, path);
-  return way === "" || (way !== ".." && !way.startsWith("../") && !isAbsolute(way));
+  const subpath = relative(folder, path);
+  return subpath === "" || (subpath !== ".." && !subpath.startsWith("../") && !isAbsolute(subpath));
 }
 
 function realPathOf(path: string): string | undefined {

@@ -4,15 +4,15 @@
 import { limits } from "../../limits.ts";
 import type { System, Timer } from "../../system.ts";
 
-export type Look = () => Promise<void>;
+export type ContainerPoll = () => Promise<void>;
 
 /** The minimum pause between polls, as a multiple of the last poll's duration. */
-const REST_TIMES = 10;
+const PAUSE_FACTOR = 10;
 
-export class Rounds {
+export class PollTimer {
   private readonly system: System;
   /** Least recently polled first. */
-  private readonly looks = new Set<Look>();
+  private readonly looks = new Set<ContainerPoll>();
   private timer: Timer | undefined;
   private isLooking = false;
 
@@ -20,22 +20,22 @@ export class Rounds {
     this.system = system;
   }
 
-  /** `look` must not throw. */
-  add(look: Look): void {
-    this.looks.add(look);
+  /** `poll` must not throw. */
+  add(poll: ContainerPoll): void {
+    this.looks.add(poll);
     this.plan(0);
   }
 
-  remove(look: Look): void {
-    this.looks.delete(look);
+  remove(poll: ContainerPoll): void {
+    this.looks.delete(poll);
     if (this.looks.size > 0) return;
     this.timer?.cancel();
     this.timer = undefined;
   }
 
-  private plan(restMs: number): void {
+  private plan(pauseMs: number): void {
     if (this.isLooking || this.timer !== undefined || this.looks.size === 0) return;
-    const waitMs = Math.max(restMs, limits.containerLookMs / this.looks.size);
+    const waitMs = Math.max(pauseMs, limits.containerLookMs / this.looks.size);
     this.timer = this.system.after(waitMs, () => void this.lookAtNext());
   }
 
@@ -49,6 +49,6 @@ export class Rounds {
     const beganMs = this.system.monotonicMs();
     await next();
     this.isLooking = false;
-    this.plan(REST_TIMES * (this.system.monotonicMs() - beganMs));
+    this.plan(PAUSE_FACTOR * (this.system.monotonicMs() - beganMs));
   }
 }

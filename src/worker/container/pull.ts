@@ -7,23 +7,23 @@ import type { RegistryLogin } from "./payload.ts";
 /** Throws EngineError if the pull fails. Stops immediately if the attempt is aborted. */
 export async function pull(engine: Engine, image: string, login: RegistryLogin | undefined, context: RunContext): Promise<void> {
   context.output.write("log", `info pulling ${image}\n`);
-  const { name, tag } = partsOf(image);
-  const headers = login === undefined ? undefined : { "x-registry-auth": loginText(login, name) };
-  const answer = await engine.stream("/images/create", {
+  const { name, tag } = splitImage(image);
+  const headers = login === undefined ? undefined : { "x-registry-auth": registryAuth(login, name) };
+  const response = await engine.stream("/images/create", {
     method: "POST",
     query: { fromImage: name, tag },
     signal: context.signal,
     ...(headers && { headers }),
   });
-  for await (const line of linesOf(answer)) {
+  for await (const line of linesOf(response)) {
     context.heartbeat?.();
-    const { error } = lineOf(line);
+    const { error } = parseProgress(line);
     if (error !== undefined) throw new EngineError(500, error);
   }
 }
 
 /** The tag defaults to "latest", because without one the engine would pull every tag. */
-export function partsOf(image: string): { readonly name: string; readonly tag: string } {
+export function splitImage(image: string): { readonly name: string; readonly tag: string } {
   const [named = "", digest] = image.split("@");
   const at = named.lastIndexOf(":");
   const hasTag = at > named.lastIndexOf("/");
@@ -31,7 +31,7 @@ export function partsOf(image: string): { readonly name: string; readonly tag: s
 }
 
 /** Encodes the credentials for the registry in the image name, or for Docker Hub if there is none. */
-function loginText({ user, password }: RegistryLogin, name: string): string {
+function registryAuth({ user, password }: RegistryLogin, name: string): string {
   const [host = ""] = name.split("/");
   const isHost = name.includes("/") && (/[.:]/.test(host) || host === "localhost");
   const login = { username: user, password, serveraddress: isHost ? host : "https://index.docker.io/v1/" };
@@ -40,7 +40,7 @@ function loginText({ user, password }: RegistryLogin, name: string): string {
 }
 
 /** A pull reports both progress and failure as JSON lines. */
-function lineOf(line: string): { readonly error?: string } {
+function parseProgress(line: string): { readonly error?: string } {
   if (line.trim() === "") return {};
   const { error } = JSON.parse(line) as { readonly error?: unknown };
   if (error === undefined) return {};

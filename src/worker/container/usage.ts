@@ -6,7 +6,7 @@ import { limits } from "../../limits.ts";
 import type { System, Timer } from "../../system.ts";
 import { linesOf, type Engine } from "./engine.ts";
 
-type Told = {
+type StatsSample = {
   readonly cpu_stats?: { readonly cpu_usage?: { readonly total_usage?: number } };
   readonly memory_stats?: { readonly usage?: number; readonly stats?: Readonly<Record<string, number>> };
 };
@@ -35,15 +35,15 @@ export class Meter {
 
   private async follow(engine: Engine, container: string): Promise<void> {
     try {
-      const answer = await engine.stream(`/containers/${container}/stats`, { query: { stream: "true" }, signal: this.reading.signal });
-      for await (const line of linesOf(answer)) if (line.trim() !== "") this.take(JSON.parse(line) as Told);
+      const response = await engine.stream(`/containers/${container}/stats`, { query: { stream: "true" }, signal: this.reading.signal });
+      for await (const line of linesOf(response)) if (line.trim() !== "") this.take(JSON.parse(line) as StatsSample);
     } catch {
       // The container has exited, or this engine doesn't report statistics.
       return;
     }
   }
 
-  private take({ cpu_stats: cpu, memory_stats: memory }: Told): void {
+  private take({ cpu_stats: cpu, memory_stats: memory }: StatsSample): void {
     const { inactive_file: idle, total_inactive_file: allIdle } = memory?.stats ?? {};
     this.cpuNs = Math.max(this.cpuNs, cpu?.cpu_usage?.total_usage ?? 0);
     // Exclude the reclaimable page cache, as `docker stats` does.

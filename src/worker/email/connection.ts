@@ -7,13 +7,13 @@ import { limits } from "../../limits.ts";
 import { realSystem } from "../../system.ts";
 import { NameResolver } from "../http/dns.ts";
 
-type Connected = (error: Error | null, opened?: { readonly connection: Socket }) => void;
+type ConnectCallback = (error: Error | null, opened?: { readonly connection: Socket }) => void;
 
 /** Node's default of 250 ms gives up on a distant server's first address too early. */
 const ADDRESS_TIMEOUT_MS = limits.emailConnectTimeoutMs / 4;
 
 /** Errors use Nodemailer's codes so that failures.ts recognizes them. */
-export function connector({ host, port }: Address): (options: unknown, done: Connected) => void {
+export function connector({ host, port }: Address): (options: unknown, done: ConnectCallback) => void {
   // A hung lookup ties up a thread in the pool that LevelDB uses, so allow only one at a time.
   const names = new NameResolver({ system: realSystem, resolve: dns.lookup, ownMax: 1 });
   const lookup: LookupFunction = (name, options, found) => {

@@ -1,6 +1,6 @@
 // Error messages for undelivered mail. They quote the server's response, since only its operators may know what it means.
 
-import { failureWords } from "../http/failures.ts";
+import { describeNetworkError } from "../http/failures.ts";
 
 export type MailFailure = Error & {
   readonly code?: string;
@@ -15,7 +15,7 @@ export type MailFailure = Error & {
 
 const REPLY_SHOWN_CHARS = 200;
 
-const WORDS: Readonly<Record<string, string>> = {
+const MESSAGES: Readonly<Record<string, string>> = {
   ETIMEDOUT: "the server didn't respond in time",
   ECONNECTION: "the server closed the connection before accepting the message",
   ETLS: "TLS handshake failed; if the server doesn't support TLS, use smtp:// and ?tls=never in email.url",
@@ -54,12 +54,12 @@ const NO_TLS_FOR_LOGIN =
   "the server refused STARTTLS, so the login wasn't sent: use a port with TLS, or set ?tls=never in email.url to send it unencrypted";
 const TOKEN_REJECTED = "the server rejected the access token: check email.oauth_scope, and that the client may send as email.oauth_user";
 
-/** `place` is the server's host and port. */
-export function mailFailureText(error: unknown, place: string, login?: Login): string {
-  if (!(error instanceof Error)) return `${place}: the message could not be sent`;
+/** `endpoint` is the server's host and port. */
+export function mailFailureText(error: unknown, endpoint: string, login?: Login): string {
+  if (!(error instanceof Error)) return `${endpoint}: the message could not be sent`;
   const { code = "", originalCode = code, command = "", response } = error as MailFailure;
-  const said = response === undefined ? "" : ` (${quotedReply(response)})`;
-  return `${place}: ${knownCause(error, login) ?? causeIn(error) ?? wordsFor(code, originalCode, command, error)}${said}`;
+  const quoted = response === undefined ? "" : ` (${quotedReply(response)})`;
+  return `${endpoint}: ${knownCause(error, login) ?? causeIn(error) ?? describeCode(code, originalCode, command, error)}${quoted}`;
 }
 
 function knownCause({ code, command, response = "", responseCode = 0 }: MailFailure, login: Login): string | undefined {
@@ -76,26 +76,26 @@ function causeIn({ responseCode = 0, response = "", command = "" }: MailFailure)
   if (responseCode === 538 || (responseCode === 530 && /TLS|encrypt/i.test(response))) {
     return "the server requires TLS: remove ?tls=never from email.url, or use smtps://";
   }
-  if (responseCode === 530) return WORDS["ENOAUTH"];
+  if (responseCode === 530) return MESSAGES["ENOAUTH"];
   if (command === "STARTTLS") return undefined;
   if (responseCode >= 400 && responseCode < 500) return "the server can't accept the message right now";
   if (command !== "MAIL FROM" && command !== "RCPT TO") return undefined;
-  if (/authentication (?:is )?required|not authenticated/i.test(response)) return WORDS["ENOAUTH"];
+  if (/authentication (?:is )?required|not authenticated/i.test(response)) return MESSAGES["ENOAUTH"];
   if (/\brelay(?:ing)? (?:access )?(?:denied|not permitted)|unable to relay/i.test(response)) {
     return "the server doesn't relay email for this node; it may require a user and password in email.url";
   }
   return responseCode === 552 && command === "MAIL FROM" ? "the message is too large for the server" : undefined;
 }
 
-function wordsFor(code: string, originalCode: string, command: string, error: Error): string {
+function describeCode(code: string, originalCode: string, command: string, error: Error): string {
   if (command === "MAIL FROM") return "the server rejected the sender: check email.from";
   if (command === "RCPT TO") return "the server rejected the recipients in payload.to";
   if (code === "ESOCKET" || originalCode !== code) {
     const isTls = originalCode === "EPROTO" || originalCode.startsWith("ERR_SSL_");
     if (isTls) return `TLS handshake failed; smtps:// is for servers that use implicit TLS, usually on port 465 (${originalCode})`;
-    return failureWords(Object.assign(error, { code: originalCode }));
+    return describeNetworkError(Object.assign(error, { code: originalCode }));
   }
-  return WORDS[code] ?? "the message could not be sent";
+  return MESSAGES[code] ?? "the message could not be sent";
 }
 
 export function quotedReply(response: string): string {

@@ -12,7 +12,7 @@ import { formatInstant } from "../../base/time.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import { failedWith, succeeded, type Executor } from "../executor.ts";
-import { messageOf, parseEmail } from "./message.ts";
+import { buildEmail, parseEmail } from "./message.ts";
 
 export type InboxSettings = { readonly folder: string; readonly from: MailAddress };
 
@@ -43,10 +43,10 @@ export class Inbox {
     const draft = join(drafts, "mail");
     try {
       writeFileSync(draft, JSON.stringify(mail), { mode: 0o600 });
-      const kept = this.ids();
-      let id = (kept[0] ?? 0) + 1;
-      while (!linked(draft, this.fileOf(id))) id++;
-      for (const old of kept) if (old <= id - limits.inboxMailsMax) rmSync(this.fileOf(old), { force: true });
+      const existing = this.ids();
+      let id = (existing[0] ?? 0) + 1;
+      while (!tryLink(draft, this.fileOf(id))) id++;
+      for (const old of existing) if (old <= id - limits.inboxMailsMax) rmSync(this.fileOf(old), { force: true });
       return id;
     } finally {
       rmSync(drafts, { recursive: true, force: true });
@@ -87,7 +87,7 @@ export function inboxExecutor({ folder, from }: InboxSettings, system: Pick<Syst
     type: "email",
     validate: (payload) => void parseEmail(payload),
     run(context) {
-      const { to, subject, text } = messageOf(context, from);
+      const { to, subject, text } = buildEmail(context, from);
       try {
         const id = inbox.add({
           received_at: formatInstant(system.wallMs()),
@@ -95,8 +95,8 @@ export function inboxExecutor({ folder, from }: InboxSettings, system: Pick<Syst
           execution_id: context.executionId,
           from: addressText(from),
           to: to.map(addressText),
-          subject: cut(subject, limits.emailSubjectMaxChars),
-          text: cut(text, limits.inboxTextMaxChars),
+          subject: truncate(subject, limits.emailSubjectMaxChars),
+          text: truncate(text, limits.inboxTextMaxChars),
           truncated: text.length > limits.inboxTextMaxChars,
         });
         context.output.write("response", `not sent, but kept in the inbox as email ${id}\n`);
@@ -109,15 +109,15 @@ export function inboxExecutor({ folder, from }: InboxSettings, system: Pick<Syst
 }
 
 function addressText({ name, address }: MailAddress): string {
-  return cut(name === "" ? address : `${name} <${address}>`, limits.inboxAddressMaxChars);
+  return truncate(name === "" ? address : `${name} <${address}>`, limits.inboxAddressMaxChars);
 }
 
-function cut(text: string, maxChars: number): string {
+function truncate(text: string, maxChars: number): string {
   return text.slice(0, maxChars).toWellFormed();
 }
 
 /** False if the name is taken. */
-function linked(file: string, name: string): boolean {
+function tryLink(file: string, name: string): boolean {
   try {
     linkSync(file, name);
     return true;

@@ -20,10 +20,10 @@ export function parseEmail(payload: unknown): Email {
   if (line !== undefined && line.length > limits.emailSubjectMaxChars) {
     throw unprocessable("payload.subject", `at most ${limits.emailSubjectMaxChars} characters are allowed`);
   }
-  return { to: recipients(to), subject: line, text: text === undefined ? undefined : textOf(text, "payload.text") };
+  return { to: parseRecipients(to), subject: line, text: text === undefined ? undefined : textOf(text, "payload.text") };
 }
 
-function recipients(value: unknown): MailAddress[] {
+function parseRecipients(value: unknown): MailAddress[] {
   const given: readonly unknown[] = Array.isArray(value) ? value : splitMailAddresses(textOf(value ?? "", "payload.to"));
   if (given.length === 0 || given.length > limits.emailRecipientsMax) {
     throw unprocessable("payload.to", `expected 1 to ${limits.emailRecipientsMax} addresses, like "ops@example.com"`);
@@ -39,22 +39,22 @@ function refuseAddress(text: string): never {
 }
 
 /** Builds an execution's message. `from` supplies the domain of its Message-ID. */
-export function messageOf(context: RunContext, from: MailAddress): EmailMessage {
+export function buildEmail(context: RunContext, from: MailAddress): EmailMessage {
   const email = parseEmail(context.payload);
-  const { subject, text } = toldOf(email, context);
+  const { subject, text } = subjectAndText(email, context);
   return { to: email.to, subject, text, messageId: `<${context.executionId}@${from.address.split("@")[1]}>` };
 }
 
 /** A missing subject or text defaults to the alert, the upstream outcomes or the due time, depending on the job. */
-function toldOf({ subject, text }: Email, context: RunContext): { subject: string; text: string } {
+function subjectAndText({ subject, text }: Email, context: RunContext): { subject: string; text: string } {
   const { jobId, news, upstream, scheduledAtMs, executionId } = context;
   if (news !== undefined) {
     const template = new Template(wordsOf(news, executionId));
     const line = template.fill(subject ?? "{{title}}", (word) => word.replaceAll("\n", "; "));
     return { subject: String(line), text: String(template.fill(text ?? "{{details}}")) };
   }
-  const ends = upstream?.map((run) => `${run.jobId} ${run.status}`) ?? [];
-  const [first = `${jobId}, due at ${formatInstant(scheduledAtMs)}`] = ends;
-  const others = ends.length > 1 ? `, and ${ends.length - 1} more` : "";
-  return { subject: subject ?? `${first}${others}`, text: text ?? (ends.length === 0 ? first : ends.join("\n")) };
+  const outcomes = upstream?.map((run) => `${run.jobId} ${run.status}`) ?? [];
+  const [first = `${jobId}, due at ${formatInstant(scheduledAtMs)}`] = outcomes;
+  const others = outcomes.length > 1 ? `, and ${outcomes.length - 1} more` : "";
+  return { subject: subject ?? `${first}${others}`, text: text ?? (outcomes.length === 0 ? first : outcomes.join("\n")) };
 }

@@ -52,13 +52,13 @@ export class AccessTokens {
   }
 
   private async fetch(): Promise<string> {
-    const askedAtMs = this.system.monotonicMs();
+    const requestedAtMs = this.system.monotonicMs();
     const { status, fields } = await this.post();
     const { access_token: token, refresh_token: rotated, expires_in: seconds } = fields;
     if (status !== 200 || typeof token !== "string" || token === "") throw this.refusal({ status, fields });
     if (this.refreshToken !== undefined && typeof rotated === "string" && rotated !== "") this.refreshToken = rotated;
     // Cache the token for half its lifetime, to allow for a slow mail server. If the lifetime is unknown, use it once.
-    this.cached = { token, untilMs: askedAtMs + (Number(seconds) || 0) * 500 };
+    this.cached = { token, untilMs: requestedAtMs + (Number(seconds) || 0) * 500 };
     return token;
   }
 
@@ -98,8 +98,8 @@ export class AccessTokens {
     }
     const secrets = Object.entries({ "email.oauth_client_secret": clientSecret, "email.oauth_refresh_token": this.refreshToken });
     const mask = new Mask(new Map(secrets.filter((entry): entry is [string, string] => entry[1] !== undefined)));
-    const said = quotedReply(mask.text(typeof description === "string" ? `${error}: ${description}` : error));
-    return new TokenFailure(`${start}: ${ADVICE.get(error) ?? "check the email.oauth_* settings"} (${said})`);
+    const quoted = quotedReply(mask.text(typeof description === "string" ? `${error}: ${description}` : error));
+    return new TokenFailure(`${start}: ${ADVICE.get(error) ?? "check the email.oauth_* settings"} (${quoted})`);
   }
 }
 

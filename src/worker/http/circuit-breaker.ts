@@ -50,18 +50,18 @@ export class Circuits {
   /** Wraps a connector to record which connections succeed and fail. */
   watching(connect: buildConnector.connector): buildConnector.connector {
     return (target, callback) =>
-      connect(target, (...answer) => {
-        const [error] = answer;
+      connect(target, (...result) => {
+        const [error] = result;
         if (error === null) this.answered(originOf(target));
         else if (isUnreachable(error)) this.failed(originOf(target));
-        callback(...answer);
+        callback(...result);
       });
   }
 
   private failed(origin: string): void {
     const nowMs = this.system.monotonicMs();
     const circuit = this.circuits.get(origin) ?? this.added(origin);
-    if (nowMs - circuit.failedAtMs > limits.circuitForgetMs) Object.assign(circuit, unbroken);
+    if (nowMs - circuit.failedAtMs > limits.circuitForgetMs) Object.assign(circuit, CLOSED_CIRCUIT);
     circuit.failedAtMs = nowMs;
     circuit.failures++;
     // Attempts already in flight when the circuit opened don't extend the cooldown.
@@ -74,7 +74,7 @@ export class Circuits {
   private added(origin: string): Circuit {
     const [oldest] = this.circuits.keys();
     if (this.circuits.size >= limits.circuitsMax && oldest !== undefined) this.circuits.delete(oldest);
-    const circuit = { ...unbroken, failedAtMs: this.system.monotonicMs() };
+    const circuit = { ...CLOSED_CIRCUIT, failedAtMs: this.system.monotonicMs() };
     this.circuits.set(origin, circuit);
     return circuit;
   }
@@ -85,7 +85,7 @@ export class Circuits {
   }
 }
 
-const unbroken = { failures: 0, restMs: 0, untilMs: 0, isTrying: false };
+const CLOSED_CIRCUIT = { failures: 0, restMs: 0, untilMs: 0, isTrying: false };
 
 function originOf({ protocol, hostname, port }: buildConnector.Options): string {
   const name = hostname.includes(":") ? `[${hostname}]` : hostname;

@@ -24,12 +24,12 @@ export class KeptConnection {
   private readBytes = 0;
 
   constructor(origin: string, connect: buildConnector.connector) {
-    const noting: buildConnector.connector = (target, callback) =>
-      connect(target, (...answer) => {
-        this.socket = answer[1] ?? undefined;
-        callback(...answer);
+    const trackSocket: buildConnector.connector = (target, callback) =>
+      connect(target, (...result) => {
+        this.socket = result[1] ?? undefined;
+        callback(...result);
       });
-    this.client = new Client(origin, { ...common, pipelining: 1, connect: noting });
+    this.client = new Client(origin, { ...common, pipelining: 1, connect: trackSocket });
   }
 
   get isOpen(): boolean {
@@ -49,15 +49,15 @@ export class KeptConnection {
   }
 }
 
-type Waiting = { readonly signal: AbortSignal; readonly use: (connection: KeptConnection) => void };
+type QueuedRequest = { readonly signal: AbortSignal; readonly use: (connection: KeptConnection) => void };
 
 /** The connections to one origin, and the requests that wait for one. */
-type Line = {
+type OriginPool = {
   readonly origin: string;
   readonly all: Set<KeptConnection>;
   /** Used last in, first out, so that surplus connections time out. */
   readonly idle: KeptConnection[];
-  readonly waiting: Waiting[];
+  readonly waiting: QueuedRequest[];
   /** Requests dequeued in this event loop turn. */
   served: number;
   isTurnDue: boolean;
@@ -67,7 +67,7 @@ type Line = {
 export class KeptConnections {
   private readonly system: System;
   private readonly connect: buildConnector.connector;
-  private readonly lines = new Map<string, Line>();
+  private readonly lines = new Map<string, OriginPool>();
   private isClosed = false;
 
   constructor(system: System, connect: buildConnector.connector) {
@@ -76,22 +76,22 @@ export class KeptConnections {
   }
 
   /** Calls `use` now or later (C3), unless aborted first. `use` must send one request, and call `discard()` if it is cut off. */
-  lend(origin: string, signal: AbortSignal, use: Waiting["use"]): void {
-    const line = this.lines.get(origin) ?? this.newLine(origin);
-    const idle = line.idle.pop();
+  lend(origin: string, signal: AbortSignal, use: QueuedRequest["use"]): void {
+    const pool = this.lines.get(origin) ?? this.newLine(origin);
+    const idle = pool.idle.pop();
     if (idle !== undefined) return use(idle.reuse());
-    if (line.all.size < limits.connectionsAtOnce && line.waiting.length === 0) return use(this.newConnection(line));
-    line.waiting.push({ signal, use });
-    this.serveSoon(line);
+    if (pool.all.size < limits.connectionsAtOnce && pool.waiting.length === 0) return use(this.newConnection(pool));
+    pool.waiting.push({ signal, use });
+    this.serveSoon(pool);
   }
 
   discard(origin: string, connection: KeptConnection): void {
-    const line = this.lines.get(origin);
-    if (line?.all.delete(connection) !== true) return;
+    const pool = this.lines.get(origin);
+    if (pool?.all.delete(connection) !== true) return;
     void connection.client.destroy(unneeded);
-    const at = line.idle.indexOf(connection);
-    if (at >= 0) line.idle.splice(at, 1);
-    this.forgetIfUnused(line);
+    const at = pool.idle.indexOf(connection);
+    if (at >= 0) pool.idle.splice(at, 1);
+    this.forgetIfUnused(pool);
   }
 
   /** In-flight requests fail with `reason`, and later ones fail immediately. */
@@ -100,53 +100,53 @@ export class KeptConnections {
     for (const { all } of this.lines.values()) for (const { client } of all) void client.destroy(reason);
   }
 
-  private newLine(origin: string): Line {
-    const line: Line = { origin, all: new Set(), idle: [], waiting: [], served: 0, isTurnDue: false };
-    this.lines.set(origin, line);
-    return line;
+  private newLine(origin: string): OriginPool {
+    const pool: OriginPool = { origin, all: new Set(), idle: [], waiting: [], served: 0, isTurnDue: false };
+    this.lines.set(origin, pool);
+    return pool;
   }
 
-  private forgetIfUnused(line: Line): void {
-    if (line.all.size === 0 && !line.isTurnDue) this.lines.delete(line.origin);
+  private forgetIfUnused(pool: OriginPool): void {
+    if (pool.all.size === 0 && !pool.isTurnDue) this.lines.delete(pool.origin);
   }
 
-  private newConnection(line: Line): KeptConnection {
-    const connection = new KeptConnection(line.origin, this.connect);
+  private newConnection(pool: OriginPool): KeptConnection {
+    const connection = new KeptConnection(pool.origin, this.connect);
     const { client } = connection;
-    line.all.add(connection);
-    client.on("drain", () => this.release(line, connection));
+    pool.all.add(connection);
+    client.on("drain", () => this.release(pool, connection));
     client.on("disconnect", () => {
       // If a request is still unsent, undici reconnects.
-      if (client.stats.size === 0) this.discard(line.origin, connection);
+      if (client.stats.size === 0) this.discard(pool.origin, connection);
     });
     if (this.isClosed) void client.destroy(unneeded);
     return connection;
   }
 
-  private release(line: Line, connection: KeptConnection): void {
-    if (!connection.isOpen) return this.discard(line.origin, connection);
-    const next = nextOf(line);
-    if (next === undefined) line.idle.push(connection);
+  private release(pool: OriginPool, connection: KeptConnection): void {
+    if (!connection.isOpen) return this.discard(pool.origin, connection);
+    const next = dequeue(pool);
+    if (next === undefined) pool.idle.push(connection);
     else next.use(connection.reuse());
   }
 
-  private serveSoon(line: Line): void {
-    if (line.isTurnDue) return;
-    line.isTurnDue = true;
-    line.served = 0;
+  private serveSoon(pool: OriginPool): void {
+    if (pool.isTurnDue) return;
+    pool.isTurnDue = true;
+    pool.served = 0;
     this.system.soon(() => {
-      while (line.served < limits.requestsPerTurn && line.waiting.length > 0) nextOf(line)?.use(this.newConnection(line));
-      line.isTurnDue = false;
-      if (line.waiting.length > 0) this.serveSoon(line);
-      else this.forgetIfUnused(line);
+      while (pool.served < limits.requestsPerTurn && pool.waiting.length > 0) dequeue(pool)?.use(this.newConnection(pool));
+      pool.isTurnDue = false;
+      if (pool.waiting.length > 0) this.serveSoon(pool);
+      else this.forgetIfUnused(pool);
     });
   }
 }
 
-function nextOf(line: Line): Waiting | undefined {
-  let next = line.waiting.shift();
-  while (next?.signal.aborted === true) next = line.waiting.shift();
-  line.served++;
+function dequeue(pool: OriginPool): QueuedRequest | undefined {
+  let next = pool.waiting.shift();
+  while (next?.signal.aborted === true) next = pool.waiting.shift();
+  pool.served++;
   return next;
 }
 

@@ -8,49 +8,49 @@ import dns from "node:dns";
 import type { LookupAddress, LookupAllOptions } from "node:dns";
 import type { System, Timer } from "../../system.ts";
 import { limits } from "../../limits.ts";
-import { startNamesApart, type NamesApart, type Resolved, type Resolver } from "./namehelper.ts";
+import { startDnsHelper, type DnsHelper, type ResolveCallback, type Resolver } from "./namehelper.ts";
 
-export type NamesOptions = {
+export type NameResolverOptions = {
   readonly system: System;
   readonly resolve: Resolver;
   readonly ownMax: number;
   /** Starts a helper process, calling `ready` when it is up and `ended` when it exits. If absent, all lookups run in-process. */
-  readonly startApart?: ((ready: () => void, ended: () => void) => NamesApart) | undefined;
+  readonly startApart?: ((ready: () => void, ended: () => void) => DnsHelper) | undefined;
 };
 
 type Lookup = {
   readonly hostname: string;
   readonly options: LookupAllOptions;
-  readonly waiting: Resolved[];
+  readonly waiting: ResolveCallback[];
   timer: Timer | undefined;
   isSlow: boolean;
   isHere: boolean;
-  apart: Apart | undefined;
+  apart: Helper | undefined;
 };
-type Apart = { names: NamesApart | undefined; isReady: boolean; hanging: number };
+type Helper = { names: DnsHelper | undefined; isReady: boolean; hanging: number };
 
 /** The most libuv threads used for lookups at once. The launcher sizes the pool to leave one free for peer links. */
-const OWN_MAX = 4;
+const IN_PROCESS_MAX = 4;
 const POOL_THREADS_DEFAULT = 4;
 
 export function systemNames(system: System): NameResolver {
   const threads = Number(process.env["UV_THREADPOOL_SIZE"]) || POOL_THREADS_DEFAULT;
-  const ownMax = Math.min(OWN_MAX, Math.floor((threads + 1) / 2));
-  return new NameResolver({ system, resolve: dns.lookup, ownMax, startApart: startNamesApart });
+  const ownMax = Math.min(IN_PROCESS_MAX, Math.floor((threads + 1) / 2));
+  return new NameResolver({ system, resolve: dns.lookup, ownMax, startApart: startDnsHelper });
 }
 
 export class NameResolver {
-  private readonly options: NamesOptions;
+  private readonly options: NameResolverOptions;
   private readonly pending = new Map<string, Lookup>();
   /** Lookups that haven't started, oldest first. Some may already have timed out. */
   private queue: Lookup[] = [];
   private ownCount = 0;
   /** The number of slow lookups running in this process. */
   private slowCount = 0;
-  private apart: Apart | undefined;
+  private apart: Helper | undefined;
   private idle: Timer | undefined;
 
-  constructor(options: NamesOptions) {
+  constructor(options: NameResolverOptions) {
     this.options = options;
   }
 
@@ -98,10 +98,10 @@ export class NameResolver {
     });
   }
 
-  private findApart(lookup: Lookup, apart: Apart): void {
-    lookup.apart = apart;
-    apart.names?.find(lookup.hostname, lookup.options, (error, found) => {
-      if (!this.isPending(lookup)) apart.hanging--;
+  private findApart(lookup: Lookup, helper: Helper): void {
+    lookup.apart = helper;
+    helper.names?.find(lookup.hostname, lookup.options, (error, found) => {
+      if (!this.isPending(lookup)) helper.hanging--;
       this.end(lookup, error, found);
     });
   }
@@ -143,17 +143,17 @@ export class NameResolver {
   private startApart(): void {
     const { startApart } = this.options;
     if (startApart === undefined) return;
-    const apart: Apart = { names: undefined, isReady: false, hanging: 0 };
-    this.apart = apart;
+    const helper: Helper = { names: undefined, isReady: false, hanging: 0 };
+    this.apart = helper;
     const ready = (): void => {
-      apart.isReady = true;
+      helper.isReady = true;
       this.handOut();
     };
     const ended = (): void => {
-      if (this.apart === apart) this.leaveApart();
+      if (this.apart === helper) this.leaveApart();
     };
     try {
-      apart.names = startApart(ready, ended);
+      helper.names = startApart(ready, ended);
     } catch {
       // There is no memory for another process, so lookups stay in this one.
       this.apart = undefined;

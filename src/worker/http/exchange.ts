@@ -7,7 +7,7 @@ import type { System } from "../../system.ts";
 import { failedWith, succeeded, type RunContext, type RunOutcome } from "../executor.ts";
 import { headerList, pawlHeaders, type HttpRequest } from "../request.ts";
 import { keepingWarning } from "../exit-codes.ts";
-import { BodyText, BodyValue, answerOutcome, askedWaitMs, type AnswerHeaders } from "./response.ts";
+import { BodyText, BodyValue, responseOutcome, parseRetryAfter, type ResponseHeaders } from "./response.ts";
 import type { Circuits } from "./circuit-breaker.ts";
 import { failureText } from "./failures.ts";
 import { BodyReason } from "../alerts/receiver-errors.ts";
@@ -22,18 +22,18 @@ export type Sending = {
 };
 
 /** `isComplete`: the response was read to its end, whatever its status. */
-type Ended = (outcome: RunOutcome, isComplete: boolean) => void;
+type EndCallback = (outcome: RunOutcome, isComplete: boolean) => void;
 
 export class Exchange implements Dispatcher.DispatchHandler {
   private readonly sending: Sending;
-  private ended: Ended | undefined;
+  private ended: EndCallback | undefined;
   private outcome = succeeded;
   private text: BodyText | undefined;
   private value: BodyValue | undefined;
   private reason: BodyReason | undefined;
 
   /** The attempt's signal must not be aborted yet. A later abort ends the exchange, even before `send()`. */
-  constructor(sending: Sending, ended: Ended) {
+  constructor(sending: Sending, ended: EndCallback) {
     this.sending = sending;
     this.ended = ended;
     sending.context.signal.addEventListener("abort", this);
@@ -53,11 +53,11 @@ export class Exchange implements Dispatcher.DispatchHandler {
 
   onRequestStart(): void {}
 
-  onResponseStart(_controller: unknown, status: number, headers: AnswerHeaders): void {
+  onResponseStart(_controller: unknown, status: number, headers: ResponseHeaders): void {
     if (status < 200) return;
     const { request, origin, context, circuits, system } = this.sending;
     circuits.answered(origin);
-    this.outcome = answerOutcome(request, status, headers, askedWaitMs(headers, system.wallMs()), context.codes);
+    this.outcome = responseOutcome(request, status, headers, parseRetryAfter(headers, system.wallMs()), context.codes);
     this.text = new BodyText(headers, context.output);
     if (context.news !== undefined) this.reason = new BodyReason();
     if (this.outcome.ok && context.keepsResult === true) this.value = new BodyValue(headers);

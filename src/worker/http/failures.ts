@@ -4,7 +4,7 @@
 import { PawlError, messageOf } from "../../base/errors.ts";
 import { isUnknownAuthority } from "./trusted-cas.ts";
 
-const WORDS: Readonly<Record<string, string>> = {
+const MESSAGES: Readonly<Record<string, string>> = {
   ENOTFOUND: "host not found",
   ENODATA: "the host has no address",
   EAI_AGAIN: "no DNS server responded",
@@ -32,15 +32,15 @@ const CERTIFICATE_NAMES_SHOWN = 3;
 export function failureText(error: unknown, url: URL): string {
   // Pawl's own errors already have complete messages.
   if (error instanceof PawlError || !(error instanceof Error) || !("code" in error)) return messageOf(error);
-  const several = error instanceof AggregateError ? (error.errors as readonly unknown[]) : [error];
-  const texts = several.map((each) => failureWords(each instanceof Error ? each : error));
+  const errors = error instanceof AggregateError ? (error.errors as readonly unknown[]) : [error];
+  const texts = errors.map((each) => describeNetworkError(each instanceof Error ? each : error));
   return `${url.host}: ${[...new Set(texts)].join("; ")}`;
 }
 
-export function failureWords(error: Error): string {
+export function describeNetworkError(error: Error): string {
   const code = "code" in error ? String(error.code) : error.name;
-  const words = isUnknownAuthority(error) ? UNKNOWN_AUTHORITY : (WORDS[code] ?? familyOf(code));
-  return `${words}${detailOf(code, error)} (${code})`;
+  const message = isUnknownAuthority(error) ? UNKNOWN_AUTHORITY : (MESSAGES[code] ?? familyOf(code));
+  return `${message}${detailOf(code, error)} (${code})`;
 }
 
 function detailOf(code: string, error: Error): string {

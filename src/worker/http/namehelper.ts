@@ -5,9 +5,9 @@ import { spawn } from "node:child_process";
 import dns from "node:dns";
 import { scriptArguments } from "../../base/packed.ts";
 
-export type Resolved = (error: Error | null, found: readonly dns.LookupAddress[]) => void;
-export type Resolver = (hostname: string, options: dns.LookupAllOptions, done: Resolved) => void;
-export type NamesApart = { readonly find: Resolver; close(): void };
+export type ResolveCallback = (error: Error | null, found: readonly dns.LookupAddress[]) => void;
+export type Resolver = (hostname: string, options: dns.LookupAllOptions, done: ResolveCallback) => void;
+export type DnsHelper = { readonly find: Resolver; close(): void };
 
 /** An inline script, which halves startup time. It sends `null` when ready, after a first lookup has created its threads. */
 const PROGRAM = `
@@ -24,36 +24,36 @@ lookup("localhost", () => process.send(null));
 /** libuv uses up to half of its threads for lookups. */
 const THREADS = 128;
 
-type Answer = readonly [id: number, code: string | null, found: dns.LookupAddress[]] | null;
+type HelperResponse = readonly [id: number, code: string | null, found: dns.LookupAddress[]] | null;
 
-export function startNamesApart(ready: () => void, ended: () => void): NamesApart {
+export function startDnsHelper(ready: () => void, ended: () => void): DnsHelper {
   const { NODE_OPTIONS: _meantForThisProcess, ...env } = process.env;
   const child = spawn(process.execPath, scriptArguments(PROGRAM), {
     env: { ...env, UV_THREADPOOL_SIZE: String(THREADS) },
     stdio: ["ignore", "ignore", "ignore", "ipc"],
     windowsHide: true,
   });
-  const asked = new Map<number, { readonly hostname: string; readonly done: Resolved }>();
+  const pending = new Map<number, { readonly hostname: string; readonly done: ResolveCallback }>();
   let lastId = 0;
   child.once("error", ended);
   child.once("exit", ended);
-  child.on("message", (answer: Answer) => {
-    if (answer === null) return ready();
-    const [id, code, found] = answer;
-    const question = asked.get(id);
-    asked.delete(id);
-    question?.done(code === null ? null : failure(question.hostname, code), found);
+  child.on("message", (response: HelperResponse) => {
+    if (response === null) return ready();
+    const [id, code, found] = response;
+    const request = pending.get(id);
+    pending.delete(id);
+    request?.done(code === null ? null : failure(request.hostname, code), found);
   });
   return {
     find(hostname, options, done) {
       const id = ++lastId;
-      asked.set(id, { hostname, done });
-      const question = [id, hostname, { ...options, order: dns.getDefaultResultOrder() }];
+      pending.set(id, { hostname, done });
+      const request = [id, hostname, { ...options, order: dns.getDefaultResultOrder() }];
       // Ignore send errors, since the "exit" event reports a dead helper.
-      child.send(question, () => undefined);
+      child.send(request, () => undefined);
     },
     close() {
-      asked.clear();
+      pending.clear();
       child.kill("SIGKILL");
     },
   };

@@ -10,7 +10,7 @@ import { jsonOrText, resultOmitted, succeededWith } from "../output/result.ts";
 import type { HttpRequest } from "../request.ts";
 import { statusOutcome } from "../exit-codes.ts";
 
-export type AnswerHeaders = Dispatcher.ResponseData["headers"];
+export type ResponseHeaders = Dispatcher.ResponseData["headers"];
 
 const REDIRECTS = [301, 302, 303, 307, 308];
 /** Up to four words, each optionally followed by a short number: "daily-report", "v2", "Login.aspx". */
@@ -18,7 +18,7 @@ const PLAIN_SEGMENT = /^(?:[A-Z]?[a-z]{0,14}\d{0,4})(?:[._-][A-Z]?[a-z]{0,14}\d{
 const PATH_SHOWN_CHARS = 100;
 
 /** Returns an error message if the status is unexpected. `waitMs` is the Retry-After delay, or 0. */
-export function statusError(request: HttpRequest, status: number, headers: AnswerHeaders, waitMs: number): string | undefined {
+export function statusError(request: HttpRequest, status: number, headers: ResponseHeaders, waitMs: number): string | undefined {
   if (isExpected(request, status)) return undefined;
   const text = `HTTP ${status}, expected ${request.expected?.join(", ") ?? "200-299"}`;
   const remarks = remarksOn(request, status, headers, waitMs);
@@ -26,7 +26,13 @@ export function statusError(request: HttpRequest, status: number, headers: Answe
 }
 
 /** `codes` is the job's `status_codes`. */
-export function answerOutcome(request: HttpRequest, status: number, headers: AnswerHeaders, waitMs: number, codes?: string): RunOutcome {
+export function responseOutcome(
+  request: HttpRequest,
+  status: number,
+  headers: ResponseHeaders,
+  waitMs: number,
+  codes?: string,
+): RunOutcome {
   if (codes === undefined) {
     const error = statusError(request, status, headers, waitMs);
     return error === undefined ? succeeded : failedWith(error, waitMs);
@@ -39,24 +45,24 @@ function isExpected({ expected }: HttpRequest, status: number): boolean {
   return expected?.includes(status) ?? (status >= 200 && status <= 299);
 }
 
-function remarksOn(request: HttpRequest, status: number, headers: AnswerHeaders, waitMs: number): string {
+function remarksOn(request: HttpRequest, status: number, headers: ResponseHeaders, waitMs: number): string {
   const wait = waitMs > 0 ? `the target asked to wait ${Math.ceil(waitMs / 1_000)} s` : "";
   return [remarkOn(request, status, headers), wait].filter((remark) => remark !== "").join("; ");
 }
 
-function remarkOn(request: HttpRequest, status: number, headers: AnswerHeaders): string {
+function remarkOn(request: HttpRequest, status: number, headers: ResponseHeaders): string {
   if (status === 304) return "not modified, according to the conditions in payload.headers";
   if (!REDIRECTS.includes(status)) return "";
-  const place = placeOf(valueOf(headers, "location"), request.url);
-  return `redirects are not followed${place === undefined ? "" : ` (to ${place})`}`;
+  const target = redactLocation(valueOf(headers, "location"), request.url);
+  return `redirects are not followed${target === undefined ? "" : ` (to ${target})`}`;
 }
 
-function valueOf(headers: AnswerHeaders, name: string): string {
+function valueOf(headers: ResponseHeaders, name: string): string {
   const value = headers[name] ?? "";
   return typeof value === "string" ? value : (value[0] ?? "");
 }
 
-function placeOf(location: string, from: URL): string | undefined {
+function redactLocation(location: string, from: URL): string | undefined {
   if (location === "" || !URL.canParse(location, from.href)) return undefined;
   const { origin, pathname } = new URL(location, from.href);
   if (origin === "null") return undefined;
@@ -69,7 +75,7 @@ function placeOf(location: string, from: URL): string | undefined {
 }
 
 /** Returns the Retry-After delay, or 0. A date is measured against the response's Date header, if there is one. */
-export function askedWaitMs(headers: AnswerHeaders, wallMs: number): number {
+export function parseRetryAfter(headers: ResponseHeaders, wallMs: number): number {
   const asked = valueOf(headers, "retry-after").trim();
   if (asked === "") return 0;
   if (/^\d+$/.test(asked)) return Math.min(Number(asked) * 1_000, Number.MAX_SAFE_INTEGER);
@@ -89,7 +95,7 @@ export class BodyText {
   private readonly decoder: TextDecoder | undefined;
   private leftBytes: number = limits.responseMaxBytes;
 
-  constructor(headers: AnswerHeaders, output: OutputSink) {
+  constructor(headers: ResponseHeaders, output: OutputSink) {
     this.output = output;
     this.decoder = decoderFor(headers);
   }
@@ -108,7 +114,7 @@ export class BodyValue {
   private text = "";
   private bytes = 0;
 
-  constructor(headers: AnswerHeaders) {
+  constructor(headers: ResponseHeaders) {
     this.decoder = decoderFor(headers) ?? new TextDecoder();
   }
 
@@ -123,7 +129,7 @@ export class BodyValue {
   }
 }
 
-function decoderFor(headers: AnswerHeaders): TextDecoder | undefined {
+function decoderFor(headers: ResponseHeaders): TextDecoder | undefined {
   const charset = /;\s*charset\s*=\s*"?([^\s";]+)/i.exec(valueOf(headers, "content-type"))?.[1];
   if (charset === undefined || headers["content-encoding"] !== undefined) return undefined;
   try {

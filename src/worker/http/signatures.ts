@@ -17,21 +17,21 @@ export function signatureHeaders(
   wallMs: number,
 ): Readonly<Record<string, string>> {
   if (signers.length === 0) return {};
-  const keys = signers.map(keyOf);
+  const keys = signers.map(parseSigningKey);
   const stamp = Math.floor(wallMs / 1_000);
-  const signed = (text: string): string => {
+  const sign = (text: string): string => {
     return keys.map((key) => `v1,${createHmac("sha256", key).update(text).digest("base64")}`).join(" ");
   };
   return {
     "webhook-id": executionId,
     "webhook-timestamp": String(stamp),
-    "webhook-signature": signed(`${executionId}.${stamp}.${body}`),
-    "pawl-fencing-signature": signed(`fence:${token}.${executionId}.${stamp}`),
-    ...(inputs && { "pawl-inputs-signature": signed(`inputs:${executionId}.${stamp}.${signedInputs(inputs)}`) }),
+    "webhook-signature": sign(`${executionId}.${stamp}.${body}`),
+    "pawl-fencing-signature": sign(`fence:${token}.${executionId}.${stamp}`),
+    ...(inputs && { "pawl-inputs-signature": sign(`inputs:${executionId}.${stamp}.${signedInputs(inputs)}`) }),
   };
 }
 
-function keyOf(secret: string): Buffer {
+function parseSigningKey(secret: string): Buffer {
   const key = Buffer.from(SECRET.exec(secret)?.[1] ?? "", "base64");
   if (key.length >= KEY_BYTES.min && key.length <= KEY_BYTES.max) return key;
   const form = `whsec_ followed by ${KEY_BYTES.min} to ${KEY_BYTES.max} bytes in base64`;

@@ -14,7 +14,7 @@ import { messageOf, PawlError } from "../../base/errors.ts";
 import { diskReserveEnd, limits } from "../../limits.ts";
 import type { System, Timer } from "../../system.ts";
 import type { Logger, OutputStream } from "../executor.ts";
-import { OutputSegments, segmentName, segmentNamed, type OutputSegment } from "./segments.ts";
+import { OutputSegments, segmentName, parseSegmentName, type OutputSegment } from "./segments.ts";
 
 export type StoredOutputFrame = {
   readonly executionId: string;
@@ -25,13 +25,13 @@ export type StoredOutputFrame = {
 
 /** Indexes into this list are stored on disk, so don't reorder it. */
 const streams: readonly OutputStream[] = ["stdout", "stderr", "response", "log"];
-const HEAD_BYTES = 8;
+const HEADER_BYTES = 8;
 /** The offset of the execution id in a frame body, after the stream, attempt and id length. */
-const ID_AT = 7;
+const ID_OFFSET = 7;
 
 /** Frames waiting to be written. `dataBytes` excludes the framing. */
-type Waiting = { readonly out: ByteWriter; dataBytes: number };
-type Lot = { readonly untilMs: number; readonly bytes: Uint8Array; readonly dataBytes: number };
+type WriteBuffer = { readonly out: ByteWriter; dataBytes: number };
+type WriteBatch = { readonly untilMs: number; readonly bytes: Uint8Array; readonly dataBytes: number };
 
 export type OutputFilesOptions = {
   readonly folder: string;
@@ -46,9 +46,9 @@ export class OutputFiles {
   droppedBytes = 0;
   private readonly options: OutputFilesOptions;
   private readonly segments: OutputSegments;
-  private readonly plain: Waiting = { out: new ByteWriter(), dataBytes: 0 };
+  private readonly plain: WriteBuffer = { out: new ByteWriter(), dataBytes: 0 };
   /** Keyed by expiry time. */
-  private readonly timed = new Map<number, Waiting>();
+  private readonly timed = new Map<number, WriteBuffer>();
   private waitingBytes = 0;
   private writing: Promise<void> | undefined;
   private reading: Promise<unknown> = Promise.resolve();
@@ -67,7 +67,7 @@ export class OutputFiles {
     const sizeOf = (name: string): number => fs.statSync(path.join(folder, name)).size;
     this.segments = new OutputSegments(
       maxBytes,
-      fs.readdirSync(folder).flatMap((name) => segmentNamed(name, sizeOf) ?? []),
+      fs.readdirSync(folder).flatMap((name) => parseSegmentName(name, sizeOf) ?? []),
     );
     this.cutNewest();
   }
@@ -101,28 +101,28 @@ export class OutputFiles {
     out.u16(attempt);
     out.string(executionId);
     out.raw(data);
-    out.patchU32(from, out.length - from - HEAD_BYTES);
+    out.patchU32(from, out.length - from - HEADER_BYTES);
     waiting.dataBytes += data.length;
     this.waitingBytes += data.length;
     this.writing ??= this.write();
   }
 
-  private waitingUntil(untilMs: number): Waiting {
+  private waitingUntil(untilMs: number): WriteBuffer {
     const waiting = this.timed.get(untilMs) ?? { out: new ByteWriter(), dataBytes: 0 };
     this.timed.set(untilMs, waiting);
     return waiting;
   }
 
   /** Calls `take` with each of an execution's frames, in order. Rejects with "overloaded" if the queue is full (F4). */
-  read(executionId: string, take: (frame: StoredOutputFrame, untilMs: number) => void): Promise<void> {
-    if (this.readers >= limits.outputReadersMax) return Promise.reject(tooMany());
+  read(executionId: string, onFrame: (frame: StoredOutputFrame, untilMs: number) => void): Promise<void> {
+    if (this.readers >= limits.outputReadersMax) return Promise.reject(tooManyReaders());
     this.readers++;
     const read = this.reading.then(async () => {
       await this.writing;
       for (const segment of this.segments.readable(this.options.system.wallMs())) {
         // The segment may have been deleted in the meantime.
         const bytes = await fs.promises.readFile(this.fileOf(segment)).catch(() => new Uint8Array(0));
-        for (const frame of framesIn(bytes, executionId)) take(frame, segment.untilMs);
+        for (const frame of framesIn(bytes, executionId)) onFrame(frame, segment.untilMs);
       }
     });
     this.reading = read.catch(() => undefined).then(() => this.readers--);
@@ -146,13 +146,13 @@ export class OutputFiles {
     this.watchExpiry();
   }
 
-  private takeWaiting(): readonly Lot[] {
+  private takeWaiting(): readonly WriteBatch[] {
     const all = [[0, this.plain] as const, ...this.timed].filter(([, { dataBytes }]) => dataBytes > 0);
-    const lots = all.map(([untilMs, { out, dataBytes }]) => ({ untilMs, bytes: sealed(out.take()), dataBytes }));
+    const batches = all.map(([untilMs, { out, dataBytes }]) => ({ untilMs, bytes: addChecksums(out.take()), dataBytes }));
     this.timed.clear();
     this.plain.dataBytes = 0;
     this.waitingBytes = 0;
-    return lots;
+    return batches;
   }
 
   private async put(bytes: Uint8Array, untilMs: number): Promise<boolean> {
@@ -220,7 +220,7 @@ export class OutputFiles {
     const newest = this.segments.newestPlain;
     if (newest === undefined) return;
     const file = this.fileOf(newest);
-    const good = goodBytes(fs.readFileSync(file));
+    const good = validLength(fs.readFileSync(file));
     if (good < newest.bytes) fs.truncateSync(file, good);
     this.segments.resize(newest, good);
   }
@@ -242,21 +242,21 @@ export function openOutputFiles(options: OutputFilesOptions): OutputFiles | unde
 }
 
 /** Fills in the checksum of every frame. */
-function sealed(bytes: Uint8Array): Uint8Array {
+function addChecksums(bytes: Uint8Array): Uint8Array {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   for (let at = 0; at < bytes.length;) {
-    const end = at + HEAD_BYTES + view.getUint32(at, true);
-    view.setUint32(at + 4, checksum(bytes.subarray(at + HEAD_BYTES, end)), true);
+    const end = at + HEADER_BYTES + view.getUint32(at, true);
+    view.setUint32(at + 4, checksum(bytes.subarray(at + HEADER_BYTES, end)), true);
     at = end;
   }
   return bytes;
 }
 
 /** Yields the start and end offset of each frame's body. */
-function* placesIn(bytes: Uint8Array): Generator<readonly [from: number, to: number]> {
+function* frameRanges(bytes: Uint8Array): Generator<readonly [from: number, to: number]> {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  for (let at = 0; at + HEAD_BYTES <= bytes.length;) {
-    const from = at + HEAD_BYTES;
+  for (let at = 0; at + HEADER_BYTES <= bytes.length;) {
+    const from = at + HEADER_BYTES;
     const to = from + view.getUint32(at, true);
     if (to === from || to > bytes.length) return;
     yield [from, to];
@@ -264,16 +264,16 @@ function* placesIn(bytes: Uint8Array): Generator<readonly [from: number, to: num
   }
 }
 
-function isGood(bytes: Uint8Array, from: number, to: number): boolean {
-  const told = new DataView(bytes.buffer, bytes.byteOffset, bytes.length).getUint32(from - 4, true);
-  return checksum(bytes.subarray(from, to)) === told;
+function hasValidChecksum(bytes: Uint8Array, from: number, to: number): boolean {
+  const expected = new DataView(bytes.buffer, bytes.byteOffset, bytes.length).getUint32(from - 4, true);
+  return checksum(bytes.subarray(from, to)) === expected;
 }
 
 /** Returns the length up to the first corrupt frame (F1). */
-function goodBytes(bytes: Uint8Array): number {
+function validLength(bytes: Uint8Array): number {
   let good = 0;
-  for (const [from, to] of placesIn(bytes)) {
-    if (!isGood(bytes, from, to)) return good;
+  for (const [from, to] of frameRanges(bytes)) {
+    if (!hasValidChecksum(bytes, from, to)) return good;
     good = to;
   }
   return good;
@@ -282,10 +282,10 @@ function goodBytes(bytes: Uint8Array): number {
 /** Yields one execution's frames, stopping at the first that is corrupt (F4). */
 function* framesIn(bytes: Uint8Array, executionId: string): Generator<StoredOutputFrame> {
   const id = Buffer.from(executionId);
-  for (const [from, to] of placesIn(bytes)) {
-    const idAt = from + ID_AT;
+  for (const [from, to] of frameRanges(bytes)) {
+    const idAt = from + ID_OFFSET;
     if (to < idAt + id.length || id.compare(bytes, idAt, idAt + id.length) !== 0) continue;
-    if (!isGood(bytes, from, to)) return;
+    if (!hasValidChecksum(bytes, from, to)) return;
     const input = new ByteReader(bytes, from);
     const stream = streams[input.u8()] as OutputStream;
     const attempt = input.u16();
@@ -293,6 +293,6 @@ function* framesIn(bytes: Uint8Array, executionId: string): Generator<StoredOutp
   }
 }
 
-function tooMany(): PawlError {
+function tooManyReaders(): PawlError {
   return new PawlError("overloaded", `${limits.outputReadersMax} other requests are reading output on this node; try again in a moment`);
 }

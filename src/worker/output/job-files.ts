@@ -26,7 +26,7 @@ export class ProgressSaver {
     try {
       const written = read();
       if ("problem" in written) this.warn(`$PAWL_CHECKPOINT ${written.problem}`);
-      else if (written.text !== "") this.context.save?.(checkpointText(valueOf(written.text)));
+      else if (written.text !== "") this.context.save?.(checkpointText(parseCheckpoint(written.text)));
     } catch (error) {
       this.warn(messageOf(error));
     }
@@ -39,7 +39,7 @@ export class ProgressSaver {
 }
 
 /** Parses the text as JSON only if it would round-trip exactly (F1). */
-function valueOf(text: string): unknown {
+function parseCheckpoint(text: string): unknown {
   try {
     const value = JSON.parse(text) as unknown;
     return typeof value !== "string" && JSON.stringify(value) === text.trim() ? value : text;
@@ -49,7 +49,7 @@ function valueOf(text: string): unknown {
 }
 
 /** Formats a checkpoint for the next attempt's file. */
-export function textOfCheckpoint(checkpoint: string): string {
+export function checkpointFileText(checkpoint: string): string {
   const value = JSON.parse(checkpoint) as unknown;
   return typeof value === "string" ? value : `${JSON.stringify(value)}\n`;
 }

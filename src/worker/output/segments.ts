@@ -15,7 +15,7 @@ export function segmentName({ number, untilMs }: OutputSegment): string {
 }
 
 /** Returns undefined if the file isn't a segment. An existing timed segment may end in a torn frame, so it is closed. */
-export function segmentNamed(name: string, sizeOf: (name: string) => number): OutputSegment | undefined {
+export function parseSegmentName(name: string, sizeOf: (name: string) => number): OutputSegment | undefined {
   const [, number, until] = NAME.exec(name) ?? [];
   if (number === undefined) return undefined;
   return { number: Number(number), untilMs: Number(until ?? 0), bytes: sizeOf(name), isClosed: until !== undefined };
@@ -70,18 +70,18 @@ export class OutputSegments {
 
   /** Removes and returns the segments to evict so that `bytes` more will fit. */
   makeRoom(bytes: number): readonly OutputSegment[] {
-    const gone: OutputSegment[] = [];
+    const removed: OutputSegment[] = [];
     while (this.bytes + bytes > this.maxBytes && this.plain.length + this.timed.length > 0) {
       const isTimedOver = this.plain.length === 0 || this.timedBytes > this.maxBytes / 2;
-      gone.push(this.takeFirst(isTimedOver ? this.timed : this.plain));
+      removed.push(this.takeFirst(isTimedOver ? this.timed : this.plain));
     }
-    return gone;
+    return removed;
   }
 
   takeExpired(nowMs: number): readonly OutputSegment[] {
-    const gone: OutputSegment[] = [];
-    while ((this.nextExpiryMs ?? Number.POSITIVE_INFINITY) <= nowMs) gone.push(this.takeFirst(this.timed));
-    return gone;
+    const removed: OutputSegment[] = [];
+    while ((this.nextExpiryMs ?? Number.POSITIVE_INFINITY) <= nowMs) removed.push(this.takeFirst(this.timed));
+    return removed;
   }
 
   /** Returns the segment to append to, starting a new one if necessary. */

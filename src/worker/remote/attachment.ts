@@ -23,7 +23,7 @@ export type AttachmentIo = {
   silent(): void;
 };
 
-type Ended = {
+type PendingResult = {
   readonly sequence: number;
   readonly outcome: number;
   readonly startAtMs: number;
@@ -38,7 +38,7 @@ export class Attachment {
   private readonly io: AttachmentIo;
   /** `running` maps execution sequence numbers to tokens. `ended` maps tokens to results. */
   private readonly running = new Map<number, number>();
-  private readonly ended = new Map<number, Ended>();
+  private readonly ended = new Map<number, PendingResult>();
   private cluster: string | undefined;
   private turn = 0;
   private newest = 0;
@@ -170,8 +170,8 @@ export class Attachment {
   }
 }
 
-function batchOf(rows: readonly (readonly [token: number, row: Ended])[]): ResultBatch {
-  const column = (of: (row: Ended) => number): Float64Array => Float64Array.from(rows, ([, row]) => of(row));
+function batchOf(rows: readonly (readonly [token: number, row: PendingResult])[]): ResultBatch {
+  const column = (of: (row: PendingResult) => number): Float64Array => Float64Array.from(rows, ([, row]) => of(row));
   return {
     count: rows.length,
     tokens: Float64Array.from(rows, ([token]) => token),

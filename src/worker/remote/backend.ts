@@ -9,8 +9,8 @@ export interface WorkerDoor {
   /** Throws if this node can't serve workers because it is stopping or lacks the cluster key. */
   needReady(): void;
   tell(messages: readonly FromWorker[]): void;
-  /** `take` receives messages for workers. `heard` is called when an attempt's heartbeat arrives. */
-  listen(take: (messages: readonly ToWorker[]) => void, heard: (executionId: string, token: number) => void): void;
+  /** `onMessages` receives messages for workers. `onHeartbeat` is called when an attempt's heartbeat arrives. */
+  listen(onMessages: (messages: readonly ToWorker[]) => void, onHeartbeat: (executionId: string, token: number) => void): void;
   openSecret(namespace: string, name: string, ciphertext: string): string | undefined;
   /** Resolves once the checkpoint is committed. */
   save(executionId: string, token: number, progress: SavedProgress): Promise<void>;

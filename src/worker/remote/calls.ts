@@ -68,6 +68,6 @@ export type CallReply = { readonly id: number } & CallVerdict;
 
 export interface CallDoor {
   tell(message: CallMessage): void;
-  /** `heard` is called when any member receives a heartbeat for an attempt. */
-  listen(take: (reply: CallReply) => void, heard: (token: number) => void): void;
+  /** `onHeartbeat` is called when any member receives a heartbeat for an attempt. */
+  listen(onReply: (reply: CallReply) => void, onHeartbeat: (token: number) => void): void;
 }

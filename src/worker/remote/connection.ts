@@ -13,7 +13,7 @@ import { STATE_VERSION_HEADER } from "./older-workers.ts";
 import { encodeWorkerFrame } from "./wire.ts";
 import { bootId } from "../../base/bootid.ts";
 
-export type LineOptions = {
+export type MemberConnectionOptions = {
   readonly servers: readonly string[];
   /** Called for each connection, since the token may be rotated. */
   readonly token: () => string;
@@ -25,14 +25,14 @@ export type LineOptions = {
 };
 
 /** The HTTP response of a server that refuses the WebSocket upgrade. */
-type Answer = Readable & { readonly statusCode?: number | undefined };
+type UpgradeResponse = Readable & { readonly statusCode?: number | undefined };
 
 export interface Socket {
   readonly readyState: number;
   on(event: "open" | "close" | "pong", listener: () => void): unknown;
   on(event: "message", listener: (data: Buffer) => void): unknown;
   on(event: "error", listener: (error: Error) => void): unknown;
-  on(event: "unexpected-response", listener: (request: unknown, response: Answer) => void): unknown;
+  on(event: "unexpected-response", listener: (request: unknown, response: UpgradeResponse) => void): unknown;
   once(event: "close", listener: () => void): unknown;
   send(data: Uint8Array): void;
   ping(): void;
@@ -40,7 +40,7 @@ export interface Socket {
   terminate(): void;
 }
 
-export interface LineUser {
+export interface MemberConnectionListener {
   connected(server: string): void;
   disconnected(): void;
   received(data: Uint8Array): void;
@@ -54,9 +54,9 @@ export interface LineUser {
 const WARNINGS_MAX = 16;
 const PATH = "/api/v1/workers/connect";
 
-export class MemberLine {
-  private readonly options: LineOptions;
-  private readonly user: LineUser;
+export class MemberConnection {
+  private readonly options: MemberConnectionOptions;
+  private readonly user: MemberConnectionListener;
   private readonly bootId = bootId() ?? "";
   private told: readonly string[] = [];
   private socket: Socket | undefined;
@@ -67,7 +67,7 @@ export class MemberLine {
   /** Warnings logged since the worker last attached (L2). */
   private readonly warned = new Set<string>();
 
-  constructor(options: LineOptions, user: LineUser) {
+  constructor(options: MemberConnectionOptions, user: MemberConnectionListener) {
     this.options = options;
     this.user = user;
     this.next = Math.floor(options.system.random() * options.servers.length);

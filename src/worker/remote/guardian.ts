@@ -4,7 +4,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { realSystem } from "../../system.ts";
-import { removeAllOf } from "../container/discovery.ts";
+import { removeContainersOf } from "../container/discovery.ts";
 import { Journal } from "../journal.ts";
 import { killLeftovers } from "../shell/orphans.ts";
 import { removeResults } from "../shell/pipes.ts";
@@ -15,12 +15,12 @@ const [, , folder = "", socket = ""] = process.argv;
 // Ignore signals: they are meant for the worker, which may still be finishing up.
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGUSR1", "SIGUSR2"] as const) process.on(signal, () => undefined);
 
-process.stdin.resume().once("end", () => void clearUp().finally(() => process.exit(0)));
+process.stdin.resume().once("end", () => void cleanUp().finally(() => process.exit(0)));
 
-async function clearUp(): Promise<void> {
+async function cleanUp(): Promise<void> {
   killLeftovers(new Journal(join(folder, "shell")), processTable(), realSystem);
   // There is nowhere to report an error, and the next worker on this machine removes orphaned containers too.
-  if (socket !== "") await removeAllOf(folder, socket, realSystem).catch(() => undefined);
+  if (socket !== "") await removeContainersOf(folder, socket, realSystem).catch(() => undefined);
   try {
     removeResults(join(folder, "pipes"));
   } finally {

@@ -3,7 +3,7 @@
 import type { ErrorCode } from "../../base/errors.ts";
 import type { SavedProgress } from "../../jobs/about.ts";
 import type { AttachFields } from "../../jobs/attach.ts";
-import type { Findings } from "../alerts/context.ts";
+import type { AlertFindings } from "../alerts/context.ts";
 import type { OutputStream } from "../executor.ts";
 import type { ResultBatch, StartBatch, StopBatch } from "../types.ts";
 
@@ -21,12 +21,12 @@ export type AttachRefusal = {
 
 // Messages to and from the core carry their connection's number.
 
-type Of<T> = { readonly connection: number } & T;
+type WithConnection<T> = { readonly connection: number } & T;
 
 export type FromWorker =
-  | Of<Extract<WorkerFrame, { kind: "hello" | "beat" | "results" }>>
+  | WithConnection<Extract<WorkerFrame, { kind: "hello" | "beat" | "results" }>>
   /** `isOver` means the worker process is exiting, not just disconnecting. */
-  | Of<{ readonly kind: "gone"; readonly isOver: boolean }>;
+  | WithConnection<{ readonly kind: "gone"; readonly isOver: boolean }>;
 
 /** A heartbeat, timed by the worker's clocks. `leaving` means it takes no new work. `newest` is the highest token received. */
 export type Beat = {
@@ -38,14 +38,13 @@ export type Beat = {
 };
 
 export type ToWorker =
-  | Of<{ readonly kind: "welcome"; readonly clusterId: string }>
-  | Of<Extract<MemberFrame, { kind: "refused" | "lease" | "start" | "stop" | "forget" }>>;
+  | WithConnection<{ readonly kind: "welcome"; readonly clusterId: string }>
+  | WithConnection<Extract<MemberFrame, { kind: "refused" | "lease" | "start" | "stop" | "forget" }>>;
 
 /** The worker may start attempts until limits.leaseNodeMs after `atMs`, the time it sent its heartbeat. */
 type Lease = { readonly kind: "lease"; readonly atMs: number };
 /** The results of these attempts are committed or obsolete. */
 type Forget = { readonly kind: "forget"; readonly tokens: readonly number[] };
-
 
 export type WorkerFrame =
   | { readonly kind: "hello"; readonly hello: WorkerHello }
@@ -79,6 +78,6 @@ export type MemberFrame =
   | { readonly kind: "stop"; readonly batch: StopBatch }
   | Forget
   | { readonly kind: "saved"; readonly id: number; readonly error?: { readonly code: ErrorCode; readonly message: string } | undefined }
-  | { readonly kind: "findings"; readonly id: number; readonly findings?: Findings | undefined }
+  | { readonly kind: "findings"; readonly id: number; readonly findings?: AlertFindings | undefined }
   /** A heartbeat has arrived for an attempt on this worker. */
   | { readonly kind: "heard"; readonly executionId: string; readonly token: number };

@@ -23,7 +23,7 @@ export function siftForOlder(batch: StartBatch, worker: string, wallMs: number):
   const [taken, refused]: [number[], number[]] = [[], []];
   const texts: string[] = [];
   for (let i = 0; i < batch.count; i++) {
-    const unknown = newIn(batch, i);
+    const unknown = unsupportedFeature(batch, i);
     (unknown === undefined ? taken : refused).push(i);
     if (unknown !== undefined) texts.push(`the worker ${worker} runs an older version of Pawl that doesn't support ${unknown}; upgrade it`);
   }
@@ -33,18 +33,18 @@ export function siftForOlder(batch: StartBatch, worker: string, wallMs: number):
   const givenBack = {
     count,
     texts,
-    sequences: picked(batch.sequences, refused),
-    tokens: picked(batch.tokens, refused),
+    sequences: pickRows(batch.sequences, refused),
+    tokens: pickRows(batch.tokens, refused),
     outcomes: new Uint8Array(count).fill(resultOutcome.notStarted),
     startAtMs: all(0),
     endAtMs: all(wallMs),
     retryAtMs: all(wallMs + limits.olderWorkerWaitMs),
   };
-  return { starts: only(batch, taken), givenBack };
+  return { starts: subBatch(batch, taken), givenBack };
 }
 
 /** Names the feature of a start that an older worker doesn't support, if any. */
-function newIn({ details, sequences, typeNames, types }: StartBatch, i: number): string | undefined {
+function unsupportedFeature({ details, sequences, typeNames, types }: StartBatch, i: number): string | undefined {
   const { codes, keepOutputMs, inputs, payload, news } = detailsOf(details, i, sequences[i] as number) ?? {};
   const type = typeNames[types[i] as number];
   if (codes !== undefined) return type === "http" ? "status_codes" : "exit_codes";
@@ -54,11 +54,11 @@ function newIn({ details, sequences, typeNames, types }: StartBatch, i: number):
   return newContainerField(type, payload);
 }
 
-function picked(column: ArrayLike<number>, rows: readonly number[]): Float64Array {
+function pickRows(column: ArrayLike<number>, rows: readonly number[]): Float64Array {
   return Float64Array.from(rows, (row) => column[row] as number);
 }
 
-function only(batch: StartBatch, rows: readonly number[]): StartBatch {
+function subBatch(batch: StartBatch, rows: readonly number[]): StartBatch {
   const { idSpace, ends, bytes } = batch.details;
   const out = new ByteWriter();
   const newEnds = Uint32Array.from(rows, (row) => {
@@ -69,12 +69,12 @@ function only(batch: StartBatch, rows: readonly number[]): StartBatch {
     ...batch,
     count: rows.length,
     details: { idSpace, ends: newEnds, bytes: out.take() },
-    sequences: picked(batch.sequences, rows),
-    tokens: picked(batch.tokens, rows),
-    scheduledAtMs: picked(batch.scheduledAtMs, rows),
-    timeoutsMs: picked(batch.timeoutsMs, rows),
-    attempts: Uint16Array.from(picked(batch.attempts, rows)),
-    types: Uint16Array.from(picked(batch.types, rows)),
-    past: batch.past && Uint8Array.from(picked(batch.past, rows)),
+    sequences: pickRows(batch.sequences, rows),
+    tokens: pickRows(batch.tokens, rows),
+    scheduledAtMs: pickRows(batch.scheduledAtMs, rows),
+    timeoutsMs: pickRows(batch.timeoutsMs, rows),
+    attempts: Uint16Array.from(pickRows(batch.attempts, rows)),
+    types: Uint16Array.from(pickRows(batch.types, rows)),
+    past: batch.past && Uint8Array.from(pickRows(batch.past, rows)),
   };
 }

@@ -9,24 +9,24 @@ import type { OutputSink } from "../executor.ts";
 import { OutputStore } from "../outputs.ts";
 import type { OutputFrame } from "./messages.ts";
 
-type Waiting = Pick<OutputFrame, "executionId" | "keepMs">;
+type PendingOutput = Pick<OutputFrame, "executionId" | "keepMs">;
 
-export class OutgoingOutputs {
+export class OutputUploader {
   private readonly system: Pick<System, "soon">;
-  private readonly send: (outputs: readonly OutputFrame[], isAnswered: boolean) => void;
+  private readonly send: (outputs: readonly OutputFrame[], wantsAck: boolean) => void;
   private readonly store = new OutputStore();
-  private readonly waiting = new Map<number, Waiting>();
+  private readonly waiting = new Map<number, PendingOutput>();
   /** A batch is in flight until `left()` is called. */
   private isBusy = false;
 
-  constructor(system: Pick<System, "soon">, send: (outputs: readonly OutputFrame[], isAnswered: boolean) => void) {
+  constructor(system: Pick<System, "soon">, send: (outputs: readonly OutputFrame[], wantsAck: boolean) => void) {
     this.system = system;
     this.send = send;
   }
 
   open(executionId: string, attempt: number, keepMs?: number): OutputSink {
     const sequence = parseExecutionId(executionId.split("-", 1)[0] ?? "", executionId) ?? 0;
-    let own: Waiting | undefined;
+    let own: PendingOutput | undefined;
     let sink = this.store.open(executionId, attempt);
     return {
       write: (stream, data) => {

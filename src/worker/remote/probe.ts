@@ -2,16 +2,16 @@
 
 import { PawlError } from "../../base/errors.ts";
 import type { System } from "../../system.ts";
-import { MemberLine } from "./connection.ts";
+import { MemberConnection } from "./connection.ts";
 
-type Asked = { readonly servers: readonly string[]; readonly token: string; readonly ca?: string | undefined };
+type ProbeOptions = { readonly servers: readonly string[]; readonly token: string; readonly ca?: string | undefined };
 
 /** Resolves if one of the servers accepts the token. */
-export async function probe({ servers, token, ca }: Asked, system: System): Promise<void> {
+export async function probe({ servers, token, ca }: ProbeOptions, system: System): Promise<void> {
   const failures: PawlError[] = [];
   for (const server of servers) {
     const { promise, resolve } = Promise.withResolvers<PawlError | undefined>();
-    const line = new MemberLine(
+    const connection = new MemberConnection(
       { servers: [server], token: () => token, ca, system },
       {
         connected: () => resolve(undefined),
@@ -21,9 +21,9 @@ export async function probe({ servers, token, ca }: Asked, system: System): Prom
         warn: (text) => resolve(new PawlError("unavailable", text.replace(/; retrying$/, ""))),
       },
     );
-    line.connect();
+    connection.connect();
     const failure = await promise;
-    await line.close();
+    await connection.close();
     if (failure === undefined) return;
     if (failure.code !== "unavailable") throw failure;
     failures.push(failure);

@@ -6,10 +6,10 @@ import { tokenInFile } from "../../config/admin-token.ts";
 import { limits } from "../../limits.ts";
 import { realSystem } from "../../system.ts";
 import { Attachment } from "./attachment.ts";
-import { MemberLine } from "./connection.ts";
+import { MemberConnection } from "./connection.ts";
 import type { MemberFrame } from "./messages.ts";
 import type { FromThread, ThreadOptions, ToThread } from "./port.ts";
-import { UnheardOutputs } from "./unacked-output.ts";
+import { UnackedOutputs } from "./unacked-output.ts";
 import { decodeMemberFrame } from "./wire.ts";
 
 const { servers, token, tokenFile, ca, about } = workerData as ThreadOptions;
@@ -19,7 +19,7 @@ const BIRTHS = 2 ** 48 - 1;
 /** Whether the current member supports looking up the details of failed runs. */
 let investigates = false;
 
-const line = new MemberLine(
+const connection = new MemberConnection(
   { servers, ca, system: realSystem, token: () => (tokenFile === undefined ? token : tokenInFile(tokenFile)) },
   {
     connected: () => attachment.connected(),
@@ -28,7 +28,7 @@ const line = new MemberLine(
       attachment.disconnected();
     },
     received: (data) => {
-      const frame = readable(data);
+      const frame = tryDecode(data);
       if (frame === undefined) return;
       if (frame.kind === "saved" || frame.kind === "heard" || frame.kind === "findings") return post(frame);
       if (frame.kind === "welcome") investigates = frame.investigates === true;
@@ -42,34 +42,34 @@ const line = new MemberLine(
 
 const attachment = new Attachment({ ...about, birth: 1 + Math.floor(realSystem.random() * BIRTHS) }, realSystem, {
   send: (frame) => {
-    line.send(frame);
+    connection.send(frame);
     if (frame.kind === "hello") outputs.connected();
   },
   start: (batch) => post({ kind: "start", batch }),
   stop: (batch) => post({ kind: "stop", batch }),
   welcomed: (clusterId, known) => {
-    line.learn(known);
+    connection.learn(known);
     post({ kind: "attached", clusterId });
   },
-  refused: (refusal) => line.refused(refusal),
-  silent: () => line.leaveMember(),
+  refused: (refusal) => connection.refused(refusal),
+  silent: () => connection.leaveMember(),
 });
 
 /** Switches members if a frame can't be decoded, rather than crashing the program that embeds this worker. */
-function readable(data: Uint8Array): MemberFrame | undefined {
+function tryDecode(data: Uint8Array): MemberFrame | undefined {
   try {
     return decodeMemberFrame(data);
   } catch (error) {
     if (!(error instanceof PawlError)) throw error;
-    line.leaveMember(error.message);
+    connection.leaveMember(error.message);
     return undefined;
   }
 }
 
-const outputs = new UnheardOutputs({
-  isOpen: () => line.isOpen,
-  send: (output) => line.send(output),
-  ping: () => line.ping(),
+const outputs = new UnackedOutputs({
+  isOpen: () => connection.isOpen,
+  send: (output) => connection.send(output),
+  ping: () => connection.ping(),
   left: () => post({ kind: "outputs_left" }),
 });
 
@@ -78,31 +78,31 @@ function beat(): void {
   attachment.beat();
 }
 
-/** Waits up to `patienceMs` for results to commit, then says goodbye so the cluster stops waiting for this worker. */
-async function leave(patienceMs: number): Promise<void> {
-  const untilMs = realSystem.monotonicMs() + patienceMs;
+/** Waits up to `timeoutMs` for results to commit, then says goodbye so the cluster stops waiting for this worker. */
+async function leave(timeoutMs: number): Promise<void> {
+  const untilMs = realSystem.monotonicMs() + timeoutMs;
   while (attachment.unsettled > 0 && realSystem.monotonicMs() < untilMs) {
     await new Promise<void>((resolve) => realSystem.after(limits.heartbeatMs / 2, resolve));
   }
   const { unsettled } = attachment;
-  line.send({ kind: "bye" });
-  await line.close();
+  connection.send({ kind: "bye" });
+  await connection.close();
   post({ kind: "left", unsettled });
 }
 
-function investigate(question: Extract<ToThread, { kind: "investigate" }>): void {
-  if (investigates) line.send(question);
-  else post({ kind: "findings", id: question.id });
+function investigate(request: Extract<ToThread, { kind: "investigate" }>): void {
+  if (investigates) connection.send(request);
+  else post({ kind: "findings", id: request.id });
 }
 
 parentPort?.on("message", (message: ToThread) => {
   if (message.kind === "results") attachment.results(message.batch);
   else if (message.kind === "outputs") outputs.add(message);
-  else if (message.kind === "save") line.send(message);
+  else if (message.kind === "save") connection.send(message);
   else if (message.kind === "investigate") investigate(message);
   else if (message.kind === "leaving") attachment.leave();
   else void leave(message.patienceMs);
 });
 
 beat();
-line.connect();
+connection.connect();

@@ -9,21 +9,21 @@ import type { OutputFrame } from "./messages.ts";
 /** `isAnswered` means the sender is waiting for an acknowledgement. */
 export type Outputs = { readonly outputs: readonly OutputFrame[]; readonly isAnswered: boolean };
 
-export type UnheardIo = {
+export type UnackedIo = {
   readonly isOpen: () => boolean;
   readonly send: (frame: OutputFrame) => void;
   readonly ping: () => void;
   readonly left: () => void;
 };
 
-export class UnheardOutputs {
-  private readonly io: UnheardIo;
+export class UnackedOutputs {
+  private readonly io: UnackedIo;
   /** Oldest first. The outstanding ping covers the first `asked` entries. */
   private readonly waiting: Outputs[] = [];
   private asked = 0;
   private bytes = 0;
 
-  constructor(io: UnheardIo) {
+  constructor(io: UnackedIo) {
     this.io = io;
   }
 

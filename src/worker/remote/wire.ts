@@ -29,7 +29,7 @@ export function encodeWorkerFrame(frame: WorkerFrame): Uint8Array {
     out.f64(frame.wallMs);
     out.f64(frame.newest);
     out.u8(frame.leaving ? 1 : 0);
-  } else if (frame.kind === "results") out.raw(resultItems(frame.batch));
+  } else if (frame.kind === "results") out.raw(encodeResults(frame.batch));
   else if (frame.kind === "output") {
     out.string(frame.executionId);
     out.u16(frame.attempt);
@@ -40,7 +40,7 @@ export function encodeWorkerFrame(frame: WorkerFrame): Uint8Array {
 }
 
 export function decodeWorkerFrame(data: Uint8Array): WorkerFrame {
-  return readable(() => {
+  return decodeOrReject(() => {
     const input = new ByteReader(data);
     const kind = names.get(input.u8());
     switch (kind) {
@@ -53,7 +53,7 @@ export function decodeWorkerFrame(data: Uint8Array): WorkerFrame {
           leaving: input.u8() === 1,
         };
       case "results":
-        return { kind, batch: resultsIn(input.raw(input.left)) };
+        return { kind, batch: decodeResults(input.raw(input.left)) };
       case "output":
       case "timed_output": {
         const timed = kind === "output" ? {} : { keepMs: Math.min(input.u48(), limits.keepOutputMaxMs) };
@@ -85,7 +85,7 @@ export function encodeMemberFrame(frame: MemberFrame): Uint8Array[] {
 }
 
 export function decodeMemberFrame(data: Uint8Array): MemberFrame {
-  return readable(() => {
+  return decodeOrReject(() => {
     const input = new ByteReader(data);
     const kind = names.get(input.u8());
     switch (kind) {
@@ -94,7 +94,7 @@ export function decodeMemberFrame(data: Uint8Array): MemberFrame {
       case "forget":
         return { kind, tokens: Array.from({ length: input.left / 8 }, () => input.f64()) };
       case "start":
-        return { kind, batch: startsIn(input) };
+        return { kind, batch: decodeStarts(input) };
       case "welcome":
       case "refused":
       case "stop":
@@ -113,7 +113,7 @@ function unreadable(): PawlError {
 }
 
 /** Turns any decoding failure into an "invalid" error (R1). */
-function readable<T>(read: () => T): T {
+function decodeOrReject<T>(read: () => T): T {
   try {
     return read();
   } catch (error) {
@@ -127,7 +127,7 @@ function finite(value: number): number {
   return value;
 }
 
-function resultItems({ count, sequences, tokens, outcomes, startAtMs, endAtMs, retryAtMs, texts }: ResultBatch): Uint8Array {
+function encodeResults({ count, sequences, tokens, outcomes, startAtMs, endAtMs, retryAtMs, texts }: ResultBatch): Uint8Array {
   const writer = new ResultWriter();
   for (let i = 0; i < count; i++) {
     const [sequence, token, outcome] = [sequences[i] as number, tokens[i] as number, outcomes[i] as number];
@@ -136,7 +136,7 @@ function resultItems({ count, sequences, tokens, outcomes, startAtMs, endAtMs, r
   return writer.take();
 }
 
-function resultsIn(items: Uint8Array): ResultBatch {
+function decodeResults(items: Uint8Array): ResultBatch {
   if (!resultsAreWhole(items)) throw unreadable();
   const rows: [number, number, number, number, number, number, string][] = [];
   const item = new ResultCursor(items);
@@ -179,7 +179,7 @@ function startFrames(batch: StartBatch): Uint8Array[] {
   return [...frames, out.take()];
 }
 
-function startsIn(input: ByteReader): StartBatch {
+function decodeStarts(input: ByteReader): StartBatch {
   const [notAfterMs, mayGiveBack] = [finite(input.f64()), input.u8() === 1];
   const [idSpace = "", ...typeNames] = JSON.parse(input.string()) as string[];
   const starts = [];

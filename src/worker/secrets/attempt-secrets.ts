@@ -29,8 +29,8 @@ export class OpenedSecrets {
   readonly secretOf: SecretOf = (name) => {
     const value = this.values.get(name);
     if (value !== undefined) return value;
-    const isThere = this.unreadable.has(name);
-    const why = isThere ? "was encrypted with a different cluster key: set it again" : "doesn't exist: create it with `pawl secret set`";
+    const exists = this.unreadable.has(name);
+    const why = exists ? "was encrypted with a different cluster key: set it again" : "doesn't exist: create it with `pawl secret set`";
     throw unprocessable("payload", `the secret ${name} in ${this.namespace} ${why}`);
   };
 

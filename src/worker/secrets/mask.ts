@@ -17,7 +17,7 @@ export class Mask {
 
   constructor(secrets: ReadonlyMap<string, string>) {
     const found = new Map<string, string>();
-    for (const [name, value] of secrets) for (const text of formsOf(value)) if (!found.has(text)) found.set(text, `[secret ${name}]`);
+    for (const [name, value] of secrets) for (const text of encodingsOf(value)) if (!found.has(text)) found.set(text, `[secret ${name}]`);
     // Longest first, so the longest match at a position wins.
     this.needles = [...found].map(([text, mask]) => ({ text, mask })).sort((a, b) => b.text.length - a.text.length);
     this.beginnings = new Set(this.needles.map(({ text }) => text.charCodeAt(0)));
@@ -30,14 +30,14 @@ export class Mask {
 
   /** Splits the text into a masked part and a suffix to hold back (M1). It is scanned only once per needle. */
   cut(text: string): { readonly shown: string; readonly held: string } {
-    const places = this.needles.map((needle) => text.indexOf(needle.text));
+    const offsets = this.needles.map((needle) => text.indexOf(needle.text));
     let shown = "";
     let at = 0;
     let tail = this.tail(text, at);
     for (;;) {
-      const first = this.first(places, text, at);
+      const first = this.first(offsets, text, at);
       const needle = this.needles[first];
-      const index = places[first] as number;
+      const index = offsets[first] as number;
       if (needle === undefined || index >= tail) return { shown: shown + text.slice(at, tail), held: text.slice(tail) };
       shown += text.slice(at, index) + needle.mask;
       at = index + needle.text.length;
@@ -51,24 +51,24 @@ export class Mask {
     let rest = held;
     while (rest !== "") {
       const whole = this.needles.find(({ text }) => rest.startsWith(text));
-      const begun = rest.length > SHOWN_MAX_CHARS ? this.needles.find(({ text }) => text.startsWith(rest)) : undefined;
-      const found = whole ?? begun;
+      const partial = rest.length > SHOWN_MAX_CHARS ? this.needles.find(({ text }) => text.startsWith(rest)) : undefined;
+      const found = whole ?? partial;
       shown += found?.mask ?? rest[0];
-      rest = rest.slice(whole?.text.length ?? (begun === undefined ? 1 : rest.length));
+      rest = rest.slice(whole?.text.length ?? (partial === undefined ? 1 : rest.length));
     }
     return shown;
   }
 
-  /** Returns the index of the first needle found at or after `at`, or -1. `places` caches each needle's last match. */
-  private first(places: number[], text: string, at: number): number {
+  /** Returns the index of the first needle found at or after `at`, or -1. `offsets` caches each needle's last match. */
+  private first(offsets: number[], text: string, at: number): number {
     let first = -1;
-    let least = text.length;
-    for (let i = 0; i < places.length; i++) {
-      let place = places[i] as number;
-      if (place >= 0 && place < at) place = places[i] = text.indexOf((this.needles[i] as Needle).text, at);
-      if (place < 0 || place >= least) continue;
+    let earliest = text.length;
+    for (let i = 0; i < offsets.length; i++) {
+      let offset = offsets[i] as number;
+      if (offset >= 0 && offset < at) offset = offsets[i] = text.indexOf((this.needles[i] as Needle).text, at);
+      if (offset < 0 || offset >= earliest) continue;
       first = i;
-      least = place;
+      earliest = offset;
     }
     return first;
   }
@@ -119,7 +119,7 @@ function utf8(text: string): string {
 }
 
 /** The encodings a secret may appear in: raw, JSON, URL, form, and base64 at each alignment. */
-function formsOf(value: string): string[] {
+function encodingsOf(value: string): string[] {
   const bytes = Buffer.from(value);
   const encoded = encodeURIComponent(value);
   const forms = [value, JSON.stringify(value).slice(1, -1), encoded, encoded.replaceAll("%20", "+"), encodeURI(value)];

@@ -23,35 +23,39 @@ export function isSecretName(name: string): boolean {
 
 type Reference = { readonly $secret: string; readonly prefix: string };
 
-function referenceIn(value: object, field: string): Reference {
+function parseReference(value: object, field: string): Reference {
   const { $secret, prefix = "", ...others } = value as Readonly<Record<string, unknown>>;
-  const isWhole = typeof $secret === "string" && isSecretName($secret) && typeof prefix === "string" && Object.keys(others).length === 0;
-  if (!isWhole) throw unprocessable(field, 'expected a string, or a secret like {"$secret": "stripe", "prefix": "Bearer "}');
+  const isValid = typeof $secret === "string" && isSecretName($secret) && typeof prefix === "string" && Object.keys(others).length === 0;
+  if (!isValid) throw unprocessable(field, 'expected a string, or a secret like {"$secret": "stripe", "prefix": "Bearer "}');
   return { $secret, prefix };
 }
 
 /** Resolves a secret reference. A non-object is returned unchanged for the caller to validate. */
 export function revealed(value: unknown, field: string, secretOf: SecretOf): unknown {
   if (typeof value !== "object" || value === null) return value;
-  const { $secret, prefix } = referenceIn(value, field);
+  const { $secret, prefix } = parseReference(value, field);
   return prefix + secretOf($secret);
 }
 
 /** The payload fields that may contain secret references, by job type. */
-const places: Readonly<Record<string, readonly string[]>> = { http: ["headers", "sign"], shell: ["env"], container: ["env", "registry"] };
+const SECRET_FIELDS: Readonly<Record<string, readonly string[]>> = {
+  http: ["headers", "sign"],
+  shell: ["env"],
+  container: ["env", "registry"],
+};
 
 /** For other job types, the handler decides what `$secret` means. */
-export function mayRefer(jobType: string): boolean {
-  return Object.hasOwn(places, jobType);
+export function supportsSecrets(jobType: string): boolean {
+  return Object.hasOwn(SECRET_FIELDS, jobType);
 }
 
 /** Rejects references in unsupported fields, where they would be sent literally. */
 export function checkReferences(jobType: string, payload: unknown): void {
   if (typeof payload !== "object" || payload === null) return;
-  if (!mayRefer(jobType)) return;
-  const looked = places[jobType] ?? [];
+  if (!supportsSecrets(jobType)) return;
+  const allowed = SECRET_FIELDS[jobType] ?? [];
   if (Object.hasOwn(payload, "$secret")) refuseReferences(payload, "payload");
-  for (const [name, part] of Object.entries(payload)) if (!looked.includes(name)) refuseReferences(part, `payload.${name}`);
+  for (const [name, part] of Object.entries(payload)) if (!allowed.includes(name)) refuseReferences(part, `payload.${name}`);
 }
 
 const whereAllowed = "headers and sign of an http job, env of a shell job, and env and registry of a container job";
@@ -71,7 +75,7 @@ export function signersIn(value: unknown): readonly string[] {
   const all: readonly unknown[] = Array.isArray(value) ? value : [value];
   if (all.length === 0 || all.length > limits.signersMax) throw unprocessable(field, `expected 1 to ${limits.signersMax} secrets`);
   return all.map((each) => {
-    const { $secret, prefix } = referenceIn(typeof each === "object" && each !== null ? each : {}, field);
+    const { $secret, prefix } = parseReference(typeof each === "object" && each !== null ? each : {}, field);
     if (prefix !== "") throw unprocessable(field, "a signing secret can't have a prefix");
     return $secret;
   });

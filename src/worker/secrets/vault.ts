@@ -9,7 +9,7 @@ import { PawlError } from "../../base/errors.ts";
 const CIPHER = "aes-256-gcm";
 export const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
-const FORM = "1";
+const FORMAT_VERSION = "1";
 
 /** `id` is a prefix of the key's fingerprint in the state. The state machine rejects secrets with any other id. */
 type Key = { readonly id: string; readonly bytes: Uint8Array };
@@ -42,9 +42,9 @@ export class Vault {
   /** `nonce` must be random and never reused. */
   encrypt(namespace: string, name: string, value: string, nonce: Uint8Array): string {
     const key = this.needKey();
-    const cipher = createCipheriv(CIPHER, key.bytes, nonce).setAAD(aboutOf(namespace, name));
+    const cipher = createCipheriv(CIPHER, key.bytes, nonce).setAAD(associatedData(namespace, name));
     const bytes = Buffer.concat([nonce, cipher.update(value, "utf8"), cipher.final(), cipher.getAuthTag()]);
-    return `${FORM}.${key.id}.${bytes.toString("base64url")}`;
+    return `${FORMAT_VERSION}.${key.id}.${bytes.toString("base64url")}`;
   }
 
   isNewest(ciphertext: string): boolean {
@@ -56,8 +56,8 @@ export class Vault {
     const [form, keyId, text = ""] = ciphertext.split(".");
     const key = this.keys.find((each) => each.id === keyId);
     const bytes = Buffer.from(text, "base64url");
-    if (form !== FORM || key === undefined || bytes.length < NONCE_BYTES + TAG_BYTES) return undefined;
-    const decipher = createDecipheriv(CIPHER, key.bytes, bytes.subarray(0, NONCE_BYTES)).setAAD(aboutOf(namespace, name));
+    if (form !== FORMAT_VERSION || key === undefined || bytes.length < NONCE_BYTES + TAG_BYTES) return undefined;
+    const decipher = createDecipheriv(CIPHER, key.bytes, bytes.subarray(0, NONCE_BYTES)).setAAD(associatedData(namespace, name));
     decipher.setAuthTag(bytes.subarray(-TAG_BYTES));
     try {
       return decipher.update(bytes.subarray(NONCE_BYTES, -TAG_BYTES), undefined, "utf8") + decipher.final("utf8");
@@ -67,6 +67,6 @@ export class Vault {
   }
 }
 
-function aboutOf(namespace: string, name: string): Uint8Array {
+function associatedData(namespace: string, name: string): Uint8Array {
   return Buffer.from(JSON.stringify([namespace, name]));
 }

@@ -4,7 +4,7 @@
 import { spawnSync } from "node:child_process";
 import fs from "node:fs";
 import path from "node:path";
-import { processTable, textOf } from "./processes.ts";
+import { processTable, readProcFile } from "./processes.ts";
 
 /** A process joins a cgroup by writing to this file. */
 const PROCS = "cgroup.procs";
@@ -12,7 +12,7 @@ const KILL = "cgroup.kill";
 /** Matches the cgroups that Pawl creates, and their descendants. */
 const OWN = /\/pawl-\d+-\d+(\/|$)/;
 const table = processTable("linux");
-const TRIED_MAX_MS = 2_000;
+const PROBE_TIMEOUT_MS = 2_000;
 
 export class Cgroups {
   /** Named after this process's PID and start time, so it stays unique even if the PID is reused. */
@@ -27,11 +27,11 @@ export class Cgroups {
   static tried(): Cgroups | undefined {
     const own = process.platform === "linux" ? ownGroup() : undefined;
     if (own === undefined) return undefined;
-    removeEmpty(own);
+    removeStale(own);
     const groups = new Cgroups(path.join(own, `pawl-${process.pid}-${table.startOf(process.pid)}`));
     const tried = groups.make();
     if (tried === undefined) return undefined;
-    const entered = spawnSync("/bin/sh", ["-c", 'echo 0 >"$1"', "sh", entryOf(tried)], { stdio: "ignore", timeout: TRIED_MAX_MS });
+    const entered = spawnSync("/bin/sh", ["-c", 'echo 0 >"$1"', "sh", procsFile(tried)], { stdio: "ignore", timeout: PROBE_TIMEOUT_MS });
     const works = entered.status === 0 && fs.existsSync(path.join(tried, KILL));
     removeCgroup(works ? tried : groups.folder);
     return works ? groups : undefined;
@@ -52,7 +52,7 @@ export class Cgroups {
   }
 }
 
-export function entryOf(group: string): string {
+export function procsFile(group: string): string {
   return path.join(group, PROCS);
 }
 
@@ -71,7 +71,7 @@ export function killCgroup(group: string): "killed" | "ended" | "unused" {
 }
 
 export function cpuMsOf(group: string): number | undefined {
-  const usec = /^usage_usec (\d+)$/m.exec(textOf(path.join(group, "cpu.stat")))?.[1];
+  const usec = /^usage_usec (\d+)$/m.exec(readProcFile(path.join(group, "cpu.stat")))?.[1];
   return usec === undefined ? undefined : Math.round(Number(usec) / 1_000);
 }
 
@@ -88,7 +88,7 @@ export function removeCgroup(group: string): void {
 }
 
 /** Removes the cgroups of nodes that have exited. */
-function removeEmpty(own: string): void {
+function removeStale(own: string): void {
   for (const name of fs.readdirSync(own)) {
     const [, pid, startedAt] = /^pawl-(\d+)-(\d+)$/.exec(name) ?? [];
     if (pid !== undefined && table.startOf(Number(pid)) !== startedAt) removeCgroup(path.join(own, name));
@@ -106,9 +106,9 @@ function ownGroup(): string | undefined {
     // Fields: id, parent, device, root, mount point, options, optional fields..., "-", type
     const mount = mounts.find((fields) => fields[fields.indexOf("-") + 1] === "cgroup2");
     if (inside === undefined || mount === undefined) return undefined;
-    const [, , , root = "/", where = ""] = mount;
+    const [, , , root = "/", mountPoint = ""] = mount;
     const relative = path.relative(root, inside);
-    return relative.startsWith("..") ? undefined : path.join(where, relative);
+    return relative.startsWith("..") ? undefined : path.join(mountPoint, relative);
   } catch {
     return undefined;
   }

@@ -4,9 +4,9 @@ import fs from "node:fs";
 import { limits } from "../../limits.ts";
 import type { System, Timer } from "../../system.ts";
 import type { RunContext } from "../executor.ts";
-import { ProgressSaver, textOfCheckpoint } from "../output/job-files.ts";
+import { ProgressSaver, checkpointFileText } from "../output/job-files.ts";
 import type { Account } from "../../base/children.ts";
-import { readOwnFile, writeOwnFile } from "./read-job-file.ts";
+import { readJobFile, writeOwnFile } from "./read-job-file.ts";
 
 export class CheckpointFile {
   readonly name: string;
@@ -29,7 +29,7 @@ export class CheckpointFile {
   /** Throws if the file can't be written. */
   begin(): void {
     if (this.checkpoint !== undefined) {
-      writeOwnFile(this.name, textOfCheckpoint(this.checkpoint), this.account);
+      writeOwnFile(this.name, checkpointFileText(this.checkpoint), this.account);
       this.seen = this.look();
     }
     this.watch();
@@ -53,7 +53,7 @@ export class CheckpointFile {
     const now = this.look();
     if (now === "" || now === this.seen) return;
     this.seen = now;
-    this.progress.take(() => readOwnFile(this.name, this.account?.uid));
+    this.progress.take(() => readJobFile(this.name, this.account?.uid));
   }
 
   private look(): string {

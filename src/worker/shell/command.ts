@@ -6,9 +6,9 @@ import os from "node:os";
 import { limits } from "../../limits.ts";
 import { payloadFields, recordOf, textOf, unprocessable } from "../payload.ts";
 import { missingSecret, revealed, uncheckedSecret, type SecretOf } from "../secrets/references.ts";
-import { Template, placeIn, wordsOf } from "../alerts/templates.ts";
+import { Template, firstPlaceholder, wordsOf } from "../alerts/templates.ts";
 import type { RunContext } from "../executor.ts";
-import { userOfProcess, type Environment } from "./environment.ts";
+import { processUser, type Environment } from "./environment.ts";
 
 export type ShellCommand = {
   readonly argv: readonly string[];
@@ -23,9 +23,9 @@ export function parseCommand(payload: unknown, secretOf: SecretOf = uncheckedSec
   if ((argv === undefined) === (command === undefined)) throw unprocessable("payload.argv", "set either argv or command");
   const variables = parseEnvironment(env, secretOf);
   return {
-    argv: command === undefined ? parseArgv(argv) : ["/bin/sh", "-c", passedText(command, "payload.command")],
+    argv: command === undefined ? parseArgv(argv) : ["/bin/sh", "-c", parseArgument(command, "payload.command")],
     env: variables,
-    cwd: folderOf(passedText(cwd, "payload.cwd"), variables["HOME"] ?? home),
+    cwd: expandHome(parseArgument(cwd, "payload.cwd"), variables["HOME"] ?? home),
     stdin: stdin === undefined ? undefined : textOf(stdin, "payload.stdin"),
   };
 }
@@ -47,24 +47,27 @@ export function commandOf(
 export function refusePlaces(payload: unknown): void {
   const { command, argv, cwd } = payload as Readonly<Record<string, unknown>>;
   for (const [field, value] of Object.entries({ command, argv, cwd })) {
-    const place = placeIn(JSON.stringify(value) ?? "");
-    if (place === undefined) continue;
-    const variable = `PAWL_${place.toUpperCase()}`;
+    const placeholder = firstPlaceholder(JSON.stringify(value) ?? "");
+    if (placeholder === undefined) continue;
+    const variable = `PAWL_${placeholder.toUpperCase()}`;
     const instead = field === "command" ? `write "$${variable}"` : `read the environment variable ${variable}`;
-    throw unprocessable(`payload.${field}`, `{{${place}}} isn't substituted here, because its value could be executed: ${instead} instead`);
+    throw unprocessable(
+      `payload.${field}`,
+      `{{${placeholder}}} isn't substituted here, because its value could be executed: ${instead} instead`,
+    );
   }
 }
 
 /** Expands "~" to the job's home directory, or else to that of this process's user, as under cron. */
-function folderOf(cwd: string, home: string | undefined): string {
-  return /^~(?:\/|$)/.test(cwd) ? `${home ?? userOfProcess().homedir}${cwd.slice(1)}` : cwd;
+function expandHome(cwd: string, home: string | undefined): string {
+  return /^~(?:\/|$)/.test(cwd) ? `${home ?? processUser().homedir}${cwd.slice(1)}` : cwd;
 }
 
 function parseArgv(value: unknown): string[] {
   if (!Array.isArray(value) || value.length === 0 || value.length > limits.argvMax) {
     throw unprocessable("payload.argv", `expected a list of 1 to ${limits.argvMax} strings`);
   }
-  const argv = value.map((part: unknown, at) => passedText(part, `payload.argv.${at}`));
+  const argv = value.map((part: unknown, at) => parseArgument(part, `payload.argv.${at}`));
   if (argv[0] === "" || argv[0]?.startsWith("-")) throw unprocessable("payload.argv.0", "isn't a program name");
   return argv;
 }
@@ -77,13 +80,13 @@ export function parseEnvironment(value: unknown, secretOf: SecretOf): Record<str
       if (!/^[A-Za-z_][A-Za-z0-9_]*$/.test(name)) throw unprocessable("payload.env", `${JSON.stringify(name)} isn't a valid variable name`);
       if (name.startsWith("PAWL_")) throw unprocessable(`payload.env.${name}`, "names starting with PAWL_ are reserved");
       const field = `payload.env.${name}`;
-      return [name, passedText(revealed(content, field, secretOf), field, `${name}=`)];
+      return [name, parseArgument(revealed(content, field, secretOf), field, `${name}=`)];
     }),
   );
 }
 
 /** Checks that the OS can pass `prefix` plus the value as one argument or environment variable (C2). */
-export function passedText(value: unknown, field: string, prefix = ""): string {
+export function parseArgument(value: unknown, field: string, prefix = ""): string {
   const text = textOf(value, field);
   if (text.includes("\0")) throw unprocessable(field, "contains a NUL character");
   const bytes = Buffer.byteLength(prefix + text);

@@ -16,8 +16,8 @@ const ZONES = "/usr/share/zoneinfo";
 
 /** The environment that cron would set for `account` (default: this process's user), plus this process's time zone. */
 export function cronEnvironment(account?: { readonly name: string; readonly home: string }): Environment {
-  const { username, homedir } = account === undefined ? userOfProcess() : { username: account.name, homedir: account.home };
-  const zone = process.env["TZ"] ?? zoneOfSystem();
+  const { username, homedir } = account === undefined ? processUser() : { username: account.name, homedir: account.home };
+  const zone = process.env["TZ"] ?? systemTimeZone();
   return {
     PATH: (account === undefined ? process.env["PATH"] : undefined) ?? DEFAULT_PATH,
     LANG: "C.UTF-8",
@@ -29,9 +29,9 @@ export function cronEnvironment(account?: { readonly name: string; readonly home
   };
 }
 
-export type OwnFiles = Readonly<Partial<Record<"result" | "checkpoint" | "upstream", string | undefined>>>;
+export type RunFiles = Readonly<Partial<Record<"result" | "checkpoint" | "upstream", string | undefined>>>;
 
-export function environmentOf(base: Environment, declared: Environment, context: RunContext, files: OwnFiles = {}): Environment {
+export function environmentOf(base: Environment, declared: Environment, context: RunContext, files: RunFiles = {}): Environment {
   return {
     ...base,
     ...declared,
@@ -45,11 +45,11 @@ export function environmentOf(base: Environment, declared: Environment, context:
     ...(files.upstream !== undefined && { PAWL_UPSTREAM_FILE: files.upstream }),
     ...(files.result !== undefined && { PAWL_RESULT: files.result }),
     ...(files.checkpoint !== undefined && { PAWL_CHECKPOINT: files.checkpoint }),
-    ...newsVariables(context),
+    ...alertVariables(context),
   };
 }
 
-function newsVariables({ news, executionId }: RunContext): Environment {
+function alertVariables({ news, executionId }: RunContext): Environment {
   if (news === undefined) return {};
   const { text, details, title, severity } = wordsOf(news, executionId);
   const events = JSON.stringify(messageForm(news));
@@ -57,7 +57,7 @@ function newsVariables({ news, executionId }: RunContext): Environment {
 }
 
 /** A container may run under a uid that has no passwd entry. */
-export function userOfProcess(): Pick<os.UserInfo<string>, "username" | "homedir"> {
+export function processUser(): Pick<os.UserInfo<string>, "username" | "homedir"> {
   try {
     return os.userInfo();
   } catch {
@@ -66,7 +66,7 @@ export function userOfProcess(): Pick<os.UserInfo<string>, "username" | "homedir
 }
 
 /** Returns undefined if the zone has no zoneinfo file, so that programs use their default instead. */
-function zoneOfSystem(): string | undefined {
+function systemTimeZone(): string | undefined {
   const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
   return timeZone === "UTC" || fs.existsSync(`${ZONES}/${timeZone}`) ? timeZone : undefined;
 }

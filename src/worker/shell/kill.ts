@@ -10,17 +10,17 @@ import type { Families, Run } from "./process-tree.ts";
 
 export type Endable = Run & { readonly cgroup: string | undefined };
 
-type Waiting = { readonly untilMs: number; readonly resolve: (hasEnded: boolean) => void };
+type PendingKill = { readonly untilMs: number; readonly resolve: (hasEnded: boolean) => void };
 
-const REST_TIMES = 10;
-const REST_MAX_MS = 50;
+const PAUSE_FACTOR = 10;
+const PAUSE_MAX_MS = 50;
 /** How long the kernel takes to kill a process. A busy machine takes longer. */
-const LOOK_AGAIN_MS = 1;
+const RESCAN_MS = 1;
 
 export class Endings {
   private readonly families: Families;
   private readonly system: System;
-  private readonly waiting = new Map<Endable, Waiting>();
+  private readonly waiting = new Map<Endable, PendingKill>();
   private restUntilMs = Number.NEGATIVE_INFINITY;
   private timer: Timer | undefined;
 
@@ -41,7 +41,7 @@ export class Endings {
   endAtOnce(runs: readonly Endable[]): readonly Endable[] {
     const untilMs = this.system.monotonicMs() + limits.killAtOnceMs;
     let left = runs;
-    while (left.length > 0 && this.system.monotonicMs() < untilMs) left = killed(left, this.families);
+    while (left.length > 0 && this.system.monotonicMs() < untilMs) left = killRuns(left, this.families);
     return left;
   }
 
@@ -59,15 +59,15 @@ export class Endings {
 
   private round(): void {
     const beganMs = this.system.monotonicMs();
-    const living = new Set(killed([...this.waiting.keys()], this.families));
+    const living = new Set(killRuns([...this.waiting.keys()], this.families));
     const nowMs = this.system.monotonicMs();
-    this.restUntilMs = nowMs + Math.min(REST_MAX_MS, REST_TIMES * (nowMs - beganMs));
+    this.restUntilMs = nowMs + Math.min(PAUSE_MAX_MS, PAUSE_FACTOR * (nowMs - beganMs));
     for (const [run, { untilMs, resolve }] of this.waiting) {
       if (living.has(run) && nowMs < untilMs) continue;
       this.waiting.delete(run);
       resolve(!living.has(run) || this.families.of(run).length === 0);
     }
-    if (this.waiting.size > 0) this.plan(LOOK_AGAIN_MS);
+    if (this.waiting.size > 0) this.plan(RESCAN_MS);
   }
 }
 
@@ -79,15 +79,15 @@ export function terminate(run: Run, families: Families): void {
 }
 
 /** Kills the processes found for these runs. Returns the runs that may still be alive (E1). */
-function killed(runs: readonly Endable[], families: Families): readonly Endable[] {
+function killRuns(runs: readonly Endable[], families: Families): readonly Endable[] {
   const states = new Map(runs.map((run) => [run, run.cgroup === undefined ? "unused" : killCgroup(run.cgroup)]));
-  const sought = runs.filter((run) => states.get(run) !== "ended");
-  if (sought.length === 0) return [];
-  const isSure = families.look(new Set(sought));
-  return sought.filter((run) => {
+  const remaining = runs.filter((run) => states.get(run) !== "ended");
+  if (remaining.length === 0) return [];
+  const isComplete = families.look(new Set(remaining));
+  return remaining.filter((run) => {
     const pids = families.of(run);
     for (const pid of pids) signal(pid, "SIGKILL");
-    return !isSure || pids.length > 0 || states.get(run) === "killed";
+    return !isComplete || pids.length > 0 || states.get(run) === "killed";
   });
 }
 

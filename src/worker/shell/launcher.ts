@@ -4,28 +4,28 @@
 import fs from "node:fs";
 import type { SpawnOptions } from "node:child_process";
 import type { Account } from "../../base/children.ts";
-import { entryOf } from "./cgroups.ts";
+import { procsFile } from "./cgroups.ts";
 import type { ShellCommand } from "./command.ts";
 
 type Launcher = { readonly argv: readonly string[]; readonly options: Pick<SpawnOptions, "cwd" | "uid" | "gid"> };
 
 /** Joins the cgroup, waits for a line on fd 3, closes it and execs the command, keeping the PID and start time (S1). */
 const LAUNCHER = '{ echo 0 >"$1"; } 2>/dev/null; shift; read -r PAWL_GO <&3 || exit 125; exec 3<&-; exec "$@"';
-const LAUNCHER_OF_OTHERS = 'read -r PAWL_GO <&3 || exit 125; exec 3<&-; cd -- "$1" || exit 126; shift; exec "$@"';
+const OTHER_USER_LAUNCHER = 'read -r PAWL_GO <&3 || exit 125; exec 3<&-; cd -- "$1" || exit 126; shift; exec "$@"';
 const NO_CGROUP = "/dev/null";
 
 export function launcherFor({ argv, cwd }: ShellCommand, cgroup: string | undefined, account: Account | undefined): Launcher {
   if (account === undefined) {
-    return { argv: ["-c", LAUNCHER, "sh", cgroup === undefined ? NO_CGROUP : entryOf(cgroup), ...argv], options: { cwd } };
+    return { argv: ["-c", LAUNCHER, "sh", cgroup === undefined ? NO_CGROUP : procsFile(cgroup), ...argv], options: { cwd } };
   }
-  return { argv: ["-c", LAUNCHER_OF_OTHERS, "sh", cwd, ...argv], options: { cwd: "/", uid: account.uid, gid: account.gid } };
+  return { argv: ["-c", OTHER_USER_LAUNCHER, "sh", cwd, ...argv], options: { cwd: "/", uid: account.uid, gid: account.gid } };
 }
 
 /** Another user's process can't join its cgroup itself. If this fails, descendants are found by session, parent or environment. */
 export function enterCgroup(pid: number, cgroup: string | undefined, account: Account | undefined): boolean {
   if (account === undefined || cgroup === undefined) return false;
   try {
-    fs.writeFileSync(entryOf(cgroup), String(pid));
+    fs.writeFileSync(procsFile(cgroup), String(pid));
     return true;
   } catch {
     return false;

@@ -6,19 +6,19 @@
 import path from "node:path";
 import { limits } from "../../limits.ts";
 import type { System, Timer } from "../../system.ts";
-import { entryOf, killCgroup } from "./cgroups.ts";
-import { textOf } from "./processes.ts";
+import { procsFile, killCgroup } from "./cgroups.ts";
+import { readProcFile } from "./processes.ts";
 
-type Held = { readonly maxKib: number; highestKib: number; usedMore: boolean };
+type WatchedGroup = { readonly maxKib: number; highestKib: number; usedMore: boolean };
 
 const KIB_PER_MIB = 1_024;
 /** The minimum pause between polls, as a multiple of the last poll's duration. */
-const REST_TIMES = 20;
+const PAUSE_FACTOR = 20;
 
 export class MemoryWatch {
   private readonly system: System;
   /** Keyed by cgroup, least recently polled first. */
-  private readonly held = new Map<string, Held>();
+  private readonly held = new Map<string, WatchedGroup>();
   private timer: Timer | undefined;
 
   constructor(system: System) {
@@ -58,20 +58,20 @@ export class MemoryWatch {
       if (kib > held.maxKib) killCgroup(group);
       tookMs = this.system.monotonicMs() - beganMs;
     }
-    this.timer = this.system.after(Math.max(limits.memoryLookMs, REST_TIMES * tookMs), () => this.look());
+    this.timer = this.system.after(Math.max(limits.memoryLookMs, PAUSE_FACTOR * tookMs), () => this.look());
   }
 }
 
 /** Results up to `maxKib` may count shared memory more than once. */
 function usedKib(group: string, maxKib: number): number {
-  const pids = textOf(entryOf(group))
+  const pids = readProcFile(procsFile(group))
     .split("\n")
     .filter((pid) => pid !== "");
   const sum = (file: string, fields: RegExp): number => pids.reduce((kib, pid) => kib + kibOf(path.join("/proc", pid, file), fields), 0);
-  const most = sum("status", /^Rss(?:Anon|Shmem):\s+(\d+) kB$/gm);
-  return most <= maxKib ? most : sum("smaps_rollup", /^Pss_(?:Anon|Shmem):\s+(\d+) kB$/gm); // PSS only if needed (M1)
+  const rssKib = sum("status", /^Rss(?:Anon|Shmem):\s+(\d+) kB$/gm);
+  return rssKib <= maxKib ? rssKib : sum("smaps_rollup", /^Pss_(?:Anon|Shmem):\s+(\d+) kB$/gm); // PSS only if needed (M1)
 }
 
 function kibOf(file: string, fields: RegExp): number {
-  return [...textOf(file).matchAll(fields)].reduce((kib, [, found]) => kib + Number(found), 0);
+  return [...readProcFile(file).matchAll(fields)].reduce((kib, [, found]) => kib + Number(found), 0);
 }

@@ -15,7 +15,7 @@ export type OutputPipe = {
   readonly reader: net.Socket;
 };
 
-const PIPES_FIRST = 16;
+const INITIAL_PIPES = 16;
 /** World-writable, so a command running as another user can reopen its pipe by name. The folder itself is private. */
 const PIPE_MODE = "622";
 const INPUT_MODE = 0o644;
@@ -85,7 +85,7 @@ export class Pipes {
 
   /** Doubles the number of pipes, so a node with many slots rarely waits for mkfifo. */
   private makeMore(): void {
-    const names = Array.from({ length: Math.max(PIPES_FIRST, this.made) }, (_, n) => path.join(this.folder, String(this.made + n)));
+    const names = Array.from({ length: Math.max(INITIAL_PIPES, this.made) }, (_, n) => path.join(this.folder, String(this.made + n)));
     this.areRefused = spawnSync("mkfifo", ["-m", PIPE_MODE, ...names], { stdio: "ignore" }).status !== 0;
     if (this.areRefused) return;
     this.made += names.length;

@@ -18,10 +18,10 @@ export type Run = {
 };
 
 /** The minimum interval between full rescans. It grows so that they take at most a tenth of the time. */
-const AGAIN_MS = 1_000;
-const AGAIN_TIMES = 10;
+const RESCAN_MS = 1_000;
+const RESCAN_FACTOR = 10;
 /** After this long, an unidentified process must be hidden from this user or have cleared its environment. */
-const SILENT_MS = 250;
+const IDENTIFY_TIMEOUT_MS = 250;
 const PASSES_MAX = 4;
 
 export class Families {
@@ -52,12 +52,12 @@ export class Families {
 
   add(run: Run): void {
     if (run.session !== undefined) this.bySession.set(run.session, run);
-    this.byIds.set(idsText(run), run);
+    this.byIds.set(runKey(run), run);
   }
 
   remove(run: Run): void {
     if (run.session !== undefined) this.bySession.delete(run.session);
-    this.byIds.delete(idsText(run));
+    this.byIds.delete(runKey(run));
   }
 
   /** The run's processes that were alive at the last scan. */
@@ -80,14 +80,14 @@ export class Families {
     const nowMs = system.monotonicMs();
     const listed = new Set(this.table.list());
     for (const pid of members.keys()) if (!listed.has(pid)) members.delete(pid);
-    const isWhole = nowMs >= this.againAtMs;
-    if (isWhole) this.forget(listed);
+    const isFullScan = nowMs >= this.againAtMs;
+    if (isFullScan) this.forget(listed);
     this.oldestAt = Math.min(...[...this.byIds.values()].map(({ startedAt }) => Number(startedAt)));
     for (const pid of listed) {
       const run = members.get(pid)?.run;
-      if (!strangers.has(pid) && (run === undefined || isWhole || runs.has(run))) this.judge(pid);
+      if (!strangers.has(pid) && (run === undefined || isFullScan || runs.has(run))) this.judge(pid);
     }
-    if (isWhole) this.againAtMs = nowMs + Math.max(AGAIN_MS, AGAIN_TIMES * (system.monotonicMs() - nowMs));
+    if (isFullScan) this.againAtMs = nowMs + Math.max(RESCAN_MS, RESCAN_FACTOR * (system.monotonicMs() - nowMs));
   }
 
   private forget(listed: ReadonlySet<number>): void {
@@ -111,8 +111,8 @@ export class Families {
       return owner;
     }
     if (seen === undefined || (seen.hasEnded && owner !== undefined)) this.hasOneEnded = true;
-    const mayTell = seen === undefined || (owner === "untold" && !seen.hasEnded);
-    if (!mayTell || this.isSilent(pid)) this.strangers.add(pid);
+    const isUndecided = seen === undefined || (owner === "untold" && !seen.hasEnded);
+    if (!isUndecided || this.isSilent(pid)) this.strangers.add(pid);
     else if (seen !== undefined) this.isOneUntold = true;
     return undefined;
   }
@@ -120,14 +120,14 @@ export class Families {
   /** Finds a process's run by session, then parent, then environment (F1). "untold" means it can't be determined yet. */
   private ownerOf(pid: number, seen: Process): Run | undefined | "untold" {
     if (Number(seen.startedAt) < this.oldestAt) return undefined;
-    const kin = this.sessionOf(pid, seen) ?? this.runOfParent(seen.parent);
-    if (kin !== undefined) return kin;
+    const inherited = this.sessionOf(pid, seen) ?? this.runOfParent(seen.parent);
+    if (inherited !== undefined) return inherited;
     if (this.sought === "here" && !this.forebears.has(seen.parent)) {
       // The child of an unrelated process is unrelated. If the parent just exited, wait until the child is reparented.
       return seen.parent === 0 || this.strangers.has(seen.parent) ? undefined : "untold";
     }
     const ids = seen.hasEnded ? "untold" : this.table.idsOf(pid);
-    return typeof ids === "object" ? this.byIds.get(idsText(ids)) : ids;
+    return typeof ids === "object" ? this.byIds.get(runKey(ids)) : ids;
   }
 
   /** A session leader with a different start time is an unrelated process that reused the PID. */
@@ -147,10 +147,10 @@ export class Families {
     const nowMs = this.system.monotonicMs();
     const sinceMs = this.silentSinceMs.get(pid) ?? nowMs;
     this.silentSinceMs.set(pid, sinceMs);
-    return nowMs - sinceMs >= SILENT_MS;
+    return nowMs - sinceMs >= IDENTIFY_TIMEOUT_MS;
   }
 }
 
-function idsText({ executionId, token }: { readonly executionId: string; readonly token: string }): string {
+function runKey({ executionId, token }: { readonly executionId: string; readonly token: string }): string {
   return `${executionId} ${token}`;
 }

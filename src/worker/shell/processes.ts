@@ -34,7 +34,7 @@ export function processTable(platform: NodeJS.Platform = process.platform): Proc
 
 /** Field indexes in /proc/<pid>/stat, counted after the name, which is in parentheses and may contain anything. */
 const field = { state: 0, parent: 1, group: 2, session: 3, flags: 6, threads: 17, startedAt: 19 } as const;
-const OF_THE_KERNEL = 0x20_0000;
+const PF_KTHREAD = 0x20_0000;
 const EXECUTION = "\0PAWL_EXECUTION_ID=";
 const TOKEN = "\0PAWL_FENCING_TOKEN=";
 
@@ -60,17 +60,17 @@ const procTable: ProcessTable = {
     );
   },
   idsOf(pid) {
-    const environ = (): string => textOf(`/proc/${pid}/environ`);
+    const environ = (): string => readProcFile(`/proc/${pid}/environ`);
     // During exec, a process has neither an environment nor arguments.
-    const text = environ() || (textOf(`/proc/${pid}/cmdline`) && `\0${environ()}`);
-    if (text === "") return Number(statOf(pid)?.[field.flags]) & OF_THE_KERNEL ? undefined : "untold";
+    const text = environ() || (readProcFile(`/proc/${pid}/cmdline`) && `\0${environ()}`);
+    if (text === "") return Number(statOf(pid)?.[field.flags]) & PF_KTHREAD ? undefined : "untold";
     const executionId = valueIn(`\0${text}`, EXECUTION);
     return executionId === undefined ? undefined : { executionId, token: valueIn(`\0${text}`, TOKEN) ?? "" };
   },
 };
 
 function statOf(pid: number): readonly string[] | undefined {
-  const stat = textOf(`/proc/${pid}/stat`);
+  const stat = readProcFile(`/proc/${pid}/stat`);
   return stat === "" ? undefined : stat.slice(stat.lastIndexOf(")") + 2).split(" ");
 }
 
@@ -80,17 +80,17 @@ function valueIn(environ: string, name: string): string | undefined {
 }
 
 /** A reused buffer that fits most /proc files. readFileSync would allocate 64 KiB for each. */
-const room = Buffer.allocUnsafe(4096);
+const readBuffer = Buffer.allocUnsafe(4096);
 
 /** Returns "" if the file can't be read, since a process can exit at any moment. */
-export function textOf(file: string): string {
+export function readProcFile(file: string): string {
   let fd: number | undefined;
   try {
     fd = fs.openSync(file, "r");
     let text = "";
     for (let bytes = -1; bytes !== 0;) {
-      bytes = fs.readSync(fd, room);
-      text += room.toString("latin1", 0, bytes);
+      bytes = fs.readSync(fd, readBuffer);
+      text += readBuffer.toString("latin1", 0, bytes);
     }
     return text;
   } catch {

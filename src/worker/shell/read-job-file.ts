@@ -8,7 +8,7 @@ import type { WrittenText } from "../output/job-files.ts";
 const { O_RDONLY, O_NOFOLLOW, O_NONBLOCK } = fs.constants;
 
 /** Returns the file's text or why it was rejected. Throws system errors such as ENOENT. */
-export function readOwnFile(file: string, owner: number | undefined): WrittenText {
+export function readJobFile(file: string, owner: number | undefined): WrittenText {
   const fd = fs.openSync(file, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
   try {
     const stat = fs.fstatSync(fd);

@@ -5,15 +5,15 @@ import { messageOf } from "../../base/errors.ts";
 import type { RunContext, RunOutcome } from "../executor.ts";
 import { resultOmitted } from "../output/result.ts";
 import { resultIn } from "../output/job-files.ts";
-import { readOwnFile } from "./read-job-file.ts";
+import { readJobFile } from "./read-job-file.ts";
 
 /** Adds the file's contents to a successful outcome, and deletes the file. */
 export function takeResult(file: string, outcome: RunOutcome, context: RunContext, owner?: number): RunOutcome {
   try {
-    return outcome.ok ? resultIn(readOwnFile(file, owner), context) : outcome;
+    return outcome.ok ? resultIn(readJobFile(file, owner), context) : outcome;
   } catch (error) {
-    const isThere = !(error instanceof Error && "code" in error && error.code === "ENOENT");
-    return isThere ? resultOmitted(`$PAWL_RESULT cannot be read: ${messageOf(error)}`, context) : outcome;
+    const exists = !(error instanceof Error && "code" in error && error.code === "ENOENT");
+    return exists ? resultOmitted(`$PAWL_RESULT cannot be read: ${messageOf(error)}`, context) : outcome;
   } finally {
     fs.rmSync(file, { force: true, recursive: true });
   }

@@ -32,8 +32,8 @@ test("in a 200-line server crontab, every line is a job, a setting, a comment, o
     notes.map((note) => note.split(": not")[0]),
     ['line 10: MAILTO="ops@example.com"', "line 191: RANDOM_DELAY=30"],
   );
-  const said = new Set([...jobs, ...refused].map(({ line }) => line));
-  const silent = server.split("\n").filter((line, at) => !said.has(at + 1) && line.trim() !== "" && !/^\s*(#|[\w]+ ?= ?)/.test(line));
+  const reported = new Set([...jobs, ...refused].map(({ line }) => line));
+  const silent = server.split("\n").filter((line, at) => !reported.has(at + 1) && line.trim() !== "" && !/^\s*(#|[\w]+ ?= ?)/.test(line));
   assert.deepEqual(silent, []);
   assert.equal(new Set(jobs.map(({ job }) => job.job_id)).size, jobs.length);
 });
@@ -90,10 +90,10 @@ test("nicknames, zones, random times and comments", () => {
     jobs.map(({ description }) => description),
     [undefined, "Cleans up. And more.", undefined, undefined],
   );
-  const [daily, weekly, chance, marked] = jobs.map(({ schedule }) => schedule?.cron);
+  const [daily, weekly, random, marked] = jobs.map(({ schedule }) => schedule?.cron);
   assert.deepEqual([daily, weekly, marked], ["@daily", "@Weekly", "*/5 * * * *"]);
-  assert.match(chance ?? "", /^\d 5 \* \* \*$/);
-  assert.equal(jobsOf("0~9 5 * * * c")[0]?.schedule?.cron, chance, "the same time whenever it is read");
+  assert.match(random ?? "", /^\d 5 \* \* \*$/);
+  assert.equal(jobsOf("0~9 5 * * * c")[0]?.schedule?.cron, random, "the same time whenever it is read");
 });
 
 test("the user column is detected by name, or set explicitly", () => {

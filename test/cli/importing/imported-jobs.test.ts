@@ -153,8 +153,8 @@ test("a dry run shows each job with its next times, and changes nothing", async 
   assert.match(stdout, /\nline 3: c: new\n.*Europe\/Berlin.*2026-11-22 09:00.*11-23 09:00.*11-24 09:00.*\n {2}http GET http:\/\/127/);
   assert.match(stderr, /^line 2: prioritty: unknown field; did you mean priority\?\n$/);
   assert.deepEqual([code, stdout.trimEnd().split("\n").at(-1)], [1, "1 changed, 1 new, 1 refused; nothing was changed"]);
-  const told = JSON.parse((await bring(list, "--dry-run", "--json")).stdout);
-  const seen = told.jobs.map(({ state, next }: { state: string; next: string[] }) => [state, next.length]);
+  const report = JSON.parse((await bring(list, "--dry-run", "--json")).stdout);
+  const seen = report.jobs.map(({ state, next }: { state: string; next: string[] }) => [state, next.length]);
   assert.deepEqual(seen, [
     ["differs", 3],
     ["new", 3],

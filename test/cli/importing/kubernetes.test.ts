@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { wholeJob } from "../../../src/cli/import/compare.ts";
+import { normalizeJob } from "../../../src/cli/import/compare.ts";
 import { checkOrder } from "../../../src/worker/container/payload.ts";
 import { NOW_MS } from "../helpers.ts";
 import { cronJob, onlyJob, onlyReason, read } from "./translated.ts";
@@ -67,7 +67,7 @@ test("everything that a container job can express is kept", () => {
     labels: { team: "a" },
     paused: true,
   });
-  checkOrder(wholeJob(JSON.stringify(job), NOW_MS).payload);
+  checkOrder(normalizeJob(JSON.stringify(job), NOW_MS).payload);
   for (const note of [/the Pawl secret db\.password/, /becomes the tag disktype-ssd/, /limits each attempt/]) assert.match(notes, note);
   assert.doesNotMatch(notes, /workingDir/);
 });

@@ -84,9 +84,9 @@ test("a line that the last release imported under another name isn't imported tw
 test("--node and --tag place the jobs of every kind of file, and the dry run says where each one runs", async (t) => {
   const { backend, bring, run } = await machine(t);
   assert.match((await bring("tab", "@daily /bin/a", "--dry-run")).stdout, /\n {2}\/bin\/a\n {2}runs on any one node\n/);
-  const tried = await bring("tab", "@daily /bin/a", "--dry-run", "--node", "web1");
-  assert.match(tried.stdout, /\n {2}runs on web1\n/);
-  assert.match(tried.stderr, /note: no node is named web1, so these jobs won't run/);
+  const dryRun = await bring("tab", "@daily /bin/a", "--dry-run", "--node", "web1");
+  assert.match(dryRun.stdout, /\n {2}runs on web1\n/);
+  assert.match(dryRun.stderr, /note: no node is named web1, so these jobs won't run/);
   const list = lines({ job_id: "a", ...daily }, { job_id: "b", ...daily, placement: { tags: ["gpu"] } });
   const { stdout, stderr } = await run(["import", "-", "--tag", "web,eu", "--tag", "ssd"], `${list}\nnonsense\n`);
   assert.deepEqual([stdout, /\nline 3: the line is not valid JSON/.test(stderr)], ["submitted 2, refused 1\n", true]);
@@ -139,8 +139,8 @@ test("--update names the jobs that are no longer in the file", async (t) => {
   await bring("tab", "@daily /bin/stays\n@daily /bin/goes", "--tz", "UTC");
   await bring("tab", "@daily /bin/elsewhere", "--tz", "UTC", "--node", "web2");
   for (const flags of [[], ["--dry-run"]]) {
-    const told = await bring("tab", "@daily /bin/stays", "--tz", "UTC", "--update", ...flags);
-    assert.match(told.stderr, /^note: the cluster has 1 job that isn't in this file: goes-\w{6}\. .*`pawl apply \S+\/tab --name/);
+    const result = await bring("tab", "@daily /bin/stays", "--tz", "UTC", "--update", ...flags);
+    assert.match(result.stderr, /^note: the cluster has 1 job that isn't in this file: goes-\w{6}\. .*`pawl apply \S+\/tab --name/);
   }
 });
 
@@ -153,14 +153,14 @@ test("a dry run shows chains and alerts, even from an export", async (t) => {
     { job_id: "d", alert: { on: ["failed", "missed"] } },
   );
   const headsOf = ({ stdout }: Ran): string[] => stdout.split("\n").filter((line) => line.startsWith("line"));
-  const tried = await bring("jobs", `${text}\n${lines({ job_id: "e", depends_on: [{ job_id: "x" }] })}`, "--dry-run");
-  assert.deepEqual(headsOf(tried), [
+  const dryRun = await bring("jobs", `${text}\n${lines({ job_id: "e", depends_on: [{ job_id: "x" }] })}`, "--dry-run");
+  assert.deepEqual(headsOf(dryRun), [
     "line 1: a: new",
     "line 2: b: new, after a",
     "line 3: c: new, after a fails and b",
     "line 4: d: new, an alert on failed, missed",
   ]);
-  assert.equal(tried.stderr, "line 5: e: depends_on: x is neither in the cluster nor on an earlier line\n");
+  assert.equal(dryRun.stderr, "line 5: e: depends_on: x is neither in the cluster nor on an earlier line\n");
   await bring("jobs", text);
   const again = await bring("export", (await run(["export"])).stdout, "--dry-run");
   assert.deepEqual([again.code, again.stderr, again.stdout.trimEnd().split("\n").at(-1)], [0, "", "4 unchanged; nothing was changed"]);

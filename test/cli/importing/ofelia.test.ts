@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { wholeJob } from "../../../src/cli/import/compare.ts";
+import { normalizeJob } from "../../../src/cli/import/compare.ts";
 import { NOW_MS, ranWith } from "../helpers.ts";
 import { onlyJob, onlyReason, read } from "./translated.ts";
 
@@ -42,7 +42,7 @@ test("each job kind keeps its command", () => {
   for (const [text, payload] of rows) {
     const { job } = onlyJob(text);
     assert.deepEqual([job["job_type"], job["payload"]], ["image" in payload ? "container" : "shell", payload]);
-    assert.equal(wholeJob(JSON.stringify(job), NOW_MS).retry?.max_attempts, 1);
+    assert.equal(normalizeJob(JSON.stringify(job), NOW_MS).retry?.max_attempts, 1);
   }
   const overlaps = ["no-overlap = true", ""].map((line) => onlyJob(ini("job-local", "command = date", line)).job["overlap"]);
   assert.deepEqual(overlaps, ["skip", "allow"]);

@@ -6,7 +6,7 @@ import { scheduleSpecOf } from "../../../src/api/job-input/schedule.ts";
 import { readAnacrontab } from "../../../src/cli/import/crontab/anacrontab.ts";
 import { reasonIn } from "../../../src/cli/import/cron-fields.ts";
 import { readCrontab } from "../../../src/cli/import/crontab/crontab.ts";
-import { calendarEventOf } from "../../../src/cli/import/systemd/on-calendar.ts";
+import { parseCalendarEvent } from "../../../src/cli/import/systemd/on-calendar.ts";
 import type { NewJob } from "../../../src/client/index.ts";
 import { compileSchedule } from "../../../src/schedule/schedule.ts";
 import { TIMES_RECORDED, recordedRows, recordedTime } from "./recorded/tables.ts";
@@ -47,7 +47,7 @@ test("a calendar event runs when systemd says, even across DST changes", () => {
   const refused: Record<string, string> = {};
   const kept = recordedRows("systemd").flatMap((row) => {
     try {
-      const { rule, window } = calendarEventOf(row.text, row.zone);
+      const { rule, window } = parseCalendarEvent(row.text, row.zone);
       return [{ ...row, found: timesOf({ ...rule, ...window }, row.from) }];
     } catch (error) {
       const reason = reasonIn(error);

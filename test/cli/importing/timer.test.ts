@@ -5,10 +5,10 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
-import type { Brought } from "../../../src/cli/import/imported-jobs.ts";
+import type { ImportedFile } from "../../../src/cli/import/imported-jobs.ts";
 import type { ImportPlace } from "../../../src/cli/import/placement.ts";
 import { readTimers } from "../../../src/cli/import/systemd/timer.ts";
-import { unitsOf } from "../../../src/cli/import/systemd/unit-files.ts";
+import { loadUnits } from "../../../src/cli/import/systemd/unit-files.ts";
 import { timeSpanMs } from "../../../src/cli/import/systemd/on-calendar.ts";
 import { parseCommand } from "../../../src/worker/shell/command.ts";
 import { folder, ranWith } from "../helpers.ts";
@@ -17,17 +17,17 @@ const options = { timezone: "UTC", userColumn: undefined, prefix: "" };
 const web1 = { tags: ["node:web1"], isEveryNode: false };
 const ONESHOT = "[Service]\nType=oneshot\nExecStart=/bin/backup";
 
-async function read(text: string, file = "-", place?: ImportPlace): Promise<Brought> {
-  return readTimers(await unitsOf(text, file, async (path) => readFileSync(path, "utf8")), { ...options, place });
+async function read(text: string, file = "-", place?: ImportPlace): Promise<ImportedFile> {
+  return readTimers(await loadUnits(text, file, async (path) => readFileSync(path, "utf8")), { ...options, place });
 }
 
 /** Imports a timer and a service in `systemctl cat` format. */
-function pair(timer: string, service = ONESHOT, place?: ImportPlace): Promise<Brought> {
+function pair(timer: string, service = ONESHOT, place?: ImportPlace): Promise<ImportedFile> {
   return read(`# /etc/systemd/system/a.timer\n[Timer]\n${timer}\n\n# /etc/systemd/system/a.service\n${service}\n`, "-", place);
 }
 
 /** The exit code and the output of the service's job. */
-async function ran(service: string): Promise<[number | null, string]> {
+async function runService(service: string): Promise<[number | null, string]> {
   const { jobs, refused } = await pair("OnCalendar=daily", `[Service]\nType=oneshot\n${service}`);
   assert.deepEqual(refused, []);
   const {
@@ -151,7 +151,7 @@ test("a command gets the arguments that systemd.service(5) says", async () => {
     [`ExecStart=${echo} "a\\tb" \\x41\\101\\s --x="y z" %n %h 100%`, "[a\tb][AA ][--x=y z][a.service][/root][100%]"],
     [`ExecStart=old\nExecStart=\nExecStart=pwd\nWorkingDirectory=-/nonexistent`, "/\n"],
   ];
-  for (const [service, output] of cases) assert.deepEqual(await ran(service), [0, output], service);
+  for (const [service, output] of cases) assert.deepEqual(await runService(service), [0, output], service);
 });
 
 test("steps, conditions and environment files behave as under systemd", async (t) => {
@@ -166,7 +166,7 @@ test("steps, conditions and environment files behave as under systemd", async (t
     ["ExecStart=echo a\n[Unit]\nAssertPathExists=/nonexistent", 1, ""],
     [`Environment=A=unit\nEnvironmentFile=-/nonexistent\nEnvironmentFile=${file}\nExecStart=printenv A`, 0, "file\n"],
   ];
-  for (const [service, code, output] of cases) assert.deepEqual(await ran(service), [code, output], service);
+  for (const [service, code, output] of cases) assert.deepEqual(await runService(service), [code, output], service);
 });
 
 test("an untranslatable unit is rejected with the setting and the reason", async () => {
@@ -209,11 +209,11 @@ test("the service, its template and the drop-ins are found next to the timer", a
   const link = join(root, "timers.target.wants", "dump@15-main.timer");
   mkdirSync(dirname(link));
   symlinkSync(join(root, "dump@.timer"), link);
-  const tried = (path: string): ReturnType<typeof ranWith> => ranWith(["job", "import", path, "--dry-run", "--json", "--tz", "UTC"]);
-  const [job] = JSON.parse((await tried(link)).stdout).jobs;
+  const dryRun = (path: string): ReturnType<typeof ranWith> => ranWith(["job", "import", path, "--dry-run", "--json", "--tz", "UTC"]);
+  const [job] = JSON.parse((await dryRun(link)).stdout).jobs;
   assert.deepEqual([job.job_id, job.next[0], job.runs], ["dump-15-main", "Sun 2026-11-22 03:00 UTC", '"$HOME"/dump 15-main 15/main']);
-  assert.match((await tried(join(root, "dump@.timer"))).stdout, /it is a template/);
-  assert.match((await tried(join(root, "dump@.service"))).stderr, /without a \[Timer\] section; import the \.timer file/);
+  assert.match((await dryRun(join(root, "dump@.timer"))).stdout, /it is a template/);
+  assert.match((await dryRun(join(root, "dump@.service"))).stderr, /without a \[Timer\] section; import the \.timer file/);
 });
 
 test("`systemctl cat` output imports several timers with drop-ins, and a bare unit gets a hint", async () => {

@@ -3,13 +3,13 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { scheduleSpecOf } from "../../../src/api/job-input/schedule.ts";
-import type { Brought } from "../../../src/cli/import/imported-jobs.ts";
+import type { ImportedFile } from "../../../src/cli/import/imported-jobs.ts";
 import { readDocuments } from "../../../src/cli/import/documents/documents.ts";
 import type { Schedule } from "../../../src/client/index.ts";
 import { compileSchedule } from "../../../src/schedule/schedule.ts";
 import { NOW_MS } from "../helpers.ts";
 
-export function read(content: unknown, serverZone?: string, name = "/srv/My Shop/file"): Brought {
+export function read(content: unknown, serverZone?: string, name = "/srv/My Shop/file"): ImportedFile {
   const text = typeof content === "string" ? content : JSON.stringify(content, undefined, 2);
   return readDocuments(text, name, { serverZone, prefix: "", nowMs: NOW_MS });
 }

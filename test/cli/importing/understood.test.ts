@@ -4,9 +4,9 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import { parseBody, parseText } from "../../../src/api/json.ts";
-import { wholeJob } from "../../../src/cli/import/compare.ts";
+import { normalizeJob } from "../../../src/cli/import/compare.ts";
 import { refuseForeign } from "../../../src/cli/import/schedulers/detect.ts";
-import { calendarEventOf } from "../../../src/cli/import/systemd/on-calendar.ts";
+import { parseCalendarEvent } from "../../../src/cli/import/systemd/on-calendar.ts";
 import { folder, load, put } from "../../config/helpers.ts";
 import { ranWith } from "../helpers.ts";
 import { read } from "./translated.ts";
@@ -31,7 +31,7 @@ test("a request body may repeat a key only with the same value", () => {
 });
 
 test("a misspelled variable gets a warning, and those of Kubernetes and of other commands don't", async () => {
-  const said = async (line: string, ...names: string[]): Promise<string> =>
+  const stderrOf = async (line: string, ...names: string[]): Promise<string> =>
     (await ranWith(line.split(" "), { env: Object.fromEntries(names.map((name) => [`PAWL_${name}`, "x"])) })).stderr;
   const cases = [
     ["start --check", "HTTP_REFUSE_ADRESSES", "HTTP_REFUSE_ADDRESSES"],
@@ -39,22 +39,22 @@ test("a misspelled variable gets a warning, and those of Kubernetes and of other
     ["worker --slots x", "WORKER_MEMORY_MB", "WORKER_MEMORY"],
     ["job pause", "SERVERS", "SERVER"],
   ] as const;
-  for (const [line, name, meant] of cases) {
-    assert.match(await said(line, name), new RegExp(`^warning: .*PAWL_${name}; did you mean PAWL_${meant}\\?`));
+  for (const [line, name, suggestion] of cases) {
+    assert.match(await stderrOf(line, name), new RegExp(`^warning: .*PAWL_${name}; did you mean PAWL_${suggestion}\\?`));
     const others = ["SERVICE_HOST", "PORT", "PORT_80_TCP", "API_PORT", "WORKER_PORT", "WORKER_NAME", "JOB_ID", "SEVERITY", "URL"];
-    assert.doesNotMatch(await said(line, name, meant, ...others), /warning/);
+    assert.doesNotMatch(await stderrOf(line, name, suggestion, ...others), /warning/);
   }
-  assert.match(await said("worker --slots x", "WORKER_SHELL"), /PAWL_WORKER_SHELL="x" counts as false/);
+  assert.match(await stderrOf("worker --slots x", "WORKER_SHELL"), /PAWL_WORKER_SHELL="x" counts as false/);
 });
 
 test("a field of the wrong shape isn't also reported as missing", () => {
   const job = { job_type: "noop", schedule: 5, timeout: "long" };
-  assert.throws(() => wholeJob(JSON.stringify(job), 0), { message: /^(?!.*a job needs)schedule: .*; timeout: / });
+  assert.throws(() => normalizeJob(JSON.stringify(job), 0), { message: /^(?!.*a job needs)schedule: .*; timeout: / });
 });
 
 test("all invalid job fields are reported at once", () => {
   const job = { job_type: "noop", schedule: { every: "often" }, timeout: "long", retry: { initial_delay: "5" } };
-  assert.throws(() => wholeJob(JSON.stringify(job), 0), { message: /^schedule\.every: .*; retry\.initial_delay: .*; timeout: / });
+  assert.throws(() => normalizeJob(JSON.stringify(job), 0), { message: /^schedule\.every: .*; retry\.initial_delay: .*; timeout: / });
 });
 
 test("another tool's file or expression is identified", () => {
@@ -63,9 +63,9 @@ test("another tool's file or expression is identified", () => {
   const texts = { Jenkinsfile: "pipeline {\n}", TOML: '[[jobs]]\njob_id = "a"', launchd: '<?xml?>\n<plist version="1.0">' };
   for (const [tool, text] of Object.entries(texts)) assert.throws(() => refuseForeign(text, "f"), new RegExp(tool));
   for (const cron of ["*-*-* 09:00:00", "Mon..Fri *-*-* 09:00", "OnCalendar=daily"]) {
-    assert.throws(() => wholeJob(JSON.stringify({ job_type: "noop", schedule: { cron } }), 0), /systemd OnCalendar/, cron);
+    assert.throws(() => normalizeJob(JSON.stringify({ job_type: "noop", schedule: { cron } }), 0), /systemd OnCalendar/, cron);
   }
-  assert.throws(() => calendarEventOf('"daily"', "UTC"), /remove the quotes/);
+  assert.throws(() => parseCalendarEvent('"daily"', "UTC"), /remove the quotes/);
 });
 
 test("a CronJobList is read, and a pod's own grace period gets a note", () => {

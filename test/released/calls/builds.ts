@@ -6,7 +6,7 @@ import { pathToFileURL } from "node:url";
 import { realSystem, type System } from "../../../src/system.ts";
 import { ranWith, type RunOptions } from "../../cli/helpers.ts";
 import { Pawl, root } from "../../support/processes.ts";
-import { dated } from "../dated.ts";
+import { fakeClockEnv } from "../dated.ts";
 import { calledAtMs, type Build } from "./world.ts";
 
 export async function releasedBuild(folder: string): Promise<Build> {
@@ -17,7 +17,7 @@ export async function releasedBuild(folder: string): Promise<Build> {
     pawl: (await load("index.js")) as Build["pawl"],
     client: (await load("client/index.js")) as Build["client"],
     async run(argv, { env = {}, input = "" }) {
-      const command = new Pawl(argv, { ...dated(calledAtMs + Date.now() - startedAtMs), ...env }, folder);
+      const command = new Pawl(argv, { ...fakeClockEnv(calledAtMs + Date.now() - startedAtMs), ...env }, folder);
       command.child.stdin?.end(input);
       const { code } = await command.ended;
       return { code, stdout: command.stdout, stderr: command.stderr };
@@ -39,7 +39,7 @@ function datedSystem(): System {
   return { ...realSystem, wallMs: () => realSystem.wallMs() + aheadMs };
 }
 
-export async function presentBuild(): Promise<Build> {
+export async function currentBuild(): Promise<Build> {
   const system = datedSystem();
   return {
     folder: root,

@@ -2,7 +2,7 @@
 
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { replaced } from "../kept.ts";
+import { replaceAt } from "../kept.ts";
 import type { World } from "./world.ts";
 
 type Row = {
@@ -24,7 +24,7 @@ function words(line: string): string[] {
 }
 
 const day = "--from 2026-11-21T00:00:00Z --to 2026-11-22T00:00:00Z";
-const ofJobs: readonly Row[] = [
+const jobRows: readonly Row[] = [
   { argv: words("job add --id c-plain --every 1h30m --anchor 2026-01-01T00:00:00Z --type noop") },
   {
     argv: [
@@ -112,7 +112,7 @@ export async function callCommands(world: World): Promise<void> {
   const made = join(world.folder, "made");
   writeFileSync(join(made, "job.json"), jobFile);
   writeFileSync(join(made, "list.ndjson"), listFile);
-  await callRows(world, [...ofJobs, ...others]);
+  await callRows(world, [...jobRows, ...others]);
   world.keep("pawl cluster certs: files", readdirSync(join(made, "certs"), { recursive: true, encoding: "utf8" }).sort());
 }
 
@@ -125,9 +125,9 @@ async function callRows(world: World, rows: readonly Row[]): Promise<void> {
     const variables = await Promise.all(Object.entries(env ?? {}).map(async ([name, value]) => [name, await world.filled(value)] as const));
     const { code, stdout, stderr } = await world.build.run(args, { env: env ? Object.fromEntries(variables) : world.env, input });
     const line = [...Object.entries(env ?? {}).map((pair) => pair.join("=")), "pawl", ...argv].join(" ");
-    const complaint = stderr.trim().split("\n").at(-1) ?? "";
-    const output = varying === undefined ? jsonIn(stdout) : replaced(jsonIn(stdout), [varying], undefined);
-    world.keep(seen.has(line) ? `${line} (again)` : line, { code, stdout: output, stderr: jsonIn(complaint) });
+    const lastError = stderr.trim().split("\n").at(-1) ?? "";
+    const output = varying === undefined ? jsonIn(stdout) : replaceAt(jsonIn(stdout), [varying], undefined);
+    world.keep(seen.has(line) ? `${line} (again)` : line, { code, stdout: output, stderr: jsonIn(lastError) });
     seen.add(line);
   }
 }

@@ -26,12 +26,12 @@ function flagsIn(help: string): Fields {
   return Object.fromEntries(flags.map(([, name, value = ""]) => [name, value]));
 }
 
-async function keepCommands(world: World, path: readonly string[] = []): Promise<void> {
+async function recordCommands(world: World, path: readonly string[] = []): Promise<void> {
   const help = await helpOf(world, path);
   world.keep(["pawl", ...path, "--help"].join(" "), flagsIn(help));
   const lists = help.match(/^(?:\w.* c|C)ommands:\n(?: .*\n)+/gm)?.join("") ?? "";
   const inner = [...lists.matchAll(/^ {2}([a-z-]+)/gm)].map(([, name]) => name as string);
-  for (const name of inner) if (name !== "help") await keepCommands(world, [...path, name]);
+  for (const name of inner) if (name !== "help") await recordCommands(world, [...path, name]);
 }
 
 /** Extracts the parts of each route that a generated client depends on, resolving `$ref`s. */
@@ -79,14 +79,14 @@ function metricsIn(text: string): Fields {
   );
 }
 
-export async function keepNames(world: World): Promise<void> {
+export async function recordNames(world: World): Promise<void> {
   const { pawl, client } = world.build;
   world.keep('import "pawl"', shapeOf({ ...pawl }));
   world.keep('import "pawl/client"', shapeOf({ ...client }));
   const made = client.createClient({ server: world.node.api, token: "none" });
   world.keep("createClient()", shapeOf(made));
   await made.close();
-  await keepCommands(world);
+  await recordCommands(world);
   const document = await world.node.ask({ method: "GET", path: "/api/v1/openapi.json" });
   for (const [name, route] of Object.entries(routesIn(fieldsOf(document.body)))) world.keep(`GET /api/v1/openapi.json: ${name}`, route);
   const { body } = await world.node.ask({ method: "GET", path: "/metrics" });

@@ -18,23 +18,23 @@ export type Run = {
   readonly toMs: number;
 };
 
-export function normal(value: unknown, run: Run): unknown {
-  if (typeof value === "string") return textOf(value, run);
-  if (Array.isArray(value)) return value.map((each) => normal(each, run));
+export function normalize(value: unknown, run: Run): unknown {
+  if (typeof value === "string") return normalizeText(value, run);
+  if (Array.isArray(value)) return value.map((each) => normalize(each, run));
   if (typeof value !== "object" || value === null) return value;
   // Errors are compared by code, so that their wording can improve.
   const isRefusal = "code" in value;
   const fields = Object.entries(value).filter(([name]) => !isRefusal || !["message", "detail", "title", "errors"].includes(name));
-  return Object.fromEntries(fields.map(([name, each]) => [name, fieldOf(name, each, run)]));
+  return Object.fromEntries(fields.map(([name, each]) => [name, normalizeField(name, each, run)]));
 }
 
-function fieldOf(name: string, value: unknown, run: Run): unknown {
+function normalizeField(name: string, value: unknown, run: Run): unknown {
   if (value === null || value === undefined) return value;
   if (varying.has(name)) return `<${name}>`;
-  return name === "error" && typeof value === "string" ? "<error>" : normal(value, run);
+  return name === "error" && typeof value === "string" ? "<error>" : normalize(value, run);
 }
 
-function textOf(text: string, { names, fromMs, toMs }: Run): string {
+function normalizeText(text: string, { names, fromMs, toMs }: Run): string {
   if (EXECUTION_ID.test(text)) return "<execution>";
   if (UUID.test(text)) return "<id>";
   const atMs = INSTANT.test(text) ? Date.parse(text) : Number.NaN;

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { TOKEN } from "../../support/processes.ts";
 import { callBench, callCommands } from "./commands.ts";
 import { runEmbedding } from "./embedding.ts";
-import { keepNames } from "./names.ts";
+import { recordNames } from "./names.ts";
 import { runProgram } from "./program.ts";
 import { callRoutes } from "./routes.ts";
 import { callSettings } from "./settings.ts";
@@ -20,7 +20,7 @@ export async function play(build: Build, folder: string): Promise<Readonly<Recor
     await runProgram(build.client, { server: world.node.api, token: TOKEN, event: await world.newestEvent(), ended }, keep);
     await runEmbedding(build.pawl, join(folder, "embedded"), keep);
     await callCommands(world);
-    await Promise.all([callBench(world), callSettings(world).then(() => keepNames(world))]);
+    await Promise.all([callBench(world), callSettings(world).then(() => recordNames(world))]);
     return world.answers;
   } finally {
     await world.close();

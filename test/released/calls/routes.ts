@@ -159,9 +159,9 @@ const others: readonly Row[] = [
   { call: "DELETE /api/v1/nodes" },
 ];
 
-/** Response headers whose values programs rely on. For those in `present`, only their presence is recorded. */
-const telling = ["content-type", "link", "allow"];
-const present = ["pawl-applied-index", "pawl-staleness-ms", "retry-after", "www-authenticate"];
+/** Response headers whose values programs rely on. For those in `presenceHeaders`, only their presence is recorded. */
+const valueHeaders = ["content-type", "link", "allow"];
+const presenceHeaders = ["pawl-applied-index", "pawl-staleness-ms", "retry-after", "www-authenticate"];
 
 export async function callRoutes(world: World): Promise<void> {
   for (const { call, as, body, headers, after } of [...submissions, ...reads, ...changes, ...others]) {
@@ -169,15 +169,22 @@ export async function callRoutes(world: World): Promise<void> {
     const [method = "", path = ""] = (await world.filled(call)).split(" ");
     const request: Request = { method, path, body: body === undefined ? undefined : await filledBody(world, body), headers };
     const answer = await world.node.ask(request);
-    const named = [...telling.map((name) => [name, answer.headers.get(name)]), ...present.map((name) => [name, answer.headers.has(name)])];
+    const named = [
+      ...valueHeaders.map((name) => [name, answer.headers.get(name)]),
+      ...presenceHeaders.map((name) => [name, answer.headers.has(name)]),
+    ];
     const shown = Object.fromEntries(named.filter(([, value]) => value !== null && value !== false));
-    world.keep(as === undefined ? call : `${call} (${as})`, { status: answer.status, headers: shown, body: bodyOf(call, answer.body) });
+    world.keep(as === undefined ? call : `${call} (${as})`, {
+      status: answer.status,
+      headers: shown,
+      body: comparableBody(call, answer.body),
+    });
   }
   await callEvents(world);
 }
 
 /** Ignores the contents of a backup and the order of the job list. */
-function bodyOf(call: string, body: unknown): unknown {
+function comparableBody(call: string, body: unknown): unknown {
   if (call.endsWith("/backup")) return typeof body;
   if (call !== `GET ${jobs}`) return body;
   return (body as readonly { job_id: string }[]).toSorted((a, b) => (a.job_id < b.job_id ? -1 : 1));

@@ -5,21 +5,21 @@ import { join } from "node:path";
 import { Ledger } from "../../support/ledger.ts";
 import { TOKEN, until } from "../../support/processes.ts";
 import { DatedNode } from "../dated.ts";
-import { normal } from "./normal.ts";
+import { normalize } from "./normal.ts";
 
 /** A Saturday. By the node's clock, all calls happen within half an hour of this time. */
 export const calledAtMs = Date.parse("2026-11-21T09:30:00Z");
 const SPAN_MS = 30 * 60_000;
 const ENDED_MAX_MS = 30_000;
 
-export type Said = { readonly code: number | null; readonly stdout: string; readonly stderr: string };
+export type CliOutput = { readonly code: number | null; readonly stdout: string; readonly stderr: string };
 export type RunOptions = { readonly env?: Readonly<Record<string, string>>; readonly input?: string };
 /** The public interfaces of one build of Pawl. */
 export type Build = {
   readonly folder: string;
   readonly pawl: typeof import("pawl");
   readonly client: typeof import("pawl/client");
-  run(argv: readonly string[], options: RunOptions): Promise<Said>;
+  run(argv: readonly string[], options: RunOptions): Promise<CliOutput>;
 };
 
 export class World {
@@ -57,13 +57,13 @@ export class World {
   keep(call: string, answer: unknown): void {
     if (call in this.answers) throw new Error(`two calls are named ${call}`);
     const { api, peer } = this.node;
-    const ofNode = [
+    const nodeAddresses = [
       [api, "{api}"],
       [api.slice("http://".length), "{api}"],
       [peer, "{peer}"],
     ] as const;
-    const names = [...ofNode, [this.target.url(), "{target}"], [this.folder, "{folder}"]] as const;
-    this.answers[call] = normal(answer, { names, fromMs: calledAtMs, toMs: calledAtMs + SPAN_MS });
+    const names = [...nodeAddresses, [this.target.url(), "{target}"], [this.folder, "{folder}"]] as const;
+    this.answers[call] = normalize(answer, { names, fromMs: calledAtMs, toMs: calledAtMs + SPAN_MS });
   }
 
   /** Returns an event id from which a stream can resume to see only future events. */

@@ -2,7 +2,7 @@
 
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { World, type Build, type Said } from "../calls/world.ts";
+import { World, type Build, type CliOutput } from "../calls/world.ts";
 import { files } from "./files.ts";
 import { script, type Call } from "./script.ts";
 import { jsonIn, stable } from "./stable.ts";
@@ -30,9 +30,9 @@ export async function playCommands(build: Build, folder: string, calls: readonly
     writeHomes(world);
     let saved = "unsaved";
     for (const call of calls) {
-      const said = await run(world, call, saved);
-      if (call.save !== undefined) saved = String((jsonIn(said.stdout) as Answers | undefined)?.[call.save]);
-      world.keep(call.name, answerOf(call, said));
+      const output = await run(world, call, saved);
+      if (call.save !== undefined) saved = String((jsonIn(output.stdout) as Answers | undefined)?.[call.save]);
+      world.keep(call.name, comparableOutput(call, output));
     }
     return world.answers;
   } finally {
@@ -40,7 +40,7 @@ export async function playCommands(build: Build, folder: string, calls: readonly
   }
 }
 
-async function run(world: World, { argv, input = "", after, compare, home }: NamedCall, saved: string): Promise<Said> {
+async function run(world: World, { argv, input = "", after, compare, home }: NamedCall, saved: string): Promise<CliOutput> {
   if (after !== undefined) await world.ended(after);
   const end = argv.includes("--") ? argv.indexOf("--") : argv.length;
   const words = compare === "text" ? argv : argv.toSpliced(end, 0, "--json");
@@ -49,7 +49,7 @@ async function run(world: World, { argv, input = "", after, compare, home }: Nam
   return world.build.run(args, { env: { ...place, PAWL_SERVICE_ROOT: "/nonexistent" }, input });
 }
 
-function answerOf({ compare }: Call, { code, stdout, stderr }: Said): unknown {
+function comparableOutput({ compare }: Call, { code, stdout, stderr }: CliOutput): unknown {
   if (compare === "code") return { code };
   if (compare === "text") return { code, stdout };
   return { code, stdout: stable(jsonIn(stdout)), stderr: stable(jsonIn(stderr.trim().split("\n").at(-1) ?? "")) };

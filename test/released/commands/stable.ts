@@ -13,11 +13,11 @@ const AFTER_CALL = /^\d{4}-\d\d-\d\dT(?:09|10):[345]/;
 
 /** Parses JSON, or NDJSON as an array. Returns undefined for any other text. */
 export function jsonIn(text: string): unknown {
-  const lines = text.trim().split("\n").map(parsed);
-  return parsed(text) ?? (lines.includes(undefined) ? undefined : lines);
+  const lines = text.trim().split("\n").map(tryParse);
+  return tryParse(text) ?? (lines.includes(undefined) ? undefined : lines);
 }
 
-function parsed(text: string): unknown {
+function tryParse(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (error) {

@@ -22,7 +22,7 @@ const clocks = {
 } as const;
 type Clock = keyof typeof clocks;
 
-class Life implements Fault {
+class PowerCycles implements Fault {
   private readonly clock: Clock;
   private readonly onlineShare: number;
   private isOnline = false;
@@ -71,5 +71,5 @@ class Life implements Fault {
 
 /** Power cycles, sometimes combined with brief crashes at arbitrary disk operations. */
 export function edgeFaults(world: World): readonly Fault[] {
-  return [new Life(world), ...[aimedCrashes, fuses, crashLoops].filter(() => world.chance(0.5)).map((each) => each.draw(world))];
+  return [new PowerCycles(world), ...[aimedCrashes, fuses, crashLoops].filter(() => world.chance(0.5)).map((each) => each.draw(world))];
 }

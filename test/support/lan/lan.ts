@@ -10,7 +10,7 @@ import { generate } from "selfsigned";
 import { underLoad } from "../load.ts";
 import { until } from "../processes.ts";
 
-export type Typed = { readonly code: number; readonly text: string };
+export type LanOutput = { readonly code: number; readonly text: string };
 export type Mail = { readonly login: string; readonly to: readonly string[]; readonly raw: string };
 
 export const ADMIN = "admin";
@@ -94,7 +94,7 @@ export class Lan {
   }
 
   /** Runs a line in a shell of the machine, in root's home. */
-  type(machine: string, line: string): Promise<Typed> {
+  type(machine: string, line: string): Promise<LanOutput> {
     const argv = ["-t", String(this.pids.get(machine)), ...ENTER.split(" "), "sh", "-c", `exec 2>&1 </dev/null; ${line}`];
     return new Promise((resolve) => {
       const child = execFile("nsenter", argv, { timeout: underLoad(120_000) }, (_, stdout, stderr) =>

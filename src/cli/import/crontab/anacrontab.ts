@@ -3,7 +3,7 @@
 
 import { formatDuration } from "../../../base/time.ts";
 import type { NewJob } from "../../../client/index.ts";
-import type { Brought, BroughtJob, RefusedEntry, SourceLine } from "../imported-jobs.ts";
+import type { ImportedFile, ImportedJob, RefusedEntry, SourceLine } from "../imported-jobs.ts";
 import { reasonIn, unreadable, zoneField } from "../cron-fields.ts";
 import { CRON_SETTING, anacronLineOf, cronLineOf } from "./line.ts";
 import { CronSettings, onceWithoutLimit } from "./variables.ts";
@@ -42,8 +42,8 @@ export function isAnacrontab(text: string): boolean {
   return (isAnacron(first) || CRON_SETTING.test(first)) && lines.some(isAnacron) && hasNoCronLine;
 }
 
-export function readAnacrontab(text: string, { timezone, prefix }: CrontabOptions): Brought {
-  const jobs: BroughtJob[] = [];
+export function readAnacrontab(text: string, { timezone, prefix }: CrontabOptions): ImportedFile {
+  const jobs: ImportedJob[] = [];
   const refused: RefusedEntry[] = [];
   const notes: string[] = [];
   const settings = new CronSettings();

@@ -3,7 +3,7 @@
 // - Every command line becomes a job or is rejected with a reason. None is silently skipped.
 
 import type { NewJob } from "../../../client/index.ts";
-import type { Brought, BroughtJob, RefusedEntry, SourceLine } from "../imported-jobs.ts";
+import type { ImportedFile, ImportedJob, RefusedEntry, SourceLine } from "../imported-jobs.ts";
 import { reasonIn, unreadable } from "../cron-fields.ts";
 import { CRON_SETTING, anacronLineOf, cronLineOf, firstWord, isUserName, withInput, withoutOptions, type CronLine } from "./line.ts";
 import { CronSettings, descriptionOf, onceWithoutLimit, unquoted, endsInBackground } from "./variables.ts";
@@ -44,18 +44,18 @@ export function isCrontab(text: string): boolean {
   return (cronLineOf(first) !== undefined || CRON_SETTING.test(first)) && lines.some((line) => cronLineOf(line) !== undefined);
 }
 
-export function readCrontab(text: string, options: CrontabOptions): Brought {
+export function readCrontab(text: string, options: CrontabOptions): ImportedFile {
   const userColumn = options.userColumn ?? hasUserColumn(text);
   const reader = new Reader({ ...options, userColumn }, formerIdsIn(text, userColumn, options.prefix));
   for (const [at, line] of text.split("\n").entries()) reader.read({ line: at + 1, text: line.trim() });
-  const brought = reader.brought();
+  const imported = reader.brought();
   const user = options.userColumn === undefined && !userColumn ? possibleUser(text) : undefined;
-  if (user === undefined) return brought;
-  return { ...brought, notes: [...brought.notes, `${user} is read as a command; if it is a user, as in /etc/cron.d, add --user-column`] };
+  if (user === undefined) return imported;
+  return { ...imported, notes: [...imported.notes, `${user} is read as a command; if it is a user, as in /etc/cron.d, add --user-column`] };
 }
 
 class Reader {
-  private readonly jobs: BroughtJob[] = [];
+  private readonly jobs: ImportedJob[] = [];
   private readonly refused: RefusedEntry[] = [];
   private readonly notes: string[] = [];
   private readonly users = new Map<string, number>();
@@ -86,7 +86,7 @@ class Reader {
     this.remark = [];
   }
 
-  brought(): Brought {
+  brought(): ImportedFile {
     const { jobs, refused, notes, users, formerIdsAt } = this;
     const counts = [...users].map(([user, count]) => `${user} (${count})`).join(", ");
     const asUser = `not imported: the user column, which lists ${counts}; ${RUN_AS_ADVICE}`;

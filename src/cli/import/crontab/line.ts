@@ -14,7 +14,7 @@ const WEEKDAY = "(?:sun|mon|tues?|wed(?:nes)?|thu(?:rs)?|fri|sat(?:ur)?)(?:day)?
 const VALUE = String.raw`(?:\d+|${WEEKDAY})`;
 const ITEM = String.raw`(?:[*?]|\d*~\d*|${VALUE}(?:-${VALUE}|L|#\d)?)(?:/\d+)?`;
 /** Matches an extra time field (a weekday or year), which can't be mistaken for a command. */
-const FURTHER_FIELD = new RegExp(`^${ITEM}(?:,${ITEM})*$`, "i");
+const EXTRA_FIELD = new RegExp(`^${ITEM}(?:,${ITEM})*$`, "i");
 /** FreeBSD allows user:group/class. */
 const USER = /^[A-Za-z_][\w.@\\-]*\$?(?::[\w.-]+)?(?:\/[\w-]+)?$/;
 /** Matches a period, a delay, a name and a command. The name must not look like cron's day-of-month field. */
@@ -22,12 +22,12 @@ const ANACRON_ENTRY = /^(\d+|@[a-z]+)\s+(\d+)\s+(?!(?:[\d*?~]|LW?\b)[\dLW*,/~-]*
 
 /** With `mayBeUser`, a sixth word like "mon" is read as a user rather than a weekday. */
 export function cronLineOf(text: string, mayBeUser = false): CronLine | undefined {
-  const [, fields, behind] = ENTRY.exec(text) ?? [];
-  if (fields === undefined || behind === undefined) return undefined;
-  if (fields.startsWith("@")) return { time: [fields.replace(/\s+/, " ")], rest: behind };
+  const [, fields, tail] = ENTRY.exec(text) ?? [];
+  if (fields === undefined || tail === undefined) return undefined;
+  if (fields.startsWith("@")) return { time: [fields.replace(/\s+/, " ")], rest: tail };
   const time = fields.split(/\s+/);
-  let rest = behind;
-  for (let word = firstWord(rest); time.length < 7 && FURTHER_FIELD.test(word); word = firstWord(rest)) {
+  let rest = tail;
+  for (let word = firstWord(rest); time.length < 7 && EXTRA_FIELD.test(word); word = firstWord(rest)) {
     if (mayBeUser && /^[a-z]+$/.test(word)) break;
     time.push(word);
     rest = rest.slice(word.length).trimStart();

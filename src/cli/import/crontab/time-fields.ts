@@ -5,7 +5,7 @@ import { parseFields } from "../../../schedule/expression.ts";
 import { elapses, type CronFields } from "../../../schedule/fields.ts";
 import { parseCron } from "../../../schedule/schedule.ts";
 import { scheduleInWords } from "../../../schedule/words.ts";
-import { cronListOf, meetsClockChange, reasonIn, stepped, unreadable, windowOf, zoneField } from "../cron-fields.ts";
+import { cronListOf, isAffectedByDst, reasonIn, stepped, unreadable, windowOf, zoneField } from "../cron-fields.ts";
 import type { Fields } from "../unknown-values.ts";
 
 /** The meaning of the extra field in a six-field line. A seven-field line has both. */
@@ -40,14 +40,14 @@ export function cronScheduleOf(time: readonly string[], { timezone, sixth, seed,
     throw unreadable(`${time[5]} is a year, not a day of the week; import with --years instead of --seconds`);
   }
   const { fields, year } = partsOf(time, sixth);
-  const drawn = seed === "" ? fields : chosen(fields, seed);
+  const drawn = seed === "" ? fields : resolveRandom(fields, seed);
   const exact = sixth === undefined ? asFixedTimes(drawn, timezone) : withEitherDay(drawn);
   const window = /^[*?]$/.test(year) ? {} : windowOf(yearsOf(year), timezone);
-  const clock = sixth === undefined ? undefined : changingClock(exact.slice(-5), timezone);
-  const isOfRobfig = sixth === "seconds" && time.length < 7;
-  if (clock !== undefined && !isOfRobfig) note(OWN_DST_RULES);
+  const clock = sixth === undefined ? undefined : dstAffectedTimes(exact.slice(-5), timezone);
+  const isRobfig = sixth === "seconds" && time.length < 7;
+  if (clock !== undefined && !isRobfig) note(OWN_DST_RULES);
   // robfig/cron runs at every instant whose local time matches.
-  const dst = isOfRobfig && clock?.elapsed === false ? { dst: { gap: "skip", overlap: "both" } } : {};
+  const dst = isRobfig && clock?.elapsed === false ? { dst: { gap: "skip", overlap: "both" } } : {};
   return { cron: exact.join(" "), ...zoneField(timezone), ...dst, ...window };
 }
 
@@ -96,7 +96,7 @@ function yearsOf(field: string): number[] {
 }
 
 /** Resolves random values ("0~59") and steps with a random offset ("0~59/10") to fixed values, using the seed. */
-function chosen(fields: readonly string[], seed: string): string[] {
+function resolveRandom(fields: readonly string[], seed: string): string[] {
   const number = Array.from(seed).reduce((sum, char) => (sum * 31 + char.charCodeAt(0)) % 1_000_003, 7);
   return fields.map((field, at) =>
     field.replace(/(\d*)~(\d*)(?:\/([1-9]\d*))?/g, (_, from: string, to: string, step?: string) => {
@@ -116,15 +116,15 @@ function chosen(fields: readonly string[], seed: string): string[] {
 function asFixedTimes(fields: readonly string[], timezone: string): readonly string[] {
   const [minute = "", hour = "", ...days] = fields;
   if (minute.startsWith("*") || hour.startsWith("*") || !elapses(minute, hour)) return fields;
-  const clock = changingClock(fields, timezone);
+  const clock = dstAffectedTimes(fields, timezone);
   return clock === undefined ? fields : [cronListOf(clock.minutes), cronListOf(clock.hours), ...days];
 }
 
 /** Returns the parsed minutes and hours if they are valid and affected by DST. */
-function changingClock([minute, hour]: readonly string[], timezone: string): CronFields | undefined {
+function dstAffectedTimes([minute, hour]: readonly string[], timezone: string): CronFields | undefined {
   try {
     const clock = parseFields(`${minute} ${hour} * * *`);
-    return meetsClockChange(clock.hours, timezone) ? clock : undefined;
+    return isAffectedByDst(clock.hours, timezone) ? clock : undefined;
   } catch (error) {
     reasonIn(error);
     return undefined;

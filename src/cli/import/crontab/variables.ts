@@ -9,7 +9,14 @@ import type { Fields } from "../unknown-values.ts";
 export const onceWithoutLimit = { retry: { max_attempts: 1 }, timeout: `P${limits.timeoutMaxMs / 86_400_000}D` } as const;
 
 /** Variables that configure cron itself, and aren't passed to commands. */
-const ofCron: ReadonlySet<string> = new Set(["MAILFROM", "CONTENT_TYPE", "CONTENT_TRANSFER_ENCODING", "LOGNAME", "USER", "NO_MAIL_OUTPUT"]);
+const cronOnly: ReadonlySet<string> = new Set([
+  "MAILFROM",
+  "CONTENT_TYPE",
+  "CONTENT_TRANSFER_ENCODING",
+  "LOGNAME",
+  "USER",
+  "NO_MAIL_OUTPUT",
+]);
 
 export class CronSettings {
   private readonly variables = new Map<string, string>();
@@ -23,7 +30,7 @@ export class CronSettings {
     }
     if (!/^[A-Za-z_]\w*$/.test(name) || name.startsWith("PAWL_")) return note("not imported: jobs can't set this environment variable");
     if (name === "SHELL") this.shell = value;
-    else if (!ofCron.has(name)) this.variables.set(name, value);
+    else if (!cronOnly.has(name)) this.variables.set(name, value);
     return [];
   }
 

@@ -6,12 +6,12 @@ import { messageOf } from "../../../base/errors.ts";
 import type { NewJob } from "../../../client/index.ts";
 import { upstreamsFirst } from "../../../client/dependency-order.ts";
 import { limits } from "../../../limits.ts";
-import { RefusedFile, type Brought, type BroughtJob, type RefusedEntry } from "../imported-jobs.ts";
+import { RefusedFile, type ImportedFile, type ImportedJob, type RefusedEntry } from "../imported-jobs.ts";
 import { listIn, recordIn, textIn } from "../unknown-values.ts";
 import { OtherFormats } from "../schedulers/readers.ts";
 import type { TranslationOptions } from "../schedulers/translation.ts";
 import { YamlCheck } from "./yaml-check.ts";
-import { firstOf } from "./yaml-scalars.ts";
+import { truncateList } from "./yaml-scalars.ts";
 
 type Found = { readonly line: number; readonly value: unknown };
 type Values = { readonly values: readonly Found[]; readonly notes: readonly string[]; readonly problems: readonly string[] };
@@ -20,25 +20,25 @@ const ALIASES_MAX = 100;
 const TOO_MANY_ALIASES = `its aliases repeat a value more than ${ALIASES_MAX} times; use fewer aliases inside anchored values`;
 
 /** JSON is also parsed as YAML, because that parser tracks line numbers. */
-export function readDocuments(text: string, name: string, options: TranslationOptions): Brought {
+export function readDocuments(text: string, name: string, options: TranslationOptions): ImportedFile {
   const others = new OtherFormats(text, name, options);
-  const own: BroughtJob[] = [];
-  const odd: RefusedEntry[] = [];
+  const own: ImportedJob[] = [];
+  const invalid: RefusedEntry[] = [];
   const read = others.readWhole() ? { values: [], notes: [], problems: [] } : valuesIn(text, name);
   for (const { line, value } of read.values) {
     const origin = { line, text: labelOf(value) };
-    if (!isObject(value)) odd.push({ ...origin, reason: "not a job: expected an object with fields like job_type and schedule" });
+    if (!isObject(value)) invalid.push({ ...origin, reason: "not a job: expected an object with fields like job_type and schedule" });
     else if (!others.readValue(value, origin)) own.push({ ...origin, job: value as NewJob });
   }
   const { jobs, refused, notes } = others.brought();
   const ordered = upstreamsFirst([...own, ...jobs], ({ job, line }) => job.job_id ?? `line ${line}`, upstreamsOf);
-  const brought = { jobs: ordered, refused: [...odd, ...refused], notes: [...read.notes, ...notes] };
+  const imported = { jobs: ordered, refused: [...invalid, ...refused], notes: [...read.notes, ...notes] };
   // Reject the whole file, because an alias can carry one bad value into any job.
-  if (read.problems.length > 0) throw new RefusedFile(firstOf(read.problems, limits.importErrorsShown).join(";\n"), brought);
-  return brought;
+  if (read.problems.length > 0) throw new RefusedFile(truncateList(read.problems, limits.importErrorsShown).join(";\n"), imported);
+  return imported;
 }
 
-function upstreamsOf({ job }: BroughtJob): string[] {
+function upstreamsOf({ job }: ImportedJob): string[] {
   return listIn({ ...job }, "depends_on").map((each) => textIn(recordIn(each), "job_id") ?? "");
 }
 
@@ -72,7 +72,7 @@ function valuesIn(text: string, name: string): Values {
       }),
     );
   const problems = [...check.problems].sort(([a], [b]) => a - b).map(([, problem]) => `${name}: ${problem}`);
-  return { values, notes: firstOf(check.notes), problems };
+  return { values, notes: truncateList(check.notes), problems };
 }
 
 /** Returns a list's items, unwrapping Kubernetes and AWS CLI lists, or else the single value. Skips Helm's empty documents. */

@@ -15,18 +15,18 @@ const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
 
 /** Lookup table: 1 for bytes that have no structural meaning inside an object, and can simply be copied. */
-const meansNothing = Uint8Array.from({ length: 256 }, (_, byte) =>
+const plainBytes = Uint8Array.from({ length: 256 }, (_, byte) =>
   byte > SPACE && ![QUOTE, BACKSLASH, OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT].includes(byte) ? 1 : 0,
 );
 
 /** The scanner's state. A bare value is a word, number or string where an object was expected. */
-type Place = "between" | "object" | "bare" | "text of an object" | "text that is bare";
+type ScanState = "between" | "object" | "bare" | "text of an object" | "text that is bare";
 
 export class JsonValues {
   /** The starting line of each value. */
   readonly lines: number[] = [];
   private readonly name: string;
-  private place: Place = "between";
+  private place: ScanState = "between";
   private line = 1;
   private depth = 0;
   /** Number of open arrays around the current object. */
@@ -45,7 +45,7 @@ export class JsonValues {
     for (let at = 0; at < piece.length; at++) {
       const byte = piece[at] as number;
       // Fast path for most bytes, which large lists depend on.
-      if (isInside && meansNothing[byte] === 1) {
+      if (isInside && plainBytes[byte] === 1) {
         out[length++] = byte;
         continue;
       }

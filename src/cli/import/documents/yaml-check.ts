@@ -3,7 +3,7 @@
 import { isAlias, isMap, isScalar, isSeq } from "yaml";
 import type { Alias, Document, LineCounter, Node, Pair, Scalar, YAMLError } from "yaml";
 import { limits } from "../../../limits.ts";
-import { FREE_FIELDS, doubtAbout, notFinite } from "./yaml-scalars.ts";
+import { FREE_FIELDS, scalarIssue, notFinite } from "./yaml-scalars.ts";
 
 /** `height` is undefined while the anchor's own value is being read. */
 type Anchor = { height: number | undefined; isUsed: boolean; readonly offset: number; readonly mayBeText: boolean };
@@ -66,7 +66,7 @@ export class YamlCheck {
       this.isBounded = false;
     } else if (isMap(node)) height = 1 + this.pairsHeight(node.items, depth + 1, isFree);
     else if (isSeq(node) && (node.tag === undefined || JSON_TAG.test(node.tag))) {
-      height = 1 + node.items.reduce<number>((most, item) => Math.max(most, this.heightOf(item, depth + 1, isFree)), 0);
+      height = 1 + node.items.reduce<number>((max, item) => Math.max(max, this.heightOf(item, depth + 1, isFree)), 0);
     } else this.isBounded = false;
     anchor.height = height;
     return height;
@@ -120,7 +120,7 @@ export class YamlCheck {
     } else if (typeof value === "bigint" && !Number.isSafeInteger(Number(value))) {
       this.refuse(offset, `${source} has too many digits for a JSON number; write it as a string: "${source}"`);
     } else if (isFree && node.type === "PLAIN" && node.tag === undefined) {
-      const doubt = doubtAbout(this.text, offset, range?.[1] ?? offset);
+      const doubt = scalarIssue(this.text, offset, range?.[1] ?? offset);
       if (doubt?.isRefused === true) this.refuse(offset, doubt.text);
       else if (doubt !== undefined) this.notes.push(`line ${this.counter.linePos(offset).line}: ${doubt.text}`);
     }

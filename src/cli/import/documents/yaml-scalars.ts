@@ -1,6 +1,6 @@
 // Finds unquoted YAML values that may not mean what their author intended. Both YAML readers use this, so they agree.
 
-export type Doubt = { readonly isRefused: boolean; readonly text: string };
+export type ScalarIssue = { readonly isRefused: boolean; readonly text: string };
 
 /** Free-form job fields, where no schema would catch a misread value. */
 export const FREE_FIELDS: ReadonlySet<unknown> = new Set(["payload", "description", "owner", "labels", "inputs"]);
@@ -10,7 +10,7 @@ const COMMENT = /[ \t]*#(.*)/y;
 const NOTES_SHOWN = 10;
 
 /** Checks an unquoted value in a free-form field. Values may be passwords, so messages quote only numbers. */
-export function doubtAbout(file: string, start: number, end: number): Doubt | undefined {
+export function scalarIssue(file: string, start: number, end: number): ScalarIssue | undefined {
   const written = file.slice(start, end);
   COMMENT.lastIndex = end;
   const comment = COMMENT.exec(file)?.[1];
@@ -39,6 +39,6 @@ function isOdd(text: string, quote: string): boolean {
 }
 
 /** Truncates a list of messages, because a generated file can have the same problem on every line. */
-export function firstOf(lines: readonly string[], most = NOTES_SHOWN): string[] {
-  return lines.length <= most ? [...lines] : [...lines.slice(0, most), `and ${lines.length - most} more like these`];
+export function truncateList(lines: readonly string[], max = NOTES_SHOWN): string[] {
+  return lines.length <= max ? [...lines] : [...lines.slice(0, max), `and ${lines.length - max} more like these`];
 }

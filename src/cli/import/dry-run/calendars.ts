@@ -5,12 +5,12 @@ import { hashText } from "../../../base/checksum.ts";
 import type { Client, RefusedLine } from "../../../client/index.ts";
 import { namedCalendarDays, type CalendarDays } from "../../../schedule/holidays.ts";
 import { scheduleOfJob, type ScheduleSpec } from "../../../schedule/schedule.ts";
-import { wholeJob } from "../compare.ts";
+import { normalizeJob } from "../compare.ts";
 import { specOf } from "./next-runs.ts";
 
 type Line = { readonly line: number; readonly text: string };
 
-export class CalendarsThere {
+export class ClusterCalendars {
   private readonly client: Client;
   private readonly nowMs: number;
   /** Cached by name. The value is undefined if the calendar doesn't exist. */
@@ -32,7 +32,7 @@ export class CalendarsThere {
   }
 
   private async problem(text: string): Promise<string | undefined> {
-    const job = wholeJob(text, this.nowMs);
+    const job = normalizeJob(text, this.nowMs);
     if (job.schedule?.calendar === undefined) return undefined;
     const spec = specOf(job);
     if (spec.kind !== "any" || spec.calendar === undefined) return undefined;

@@ -7,9 +7,9 @@ import type { Client, Job, NewJob, RefusedLine } from "../../../client/index.ts"
 import { limits } from "../../../limits.ts";
 import type { Context, GlobalOptions } from "../../context.ts";
 import { plain } from "../../output.ts";
-import { CalendarsThere } from "./calendars.ts";
-import { differences, wholeJob } from "../compare.ts";
-import { lookAtEach } from "../existing.ts";
+import { ClusterCalendars } from "./calendars.ts";
+import { differences, normalizeJob } from "../compare.ts";
+import { mapWithExisting } from "../existing.ts";
 import { listIn } from "../unknown-values.ts";
 import { whereOf } from "../placement.ts";
 import { runAsText } from "../run-as.ts";
@@ -20,7 +20,7 @@ import { KnownUpstreams, triggerOf } from "./untimed.ts";
 
 type Line = { readonly line: number; readonly text: string };
 type State = "new" | "unchanged" | "differs" | "unknown";
-type Seen = Times & {
+type JobPreview = Times & {
   readonly line: number;
   readonly job_id: string | undefined;
   readonly state: State;
@@ -32,7 +32,7 @@ type Seen = Times & {
 const RUNS_CHARS = 100;
 
 /** Prints each job, or returns them all with --json. Without a client, jobs are only validated locally. */
-export async function rehearse(
+export async function dryRunImport(
   source: Source,
   tally: ImportTally,
   client: Client | undefined,
@@ -41,44 +41,44 @@ export async function rehearse(
 ): Promise<{ readonly sum: string; readonly jobs: readonly object[] }> {
   const upstreams = new KnownUpstreams(client);
   const nowMs = context.io.system.wallMs();
-  const calendars = client && new CalendarsThere(client, nowMs);
-  const all: Seen[] = [];
+  const calendars = client && new ClusterCalendars(client, nowMs);
+  const all: JobPreview[] = [];
   const counts = new Map<State, number>();
-  for await (const lines of partsOf(source)) {
-    const refused = await refusedOf(lines, client, calendars, nowMs, tally);
+  for await (const lines of chunksOf(source)) {
+    const refused = await checkLines(lines, client, calendars, nowMs, tally);
     refused.push(...(await upstreams.refused(without(lines, refused))));
     tally.add({ cursor: lines.at(-1)?.line ?? 0, bytes: 0, submitted: 0, refused: refused.length, errors: refused }, refused, []);
-    const fit = without(lines, refused);
-    const looks = await lookAtEach(fit, client, nowMs, async (line, job, existing): Promise<Seen> => {
+    const valid = without(lines, refused);
+    const previews = await mapWithExisting(valid, client, nowMs, async (line, job, existing): Promise<JobPreview> => {
       if (job instanceof PawlError) throw job;
       const what = { ...whenOf(job, line.text, calendars, nowMs), runs: workOf(job), where: whereOf(job) };
       return { line: tally.originOf(line).line, job_id: job.job_id, ...compared(job, client, existing), ...what };
     });
-    for (const seen of looks) {
-      counts.set(seen.state, (counts.get(seen.state) ?? 0) + 1);
-      if (flags.json) all.push(seen);
-      else for (const line of inWords(seen)) context.out.line(line);
+    for (const preview of previews) {
+      counts.set(preview.state, (counts.get(preview.state) ?? 0) + 1);
+      if (flags.json) all.push(preview);
+      else for (const line of previewLines(preview)) context.out.line(line);
     }
   }
   const words = { new: "new", unchanged: "unchanged", differs: "changed", unknown: "read" };
-  const told = [...counts].map(([state, count]) => `${count} ${words[state]}`);
-  return { sum: [...told, ...(tally.refused > 0 ? [`${tally.refused} refused`] : [])].join(", "), jobs: all };
+  const totals = [...counts].map(([state, count]) => `${count} ${words[state]}`);
+  return { sum: [...totals, ...(tally.refused > 0 ? [`${tally.refused} refused`] : [])].join(", "), jobs: all };
 }
 
 /** Validates each job without printing it. Falls back to local validation if the cluster doesn't respond. */
 export async function checkEach(source: Source, tally: ImportTally, client: Client | undefined, nowMs: number): Promise<void> {
   // Probe with a read first, because an import would wait a long time for a cluster that is down.
-  let asked = await client?.calendars.list().then(
+  let remote = await client?.calendars.list().then(
     () => client,
     () => undefined,
   );
-  for await (const lines of partsOf(source)) {
-    const there = await refusedThere(lines, asked, tally).catch((error: unknown) => {
+  for await (const lines of chunksOf(source)) {
+    const serverErrors = await checkOnServer(lines, remote, tally).catch((error: unknown) => {
       if (!(error instanceof PawlError)) throw error;
       return undefined;
     });
-    if (there === undefined) asked = undefined;
-    const errors = there ?? refusedHere(lines, nowMs);
+    if (serverErrors === undefined) remote = undefined;
+    const errors = serverErrors ?? checkLocally(lines, nowMs);
     tally.add({ cursor: 0, bytes: 0, submitted: 0, refused: errors.length, errors }, errors, []);
   }
 }
@@ -88,14 +88,14 @@ function without(lines: readonly Line[], refused: readonly RefusedLine[]): Line[
   return lines.filter(({ line, text }) => !failed.has(line) && text.trim() !== "");
 }
 
-function whenOf(job: NewJob, text: string, calendars: CalendarsThere | undefined, nowMs: number): Times {
+function whenOf(job: NewJob, text: string, calendars: ClusterCalendars | undefined, nowMs: number): Times {
   const trigger = triggerOf(job);
   if (trigger !== undefined) return { schedule: trigger, next: [], notes: [] };
   const spec = specOf(job);
   return timesOf(calendars?.withDays(spec) ?? spec, job.job_id, text, nowMs);
 }
 
-async function* partsOf(source: Source): AsyncGenerator<readonly Line[], void, undefined> {
+async function* chunksOf(source: Source): AsyncGenerator<readonly Line[], void, undefined> {
   if ("brought" in source) {
     const lines = source.brought.jobs.map(({ job }, at) => ({ line: at + 1, text: JSON.stringify(job) }));
     for (let at = 0; at < lines.length; at += limits.bulkChunkLinesMax) yield lines.slice(at, at + limits.bulkChunkLinesMax);
@@ -113,19 +113,19 @@ async function* partsOf(source: Source): AsyncGenerator<readonly Line[], void, u
   if (rest !== "") yield [{ line: line + 1, text: rest }];
 }
 
-async function refusedOf(
+async function checkLines(
   lines: readonly Line[],
   client: Client | undefined,
-  calendars: CalendarsThere | undefined,
+  calendars: ClusterCalendars | undefined,
   nowMs: number,
   tally: ImportTally,
 ): Promise<RefusedLine[]> {
-  const refused = (await refusedThere(lines, client, tally)) ?? refusedHere(lines, nowMs);
+  const refused = (await checkOnServer(lines, client, tally)) ?? checkLocally(lines, nowMs);
   return [...refused, ...((await calendars?.refused(without(lines, refused))) ?? [])];
 }
 
 /** Validates the lines on the server. Returns undefined if there is no server, or it doesn't support dry runs. */
-async function refusedThere(lines: readonly Line[], client: Client | undefined, tally: ImportTally): Promise<RefusedLine[] | undefined> {
+async function checkOnServer(lines: readonly Line[], client: Client | undefined, tally: ImportTally): Promise<RefusedLine[] | undefined> {
   if (client === undefined) return undefined;
   const text = async function* (): AsyncGenerator<Uint8Array, void, undefined> {
     yield utf8Bytes(lines.map((line) => `${line.text}\n`).join(""));
@@ -141,10 +141,10 @@ async function refusedThere(lines: readonly Line[], client: Client | undefined, 
   return refused.map((error) => ({ ...error, line: error.line - 1 + (lines[0]?.line ?? 1) }));
 }
 
-function refusedHere(lines: readonly Line[], nowMs: number): RefusedLine[] {
+function checkLocally(lines: readonly Line[], nowMs: number): RefusedLine[] {
   return lines.flatMap((line) => {
     try {
-      if (line.text.trim() !== "") wholeJob(line.text, nowMs);
+      if (line.text.trim() !== "") normalizeJob(line.text, nowMs);
       return [];
     } catch (error) {
       if (!(error instanceof PawlError)) throw error;
@@ -153,7 +153,7 @@ function refusedHere(lines: readonly Line[], nowMs: number): RefusedLine[] {
   });
 }
 
-function compared(job: NewJob, client: Client | undefined, existing: Job | undefined): Pick<Seen, "state" | "differs"> {
+function compared(job: NewJob, client: Client | undefined, existing: Job | undefined): Pick<JobPreview, "state" | "differs"> {
   const differs = existing === undefined ? [] : differences(job, existing);
   if (client === undefined) return { state: "unknown", differs };
   return { state: existing === undefined ? "new" : differs.length === 0 ? "unchanged" : "differs", differs };
@@ -167,7 +167,7 @@ function workOf({ job_type: type, payload }: NewJob): string {
   return "url" in fields ? `${type} ${"method" in fields ? String(fields.method) : "GET"} ${String(fields.url)}` : type;
 }
 
-function inWords({ line, job_id: jobId, state, differs, schedule, next, notes, runs, where }: Seen): string[] {
+function previewLines({ line, job_id: jobId, state, differs, schedule, next, notes, runs, where }: JobPreview): string[] {
   const verdict = state === "unknown" ? "" : state === "differs" ? `: exists and differs in ${differs.join(", ")}` : `: ${state}`;
   // Show the time zone only once, after the last time.
   const times = next.map((time, at) => (at === next.length - 1 ? time : time.slice(0, time.lastIndexOf(" "))));

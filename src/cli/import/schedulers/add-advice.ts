@@ -2,7 +2,7 @@
 
 import { typeable } from "../../../base/values.ts";
 import { parseInstant, parseLocalTime } from "../../../base/time.ts";
-import type { Respelled } from "../../../schedule/quartz.ts";
+import type { ConvertedCron } from "../../../schedule/quartz.ts";
 import { instantOfLocal } from "../../../schedule/zone.ts";
 import { refuseEntry, safeName } from "./translation.ts";
 
@@ -18,7 +18,7 @@ export function refuseWithAdvice(why: string, name: string, flags: AddFlags): ne
 }
 
 /** Quartz and EventBridge both skip times in a DST gap. `overlap` says which occurrence of a repeated time they use. */
-export function cronFlags(rule: Respelled, window: TimeWindow, timezone: string, overlap: "first" | "second"): AddFlags {
+export function cronFlags(rule: ConvertedCron, window: TimeWindow, timezone: string, overlap: "first" | "second"): AddFlags {
   if (rule.years !== undefined) {
     refuseEntry(`Pawl has no year field for ${rule.years}; add a job with --cron "${rule.cron}", --start-at and --end-at for each year`);
   }

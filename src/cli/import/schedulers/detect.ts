@@ -4,8 +4,8 @@ import { isObject } from "../../../base/values.ts";
 import { PawlError } from "../../../base/errors.ts";
 import { textIn, type Fields } from "../unknown-values.ts";
 
-const LIKE = '{"job_id": "report", "job_type": "http", "schedule": {"cron": "0 9 * * 1-5"}, "payload": {"url": "https://..."}}';
-const INSTEAD = `write one JSON job per line, like ${LIKE}`;
+const EXAMPLE = '{"job_id": "report", "job_type": "http", "schedule": {"cron": "0 9 * * 1-5"}, "payload": {"url": "https://..."}}';
+const INSTEAD = `write one JSON job per line, like ${EXAMPLE}`;
 
 export function isOfeliaIni(text: string): boolean {
   const first = /^[ \t]*([^;#\s].*)/m.exec(text)?.[1] ?? "";
@@ -53,7 +53,7 @@ export function foreignValue(value: Fields): string | undefined {
 }
 
 /** Patterns that identify unsupported file formats. */
-const texts: readonly (readonly [RegExp, string])[] = [
+const formats: readonly (readonly [RegExp, string])[] = [
   [/^\s*```/, "Markdown (remove the lines with ```)"],
   [/^\s*(?:\/\/|\/\*)/, "JSON with comments (remove them)"],
   [/(?!\s)\p{Cc}\[/u, "text with terminal color codes (save it without them)"],
@@ -75,7 +75,7 @@ function columnsOf(text: string): number {
 }
 
 export function refuseForeign(text: string, name: string): never {
-  const known = texts.find(([pattern]) => pattern.test(text))?.[1];
+  const known = formats.find(([pattern]) => pattern.test(text))?.[1];
   const columns = columnsOf(text);
   const what = known ?? (columns > 2 ? `a table with ${columns} columns (CSV)` : undefined);
   if (what !== undefined) throw new PawlError("config", `${name} is ${what}, which can't be imported; ${INSTEAD}`);

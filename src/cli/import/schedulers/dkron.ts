@@ -3,7 +3,7 @@
 import { isUtf8 } from "node:buffer";
 import { parseText } from "../../../api/json.ts";
 import { formatDuration, parseInstant } from "../../../base/time.ts";
-import { present, recordIn, textIn, type Fields } from "../unknown-values.ts";
+import { definedFields, recordIn, textIn, type Fields } from "../unknown-values.ts";
 import { goDurationMs, goSchedule, inGoZone, type GoDialect } from "./go-cron.ts";
 import { RUN_AS_ADVICE, jobAsUser } from "../run-as.ts";
 import { placeAdvice } from "../placement.ts";
@@ -41,7 +41,7 @@ export function dkronJobOf(value: Fields, options: TranslationOptions, note: Add
   if (parent !== "" && place["every_node"] === true) {
     refuseEntry("it runs after its parent on every node, which Pawl can't do; for one node, add --one-node");
   }
-  const job = present({
+  const job = definedFields({
     job_id: safeName(name),
     job_type: executor,
     ...(parent === "" ? timeOf(value, name, options, note) : afterParent(value, parent, note)),
@@ -92,7 +92,7 @@ function timeOf(value: Fields, name: string, { serverZone, nowMs }: TranslationO
   if (isEphemeral) note("ephemeral: the job finishes after its first run, even if that run fails");
   const bounds = { start_at: start, end_at: end, max_executions: isEphemeral ? 1 : undefined };
   const zoned = inGoZone(rule, isIgnored ? serverZone : (own ?? serverZone), DKRON.tool, note);
-  return { schedule: present({ ...zoned, ...bounds }), misfire: { policy: "skip" } };
+  return { schedule: definedFields({ ...zoned, ...bounds }), misfire: { policy: "skip" } };
 }
 
 function onlyTriggered(value: Fields, note: AddNote): Fields {
@@ -121,8 +121,8 @@ function placeOf(wanted: Fields, { isOneNode }: TranslationOptions, note: AddNot
     const [, value = "", count = "Infinity"] = /^(.*?)(?::(\d+))?$/s.exec(textIn(wanted, name) ?? "") ?? [];
     return { name, value, count: Number(count) };
   });
-  const least = Math.min(...pairs.map((pair) => pair.count));
-  const count = isOneNode === true && least === Infinity ? 1 : least;
+  const min = Math.min(...pairs.map((pair) => pair.count));
+  const count = isOneNode === true && min === Infinity ? 1 : min;
   if (count !== 1 && Number.isFinite(count)) {
     refuseEntry(`it runs on ${count} nodes at a time; a job in Pawl runs on one node (a count of 1) or on all of them (no count)`);
   }
@@ -142,8 +142,8 @@ function commandOf(config: Fields, name: string, note: AddNote): Fields {
   if (isSet(config["su"])) note(`not imported: su; ${RUN_AS_ADVICE}`);
   noteOthers(config, ["command", "shell", "env", "cwd", "timeout", "payload", "su", "mem_limit"], note, "executor_config.");
   return {
-    payload: present({
-      ...(isTrue(textIn(config, "shell")) ? { command } : { argv: wordsOf(command) }),
+    payload: definedFields({
+      ...(isTrue(textIn(config, "shell")) ? { command } : { argv: splitCommand(command) }),
       cwd: textIn(config, "cwd") || undefined,
       env: { ...pairsOf((textIn(config, "env") ?? "").split(","), "=", "env"), ENV_JOB_NAME: name },
       stdin: input.toString() || undefined,
@@ -167,7 +167,7 @@ function memoryOf(text: string | undefined): Fields | undefined {
 }
 
 /** Splits a command into arguments: `mail -s "two words"` becomes ["mail", "-s", "two words"]. */
-function wordsOf(command: string): string[] {
+function splitCommand(command: string): string[] {
   const quoted = /\\(.)|"((?:[^"\\]|\\.)*)"|'([^']*)'/gs;
   const syntax = /["';&|<>`(]/.exec(command.replace(quoted, ""))?.[0];
   if (syntax === '"' || syntax === "'") refuseEntry(`a ${syntax} in its command isn't closed`);
@@ -198,7 +198,7 @@ function requestOf(config: Fields, note: AddNote): Fields {
   noteOthers(config, known, note, "executor_config.");
   const pairs = Object.entries(pairsOf(headers.map(String), ":", "headers")).map(([name, text]) => [name, text.trim()] as const);
   return {
-    payload: present({
+    payload: definedFields({
       url: textIn(config, "url"),
       method: textIn(config, "method") || undefined,
       body: textIn(config, "body") || undefined,

@@ -1,7 +1,7 @@
 // Reads EventBridge schedules and rules. Their targets exist only in AWS, so each is rejected with a suggested `pawl job add` command.
 
 import { formatInstant } from "../../../base/time.ts";
-import { cronFieldsIn, onceIn, rateIn, respelled } from "../../../schedule/quartz.ts";
+import { cronFieldsIn, onceIn, rateIn, convertQuartz } from "../../../schedule/quartz.ts";
 import { cronFlags, refuseWithAdvice, type AddFlags } from "./add-advice.ts";
 import { recordIn, textIn, type Fields } from "../unknown-values.ts";
 import { refuseEntry } from "./translation.ts";
@@ -34,7 +34,7 @@ function timeFlags(expression: string, value: Fields): AddFlags {
   if (rate !== undefined) return { "--every": rate, "--anchor": start, "--end-at": end, ...jitter };
   const fields = cronFieldsIn(expression);
   if (fields?.length !== 6) refuseEntry(`expected cron() with six fields, rate() or at(), got ${JSON.stringify(expression)}`);
-  return { ...cronFlags(respelled(fields), { start, end }, timezone, "first"), ...jitter };
+  return { ...cronFlags(convertQuartz(fields), { start, end }, timezone, "first"), ...jitter };
 }
 
 /** Version 1 of the AWS CLI prints seconds since 1970. */

@@ -2,7 +2,7 @@
 
 import { isObject } from "../../../base/values.ts";
 import { limits } from "../../../limits.ts";
-import { listIn, present, recordIn, textIn, type Fields } from "../unknown-values.ts";
+import { listIn, definedFields, recordIn, textIn, type Fields } from "../unknown-values.ts";
 import { isSet, noteOthers, refuseEntry, tagOf, unlessEmpty, type AddNote } from "./translation.ts";
 
 type SecretReference = { readonly $secret: string };
@@ -46,7 +46,7 @@ export function podOf(pod: Fields, note: AddNote): Fields {
   const words = (name: string): string[] | undefined => unlessEmpty(listIn(container, name).map((word) => expanded(String(word), env)));
   const tags = tagsOf(pod, note);
   return {
-    payload: present({
+    payload: definedFields({
       image,
       entrypoint: words("command"),
       command: words("args"),
@@ -109,7 +109,7 @@ function mountOf(mount: Fields, pod: Fields, note: AddNote): Fields {
   const source = [path, textIn(mount, "subPath")].filter(Boolean).join("/");
   note(`it mounts ${source}, which container.mounts must allow on the node`);
   noteOthers(mount, ["name", "mountPath", "subPath", "readOnly"], note, "volumeMounts.");
-  return present({ source, target: textIn(mount, "mountPath"), read_only: isYamlTrue(mount["readOnly"]) ? true : undefined });
+  return definedFields({ source, target: textIn(mount, "mountPath"), read_only: isYamlTrue(mount["readOnly"]) ? true : undefined });
 }
 
 function registryOf(pod: Fields, note: AddNote): SecretReference | undefined {
@@ -128,7 +128,7 @@ function resourcesOf(resources: Fields, note: AddNote): Fields | undefined {
   if (isSet(resources["requests"])) note("not imported: resources.requests; a node reserves what resources.limits allows");
   noteOthers(limited, ["cpu", "memory"], note, "resources.limits.");
   const [cpu, bytes] = ["cpu", "memory"].map((name) => quantityOf(limited, name));
-  return unlessEmpty(present({ cpu: cpu && Math.round(cpu * 1000) / 1000, memory_mb: bytes && Math.ceil(bytes / 2 ** 20) }));
+  return unlessEmpty(definedFields({ cpu: cpu && Math.round(cpu * 1000) / 1000, memory_mb: bytes && Math.ceil(bytes / 2 ** 20) }));
 }
 
 function quantityOf(limited: Fields, name: string): number | undefined {

@@ -1,7 +1,7 @@
 // Translates a Kubernetes CronJob's schedule and policies into a container job.
 
 import { limits } from "../../../limits.ts";
-import { present, recordIn, textIn, type Fields } from "../unknown-values.ts";
+import { definedFields, recordIn, textIn, type Fields } from "../unknown-values.ts";
 import { goSchedule, inGoZone, type GoDialect } from "./go-cron.ts";
 import { isYamlTrue, podOf } from "./kubernetes-pod.ts";
 import { NO_TIMEOUT, labelsOf, noteOthers, refuseEntry, type AddNote, type TranslationOptions } from "./translation.ts";
@@ -51,7 +51,7 @@ export function cronJobOf(value: Fields, { serverZone }: TranslationOptions, not
   if (timeout !== undefined && attempts > 1) note("activeDeadlineSeconds now limits each attempt, not all attempts together");
   noteOthers(spec, CRON_JOB_FIELDS, note);
   noteOthers(job, JOB_FIELDS, note);
-  return present({
+  return definedFields({
     job_id: namespace === "default" ? name : `${namespace}.${name}`,
     job_type: "container",
     schedule: inGoZone(rule, textIn(spec, "timeZone") || serverZone, KUBERNETES.tool, note),
@@ -71,7 +71,7 @@ function requireOnePod(job: Fields): void {
   const [completions, parallelism] = [textIn(job, "completions"), textIn(job, "parallelism")];
   if (parallelism === "0" || isYamlTrue(job["suspend"])) refuseEntry("its jobs start no pods (parallelism: 0, or suspend in jobTemplate)");
   if ((completions ?? parallelism ?? "1") === "1") return;
-  const named = Object.entries(present({ completions, parallelism }))
+  const named = Object.entries(definedFields({ completions, parallelism }))
     .map(([name, count]) => `${name}: ${String(count)}`)
     .join(", ");
   refuseEntry(`each run has ${completions ?? parallelism} pods (${named}), but a run in Pawl is one container; add a job for each pod`);

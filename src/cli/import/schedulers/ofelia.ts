@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import type { Schedule } from "../../../client/index.ts";
-import { present, type Fields } from "../unknown-values.ts";
+import { definedFields, type Fields } from "../unknown-values.ts";
 import { goSchedule, inGoZone, type GoDialect } from "./go-cron.ts";
 import { placeAdvice } from "../placement.ts";
 import { NO_TIMEOUT, pairsOf, refuseEntry, safeName, unlessEmpty, type AddNote } from "./translation.ts";
@@ -74,7 +74,7 @@ function scheduleOf(text: string, { version }: OfeliaSetup): Schedule {
 
 function localOf(settings: OfeliaSettings): Fields {
   const env = unlessEmpty(pairsOf(settings.get("environment") ?? [], "=", "environment"));
-  return { job_type: "shell", payload: present({ argv: requiredWords(settings), env, cwd: last(settings, "dir") }) };
+  return { job_type: "shell", payload: definedFields({ argv: requiredWords(settings), env, cwd: last(settings, "dir") }) };
 }
 
 function execOf(settings: OfeliaSettings): Fields {
@@ -116,9 +116,11 @@ function runOf(settings: OfeliaSettings, note: AddNote): Fields {
   }
   note("it becomes a container job, which runs as the image's user and without Linux capabilities");
   for (const text of volumes.length > 0 ? [placeAdvice.ofelia, "its folders must be allowed in container.mounts"] : []) note(text);
-  const mounts = volumes.map((parts) => present({ source: parts?.[1], target: parts?.[2], read_only: parts?.[3] === "ro" || undefined }));
+  const mounts = volumes.map((parts) =>
+    definedFields({ source: parts?.[1], target: parts?.[2], read_only: parts?.[3] === "ro" || undefined }),
+  );
   const env = unlessEmpty(pairsOf(settings.get("environment") ?? [], "=", "environment"));
-  return { job_type: "container", payload: present({ image, command: unlessEmpty(command), env, mounts: unlessEmpty(mounts) }) };
+  return { job_type: "container", payload: definedFields({ image, command: unlessEmpty(command), env, mounts: unlessEmpty(mounts) }) };
 }
 
 function requiredWords(settings: OfeliaSettings): string[] {

@@ -1,6 +1,6 @@
 // Reads Quartz XML triggers. They run Java or .NET classes, so all are rejected. Cron triggers get a suggested `pawl job add` command.
 
-import { respelled } from "../../../schedule/quartz.ts";
+import { convertQuartz } from "../../../schedule/quartz.ts";
 import { cronFlags, refuseWithAdvice } from "./add-advice.ts";
 import { refuseEntry, type TranslationOptions, type Translations } from "./translation.ts";
 
@@ -23,7 +23,7 @@ export function readQuartzXml(xml: string, { serverZone }: TranslationOptions, i
       if (fields.length < 6 || fields.length > 7) refuseEntry(`Quartz expects 6 or 7 fields, but its expression has ${fields.length}`);
       const timezone = field("time-zone") ?? serverZone;
       const window = { start: field("start-time"), end: field("end-time") };
-      const flags = cronFlags(respelled([...fields, "*"].slice(0, 7)), window, timezone ?? "UTC", "second");
+      const flags = cronFlags(convertQuartz([...fields, "*"].slice(0, 7)), window, timezone ?? "UTC", "second");
       const zone = timezone === undefined ? ". Its server's time zone is assumed to be UTC; use --tz to change it" : "";
       return refuseWithAdvice(WHY + zone, name, { ...flags, "--calendar": field("calendar-name") });
     });

@@ -1,7 +1,7 @@
 // Hands a file, or one value of a YAML or JSON file, to the reader for the scheduler that wrote it.
 
 import { basename, dirname, resolve } from "node:path";
-import type { Brought, SourceLine } from "../imported-jobs.ts";
+import type { ImportedFile, SourceLine } from "../imported-jobs.ts";
 import { readCompose } from "./ofelia-compose.ts";
 import { dkronJobOf, isDkron } from "./dkron.ts";
 import { refuseEventBridge } from "./eventbridge.ts";
@@ -47,7 +47,7 @@ export class OtherFormats {
     return true;
   }
 
-  brought(): Brought {
+  brought(): ImportedFile {
     return this.translations.brought();
   }
 }

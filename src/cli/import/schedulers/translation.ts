@@ -6,7 +6,7 @@ import { PawlError } from "../../../base/errors.ts";
 import { formatDuration } from "../../../base/time.ts";
 import type { NewJob } from "../../../client/index.ts";
 import { limits } from "../../../limits.ts";
-import type { Brought, BroughtJob, RefusedEntry, SourceLine } from "../imported-jobs.ts";
+import type { ImportedFile, ImportedJob, RefusedEntry, SourceLine } from "../imported-jobs.ts";
 import { type Fields } from "../unknown-values.ts";
 
 /** Above this many lines, a note that applies to all jobs says "every job" instead of listing them. */
@@ -35,7 +35,7 @@ export function refuseEntry(reason: string): never {
 }
 
 export class Translations {
-  private readonly jobs: BroughtJob[] = [];
+  private readonly jobs: ImportedJob[] = [];
   private readonly refused: RefusedEntry[] = [];
   private readonly linesOfNote = new Map<string, Set<number>>();
   private readonly lineOfId = new Map<unknown, number>();
@@ -66,7 +66,7 @@ export class Translations {
   }
 
   /** A note that applies to several entries appears once, with all their lines. */
-  brought(): Brought {
+  brought(): ImportedFile {
     const notes = [...this.linesOfNote].map(([text, lines]) => {
       if (lines.size > LINES_LISTED_MAX && this.jobs.every(({ line }) => lines.has(line))) return `every job: ${text}`;
       return `${lines.size === 1 ? "line" : "lines"} ${[...lines].join(", ")}: ${text}`;

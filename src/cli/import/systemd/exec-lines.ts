@@ -13,17 +13,17 @@ export type UnitCommand = { readonly words: readonly (readonly Piece[])[]; reado
 const ESCAPES: Readonly<Record<string, string>> = { a: "\x07", b: "\b", f: "\f", n: "\n", r: "\r", t: "\t", v: "\v", s: " " };
 const WORD = /\s*((?:[^\s"'\\]|\\.?|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')+)\s*/gy;
 const QUOTED = /\\.|"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'/g;
-const ON_THE_NODE: Readonly<Record<string, string>> = {
+const HOST_SPECIFIERS: Readonly<Record<string, string>> = {
   H: '"$(uname -n)"',
   l: '"$(uname -n | cut -d. -f1)"',
   v: '"$(uname -r)"',
   m: '"$(cat /etc/machine-id)"',
 };
 // oxfmt-ignore
-const OF_SYSTEM: Readonly<Record<string, string>> = {
+const SYSTEM_SPECIFIERS: Readonly<Record<string, string>> = {
   h: "/root", u: "root", U: "0", g: "root", G: "0", t: "/run", S: "/var/lib", C: "/var/cache", L: "/var/log", E: "/etc",
 };
-const OF_USER: Readonly<Record<string, string>> = {
+const USER_SPECIFIERS: Readonly<Record<string, string>> = {
   h: '"$HOME"',
   u: '"$USER"',
   U: '"$(id -u)"',
@@ -54,7 +54,7 @@ export function unitWords(text: string): string[] {
   return rawWords(text).map(unescaped);
 }
 
-function specified(letter: string, { name, isOfUser }: SystemdUnit): Piece {
+function expandSpecifier(letter: string, { name, isOfUser }: SystemdUnit): Piece {
   const stem = name.replace(/\.\w+$/, "");
   const [prefix = "", instance = ""] = stem.split("@");
   const asPath = (text: string): string => unescaped(text.replaceAll("-", "/"));
@@ -72,21 +72,21 @@ function specified(letter: string, { name, isOfUser }: SystemdUnit): Piece {
     f: `/${asPath(instance || prefix)}`.replace("//", "/"),
     T: "/tmp",
     V: "/var/tmp",
-    ...(isOfUser ? {} : OF_SYSTEM),
+    ...(isOfUser ? {} : SYSTEM_SPECIFIERS),
   };
-  const shell = ON_THE_NODE[letter] ?? (isOfUser ? OF_USER[letter] : undefined);
+  const shell = HOST_SPECIFIERS[letter] ?? (isOfUser ? USER_SPECIFIERS[letter] : undefined);
   const piece = shell === undefined ? known[letter] : { shell };
   if (piece === undefined) throw unreadable(`the specifier %${letter} isn't supported; write out its value, or %% for a percent sign`);
   return piece;
 }
 
 /** With `hasVariables`, ${NAME} and $$ are expanded as well as specifiers. */
-function piecesOf(text: string, unit: SystemdUnit, hasVariables: boolean): Piece[] {
+function parsePieces(text: string, unit: SystemdUnit, hasVariables: boolean): Piece[] {
   return text
     .split(hasVariables ? /(%[%A-Za-z\d]|\$\$|\$\{[A-Za-z_]\w*\})/ : /(%[%A-Za-z\d])/)
     .map((part, at) => {
       if (at % 2 === 0) return part;
-      if (part.startsWith("%")) return specified(part.slice(1), unit);
+      if (part.startsWith("%")) return expandSpecifier(part.slice(1), unit);
       return part === "$$" ? "$" : { shell: `"${part}"` };
     })
     .filter((piece) => piece !== "");
@@ -97,7 +97,7 @@ function literalOf(pieces: readonly Piece[]): string | undefined {
   return pieces.every((piece) => typeof piece === "string") ? pieces.join("") : undefined;
 }
 
-function shellOf(pieces: readonly Piece[]): string {
+function toShell(pieces: readonly Piece[]): string {
   const literal = literalOf(pieces);
   if (literal !== undefined) return shellQuote(literal);
   return pieces.map((piece) => (typeof piece === "string" ? shellQuote(piece) : piece.shell)).join("");
@@ -105,12 +105,12 @@ function shellOf(pieces: readonly Piece[]): string {
 
 /** Expands the specifiers in a value. `shell` is quoted for sh; `literal` is only set if no specifier depends on the node. */
 export function unitText(text: string, unit: SystemdUnit): { readonly literal: string | undefined; readonly shell: string } {
-  const pieces = piecesOf(text, unit, false);
-  return { literal: literalOf(pieces), shell: shellOf(pieces) };
+  const pieces = parsePieces(text, unit, false);
+  return { literal: literalOf(pieces), shell: toShell(pieces) };
 }
 
 /** One line can hold several commands, with a lone ; between them. */
-export function unitCommandsOf(line: string, unit: SystemdUnit): UnitCommand[] {
+export function parseUnitCommands(line: string, unit: SystemdUnit): UnitCommand[] {
   const commands: string[][] = [[]];
   for (const raw of rawWords(line)) {
     if (raw === ";") commands.push([]);
@@ -125,8 +125,8 @@ export function unitCommandsOf(line: string, unit: SystemdUnit): UnitCommand[] {
       const hasVariables = !prefixes.includes(":");
       // Both sh and systemd split a standalone $NAME on whitespace.
       const wordOf = (word: string): Piece[] =>
-        hasVariables && /^\$[A-Za-z_]\w*$/.test(word) ? [{ shell: word }] : piecesOf(word, unit, hasVariables);
-      return { words: [piecesOf(program, unit, false), ...args.map(wordOf)], mayFail: prefixes.includes("-") };
+        hasVariables && /^\$[A-Za-z_]\w*$/.test(word) ? [{ shell: word }] : parsePieces(word, unit, hasVariables);
+      return { words: [parsePieces(program, unit, false), ...args.map(wordOf)], mayFail: prefixes.includes("-") };
     });
 }
 
@@ -137,6 +137,6 @@ export function argvOf({ words, mayFail }: UnitCommand): string[] | undefined {
 }
 
 export function commandLineOf({ words, mayFail }: UnitCommand): string {
-  const line = words.map(shellOf).join(" ");
+  const line = words.map(toShell).join(" ");
   return mayFail ? `{ ${line} || true; }` : line;
 }

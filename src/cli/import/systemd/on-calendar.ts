@@ -3,7 +3,7 @@
 
 import { weekdayNames } from "../../../schedule/holidays.ts";
 import { zoneOf } from "../../../schedule/zone.ts";
-import { ascending, cronListOf, meetsClockChange, stepped, unreadable, windowOf, zoneField, type YearWindow } from "../cron-fields.ts";
+import { ascending, cronListOf, isAffectedByDst, stepped, unreadable, windowOf, zoneField, type YearWindow } from "../cron-fields.ts";
 import type { Fields } from "../unknown-values.ts";
 
 export type OnCalendarEvent = { readonly rule: Fields; readonly window: YearWindow; readonly hasDefaultZone: boolean };
@@ -54,7 +54,7 @@ export function timeSpanMs(text: string): number {
   return Math.round(totalMs);
 }
 
-export function calendarEventOf(text: string, defaultZone: string): OnCalendarEvent {
+export function parseCalendarEvent(text: string, defaultZone: string): OnCalendarEvent {
   if (/^\s*["']/.test(text)) throw unreadable("remove the quotes, which systemd doesn't accept here either");
   const written = text.trim().split(/\s+/);
   const ownZone = written.length > 1 && /^[A-Za-z][\w/+-]*$/.test(written.at(-1) ?? "") ? written.pop() : undefined;
@@ -63,7 +63,7 @@ export function calendarEventOf(text: string, defaultZone: string): OnCalendarEv
   zoneOf(timezone);
   const instant = epochSeconds && new Date(Number(epochSeconds) * 1000).toISOString().slice(0, 19).split("T");
   const words = instant || (shorthands.get(written.join(" ").toLowerCase())?.split(" ") ?? written);
-  const weekdays = /^[A-Za-z]/.test(words[0] ?? "") ? weekdaysOf(words.shift() ?? "") : stepped(0, 6);
+  const weekdays = /^[A-Za-z]/.test(words[0] ?? "") ? parseWeekdays(words.shift() ?? "") : stepped(0, 6);
   const date = /[-~]/.test(words[0] ?? "") ? (words.shift() ?? "") : "*-*";
   const [, year = "*", month, mark, day] = /^(?:([^-~]+)-)?([^-~]+)([-~])([^-~]+)$/.exec(date) ?? [];
   const [, hour, minute, second = "0"] = /^([^:]+):([^:]+)(?::([^:]+))?$/.exec(words.shift() ?? "0:0") ?? [];
@@ -71,23 +71,23 @@ export function calendarEventOf(text: string, defaultZone: string): OnCalendarEv
     throw unreadable("expected a calendar event like Mon..Fri *-*-* 09:00");
   }
   const isFromEnd = mark === "~" && day !== "*";
-  const [dates, days] = dayFields(valuesOf(day, isFromEnd ? FROM_END : DAY), isFromEnd, weekdays);
-  const hours = valuesOf(hour, HOUR);
-  const isFixed = meetsClockChange(hours, timezone);
-  const seconds = fieldOf(valuesOf(second, SECOND), SECOND);
+  const [dates, days] = dayFields(parseValues(day, isFromEnd ? FROM_END : DAY), isFromEnd, weekdays);
+  const hours = parseValues(hour, HOUR);
+  const isFixed = isAffectedByDst(hours, timezone);
+  const seconds = formatField(parseValues(second, SECOND), SECOND);
   const clock = isFixed
-    ? [valuesOf(minute, MINUTE), hours].map((values) => cronListOf(values))
-    : [fieldOf(valuesOf(minute, MINUTE), MINUTE), fieldOf(hours, HOUR)];
-  const cron = [...(seconds === "0" ? [] : [seconds]), ...clock, dates, fieldOf(valuesOf(month, MONTH), MONTH), days].join(" ");
+    ? [parseValues(minute, MINUTE), hours].map((values) => cronListOf(values))
+    : [formatField(parseValues(minute, MINUTE), MINUTE), formatField(hours, HOUR)];
+  const cron = [...(seconds === "0" ? [] : [seconds]), ...clock, dates, formatField(parseValues(month, MONTH), MONTH), days].join(" ");
   return {
     rule: { cron, ...zoneField(timezone), ...(isFixed ? { dst: { gap: "skip", overlap: "first" } } : {}) },
-    window: year === "*" ? {} : windowOf(valuesOf(year, YEAR), timezone),
+    window: year === "*" ? {} : windowOf(parseValues(year, YEAR), timezone),
     hasDefaultZone: ownZone === undefined && epochSeconds === undefined,
   };
 }
 
 /** 0 is Sunday. */
-function weekdaysOf(text: string): number[] {
+function parseWeekdays(text: string): number[] {
   return ascending(
     text
       .replace(/,$/, "")
@@ -104,7 +104,7 @@ function weekdaysOf(text: string): number[] {
   );
 }
 
-function valuesOf(text: string, part: Part): number[] {
+function parseValues(text: string, part: Part): number[] {
   const { name, lowest, highest } = part;
   if (text === "*") return stepped(lowest, highest);
   if (part === SECOND && /\d\.0*[1-9]/.test(text)) throw unreadable("a schedule can't have fractions of a second");
@@ -126,7 +126,7 @@ function valuesOf(text: string, part: Part): number[] {
   );
 }
 
-function fieldOf(values: readonly number[], { lowest, highest }: Part): string {
+function formatField(values: readonly number[], { lowest, highest }: Part): string {
   const step = (values[1] ?? lowest) - lowest;
   if (values.length < 3 || stepped(lowest, highest, step).join() !== values.join()) return cronListOf(values);
   return step === 1 ? "*" : `*/${step}`;
@@ -139,7 +139,7 @@ function fieldOf(values: readonly number[], { lowest, highest }: Part): string {
 function dayFields(days: readonly number[], isFromEnd: boolean, weekdays: readonly number[]): readonly [dates: string, weekdays: string] {
   const nameOf = (weekday: number): string => weekdayNames[weekday] ?? "";
   const each = (suffixes: readonly string[]): string => weekdays.flatMap((day) => suffixes.map((suffix) => nameOf(day) + suffix)).join(",");
-  const dates = isFromEnd ? days.map((day) => (day === 1 ? "L" : `L-${day - 1}`)).join(",") : fieldOf(days, DAY);
+  const dates = isFromEnd ? days.map((day) => (day === 1 ? "L" : `L-${day - 1}`)).join(",") : formatField(days, DAY);
   if (weekdays.length === 7) return [dates, "*"];
   if (dates.startsWith("*")) return [dates, cronListOf(weekdays, nameOf)];
   if (isFromEnd && days.join() === stepped(1, 7).join()) return ["*", each(["L"])];

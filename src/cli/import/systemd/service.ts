@@ -6,7 +6,7 @@ import { reasonIn, unreadable } from "../cron-fields.ts";
 import { onceWithoutLimit } from "../crontab/variables.ts";
 import type { Fields } from "../unknown-values.ts";
 import { RUN_AS_ADVICE } from "../run-as.ts";
-import { argvOf, commandLineOf, unitCommandsOf, unitText, unitWords, type UnitCommand } from "./exec-lines.ts";
+import { argvOf, commandLineOf, parseUnitCommands, unitText, unitWords, type UnitCommand } from "./exec-lines.ts";
 import { unitFlag, unitValues, type SystemdUnit } from "./unit-files.ts";
 import { timeSpanMs } from "./on-calendar.ts";
 
@@ -21,7 +21,7 @@ const fileTests: Readonly<Record<string, string>> = {
 /** Exit code names from sysexits.h, starting at 64. */
 const EXIT_NAMES = "USAGE DATAERR NOINPUT NOUSER NOHOST UNAVAILABLE SOFTWARE OSERR OSFILE CANTCREAT IOERR TEMPFAIL PROTOCOL NOPERM CONFIG";
 /** These only matter to systemd itself. */
-const WITHOUT_EFFECT = /^(?:\[|X-.*|Description|Documentation|DefaultDependencies|Syslog\w+|RefuseManual\w+)$/;
+const IGNORED_KEYS = /^(?:\[|X-.*|Description|Documentation|DefaultDependencies|Syslog\w+|RefuseManual\w+)$/;
 const BOOT_ORDER = /^(?:After|Before|Wants|Requires|Conflicts)$/;
 
 /** Reads a unit's settings and tracks which ones have been used. */
@@ -51,13 +51,13 @@ export class UnitReader {
 
   /** Returns the keys that affect a run but were never read. */
   unused(): string[] {
-    const matters = this.unit.settings.filter(({ section, key, value }) => {
-      const isOfBoot = BOOT_ORDER.test(key) && value.split(/\s+/).every((name) => name.endsWith(".target"));
-      const isUsual = /^Standard(?:Output|Error)=(?:journal|syslog|inherit)|^Restart=no$/.test(`${key}=${value}`);
+    const relevant = this.unit.settings.filter(({ section, key, value }) => {
+      const isBootOrder = BOOT_ORDER.test(key) && value.split(/\s+/).every((name) => name.endsWith(".target"));
+      const isDefault = /^Standard(?:Output|Error)=(?:journal|syslog|inherit)|^Restart=no$/.test(`${key}=${value}`);
       const isRead = this.used.has(`${section}.${key}`) || /^(?:Install|X-.*)$/.test(section);
-      return !isRead && !isOfBoot && !isUsual && !WITHOUT_EFFECT.test(key) && unitValues(this.unit, section, key).length > 0;
+      return !isRead && !isBootOrder && !isDefault && !IGNORED_KEYS.test(key) && unitValues(this.unit, section, key).length > 0;
     });
-    return [...new Set(matters.map(({ key }) => key))];
+    return [...new Set(relevant.map(({ key }) => key))];
   }
 
   /** Shell commands that exit early if a file condition isn't met: with status 0 for a Condition, or 1 for an Assert. */
@@ -92,10 +92,10 @@ export function serviceFieldsOf(service: UnitReader, before: readonly string[], 
   if (service.flag("Service", "RemainAfterExit")) throw unreadable(`${unit.name} has RemainAfterExit=yes, so systemd runs it only once`);
   const root = ["RootDirectory", "RootImage"].find((key) => service.last("Service", key) !== undefined);
   if (root !== undefined) throw unreadable(`${unit.name} has ${root}=, so it runs programs from another root file system`);
-  const commandsOf = (key: string): UnitCommand[] => service.all("Service", key, (line) => unitCommandsOf(line, unit)).flat();
+  const commandsOf = (key: string): UnitCommand[] => service.all("Service", key, (line) => parseUnitCommands(line, unit)).flat();
   if (commandsOf("ExecStart").length === 0) throw unreadable(`${unit.name} has no ExecStart=`);
   const { env, exports } = environmentOf(service, note);
-  const { cwd, change } = folderOf(service);
+  const { cwd, change } = workingDirectory(service);
   const conditions = commandsOf("ExecCondition").map((command) => `${commandLineOf(command)} || exit 0`);
   const setUp = [...before, ...service.guards(), ...exports, ...change, ...conditions];
   const [steps, cleanUp] = [STEPS.flatMap(commandsOf), commandsOf("ExecStopPost")];
@@ -105,7 +105,7 @@ export function serviceFieldsOf(service: UnitReader, before: readonly string[], 
   if (user !== undefined) note(`User=${user} isn't imported; ${RUN_AS_ADVICE}`);
   return {
     job_type: "shell",
-    payload: { ...(argv ? { argv } : { command: scriptOf(setUp, steps, cleanUp) }), ...(Object.keys(env).length > 0 && { env }), cwd },
+    payload: { ...(argv ? { argv } : { command: buildScript(setUp, steps, cleanUp) }), ...(Object.keys(env).length > 0 && { env }), cwd },
     ...onceWithoutLimit,
     ...timeoutOf(service, type),
     ...(steps.length === 1 ? exitCodesOf(service) : {}),
@@ -129,7 +129,7 @@ export function checkRunAs(service: UnitReader, runAs: string, note: (text: stri
   }
 }
 
-function scriptOf(setUp: readonly string[], steps: readonly UnitCommand[], cleanUp: readonly UnitCommand[]): string {
+function buildScript(setUp: readonly string[], steps: readonly UnitCommand[], cleanUp: readonly UnitCommand[]): string {
   const chainOf = (commands: readonly UnitCommand[]): string => commands.map(commandLineOf).join(" && ");
   const after = cleanUp.length === 0 ? [] : ["status=$?", `${chainOf(cleanUp)} && exit $status`];
   const script = [...setUp, chainOf(steps), ...after].join("; ");
@@ -161,15 +161,15 @@ function environmentOf(service: UnitReader, note: (text: string) => void): { rea
   };
 }
 
-function folderOf(service: UnitReader): { readonly cwd: string; readonly change: readonly string[] } {
-  const usual = service.unit.isOfUser ? "~" : "/";
+function workingDirectory(service: UnitReader): { readonly cwd: string; readonly change: readonly string[] } {
+  const defaultCwd = service.unit.isOfUser ? "~" : "/";
   const folders = service.all("Service", "WorkingDirectory", (text) => {
     const { literal, shell } = unitText(text.replace(/^-/, ""), service.unit);
     const isOptional = text.startsWith("-");
     if (literal === "~" || (literal !== undefined && !isOptional)) return { cwd: literal, change: [] };
-    return { cwd: usual, change: [isOptional ? `cd ${shell} 2>/dev/null` : `cd ${shell} || exit`] };
+    return { cwd: defaultCwd, change: [isOptional ? `cd ${shell} 2>/dev/null` : `cd ${shell} || exit`] };
   });
-  return folders.at(-1) ?? { cwd: usual, change: [] };
+  return folders.at(-1) ?? { cwd: defaultCwd, change: [] };
 }
 
 /** A oneshot service is "starting" for as long as it runs. */

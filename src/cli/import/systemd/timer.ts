@@ -4,7 +4,7 @@
 import { formatDuration, parseDuration } from "../../../base/time.ts";
 import type { NewJob } from "../../../client/index.ts";
 import { limits } from "../../../limits.ts";
-import type { Brought, BroughtJob, RefusedEntry } from "../imported-jobs.ts";
+import type { ImportedFile, ImportedJob, RefusedEntry } from "../imported-jobs.ts";
 import { reasonIn, unreadable } from "../cron-fields.ts";
 import { descriptionOf } from "../crontab/variables.ts";
 import type { CrontabOptions } from "../crontab/crontab.ts";
@@ -14,26 +14,26 @@ import { NEEDS_A_PLACE } from "../placement.ts";
 import { unitText } from "./exec-lines.ts";
 import type { TimerUnits } from "./unit-files.ts";
 import { UnitReader, checkRunAs, readSetting, serviceFieldsOf } from "./service.ts";
-import { calendarEventOf, timeSpanMs, type OnCalendarEvent } from "./on-calendar.ts";
+import { parseCalendarEvent, timeSpanMs, type OnCalendarEvent } from "./on-calendar.ts";
 
 type Note = (text: string) => void;
 /** `suffix` distinguishes this job's id from that of the timer's first job. `delayMs` delays the start of the command. */
 type Trigger = { readonly suffix: string; readonly fields: Fields; readonly delayMs?: number; readonly hasDefaultZone?: boolean };
-type TimerJob = Pick<BroughtJob, "job" | "hasDefaultZone">;
+type TimerJob = Pick<ImportedJob, "job" | "hasDefaultZone">;
 
 const AT_BOOT = ["OnBootSec", "OnStartupSec", "OnActiveSec"];
 const INTERVALS = ["OnUnitActiveSec", "OnUnitInactiveSec"];
 const TRIGGERS = ["OnCalendar", ...INTERVALS, ...AT_BOOT];
 
-export function readTimers(timers: readonly TimerUnits[], options: CrontabOptions): Brought {
-  const jobs: BroughtJob[] = [];
+export function readTimers(timers: readonly TimerUnits[], options: CrontabOptions): ImportedFile {
+  const jobs: ImportedJob[] = [];
   const refused: RefusedEntry[] = [];
   const notes = new Set<string>();
   for (const units of timers) {
     const origin = { line: units.line, text: units.timer.name };
     const own: string[] = [];
     try {
-      jobs.push(...jobsOf(units, options, (text) => own.push(text)).map((each) => ({ ...origin, ...each })));
+      jobs.push(...convertTimer(units, options, (text) => own.push(text)).map((each) => ({ ...origin, ...each })));
       for (const text of own) notes.add(`${origin.text}: ${text}`);
     } catch (error) {
       refused.push({ ...origin, reason: reasonIn(error) });
@@ -42,11 +42,11 @@ export function readTimers(timers: readonly TimerUnits[], options: CrontabOption
   return { jobs, refused, notes: [...notes] };
 }
 
-function jobsOf(units: TimerUnits, { timezone, prefix, place, runAs }: CrontabOptions, note: Note): TimerJob[] {
+function convertTimer(units: TimerUnits, { timezone, prefix, place, runAs }: CrontabOptions, note: Note): TimerJob[] {
   const name = units.timer.name.replace(/\.timer$/, "");
   const timer = new UnitReader(units.timer);
   const triggers = triggersOf(timer, timezone, note);
-  const service = new UnitReader(serviceOf(units, name));
+  const service = new UnitReader(requireService(units, name));
   if (place === undefined && triggers.some(({ suffix }) => suffix === "boot")) throw unreadable(NEEDS_A_PLACE);
   if (runAs !== undefined) checkRunAs(service, runAs, note);
   const jobId = `${prefix}${idOfName(name)}`;
@@ -60,7 +60,7 @@ function jobsOf(units: TimerUnits, { timezone, prefix, place, runAs }: CrontabOp
     const isFirstOfKind = triggers.findIndex((each) => each.suffix === suffix) === at;
     const id = at === 0 ? jobId : `${jobId}-${isFirstOfKind ? suffix : at + 1}`;
     // The delay doesn't count toward the service's timeout, and must not block the timer's other jobs.
-    const own = delayMs === 0 ? isShared && { concurrency_key: jobId } : { timeout: longerBy(String(work["timeout"]), delayMs) };
+    const own = delayMs === 0 ? isShared && { concurrency_key: jobId } : { timeout: extendTimeout(String(work["timeout"]), delayMs) };
     return { job: { job_id: id, ...work, ...fields, ...own, ...description } as NewJob, hasDefaultZone };
   });
   if (jobs.length > 1) {
@@ -72,11 +72,11 @@ function jobsOf(units: TimerUnits, { timezone, prefix, place, runAs }: CrontabOp
   return jobs;
 }
 
-function longerBy(timeout: string, delayMs: number): string {
+function extendTimeout(timeout: string, delayMs: number): string {
   return formatDuration(Math.min(limits.timeoutMaxMs, parseDuration(timeout, "timeout") + delayMs));
 }
 
-function serviceOf({ service, serviceName }: TimerUnits, name: string): NonNullable<TimerUnits["service"]> {
+function requireService({ service, serviceName }: TimerUnits, name: string): NonNullable<TimerUnits["service"]> {
   const print = `systemctl cat ${name || "NAME"}.timer ${name === "" ? "NAME.service" : serviceName} | pawl job import -`;
   if (name === "") throw unreadable(`the timer has no name here; import its file, or use \`${print}\``);
   if (name.endsWith("@")) throw unreadable(`it is a template; import a link to it that names the instance, like ${name}main.timer`);
@@ -92,7 +92,7 @@ function triggersOf(timer: UnitReader, timezone: string, note: Note): Trigger[] 
   const set = all.slice(all.findLastIndex(({ value }) => value === "") + 1);
   const named = (keys: readonly string[]): typeof set => set.filter(({ key }) => keys.includes(key));
   const spanOf = ({ key, value }: (typeof set)[number]): number => readSetting(key, value, finiteSpanMs);
-  const events = named(["OnCalendar"]).map(({ key, value }) => readSetting(key, value, (text) => calendarEventOf(text, timezone)));
+  const events = named(["OnCalendar"]).map(({ key, value }) => readSetting(key, value, (text) => parseCalendarEvent(text, timezone)));
   const [intervals, boots] = [named(INTERVALS), named(AT_BOOT)];
   if (set.length === 0) throw unreadable("it has no OnCalendar=, OnBootSec= or other trigger");
   if (intervals.length > 1) throw unreadable("it has several intervals that reset each other; keep only one");
@@ -124,8 +124,8 @@ function calendarTriggers(events: readonly OnCalendarEvent[], timer: UnitReader,
   const misfire = { policy: timer.flag("Timer", "Persistent") ? "fire_once" : "skip" };
   const groups: OnCalendarEvent[][] = [];
   for (const event of new Map(events.map((each) => [JSON.stringify([each.rule, each.window]), each])).values()) {
-    const isAlike = (other: OnCalendarEvent): boolean => JSON.stringify(other.window) === JSON.stringify(event.window);
-    const group = groups.find((each) => each.length < limits.schedulesPerJobMax && each.every(isAlike));
+    const hasSameWindow = (other: OnCalendarEvent): boolean => JSON.stringify(other.window) === JSON.stringify(event.window);
+    const group = groups.find((each) => each.length < limits.schedulesPerJobMax && each.every(hasSameWindow));
     if (group === undefined) groups.push([event]);
     else group.push(event);
   }

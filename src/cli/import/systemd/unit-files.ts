@@ -22,7 +22,7 @@ type ReadText = (path: string) => Promise<string>;
 const HEADING = /^# (\/\S*\/)((?:[^/\s]+\.)?(?:timer|service))(\.d\/[^/\s]+\.conf)?$/;
 /** In order of precedence. */
 const SYSTEM_FOLDERS = ["/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib"].map((root) => `${root}/systemd/system`);
-const OF_USER = /\/systemd\/user\b/;
+const USER_UNIT_PATH = /\/systemd\/user\b/;
 
 export function isUnitText(text: string): boolean {
   const first = text
@@ -43,14 +43,17 @@ export function unitFlag(unit: SystemdUnit, section: string, key: string): boole
 }
 
 /** `file` is "-" for standard input. */
-export async function unitsOf(text: string, file: string, read: ReadText): Promise<TimerUnits[]> {
+export async function loadUnits(text: string, file: string, read: ReadText): Promise<TimerUnits[]> {
   const isOnDisk = file !== "-" && statSync(file).isFile();
   const folders = isOnDisk ? foldersFor(file) : [];
-  const printed = printedUnits(text);
-  const own = { name: isOnDisk ? basename(file).replace(/(?:\.timer)?(?:\.\w+)?$/, ".timer") : "", isOfUser: OF_USER.test(folders.join()) };
+  const printed = parseCatOutput(text);
+  const own = {
+    name: isOnDisk ? basename(file).replace(/(?:\.timer)?(?:\.\w+)?$/, ".timer") : "",
+    isOfUser: USER_UNIT_PATH.test(folders.join()),
+  };
   // A single heading may be a hand-written path comment rather than `systemctl cat` output.
   const isPlain = printed.length === 0 || (isOnDisk && file.endsWith(".timer") && printed.length === 1);
-  const units = isPlain ? split({ ...own, settings: settingsOf(text, 0) }) : printed;
+  const units = isPlain ? split({ ...own, settings: parseSettings(text, 0) }) : printed;
   const timers = units.filter(({ settings }) => settings.some(({ section }) => section === "Timer"));
   if (timers.length === 0) {
     const name = file === "-" ? "standard input" : file;
@@ -92,15 +95,15 @@ function split(unit: SystemdUnit): SystemdUnit[] {
   ];
 }
 
-function printedUnits(text: string): SystemdUnit[] {
+function parseCatOutput(text: string): SystemdUnit[] {
   const lines = text.split("\n");
   const headings = lines.flatMap((line, at) => (HEADING.test(line) && (lines[at - 1] ?? "").trim() === "" ? [at] : []));
   const units = new Map<string, SystemdUnit>();
   let last: SystemdUnit | undefined;
   for (const [index, at] of headings.entries()) {
     const [, folder = "", name = "", dropIn] = HEADING.exec(lines[at] ?? "") ?? [];
-    const settings = settingsOf(lines.slice(at, headings[index + 1]).join("\n"), at);
-    if (dropIn === undefined || last === undefined) last = { name, isOfUser: OF_USER.test(folder), settings };
+    const settings = parseSettings(lines.slice(at, headings[index + 1]).join("\n"), at);
+    if (dropIn === undefined || last === undefined) last = { name, isOfUser: USER_UNIT_PATH.test(folder), settings };
     else last = { ...last, settings: [...last.settings, ...settings] };
     units.set(last.name, last);
   }
@@ -108,7 +111,7 @@ function printedUnits(text: string): SystemdUnit[] {
 }
 
 /** Section headers are returned with the key "[". */
-function settingsOf(text: string, linesBefore: number): UnitSetting[] {
+function parseSettings(text: string, linesBefore: number): UnitSetting[] {
   const settings: UnitSetting[] = [];
   let [section, open, line] = ["", "", 0];
   for (const [at, part] of `${text}\n`.split("\n").entries()) {
@@ -134,7 +137,7 @@ async function serviceOnDisk(unit: SystemdUnit, folders: readonly string[], read
   if (!/^[^/]+\.service$/.test(unit.name)) return undefined;
   const paths = [unit.name, templateOf(unit.name)].flatMap((name) => folders.map((folder) => join(folder, name)));
   const path = paths.find((each) => statSync(each, { throwIfNoEntry: false }) !== undefined);
-  return path === undefined ? undefined : withDropIns({ ...unit, settings: settingsOf(await read(path), 0) }, folders, read);
+  return path === undefined ? undefined : withDropIns({ ...unit, settings: parseSettings(await read(path), 0) }, folders, read);
 }
 
 /** Drop-ins are applied in name order. If two have the same name, the folder with higher precedence wins. */
@@ -146,6 +149,6 @@ async function withDropIns(unit: SystemdUnit, folders: readonly string[], read: 
   }
   if (paths.size > limits.importDropInsMax) throw new PawlError("config", `${unit.name} has more than ${limits.importDropInsMax} drop-ins`);
   const settings = [...unit.settings];
-  for (const name of [...paths.keys()].sort()) settings.push(...settingsOf(await read(paths.get(name) ?? ""), 0));
+  for (const name of [...paths.keys()].sort()) settings.push(...parseSettings(await read(paths.get(name) ?? ""), 0));
   return { ...unit, settings };
 }

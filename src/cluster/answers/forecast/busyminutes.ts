@@ -8,8 +8,8 @@ import type { ComputedForecast } from "./forecast.ts";
 import type { Slices } from "../slices.ts";
 
 const MINUTE_MS = 60_000;
-const TOLD = 5;
-const JOBS_TOLD = 3;
+const TOP_MINUTES = 5;
+const TOP_JOBS = 3;
 const STEP_GROUPS = 16;
 
 export class BusyMinutes {
@@ -42,11 +42,11 @@ export class BusyMinutes {
     const { largest, examples, steadyExample, fromMs } = this.forecast;
     const due: BusyMinute["jobs"][number][] = [];
     const refs = new Set<number>();
-    let [looked, steady] = [0, steadyExample];
+    let [scanned, steady] = [0, steadyExample];
     const step = (): boolean => {
-      const until = Math.min(looked + STEP_GROUPS, largest.length);
-      for (; looked < until && due.length < JOBS_TOLD; looked++) {
-        const { ref, job, count, followers } = largest[looked] as ComputedForecast["largest"][number];
+      const until = Math.min(scanned + STEP_GROUPS, largest.length);
+      for (; scanned < until && due.length < TOP_JOBS; scanned++) {
+        const { ref, job, count, followers } = largest[scanned] as ComputedForecast["largest"][number];
         const gapMs = this.gapOf(ref, atMs);
         if (gapMs === undefined) continue;
         refs.add(ref);
@@ -58,11 +58,11 @@ export class BusyMinutes {
         if (followers === count) due.push({ jobId, count });
         else due.push({ jobId, count: count - followers, ...(followers > 0 && { followers }), ...(gapMs !== 0 && { gapMs }) });
       }
-      return due.length >= JOBS_TOLD || looked >= largest.length;
+      return due.length >= TOP_JOBS || scanned >= largest.length;
     };
     while (!(await slices.begin().run(step)));
     const example = examples[(atMs - fromMs) / MINUTE_MS] ?? 0;
-    const isNew = example !== 0 && due.length < JOBS_TOLD && !refs.has(this.state.jobs.schedule[example] as number);
+    const isNew = example !== 0 && due.length < TOP_JOBS && !refs.has(this.state.jobs.schedule[example] as number);
     const other = isNew ? example : due.length === 0 ? steady : 0;
     const jobId = other === 0 ? undefined : this.nameOf(other);
     return jobId === undefined ? due : [...due, { jobId, count: 1 }];
@@ -86,10 +86,10 @@ function busiestOf(perMinute: Float64Array, first: number, end: number): number[
   const found: number[] = [];
   for (let minute = first; minute < end; minute++) {
     const count = perMinute[minute] as number;
-    if (count === 0 || (found.length === TOLD && count <= (perMinute[found[TOLD - 1] as number] as number))) continue;
+    if (count === 0 || (found.length === TOP_MINUTES && count <= (perMinute[found[TOP_MINUTES - 1] as number] as number))) continue;
     const place = found.findIndex((each) => count > (perMinute[each] as number));
     found.splice(place < 0 ? found.length : place, 0, minute);
-    found.length = Math.min(found.length, TOLD);
+    found.length = Math.min(found.length, TOP_MINUTES);
   }
   return found;
 }

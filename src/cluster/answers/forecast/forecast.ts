@@ -9,7 +9,7 @@ import { jobFlags } from "../../../jobs/tables/jobtable.ts";
 import type { SharedSchedule } from "../../../definition/stored.ts";
 import type { State } from "../../../jobs/state.ts";
 import type { Space } from "../../../jobs/tables/groups.ts";
-import { isWanted, needOf, type Wanted } from "../../../jobs/views/demand.ts";
+import { matchesDemand, needOf, type Wanted } from "../../../jobs/views/demand.ts";
 import { limits } from "../../../limits.ts";
 import { ChainHeads } from "./chainheads.ts";
 
@@ -43,7 +43,7 @@ export type ComputedForecast = {
   readonly steadyExample: number;
 };
 
-export class ForecastMaker {
+export class ForecastBuilder {
   private readonly state: State;
   private readonly spaces: ReadonlySet<Space> | undefined;
   private readonly queue: string | undefined;
@@ -80,7 +80,7 @@ export class ForecastMaker {
     this.state = state;
     this.spaces = spaces;
     this.queue = queue;
-    this.classes = wanted && state.classes.fitting(({ spec }) => isWanted(needOf(spec), wanted));
+    this.classes = wanted && state.classes.fitting(({ spec }) => matchesDemand(needOf(spec), wanted));
     this.fromMs = Math.floor(fromMs / MINUTE_MS) * MINUTE_MS;
     this.perMinute = new Float64Array(minutes);
     this.steady = new Float64Array(minutes);
@@ -126,8 +126,8 @@ export class ForecastMaker {
       if (head === undefined) break;
       if (follows) end -= FOLLOWER_ROWS;
       if (dueMs !== 0 && dueMs < untilMs) this.due(job, job);
-      const isSeen = head !== 0 && jobs.pool.has(head) && spaces?.has(this.state.spaceOf(head)) !== false;
-      if (isSeen && dueAtMs[head] !== 0 && (dueAtMs[head] as number) < untilMs) this.due(job, head);
+      const isVisible = head !== 0 && jobs.pool.has(head) && spaces?.has(this.state.spaceOf(head)) !== false;
+      if (isVisible && dueAtMs[head] !== 0 && (dueAtMs[head] as number) < untilMs) this.due(job, head);
     }
     this.job = job;
     if (job >= jobs.rows.rowCount()) this.stage = "intervals";
@@ -243,8 +243,8 @@ export class ForecastMaker {
   /** Expands the largest groups first, so only small ones are dropped if the limit is reached. */
   private playCrons(): boolean {
     const untilMs = this.fromMs + this.perMinute.length * MINUTE_MS;
-    for (let times = 0, begun = 0; times < STEP_TIMES; times++) {
-      if (this.playing === undefined && begun++ === STEP_CRONS) return false;
+    for (let times = 0, started = 0; times < STEP_TIMES; times++) {
+      if (this.playing === undefined && started++ === STEP_CRONS) return false;
       const playing = (this.playing ??= this.nextCron());
       if (playing === undefined || this.played >= limits.forecastTimesMax) return this.addSpread();
       const dueMs = playing.schedule.nextAfter(playing.afterMs);
@@ -286,7 +286,7 @@ export class ForecastMaker {
     return schedules.text(ref) === "" ? undefined : schedules.value(ref);
   }
 
-  private nextCron(): ForecastMaker["playing"] {
+  private nextCron(): ForecastBuilder["playing"] {
     while (this.sizes.length > 0) {
       const ref = this.sizes.at(-1)?.pop();
       if (ref === undefined) {

@@ -12,13 +12,17 @@ import type { Wanted } from "../../../jobs/views/demand.ts";
 import { limits } from "../../../limits.ts";
 import type { System } from "../../../system.ts";
 import { BusyMinutes } from "./busyminutes.ts";
-import { ForecastMaker, type ComputedForecast } from "./forecast.ts";
+import { ForecastBuilder, type ComputedForecast } from "./forecast.ts";
 import type { Slices } from "../slices.ts";
 
 const MINUTE_MS = 60_000;
 
-type Made = { readonly forecast: ComputedForecast; readonly busy: BusyMinutes; readonly asOfMs: number; readonly untilMs: number };
-type Of = { readonly names: readonly string[] | undefined; readonly queue: string | undefined; readonly wanted?: Wanted | undefined };
+type CacheEntry = { readonly forecast: ComputedForecast; readonly busy: BusyMinutes; readonly asOfMs: number; readonly untilMs: number };
+type ForecastFilter = {
+  readonly names: readonly string[] | undefined;
+  readonly queue: string | undefined;
+  readonly wanted?: Wanted | undefined;
+};
 
 export class Forecasts {
   private readonly state: State;
@@ -26,10 +30,10 @@ export class Forecasts {
   private readonly system: Pick<System, "monotonicMs" | "wallMs">;
   private readonly nameOf: (job: number) => string;
   /** Keyed by filter, least recently used first. */
-  private readonly made = new Map<string, Made>();
-  private readonly making = new Map<string, Promise<Made>>();
+  private readonly made = new Map<string, CacheEntry>();
+  private readonly making = new Map<string, Promise<CacheEntry>>();
   /** Forecasts waiting for a refresh, in request order (F2). */
-  private readonly waiting = new Map<string, Of>();
+  private readonly waiting = new Map<string, ForecastFilter>();
   private lastMade: Promise<unknown> = Promise.resolve();
   private restUntilMs = 0;
 
@@ -57,71 +61,71 @@ export class Forecasts {
   }
 
   /** Warms the cache on large clusters (F3). */
-  ahead(fewestJobs: number = limits.forecastAheadJobs): void {
-    if (this.state.jobs.pool.count < fewestJobs) return;
+  ahead(minJobs: number = limits.forecastAheadJobs): void {
+    if (this.state.jobs.pool.count < minJobs) return;
     // Ignore errors here; the next caller sees the error if it recurs.
     this.newest({ names: undefined, queue: undefined }).catch(() => undefined);
   }
 
-  private async newest(of: Of): Promise<Made> {
-    const { names, queue, wanted } = of;
+  private async newest(filter: ForecastFilter): Promise<CacheEntry> {
+    const { names, queue, wanted } = filter;
     // Names can't contain spaces or slashes, so the key is unambiguous.
     const spaces = names === undefined ? "*" : [...names].sort().join(" ");
     const key = `${spaces}/${queue ?? ""}/${wanted === undefined ? "" : JSON.stringify(wanted)}`;
-    const made = this.made.get(key);
-    if (made === undefined) return this.making.get(key) ?? this.first(key, of);
+    const entry = this.made.get(key);
+    if (entry === undefined) return this.making.get(key) ?? this.first(key, filter);
     this.made.delete(key);
-    this.made.set(key, made);
+    this.made.set(key, entry);
     const nowMs = this.system.monotonicMs();
-    if (nowMs < made.untilMs) return made;
-    if (!this.making.has(key)) this.waiting.set(key, of);
+    if (nowMs < entry.untilMs) return entry;
+    if (!this.making.has(key)) this.waiting.set(key, filter);
     const [next] = this.waiting;
     if (next !== undefined && this.making.size === 0 && nowMs >= this.restUntilMs) {
-      const anew = this.anew(...next);
-      if (next[0] === key) return anew;
+      const refresh = this.anew(...next);
+      if (next[0] === key) return refresh;
       // Ignore errors here; the next caller sees the error if it recurs.
-      anew.catch(() => undefined);
+      refresh.catch(() => undefined);
     }
-    return made;
+    return entry;
   }
 
   /** Builds an uncached forecast, unless the cache is full and the budget is spent (F2). */
-  private first(key: string, of: Of): Promise<Made> {
+  private first(key: string, filter: ForecastFilter): Promise<CacheEntry> {
     const restMs = this.restUntilMs - this.system.monotonicMs();
     const isFull = this.made.size + this.making.size >= limits.forecastsKeptMax;
-    if (!isFull || restMs <= 0) return this.anew(key, of);
+    if (!isFull || restMs <= 0) return this.anew(key, filter);
     const others = `this node is busy with ${limits.forecastsKeptMax} other forecasts`;
     throw new PawlError("overloaded", `${others}; retry in ${Math.ceil(restMs / 1000)} s, or try another node`);
   }
 
-  private anew(key: string, of: Of): Promise<Made> {
+  private anew(key: string, filter: ForecastFilter): Promise<CacheEntry> {
     this.waiting.delete(key);
-    const making = this.lastMade
-      .then(() => this.make(of))
-      .then((made) => {
+    const building = this.lastMade
+      .then(() => this.make(filter))
+      .then((entry) => {
         const [oldest] = this.made.keys();
         if (oldest !== undefined && !this.made.has(key) && this.made.size >= limits.forecastsKeptMax) this.made.delete(oldest);
-        this.made.set(key, made);
-        return made;
+        this.made.set(key, entry);
+        return entry;
       });
-    const done = making.finally(() => this.making.delete(key));
+    const done = building.finally(() => this.making.delete(key));
     this.making.set(key, done);
     this.lastMade = done.catch(() => undefined);
     return done;
   }
 
-  private async make({ names, queue, wanted }: Of): Promise<Made> {
+  private async make({ names, queue, wanted }: ForecastFilter): Promise<CacheEntry> {
     const { state } = this;
     const spaces = names && new Set(names.flatMap((name) => state.groups.spaces.get(name) ?? []));
     const asOfMs = Math.max(this.system.wallMs(), state.clockMs);
-    const maker = new ForecastMaker(state, asOfMs, limits.forecastMinutes, spaces, queue, wanted);
+    const maker = new ForecastBuilder(state, asOfMs, limits.forecastMinutes, spaces, queue, wanted);
     const spentMs = await this.slices.whole(() => maker.step());
     const forecast = maker.result();
     const nowMs = this.system.monotonicMs();
     this.restUntilMs = Math.max(nowMs, this.restUntilMs) + limits.forecastRest * spentMs;
-    const keptMs = Math.max(limits.forecastKeptMs, limits.forecastRest * spentMs);
+    const ttlMs = Math.max(limits.forecastKeptMs, limits.forecastRest * spentMs);
     const busy = new BusyMinutes(state, forecast, (job) => this.nameIn(spaces, job));
-    return { forecast, busy, asOfMs, untilMs: nowMs + keptMs };
+    return { forecast, busy, asOfMs, untilMs: nowMs + ttlMs };
   }
 
   /** Rechecks the namespace, because the row may have been reused by another job. */

@@ -4,7 +4,7 @@
 import type { Space } from "../../../jobs/tables/groups.ts";
 import { limits } from "../../../limits.ts";
 
-export class SpaceActivity {
+export class NamespaceActivity {
   private readonly spaces: ReadonlyMap<string, Space>;
   private readonly codes: readonly number[];
   /** Each namespace's counters at the start of the current minute, indexed by namespace number. */
@@ -31,16 +31,16 @@ export class SpaceActivity {
     const rows = new Uint32Array(this.spaces.size * width);
     let length = 0;
     for (const { number, counts } of this.spaces.values()) {
-      let has = 0;
+      let total = 0;
       for (let i = 0; i < codes.length; i++) {
         const count = counts[codes[i] as number] as number;
         const added = count - (before[number * codes.length + i] as number);
         before[number * codes.length + i] = count;
         rows[length + 1 + i] = added;
-        has += added;
+        total += added;
       }
       rows[length] = number;
-      if (has > 0) length += width;
+      if (total > 0) length += width;
     }
     if (length > 0) this.kept.set(minute, rows.slice(0, length));
     this.rows += length / width;

@@ -5,16 +5,16 @@ import { liveState } from "../../../jobs/tables/livetable.ts";
 import { JobScan } from "../../../jobs/views/jobscan.ts";
 import { limits } from "../../../limits.ts";
 import type { System } from "../../../system.ts";
-import { Rested, type TimedValue } from "../cachedquery.ts";
+import { CachedQuery, type TimedValue } from "../cachedquery.ts";
 import type { Slices, Step } from "../slices.ts";
 
 const STEP_ROWS = 8_192;
 const STEP_COUNTED = 512;
 
-const sums = ["jobs", "running", "queued", "retrying", "failing"] as const;
+const summedFields = ["jobs", "running", "queued", "retrying", "failing"] as const;
 
 /** `queues` has the number of running executions in each queue that the namespace uses. */
-export type SpaceCount = {
+export type NamespaceCount = {
   jobs: number;
   running: number;
   queued: number;
@@ -27,29 +27,29 @@ export type SpaceCount = {
 export class SpaceCounts {
   private readonly state: State;
   private readonly slices: Slices;
-  private readonly rested: Rested<ReadonlyMap<string, SpaceCount>>;
+  private readonly rested: CachedQuery<ReadonlyMap<string, NamespaceCount>>;
 
   constructor(state: State, slices: Slices, system: Pick<System, "monotonicMs">) {
     this.state = state;
     this.slices = slices;
-    this.rested = new Rested(system, limits.countsRest, () => this.count());
+    this.rested = new CachedQuery(system, limits.countsRest, () => this.count());
   }
 
-  async of(names: readonly string[]): Promise<SpaceCount> {
+  async of(names: readonly string[]): Promise<NamespaceCount> {
     const found = await this.rested.newest();
     const { groups, hasFirstJobs } = this.state;
-    const sum = none();
+    const sum = emptyCount();
     // Without legacy jobs, the job count is maintained incrementally and needs no scan.
     if (!hasFirstJobs) for (const name of names) sum.jobs += groups.spaces.get(name)?.jobs ?? 0;
     for (const each of names.flatMap((name) => found.get(name) ?? [])) {
-      for (const what of sums) sum[what] += each[what];
+      for (const field of summedFields) sum[field] += each[field];
       for (const [queue, running] of each.queues) sum.queues.set(queue, (sum.queues.get(queue) ?? 0) + running);
     }
     return sum;
   }
 
-  private async count(): Promise<TimedValue<ReadonlyMap<string, SpaceCount>>> {
-    const counts = new Map<string, SpaceCount>();
+  private async count(): Promise<TimedValue<ReadonlyMap<string, NamespaceCount>>> {
+    const counts = new Map<string, NamespaceCount>();
     let spentMs = 0;
     const steps = [this.classes(counts), this.live(counts), this.failing("failed", counts), this.failing("unknown", counts)];
     if (this.state.hasFirstJobs) steps.push(this.jobs(counts));
@@ -58,7 +58,7 @@ export class SpaceCounts {
   }
 
   /** Finds the queues that have jobs. */
-  private classes(counts: Map<string, SpaceCount>): Step {
+  private classes(counts: Map<string, NamespaceCount>): Step {
     const { classes } = this.state;
     let ref = 1;
     return () => {
@@ -72,7 +72,7 @@ export class SpaceCounts {
   }
 
   /** Scans every job for its namespace and queue, because the classes of legacy jobs don't record a namespace. */
-  private jobs(counts: Map<string, SpaceCount>): Step {
+  private jobs(counts: Map<string, NamespaceCount>): Step {
     const { state } = this;
     const { pool, rows } = state.jobs;
     let job = 1;
@@ -88,7 +88,7 @@ export class SpaceCounts {
     };
   }
 
-  private live(counts: Map<string, SpaceCount>): Step {
+  private live(counts: Map<string, NamespaceCount>): Step {
     const { state } = this;
     const { live } = state;
     let slot = 1;
@@ -112,7 +112,7 @@ export class SpaceCounts {
     };
   }
 
-  private failing(lastStatus: "failed" | "unknown", counts: Map<string, SpaceCount>): Step {
+  private failing(lastStatus: "failed" | "unknown", counts: Map<string, NamespaceCount>): Step {
     const { state } = this;
     const { rows } = state.jobs;
     const scan = new JobScan(state, { lastStatus });
@@ -128,12 +128,12 @@ export class SpaceCounts {
   }
 }
 
-function none(): SpaceCount {
+function emptyCount(): NamespaceCount {
   return { jobs: 0, running: 0, queued: 0, retrying: 0, failing: 0, queues: new Map() };
 }
 
-function countOf(counts: Map<string, SpaceCount>, name: string): SpaceCount {
-  const known = counts.get(name) ?? none();
+function countOf(counts: Map<string, NamespaceCount>, name: string): NamespaceCount {
+  const known = counts.get(name) ?? emptyCount();
   counts.set(name, known);
   return known;
 }

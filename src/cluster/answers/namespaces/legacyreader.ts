@@ -12,7 +12,7 @@ import type { Slices } from "../slices.ts";
 const STEP_ROWS = 4_096;
 const STEP_READ = 16;
 const STEPS = 64;
-const REST = 20;
+const IDLE_FACTOR = 20;
 
 export class FirstSpaceReader {
   private readonly state: State;
@@ -21,11 +21,11 @@ export class FirstSpaceReader {
   private readonly failed: (error: unknown) => void;
   private timer: Timer | undefined;
 
-  constructor(state: State, slices: Slices, system: System, failed: (error: unknown) => void) {
+  constructor(state: State, slices: Slices, system: System, onError: (error: unknown) => void) {
     this.state = state;
     this.slices = slices;
     this.system = system;
-    this.failed = failed;
+    this.failed = onError;
   }
 
   start(): void {
@@ -48,7 +48,7 @@ export class FirstSpaceReader {
     let steps = 0;
     try {
       const spentMs = await this.slices.whole(() => this.read() || ++steps === STEPS);
-      if (this.timer !== undefined) this.wait(Math.max(limits.endedReadStepMs, REST * spentMs));
+      if (this.timer !== undefined) this.wait(Math.max(limits.endedReadStepMs, IDLE_FACTOR * spentMs));
     } catch (error) {
       if (this.timer === undefined) return;
       if (error instanceof PawlError && error.code === "overloaded") this.wait(limits.endedReadCheckMs);

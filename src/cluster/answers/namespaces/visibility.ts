@@ -15,7 +15,7 @@ import type { GraphView } from "../../../jobs/views/chainviews.ts";
 import { searchBy, WORDS_VERSION } from "../../../jobs/views/searchtext.ts";
 
 // oxfmt-ignore
-const needed: Readonly<Partial<Record<Query["kind"], Permission>>> = {
+const requiredPermissions: Readonly<Partial<Record<Query["kind"], Permission>>> = {
   job: "jobs:read", jobs: "jobs:read", graph: "jobs:read", alerts: "jobs:read", operations: "jobs:read", due_times: "jobs:read",
   namespaces: "jobs:read",
   execution: "executions:read", executions: "executions:read", dead_letters: "executions:read", failures: "executions:read",
@@ -25,22 +25,22 @@ const needed: Readonly<Partial<Record<Query["kind"], Permission>>> = {
 };
 
 /** Filters a response down to what the caller may see. Throws "unauthorized" if the principal no longer exists. */
-export function narrowed(state: State, query: Query, answer: Answer): Answer {
+export function narrowed(state: State, query: Query, response: Answer): Answer {
   const { kind, reader = 0 } = query;
-  const permission = needed[kind];
-  if (reader === 0 || permission === undefined) return answer;
+  const permission = requiredPermissions[kind];
+  if (reader === 0 || permission === undefined) return response;
   const rights = rightsOf(state, reader);
   const seesAll = rights.where(permission) === undefined;
-  if (seesAll && answer.kind === "operations" && !rights.may("jobs:payload", "*")) {
-    return { ...answer, operations: withoutSearches(answer.operations, reader) };
+  if (seesAll && response.kind === "operations" && !rights.may("jobs:payload", "*")) {
+    return { ...response, operations: withoutSearches(response.operations, reader) };
   }
-  if (seesAll) return answer;
+  if (seesAll) return response;
   // Callers restricted to some namespaces only see their own operations.
-  if (answer.kind === "operations") return { ...answer, operations: answer.operations.filter(({ by }) => by.number === reader) };
-  const sight = new Sight(state, rights, permission);
+  if (response.kind === "operations") return { ...response, operations: response.operations.filter(({ by }) => by.number === reader) };
+  const visibility = new VisibilityFilter(state, rights, permission);
   const jobId = query.kind === "executions" ? query.filter.jobId : query.kind === "due_times" ? query.jobId : undefined;
-  if (jobId !== undefined && !sight.sees(jobId)) throw noJob(jobId);
-  return sight.of(answer);
+  if (jobId !== undefined && !visibility.sees(jobId)) throw noJob(jobId);
+  return visibility.of(response);
 }
 
 function rightsOf(state: State, reader: number): Rights {
@@ -50,17 +50,17 @@ function rightsOf(state: State, reader: number): Rights {
 }
 
 /** Restricts a query to the caller's namespaces (V1). Throws "unauthorized" if the principal no longer exists. */
-export function within<Asked extends Query>(state: State, asked: Asked): Asked {
-  const query = withSearchRights(state, asked);
+export function within<Asked extends Query>(state: State, original: Asked): Asked {
+  const query = withSearchRights(state, original);
   const { kind, reader = 0 } = query;
-  const permission = needed[kind];
-  const seen = reader === 0 || permission === undefined ? undefined : rightsOf(state, reader).where(permission);
-  if (seen === undefined) return query;
-  const seenOf = (namespaces: readonly string[] = [...seen]): string[] => namespaces.filter((space) => seen.has(space));
+  const permission = requiredPermissions[kind];
+  const visible = reader === 0 || permission === undefined ? undefined : rightsOf(state, reader).where(permission);
+  if (visible === undefined) return query;
+  const onlyVisible = (namespaces: readonly string[] = [...visible]): string[] => namespaces.filter((space) => visible.has(space));
   switch (query.kind) {
     case "jobs":
     case "executions":
-      return { ...query, filter: { ...query.filter, namespaces: seenOf(query.filter.namespaces) } };
+      return { ...query, filter: { ...query.filter, namespaces: onlyVisible(query.filter.namespaces) } };
     case "dead_letters":
     case "failures":
     case "secrets":
@@ -70,7 +70,7 @@ export function within<Asked extends Query>(state: State, asked: Asked): Asked {
     case "cluster":
     case "activity":
     case "forecast":
-      return { ...query, namespaces: seenOf(query.namespaces) };
+      return { ...query, namespaces: onlyVisible(query.namespaces) };
     default:
       return query;
   }
@@ -94,7 +94,7 @@ export function noJob(jobId: string): PawlError {
   return new PawlError("not_found", `there is no job ${jobId}`);
 }
 
-class Sight {
+class VisibilityFilter {
   private readonly state: State;
   private readonly rights: Rights;
   private readonly permission: Permission;
@@ -107,44 +107,44 @@ class Sight {
     this.permission = permission;
   }
 
-  of(answer: Answer): Answer {
+  of(response: Answer): Answer {
     const page = <T extends { readonly jobId: string }>({ items, cursor }: Page<T>): Page<T> => ({ items: this.seen(items), cursor });
-    switch (answer.kind) {
+    switch (response.kind) {
       case "job":
-        return { kind: "job", job: answer.job && this.seen([answer.job])[0] };
+        return { kind: "job", job: response.job && this.seen([response.job])[0] };
       case "execution":
-        return { kind: "execution", execution: answer.execution && this.seen([answer.execution])[0] };
+        return { kind: "execution", execution: response.execution && this.seen([response.execution])[0] };
       case "jobs":
-        return { kind: "jobs", page: page(answer.page) };
+        return { kind: "jobs", page: page(response.page) };
       case "executions":
-        return { kind: "executions", page: page(answer.page) };
+        return { kind: "executions", page: page(response.page) };
       case "dead_letters":
-        return { ...answer, page: page(answer.page) };
+        return { ...response, page: page(response.page) };
       case "secrets": {
-        const { items, cursor } = answer.page;
+        const { items, cursor } = response.page;
         return { kind: "secrets", page: { items: items.filter(({ namespace }) => this.rights.may(this.permission, namespace)), cursor } };
       }
       case "audit": {
-        const { items, cursor } = answer.page;
-        const isSeen = (namespace = "*"): boolean => this.rights.may(this.permission, namespace);
-        return { kind: "audit", page: { items: items.filter(({ namespace }) => isSeen(namespace)), cursor } };
+        const { items, cursor } = response.page;
+        const isVisible = (namespace = "*"): boolean => this.rights.may(this.permission, namespace);
+        return { kind: "audit", page: { items: items.filter(({ namespace }) => isVisible(namespace)), cursor } };
       }
       case "namespaces":
-        return { kind: "namespaces", namespaces: answer.namespaces.filter(({ name }) => this.rights.may(this.permission, name)) };
+        return { kind: "namespaces", namespaces: response.namespaces.filter(({ name }) => this.rights.may(this.permission, name)) };
       case "calendars":
-        return { kind: "calendars", calendars: answer.calendars.map((each) => this.calendarOf(each)) };
+        return { kind: "calendars", calendars: response.calendars.map((each) => this.calendarOf(each)) };
       case "alerts":
-        return { kind: "alerts", alerts: this.seen(answer.alerts) };
+        return { kind: "alerts", alerts: this.seen(response.alerts) };
       case "events":
-        return { ...answer, events: answer.events.filter(({ jobId }) => jobId !== undefined && this.sees(jobId)) };
+        return { ...response, events: response.events.filter(({ jobId }) => jobId !== undefined && this.sees(jobId)) };
       case "graph":
-        return { kind: "graph", graph: answer.graph && this.graphOf(answer.graph) };
+        return { kind: "graph", graph: response.graph && this.graphOf(response.graph) };
       case "failures": {
-        const failures = answer.failures.map((each) => ({ ...each, jobs: each.jobs.filter((jobId) => this.sees(jobId)) }));
-        return { ...answer, failures: failures.filter(({ jobs }) => jobs.length > 0) };
+        const failures = response.failures.map((each) => ({ ...each, jobs: each.jobs.filter((jobId) => this.sees(jobId)) }));
+        return { ...response, failures: failures.filter(({ jobs }) => jobs.length > 0) };
       }
       default:
-        return answer;
+        return response;
     }
   }
 
@@ -155,9 +155,9 @@ class Sight {
   }
 
   private graphOf({ nodes, edges, more }: GraphView): GraphView | undefined {
-    const seen = this.seen(nodes);
-    if (seen[0] !== nodes[0]) return undefined;
-    return { nodes: seen, edges: edges.filter(({ from, to }) => this.sees(from) && this.sees(to)), more };
+    const visible = this.seen(nodes);
+    if (visible[0] !== nodes[0]) return undefined;
+    return { nodes: visible, edges: edges.filter(({ from, to }) => this.sees(from) && this.sees(to)), more };
   }
 
   private seen<T extends { readonly jobId: string }>(items: readonly T[]): T[] {

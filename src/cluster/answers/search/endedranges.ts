@@ -9,7 +9,7 @@ import type { TextFilters } from "./namefilter.ts";
 /** Sorts after every id. */
 export const LAST_ID = "\u{10ffff}";
 const ARRIVALS_KEPT = 32;
-const FINDINGS_KEPT = 4;
+const RESULTS_KEPT = 4;
 const FOUND_IDS_MAX = 32;
 /** Retention empties ranges over time. The cache is reset when the average range has fewer jobs than this. */
 const RANGE_JOBS_MIN = 32;
@@ -23,7 +23,7 @@ export type EndedQuery = {
   readonly scope: string;
 };
 /** `writes` is the range's write count before the rows were read. */
-type Finding = { readonly search: Search; readonly scope: string; readonly ids: readonly string[]; readonly writes: number };
+type CachedResult = { readonly search: Search; readonly scope: string; readonly ids: readonly string[]; readonly writes: number };
 
 /** The ids above `after`, up to and including `upTo`. */
 export class EndedRange {
@@ -32,7 +32,7 @@ export class EndedRange {
   writes = 0;
   private arrivals: string[] = [];
   private learned: { readonly filters: TextFilters; readonly writes: number } | undefined;
-  private findings: readonly Finding[] = [];
+  private findings: readonly CachedResult[] = [];
 
   constructor(after: string, upTo: string) {
     this.after = after;
@@ -50,8 +50,8 @@ export class EndedRange {
   /** The only ids that can match, in order; undefined if the whole range must be read. */
   candidates({ search, hashes, withPayloads, scope }: EndedQuery): readonly string[] | undefined {
     // A job that contains "report" also contains "rep".
-    const finding = this.findings.find((each) => each.scope === scope && isWithin(search, each.search) && this.isRecent(each.writes));
-    if (finding !== undefined) return this.withArrivals(finding.ids, finding.writes);
+    const cached = this.findings.find((each) => each.scope === scope && isWithin(search, each.search) && this.isRecent(each.writes));
+    if (cached !== undefined) return this.withArrivals(cached.ids, cached.writes);
     if (this.learned === undefined || !this.isKnown) return undefined;
     const {
       filters: { open, payload },
@@ -67,7 +67,7 @@ export class EndedRange {
   /** Caches a result. `ids` must be all of the range's matches as of write count `writes`. */
   found({ search, scope }: EndedQuery, ids: readonly string[], writes: number): void {
     const others = this.findings.filter((each) => each.scope !== scope || !isWithin(search, each.search) || !isWithin(each.search, search));
-    if (ids.length <= FOUND_IDS_MAX) this.findings = [{ search, scope, ids, writes }, ...others].slice(0, FINDINGS_KEPT);
+    if (ids.length <= FOUND_IDS_MAX) this.findings = [{ search, scope, ids, writes }, ...others].slice(0, RESULTS_KEPT);
   }
 
   /** Splits off the ids up to `upTo` into a new range that inherits this one's cached data. */

@@ -16,7 +16,7 @@ const STEP_RANGES = 64;
 const PREFIX = coldKeys.ended("");
 
 /** Receives a matching job. Returns true when the page is full. */
-type Taker = (ended: Ended) => boolean;
+type OnMatch = (ended: Ended) => boolean;
 
 /** Created lazily, so nodes that never search pay nothing. */
 function rangesOf(state: State): EndedRanges {
@@ -28,13 +28,13 @@ export class EndedSearch {
   private readonly state: State;
   private readonly cold: ColdPages;
   private readonly filter: JobFilter;
-  private readonly take: Taker;
+  private readonly take: OnMatch;
   private readonly query: EndedQuery;
   private readonly ranges: EndedRanges;
   private after = "";
   private isFull = false;
 
-  constructor(state: State, cold: ColdPages, filter: JobFilter, take: Taker) {
+  constructor(state: State, cold: ColdPages, filter: JobFilter, take: OnMatch) {
     const { payloadsIn = [] } = filter;
     const search = searchOf(filter);
     const withPayloads = payloadsIn === "all" || payloadsIn.length > 0;
@@ -97,20 +97,20 @@ export class EndedSearch {
     const { after } = this;
     const { writes, isKnown, upTo } = range;
     // Ids contain no spaces, so this bound ends right after `upTo`. The doubled limit avoids splitting a range that grew slightly.
-    const asked = { gt: PREFIX + after, lt: `${PREFIX}${upTo} `, limit: upTo === LAST_ID ? RANGE_ROWS : 2 * RANGE_ROWS };
-    const bounded = { ...asked, maxBytes: limits.listPageMaxBytes };
+    const bounds = { gt: PREFIX + after, lt: `${PREFIX}${upTo} `, limit: upTo === LAST_ID ? RANGE_ROWS : 2 * RANGE_ROWS };
+    const bounded = { ...bounds, maxBytes: limits.listPageMaxBytes };
     const rows = await this.cold.page(bounded);
     const writers = isKnown ? undefined : { open: new TextFilterWriter(), payload: new TextFilterWriter() };
     const found: string[] = [];
-    let looked = 0;
+    let scanned = 0;
     if (rows.length > 0)
       await read.run(() => {
-        const [key, row] = rows[looked++] as [string, Uint8Array];
+        const [key, row] = rows[scanned++] as [string, Uint8Array];
         this.after = key.slice(PREFIX.length);
         if (this.offer(row, writers)) found.push(this.after);
-        return this.isFull || looked === rows.length;
+        return this.isFull || scanned === rows.length;
       });
-    if (looked === rows.length && isLastPage(rows, bounded)) this.after = upTo;
+    if (scanned === rows.length && isLastPage(rows, bounded)) this.after = upTo;
     // Don't split a cached range at a page boundary; that would only fragment the cache.
     if (isKnown && (after !== range.after || this.after !== upTo)) return;
     const own = this.ranges.cutOut(range, after, this.after);

@@ -10,37 +10,37 @@ import { isWithin, searchOf, type Search as Text } from "../../../jobs/views/sea
 import { limits } from "../../../limits.ts";
 
 /** The matching jobs in one table part, among the rows before `upTo`. */
-export type Seen = { readonly jobs: readonly number[]; readonly upTo: number };
-type Noted = { readonly part: number; readonly jobs: number[]; upTo: number; readonly writes: number };
+export type PartMatches = { readonly jobs: readonly number[]; readonly upTo: number };
+type CacheEntry = { readonly part: number; readonly jobs: number[]; upTo: number; readonly writes: number };
 
 /** `scope` encodes all of the search's filters except its text. */
 type Search = { readonly number: number; readonly scope: string; readonly text: Text; readonly empty: Uint32Array };
 
-export class FoundNames {
+export class MatchCache {
   private readonly parts: TableParts;
   /** Least recently used first. */
   private readonly searches: Search[] = [];
-  private readonly noted = new Kept<string, Noted>(limits.searchPartsKeptMax);
+  private readonly noted = new Kept<string, CacheEntry>(limits.searchPartsKeptMax);
   private made = 0;
 
   constructor(parts: TableParts) {
     this.parts = parts;
   }
 
-  by({ prefix = "", label, owner, search, byWords, payloadsIn, namespaces, jobType, queue }: JobFilter): FoundJobs {
+  by({ prefix = "", label, owner, search, byWords, payloadsIn, namespaces, jobType, queue }: JobFilter): SearchMatches {
     const { searches } = this;
     const text = searchOf({ search, byWords });
-    const ofText = search === undefined ? [] : [payloadsIn, namespaces, jobType, queue];
-    const scope = JSON.stringify([prefix, label?.key, label?.value, owner, ...ofText]);
+    const textScope = search === undefined ? [] : [payloadsIn, namespaces, jobType, queue];
+    const scope = JSON.stringify([prefix, label?.key, label?.value, owner, ...textScope]);
     // Start from the closest broader search (F3).
     const within = searches.filter((each) => each.scope === scope && isWithin(text, each.text));
     const rankOf = (each: Search): number => (isWithin(each.text, text) ? Number.MAX_SAFE_INTEGER : each.text.terms.join().length);
     const [longest, next] = within.sort((a, b) => rankOf(b) - rankOf(a));
-    const isKept = longest !== undefined && isWithin(longest.text, text);
-    const own = isKept ? longest : { number: this.made++, scope, text, empty: longest?.empty.slice() ?? this.nothingKnown() };
-    if (isKept) searches.splice(searches.indexOf(own), 1);
+    const isCached = longest !== undefined && isWithin(longest.text, text);
+    const own = isCached ? longest : { number: this.made++, scope, text, empty: longest?.empty.slice() ?? this.nothingKnown() };
+    if (isCached) searches.splice(searches.indexOf(own), 1);
     if (searches.push(own) > limits.searchesKeptMax) searches.shift();
-    return new FoundJobs(own, (isKept ? next : longest)?.number, this.parts, this.noted);
+    return new SearchMatches(own, (isCached ? next : longest)?.number, this.parts, this.noted);
   }
 
   private nothingKnown(): Uint32Array {
@@ -49,22 +49,22 @@ export class FoundNames {
 }
 
 /** One search's cached matches, shared by every caller that runs it. */
-export class FoundJobs {
+export class SearchMatches {
   private readonly number: number;
   /** Identifies a broader search, whose text is a substring of this one's (F3). */
   private readonly broader: number | undefined;
   private readonly parts: TableParts;
   /** For each part with no matches: its write count at the time of the scan, plus one. */
   private readonly empty: Uint32Array;
-  private readonly noted: Kept<string, Noted>;
-  private last: Noted | undefined;
+  private readonly noted: Kept<string, CacheEntry>;
+  private last: CacheEntry | undefined;
 
-  constructor({ number, empty }: Search, broader: number | undefined, parts: TableParts, noted: Kept<string, Noted>) {
+  constructor({ number, empty }: Search, broader: number | undefined, parts: TableParts, cached: Kept<string, CacheEntry>) {
     this.number = number;
     this.broader = broader;
     this.parts = parts;
     this.empty = empty;
-    this.noted = noted;
+    this.noted = cached;
   }
 
   /** Returns the first row in [from, end) whose part may contain a match, or `end`. */
@@ -79,13 +79,13 @@ export class FoundJobs {
   }
 
   /** Returns a part's cached matches, if they are still valid (F1). */
-  in(part: number, search: number = this.number): Seen | undefined {
-    const noted = this.noted.get(this.keyOf(part, search));
-    return noted?.writes === this.parts.defined[part] ? noted : undefined;
+  in(part: number, search: number = this.number): PartMatches | undefined {
+    const cached = this.noted.get(this.keyOf(part, search));
+    return cached?.writes === this.parts.defined[part] ? cached : undefined;
   }
 
   /** What a broader search found in a part: no other job before `upTo` can match (F3). */
-  candidatesIn(part: number): Seen | undefined {
+  candidatesIn(part: number): PartMatches | undefined {
     return this.broader === undefined ? undefined : this.in(part, this.broader);
   }
 
@@ -97,22 +97,22 @@ export class FoundJobs {
   looked(from: number, to: number, isLast: boolean): void {
     const part = partOf(from);
     if (this.last?.part !== part || this.last.upTo !== from) this.last = this.begun(part, from);
-    const noted = this.last;
-    if (noted === undefined || noted.writes !== this.parts.defined[part]) return;
-    noted.upTo = to;
-    if (isLast) noted.jobs.push(to - 1);
-    if (noted.jobs.length > 0 || partOf(to) === part) return;
+    const cached = this.last;
+    if (cached === undefined || cached.writes !== this.parts.defined[part]) return;
+    cached.upTo = to;
+    if (isLast) cached.jobs.push(to - 1);
+    if (cached.jobs.length > 0 || partOf(to) === part) return;
     this.none(part);
     this.noted.forget(this.keyOf(part));
   }
 
-  private begun(part: number, from: number): Noted | undefined {
+  private begun(part: number, from: number): CacheEntry | undefined {
     const known = this.noted.get(this.keyOf(part));
     if (known?.upTo === from && known.writes === this.parts.defined[part]) return known;
     if (from !== Math.max(1, part * PART_ROWS)) return undefined;
-    const noted = { part, jobs: [], upTo: from, writes: this.parts.defined[part] as number };
-    this.noted.add(this.keyOf(part), noted);
-    return noted?.writes === this.parts.defined[part] ? noted : undefined;
+    const cached = { part, jobs: [], upTo: from, writes: this.parts.defined[part] as number };
+    this.noted.add(this.keyOf(part), cached);
+    return cached?.writes === this.parts.defined[part] ? cached : undefined;
   }
 
   private keyOf(part: number, search: number = this.number): string {

@@ -15,7 +15,7 @@ const TRAIT_KEYS = [Buffer.from('"labels":{'), Buffer.from('"owner":"')];
 /** The owner is indexed as a label with this reserved name. */
 const OWNER = "@owner";
 /** The id prefix lengths that are indexed. */
-const LENGTHS = [1, 2, 3, 4, 6, 8, 12, 16] as const;
+const PREFIX_LENGTHS = [1, 2, 3, 4, 6, 8, 12, 16] as const;
 const BITS_EACH = 12;
 const BITS_MAX = 8_192;
 /** Each text sets three bits, chosen by parts of its hash. */
@@ -28,23 +28,23 @@ type Filter = Uint32Array;
 export type NameHashes = readonly number[];
 
 /** Builds one part's filter. Add every job in the part before calling `finish`. Pass `texts` if they are already decoded. */
-export type Learning = { add(definition: Definition, texts: SearchedTexts | undefined): void; finish(): void };
+export type FilterBuilder = { add(definition: Definition, texts: SearchedTexts | undefined): void; finish(): void };
 
 /** Holds a filter for each table part that a search has read in full. */
-abstract class LearnedParts<Learned> {
+abstract class PartFilters<Learned> {
   private readonly parts: TableParts;
   private readonly filters: Learned[] = [];
   /** For each part: its write count when its filter was built, plus one. */
   private readonly learnedAt: Float64Array;
   /** Unfinished filters, keyed by the row where a page ended, for the next page to resume. */
-  private readonly left = new Kept<number, Learning>(limits.searchesKeptMax);
+  private readonly left = new Kept<number, FilterBuilder>(limits.searchesKeptMax);
 
   constructor(parts: TableParts) {
     this.parts = parts;
     this.learnedAt = new Float64Array(parts.defined.length);
   }
 
-  protected abstract learning(keep: (filter: Learned) => void): Learning;
+  protected abstract learning(keep: (filter: Learned) => void): FilterBuilder;
 
   isKnown(part: number): boolean {
     return this.learnedAt[part] === (this.parts.defined[part] as number) + 1;
@@ -55,7 +55,7 @@ abstract class LearnedParts<Learned> {
     return this.isKnown(part) ? this.filters[part] : undefined;
   }
 
-  begin(part: number): Learning {
+  begin(part: number): FilterBuilder {
     const learnedAt = (this.parts.defined[part] as number) + 1;
     return this.learning((filter) => {
       this.filters[part] = filter;
@@ -63,39 +63,39 @@ abstract class LearnedParts<Learned> {
     });
   }
 
-  leave(at: number, learning: Learning): void {
-    this.left.add(at, learning);
+  leave(at: number, builder: FilterBuilder): void {
+    this.left.add(at, builder);
   }
 
   /** Removes and returns the unfinished filter saved at this row. */
-  goOn(at: number): Learning | undefined {
-    const learning = this.left.get(at);
+  goOn(at: number): FilterBuilder | undefined {
+    const builder = this.left.get(at);
     this.left.forget(at);
-    return learning;
+    return builder;
   }
 }
 
-export class NamedParts extends LearnedParts<Filter> {
+export class NameIndex extends PartFilters<Filter> {
   mayHave(part: number, hashes: NameHashes): boolean {
     const filter = this.filterOf(part);
     return filter === undefined || hasAll(filter, hashes);
   }
 
-  protected learning(keep: (filter: Filter) => void): Learning {
-    return new NameLearning(keep);
+  protected learning(keep: (filter: Filter) => void): FilterBuilder {
+    return new NameFilterBuilder(keep);
   }
 }
 
 /** Payloads get a separate filter, so search timing leaks nothing to callers who can't read them. */
 export type TextFilters = { readonly open: Filter; readonly payload: Filter };
 
-export class TextParts extends LearnedParts<TextFilters> {
+export class TextIndex extends PartFilters<TextFilters> {
   mayHave(part: number, hashes: NameHashes, withPayloads: boolean): boolean {
     const filters = this.filterOf(part);
     return filters === undefined || mayContain(filters.open, hashes) || (withPayloads && mayContain(filters.payload, hashes));
   }
 
-  protected learning(keep: (filters: TextFilters) => void): Learning {
+  protected learning(keep: (filters: TextFilters) => void): FilterBuilder {
     const [open, payload] = [new TextFilterWriter(), new TextFilterWriter()];
     return {
       add: (definition, texts = storedTexts(definition)) => {
@@ -107,7 +107,7 @@ export class TextParts extends LearnedParts<TextFilters> {
   }
 }
 
-class NameLearning {
+class NameFilterBuilder {
   private readonly keep: (filter: Filter) => void;
   private readonly hashes = new Set<number>();
   private idBefore = "";
@@ -120,7 +120,7 @@ class NameLearning {
     const { jobId } = definition;
     // Adjacent ids often share a prefix, which only needs hashing once.
     const isNew = (length: number): boolean => length <= jobId.length && !this.idBefore.startsWith(jobId.slice(0, length));
-    for (const length of LENGTHS) if (isNew(length)) this.hashes.add(hashText(jobId.slice(0, length)));
+    for (const length of PREFIX_LENGTHS) if (isNew(length)) this.hashes.add(hashText(jobId.slice(0, length)));
     this.idBefore = jobId;
     if (!mayHaveTraits(definition)) return;
     const { labels, owner } = specOf(definition);
@@ -145,8 +145,8 @@ class NameLearning {
 }
 
 /** Returns the hashes that a part's filter must contain for any of its jobs to match. */
-export function hashesOf({ prefix = "", label, owner }: JobFilter): NameHashes {
-  const hashes = LENGTHS.filter((length) => length <= prefix.length).map((length) => hashText(prefix.slice(0, length)));
+export function requiredHashes({ prefix = "", label, owner }: JobFilter): NameHashes {
+  const hashes = PREFIX_LENGTHS.filter((length) => length <= prefix.length).map((length) => hashText(prefix.slice(0, length)));
   if (owner !== undefined) hashes.push(labelHash(OWNER, owner));
   return label === undefined ? hashes : [...hashes, labelHash(label.key, label.value)];
 }

@@ -11,8 +11,8 @@ import type { State } from "../../../jobs/state.ts";
 import type { JobFilter, JobView } from "../../../jobs/views.ts";
 import { containsText, searchOf, storedTexts, type Search, type SearchedTexts } from "../../../jobs/views/searchtext.ts";
 import { limits } from "../../../limits.ts";
-import { FoundNames, type FoundJobs, type Seen } from "./matchcache.ts";
-import { hashesOf, mayHaveTraits, NamedParts, TextParts, type Learning, type NameHashes } from "./namefilter.ts";
+import { MatchCache, type SearchMatches, type PartMatches } from "./matchcache.ts";
+import { requiredHashes, mayHaveTraits, NameIndex, TextIndex, type FilterBuilder, type NameHashes } from "./namefilter.ts";
 import { searchHashes } from "./textfilter.ts";
 
 const STEP_ROWS = 32_768;
@@ -22,26 +22,26 @@ const FEW_ROWS = 4;
 const HIDDEN = jobFlags.used | jobFlags.deleted;
 
 /** `lasting` filters only on columns that can't change unless the definition does. */
-type WantedText = { readonly search: Search; readonly hashes: NameHashes; readonly withPayloads: boolean; readonly lasting: JobScan };
-type Wanted = {
+type TextCriteria = { readonly search: Search; readonly hashes: NameHashes; readonly withPayloads: boolean; readonly lasting: JobScan };
+type Criteria = {
   readonly prefix: string;
   readonly filter: JobFilter;
   readonly hashes: NameHashes;
-  readonly text: WantedText | undefined;
-  readonly found: FoundJobs;
+  readonly text: TextCriteria | undefined;
+  readonly found: SearchMatches;
 };
-type Memory = { readonly names: NamedParts; readonly texts: TextParts; readonly found: FoundNames };
+type SearchCaches = { readonly names: NameIndex; readonly texts: TextIndex; readonly found: MatchCache };
 
 /** Each table's search caches, created on first use and shared by lists and bulk operations. */
-const memories = new WeakMap<TableParts, Memory>();
+const cachesByTable = new WeakMap<TableParts, SearchCaches>();
 
-function memoryOf(parts: TableParts): Memory {
-  const memory = memories.get(parts) ?? { names: new NamedParts(parts), texts: new TextParts(parts), found: new FoundNames(parts) };
-  memories.set(parts, memory);
-  return memory;
+function cachesFor(parts: TableParts): SearchCaches {
+  const caches = cachesByTable.get(parts) ?? { names: new NameIndex(parts), texts: new TextIndex(parts), found: new MatchCache(parts) };
+  cachesByTable.set(parts, caches);
+  return caches;
 }
 
-function wantedText(state: State, filter: JobFilter): WantedText | undefined {
+function textCriteria(state: State, filter: JobFilter): TextCriteria | undefined {
   if (filter.search === undefined) return undefined;
   const { payloadsIn = [], namespaces, jobType, queue } = filter;
   const search = searchOf(filter);
@@ -52,20 +52,20 @@ function wantedText(state: State, filter: JobFilter): WantedText | undefined {
 export class TableSearch {
   private readonly state: State;
   private readonly scan: JobScan;
-  private readonly wanted: Wanted | undefined;
+  private readonly wanted: Criteria | undefined;
   /** The next row to scan. */
   private at: number;
-  private learning: Learning | undefined;
+  private learning: FilterBuilder | undefined;
   /** Caches a block of definitions between steps, until a definition in that part is written. */
   private walk: { readonly part: number; readonly writes: number; readonly definitions: DefinitionWalk } | undefined;
 
   constructor(state: State, filter: JobFilter, from: number) {
     const { prefix = "" } = filter;
-    const text = wantedText(state, filter);
+    const text = textCriteria(state, filter);
     const isNamed = prefix !== "" || asksForTraits(filter) || text !== undefined;
     this.state = state;
     this.scan = new JobScan(state, filter);
-    this.wanted = isNamed ? { prefix, filter, hashes: hashesOf(filter), text, found: this.memory.found.by(filter) } : undefined;
+    this.wanted = isNamed ? { prefix, filter, hashes: requiredHashes(filter), text, found: this.memory.found.by(filter) } : undefined;
     this.at = this.scan.mayFind ? from : this.end;
     this.learning = this.wanted && this.learned.goOn(this.at);
   }
@@ -76,11 +76,11 @@ export class TableSearch {
     return this.at - 1;
   }
 
-  private get memory(): Memory {
-    return memoryOf(this.state.jobs.parts);
+  private get memory(): SearchCaches {
+    return cachesFor(this.state.jobs.parts);
   }
 
-  private get learned(): NamedParts | TextParts {
+  private get learned(): NameIndex | TextIndex {
     return this.wanted?.text === undefined ? this.memory.names : this.memory.texts;
   }
 
@@ -103,21 +103,21 @@ export class TableSearch {
     return job < until ? job : 0;
   }
 
-  private byName(wanted: Wanted, end: number): number {
+  private byName(criteria: Criteria, end: number): number {
     // Finish building the current part's filter before moving on.
-    if (this.learning !== undefined) return this.learn(this.learning, wanted, partEnd(this.at, end));
+    if (this.learning !== undefined) return this.learn(this.learning, criteria, partEnd(this.at, end));
     for (let passed = 0; passed < STEP_PARTS; passed++) {
-      this.at = wanted.found.skip(this.scan.skip(this.at, end), end);
+      this.at = criteria.found.skip(this.scan.skip(this.at, end), end);
       if (this.at >= end) return 0;
       const until = partEnd(this.at, end);
-      const mayHave = this.mayHave(wanted);
-      const again = mayHave ? this.foundBefore(wanted, until) : 0;
-      if (again !== 0) return again;
+      const mayHave = this.mayHave(criteria);
+      const cachedMatch = mayHave ? this.foundBefore(criteria, until) : 0;
+      if (cachedMatch !== 0) return cachedMatch;
       if (mayHave && this.at < until && this.scan.next(this.at, until) < until) {
         // A filter can only be built by reading the whole part.
         const part = partOf(this.at);
-        const isWhole = this.at === firstOf(part) && !this.learned.isKnown(part);
-        return isWhole ? this.learn((this.learning = this.learned.begin(part)), wanted, until) : this.read(wanted, until);
+        const isWhole = this.at === partStart(part) && !this.learned.isKnown(part);
+        return isWhole ? this.learn((this.learning = this.learned.begin(part)), criteria, until) : this.read(criteria, until);
       }
       this.at = until;
     }
@@ -125,15 +125,15 @@ export class TableSearch {
   }
 
   /** Returns the next cached match in this part. If there is none, skips past the cached rows and returns 0. */
-  private foundBefore({ found }: Wanted, until: number): number {
-    const seen = found.in(partOf(this.at));
-    if (seen === undefined || seen.upTo <= this.at) return 0;
-    const job = seen.jobs.find((each) => each >= this.at && this.scan.next(each, each + 1) === each) ?? 0;
-    this.at = job === 0 ? Math.min(seen.upTo, until) : job + 1;
+  private foundBefore({ found }: Criteria, until: number): number {
+    const cached = found.in(partOf(this.at));
+    if (cached === undefined || cached.upTo <= this.at) return 0;
+    const job = cached.jobs.find((each) => each >= this.at && this.scan.next(each, each + 1) === each) ?? 0;
+    this.at = job === 0 ? Math.min(cached.upTo, until) : job + 1;
     return job;
   }
 
-  private mayHave({ hashes, text, found }: Wanted): boolean {
+  private mayHave({ hashes, text, found }: Criteria): boolean {
     const part = partOf(this.at);
     const { names, texts } = this.memory;
     const mayHave = names.mayHave(part, hashes) && (text === undefined || texts.mayHave(part, text.hashes, text.withPayloads));
@@ -142,21 +142,21 @@ export class TableSearch {
   }
 
   /** Reads the definitions of rows that pass the column filters. */
-  private read(wanted: Wanted, until: number): number {
-    const { text, found } = wanted;
+  private read(criteria: Criteria, until: number): number {
+    const { text, found } = criteria;
     const part = partOf(this.at);
     const walk = this.walkIn(part);
     const candidates = found.candidatesIn(part);
     // Results can only be cached if no row was excluded for a transient reason, such as its status.
     const scan = text === undefined || this.fitsFew(part, until) ? this.scan : text.lasting;
-    const isKept = scan === text?.lasting || (text === undefined ? scan.isOfAll : scan.isLasting);
-    for (let looked = 0, bytes = 0; looked < BLOCK_JOBS && bytes < limits.searchStepBytes; looked++) {
+    const isCacheable = scan === text?.lasting || (text === undefined ? scan.isOfAll : scan.isLasting);
+    for (let scanned = 0, bytes = 0; scanned < BLOCK_JOBS && bytes < limits.searchStepBytes; scanned++) {
       const from = this.at;
       const job = scan.next(nextCandidate(candidates, from), until);
       this.at = Math.min(job + 1, until);
       const definition = job < until ? walk.of(job) : undefined;
-      const isNamed = definition !== undefined && isNamedSo(definition, undefined, wanted);
-      if (isKept) found.looked(from, this.at, isNamed);
+      const isNamed = definition !== undefined && matchesDefinition(definition, undefined, criteria);
+      if (isCacheable) found.looked(from, this.at, isNamed);
       if (isNamed && this.scan.next(job, job + 1) === job) return job;
       if (this.at === until) return 0;
       bytes += bytesOf(definition);
@@ -165,7 +165,7 @@ export class TableSearch {
   }
 
   private fitsFew(part: number, until: number): boolean {
-    let job = firstOf(part) - 1;
+    let job = partStart(part) - 1;
     for (let count = 0; count <= FEW_ROWS && job < until; count++) job = this.scan.next(job + 1, until);
     return job >= until;
   }
@@ -177,21 +177,21 @@ export class TableSearch {
   }
 
   /** Reads every definition, building the part's filter while looking for matches (S2). */
-  private learn(learning: Learning, wanted: Wanted, until: number): number {
+  private learn(builder: FilterBuilder, criteria: Criteria, until: number): number {
     const last = Math.min(this.at + BLOCK_JOBS, until);
     const walk = this.walkIn(partOf(this.at));
     for (let bytes = 0; this.at < last && bytes < limits.searchStepBytes;) {
       const job = this.at++;
-      const isThere = ((this.state.jobs.flags[job] as number) & HIDDEN) === jobFlags.used;
-      const definition = isThere ? walk.of(job) : undefined;
-      const texts = definition && wanted.text && storedTexts(definition);
-      if (definition !== undefined) learning.add(definition, texts);
+      const exists = ((this.state.jobs.flags[job] as number) & HIDDEN) === jobFlags.used;
+      const definition = exists ? walk.of(job) : undefined;
+      const texts = definition && criteria.text && storedTexts(definition);
+      if (definition !== undefined) builder.add(definition, texts);
       if (this.at === until) {
-        learning.finish();
+        builder.finish();
         this.learning = undefined;
       }
-      const isNamed = definition !== undefined && isNamedSo(definition, texts, wanted);
-      wanted.found.looked(job, this.at, isNamed);
+      const isNamed = definition !== undefined && matchesDefinition(definition, texts, criteria);
+      criteria.found.looked(job, this.at, isNamed);
       if (isNamed && this.scan.next(job, job + 1) === job) return job;
       bytes += bytesOf(definition);
     }
@@ -200,15 +200,15 @@ export class TableSearch {
 }
 
 /** Returns the first row at or after `from` that a broader search hasn't ruled out. */
-function nextCandidate(seen: Seen | undefined, from: number): number {
-  return seen === undefined ? from : (seen.jobs.find((job) => job >= from) ?? Math.max(from, seen.upTo));
+function nextCandidate(cached: PartMatches | undefined, from: number): number {
+  return cached === undefined ? from : (cached.jobs.find((job) => job >= from) ?? Math.max(from, cached.upTo));
 }
 
 function bytesOf(definition: Definition | undefined): number {
   return (definition?.specJson.length ?? 0) + (definition?.past?.length ?? 0);
 }
 
-function firstOf(part: number): number {
+function partStart(part: number): number {
   return Math.max(1, part * PART_ROWS);
 }
 
@@ -217,7 +217,7 @@ function partEnd(job: number, end: number): number {
   return Math.min((partOf(job) + 1) * PART_ROWS, end);
 }
 
-function isNamedSo(definition: Definition, texts: SearchedTexts | undefined, { prefix, filter, text }: Wanted): boolean {
+function matchesDefinition(definition: Definition, texts: SearchedTexts | undefined, { prefix, filter, text }: Criteria): boolean {
   if (text !== undefined && !containsText(texts ?? storedTexts(definition), text.search, filter)) return false;
   if (!definition.jobId.startsWith(prefix)) return false;
   return !asksForTraits(filter) || (mayHaveTraits(definition) && hasTraits(specOf(definition), filter));
@@ -228,7 +228,7 @@ export function asksForTraits({ label, owner }: JobFilter): boolean {
   return label !== undefined || owner !== undefined;
 }
 
-export function hasTraits({ labels, owner }: JobView["spec"], { label, owner: wanted }: JobFilter): boolean {
-  if (wanted !== undefined && owner !== wanted) return false;
+export function hasTraits({ labels, owner }: JobView["spec"], { label, owner: criteria }: JobFilter): boolean {
+  if (criteria !== undefined && owner !== criteria) return false;
   return label === undefined || (Object.hasOwn(labels, label.key) && (label.value === undefined || labels[label.key] === label.value));
 }

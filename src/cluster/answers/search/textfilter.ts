@@ -20,14 +20,14 @@ function hashInto(hashes: Uint32Array, first: number, second: number, third: num
   hashes[3] = Math.imul(three ^ (three >>> 16), 0x27d4eb2f) >>> HASH_SHIFT;
 }
 
-const four = new Uint32Array(4);
+const scratch = new Uint32Array(4);
 
 /** Returns the hashes that a filter must have if any of its texts contains `text`. */
 export function textHashes(text: string): number[] {
   const hashes = new Set<number>();
   for (let at = 0; at < text.length; at++) {
-    hashInto(four, text.charCodeAt(at - 2), text.charCodeAt(at - 1), text.charCodeAt(at));
-    for (const hash of four.subarray(0, at < 2 ? at + 1 : four.length)) hashes.add(hash);
+    hashInto(scratch, text.charCodeAt(at - 2), text.charCodeAt(at - 1), text.charCodeAt(at));
+    for (const hash of scratch.subarray(0, at < 2 ? at + 1 : scratch.length)) hashes.add(hash);
   }
   return [...hashes];
 }
@@ -51,9 +51,9 @@ export class TextFilterWriter {
     const mask = words.length - 1;
     for (let at = 0, first = 0, second = 0; at < text.length; at++) {
       const third = text.charCodeAt(at);
-      hashInto(four, first, second, third);
+      hashInto(scratch, first, second, third);
       for (let each = 0; each < 4; each++) {
-        const hash = four[each] as number;
+        const hash = scratch[each] as number;
         const word = (hash >>> 5) & mask;
         words[word] = (words[word] as number) | (1 << (hash & 31));
       }

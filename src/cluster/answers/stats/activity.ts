@@ -8,7 +8,7 @@ import type { ActivityCounts, ActivityView } from "../../../jobs/views.ts";
 import { limits } from "../../../limits.ts";
 import type { System, Timer } from "../../../system.ts";
 import type { Step } from "../slices.ts";
-import { SpaceActivity } from "../namespaces/activity.ts";
+import { NamespaceActivity } from "../namespaces/activity.ts";
 
 // oxfmt-ignore
 export const activityKinds = ["started", "completed", "failed", "cancelled", "missed", "skipped", "unknown"] as const satisfies
@@ -22,7 +22,7 @@ const codes = activityKinds.map((kind) => eventCode[`execution.${kind}`]);
 export class ActivityRing {
   private readonly counts: Float64Array;
   private readonly spaces: ReadonlyMap<string, Space>;
-  private readonly bySpace: SpaceActivity;
+  private readonly bySpace: NamespaceActivity;
   private readonly system: System;
   private readonly clockMs: () => number;
   private timer: Timer | undefined;
@@ -36,7 +36,7 @@ export class ActivityRing {
   constructor(counts: Float64Array, system: System, clockMs: () => number, spaces: ReadonlyMap<string, Space> = new Map()) {
     this.counts = counts;
     this.spaces = spaces;
-    this.bySpace = new SpaceActivity(spaces, codes);
+    this.bySpace = new NamespaceActivity(spaces, codes);
     this.system = system;
     this.clockMs = clockMs;
   }
@@ -88,9 +88,9 @@ export class ActivityRing {
 
   /** Sums the counts in [fromMs, toMs) into buckets of `stepMs` (whole minutes), omitting empty buckets. */
   between(fromMs: number, toMs: number, stepMs: number): ActivityView {
-    const look = this.look(fromMs, toMs, stepMs);
-    while (!look.step());
-    return look.view;
+    const scan = this.look(fromMs, toMs, stepMs);
+    while (!scan.step());
+    return scan.view;
   }
 
   /** Like `between`, but computes one bucket per step, because filtering by namespace (`names`) is slower. */

@@ -6,22 +6,22 @@
 import { PawlError } from "../../../base/errors.ts";
 import type { State } from "../../../jobs/state.ts";
 import type { Query, Waits } from "../../../jobs/views.ts";
-import { isWanted, machinesFor, runsOf, slotsFor, type DemandView } from "../../../jobs/views/demand.ts";
+import { matchesDemand, machinesFor, runStats, slotsFor, type DemandView } from "../../../jobs/views/demand.ts";
 import { limits } from "../../../limits.ts";
 import type { System } from "../../../system.ts";
 import type { Forecasts } from "../forecast/forecastcache.ts";
 
 const MINUTE_MS = 60_000;
 
-type Asked = Extract<Query, { readonly kind: "demand" }>;
+type DemandQuery = Extract<Query, { readonly kind: "demand" }>;
 type Leader = { now(): Promise<Waits | undefined> };
-type Kept = { readonly demand: Promise<DemandView>; readonly untilMs: number };
+type CacheEntry = { readonly demand: Promise<DemandView>; readonly untilMs: number };
 
 export class Demands {
   private readonly state: State;
   private readonly forecasts: Forecasts;
   private readonly system: Pick<System, "monotonicMs" | "wallMs">;
-  private readonly kept = new Map<string, Kept>();
+  private readonly kept = new Map<string, CacheEntry>();
 
   constructor(state: State, forecasts: Forecasts, system: Pick<System, "monotonicMs" | "wallMs">) {
     this.state = state;
@@ -30,42 +30,42 @@ export class Demands {
   }
 
   /** Returns a cached result if there is a recent one (D1). */
-  of(asked: Asked, leader: Leader): Promise<DemandView> {
-    const key = JSON.stringify([asked.tags, asked.types, asked.aheadMs]);
+  of(query: DemandQuery, leader: Leader): Promise<DemandView> {
+    const key = JSON.stringify([query.tags, query.types, query.aheadMs]);
     const nowMs = this.system.monotonicMs();
-    const known = this.kept.get(key);
-    if (known !== undefined && nowMs < known.untilMs) return known.demand;
+    const cached = this.kept.get(key);
+    if (cached !== undefined && nowMs < cached.untilMs) return cached.demand;
     this.kept.delete(key);
     const [oldest] = this.kept.keys();
     if (oldest !== undefined && this.kept.size >= limits.demandsKeptMax) this.kept.delete(oldest);
-    const demand = this.find(asked, leader);
+    const demand = this.find(query, leader);
     this.kept.set(key, { demand, untilMs: nowMs + limits.demandKeptMs });
     demand.catch(() => this.kept.delete(key));
     return demand;
   }
 
-  private async find(asked: Asked, leader: Leader): Promise<DemandView> {
+  private async find(query: DemandQuery, leader: Leader): Promise<DemandView> {
     const needs = (await leader.now())?.needs;
     if (needs === undefined) throw new PawlError("unavailable", "can't reach the leader to see what is waiting; try again"); // See D2.
-    const waiting = needs.reduce((sum, need) => sum + (isWanted(need, asked) ? need.count : 0), 0);
-    const runs = runsOf(this.state.classes, asked, limits.demandWithinMs);
-    const coming = await this.coming(asked, Math.max(runs.runTimeMs, limits.demandWithinMs));
-    const found = { ...runs, waiting, coming, ...machinesFor(this.state.nodes.rows, asked) };
+    const waiting = needs.reduce((sum, need) => sum + (matchesDemand(need, query) ? need.count : 0), 0);
+    const runs = runStats(this.state.classes, query, limits.demandWithinMs);
+    const coming = await this.coming(query, Math.max(runs.runTimeMs, limits.demandWithinMs));
+    const found = { ...runs, waiting, coming, ...machinesFor(this.state.nodes.rows, query) };
     return { ...found, wanted: slotsFor(found, limits.demandWithinMs) };
   }
 
-  /** Returns the peak number of runs due in any window of `stretchMs` (D3). */
-  private async coming({ tags, types, aheadMs }: Asked, stretchMs: number): Promise<number> {
+  /** Returns the peak number of runs due in any window of `windowMs` (D3). */
+  private async coming({ tags, types, aheadMs }: DemandQuery, windowMs: number): Promise<number> {
     if (aheadMs === 0) return 0;
     const nowMs = Math.max(this.system.wallMs(), this.state.clockMs);
     const fromMs = MINUTE_MS * (1 + Math.floor(nowMs / MINUTE_MS));
     const minutes = await this.forecasts.minutes(fromMs, fromMs + aheadMs, { tags, types });
-    const width = Math.ceil(stretchMs / MINUTE_MS);
-    let [sum, most] = [0, 0];
+    const width = Math.ceil(windowMs / MINUTE_MS);
+    let [sum, peak] = [0, 0];
     for (const [at, count] of minutes.entries()) {
       sum += count - (minutes[at - width] ?? 0);
-      most = Math.max(most, sum);
+      peak = Math.max(peak, sum);
     }
-    return Math.round(most);
+    return Math.round(peak);
   }
 }

@@ -6,15 +6,15 @@ import type { QueueRow } from "../../../jobs/tables/groups.ts";
 import { definitionOf } from "../../../jobs/tables/definitionrows.ts";
 import type { WaitReason, Waits } from "../../../jobs/views.ts";
 import type { HeldBackView } from "../../../jobs/views/heldbackview.ts";
-import { blockersOf, rightNodes } from "../../../jobs/views/waiting.ts";
+import { blockersOf, eligibleNodes } from "../../../jobs/views/waiting.ts";
 import { limits } from "../../../limits.ts";
 import type { System } from "../../../system.ts";
-import { Rested, type TimedValue } from "../cachedquery.ts";
+import { CachedQuery, type TimedValue } from "../cachedquery.ts";
 import type { Slices } from "../slices.ts";
 
 const STEP_CLASSES = 32;
 const STEP_ROWS = 2_048;
-const NAMED_MAX = 10;
+const LISTED_MAX = 10;
 
 type Stranded = { count: number; readonly jobs: number[] };
 
@@ -22,7 +22,7 @@ export class HeldBack {
   private readonly state: State;
   private readonly slices: Slices;
   private readonly system: Pick<System, "wallMs">;
-  private readonly stranded: Rested<ReadonlyMap<string, Stranded>>;
+  private readonly stranded: CachedQuery<ReadonlyMap<string, Stranded>>;
   /** When the cluster, or a queue, was last seen paused. The state doesn't record when a pause ended. */
   private readonly pausedAtMs = new WeakMap<QueueRow | State, number>();
 
@@ -30,23 +30,23 @@ export class HeldBack {
     this.state = state;
     this.slices = slices;
     this.system = system;
-    this.stranded = new Rested(system, limits.strandedRest, () => this.search());
+    this.stranded = new CachedQuery(system, limits.strandedRest, () => this.search());
   }
 
   /** `waits` and `names` cover only the caller's namespaces. `waits` is undefined while the leader is unreachable. */
   async of(waits: Pick<Waits, "reasons"> | undefined, names: readonly string[] | undefined): Promise<HeldBackView> {
     const reasons = Object.entries(waits?.reasons ?? {}).filter(([, count]) => count > 0) as [WaitReason, number][];
     const found = (waits?.reasons.placement ?? 0) > 0 ? await this.stranded.newest() : new Map<string, Stranded>();
-    const seen = names?.flatMap((name) => found.get(name) ?? []) ?? [...found.values()];
-    const jobs = seen
-      .slice(0, NAMED_MAX)
+    const visible = names?.flatMap((name) => found.get(name) ?? []) ?? [...found.values()];
+    const jobs = visible
+      .slice(0, LISTED_MAX)
       .flatMap((each) => each.jobs)
-      .slice(0, NAMED_MAX)
+      .slice(0, LISTED_MAX)
       .flatMap((job) => this.named(job, names));
     return {
       reasons: waits && Object.fromEntries(reasons.map(([reason, count]) => [reason, Math.round(count)])),
       lateMs: this.lateIn(names),
-      stranded: { count: seen.reduce((sum, { count }) => sum + count, 0), jobs },
+      stranded: { count: visible.reduce((sum, { count }) => sum + count, 0), jobs },
     };
   }
 
@@ -94,7 +94,7 @@ export class HeldBack {
     let [ref, job] = [1, 1];
     const classesMs = await slices.whole(() => {
       for (const end = Math.min(ref + STEP_CLASSES, hasNoNode.length); ref < end; ref++) {
-        if (classes.text(ref) !== "" && rightNodes(state, classes.value(ref).spec).length === 0) hasNoNode[ref] = 1;
+        if (classes.text(ref) !== "" && eligibleNodes(state, classes.value(ref).spec).length === 0) hasNoNode[ref] = 1;
       }
       return ref >= hasNoNode.length;
     });
@@ -109,7 +109,7 @@ export class HeldBack {
         const { name } = state.spaceOf(job);
         const stranded = found.get(name) ?? { count: 0, jobs: [] };
         if (stranded.count === 0) found.set(name, stranded);
-        if (stranded.count++ < NAMED_MAX) stranded.jobs.push(job);
+        if (stranded.count++ < LISTED_MAX) stranded.jobs.push(job);
       }
       return job >= jobs.rows.rowCount();
     });

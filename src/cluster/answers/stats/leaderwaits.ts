@@ -6,8 +6,8 @@ import type { Waits } from "../../../jobs/views.ts";
 import { limits } from "../../../limits.ts";
 import type { System, Timer } from "../../../system.ts";
 
-const ASK = "waits?";
-const TOLD = "waits!";
+const REQUEST = "waits?";
+const RESPONSE = "waits!";
 
 export type WaitsIo = {
   readonly system: System;
@@ -17,11 +17,11 @@ export type WaitsIo = {
   send(to: string, message: readonly unknown[]): boolean;
 };
 
-type Asked = { readonly number: number; readonly atMs: number; readonly waits: Promise<Waits | undefined> };
+type PendingRequest = { readonly number: number; readonly atMs: number; readonly waits: Promise<Waits | undefined> };
 
 export class LeaderWaits {
   private readonly io: WaitsIo;
-  private asked: Asked | undefined;
+  private asked: PendingRequest | undefined;
   private looked: { readonly waits: Waits; readonly untilMs: number } | undefined;
   private last = 0;
   private tell: (waits: Waits | undefined) => void = () => undefined;
@@ -56,7 +56,7 @@ export class LeaderWaits {
   private ask(number: number): Promise<Waits | undefined> {
     const { io } = this;
     const leader = io.leader();
-    if (leader === undefined || !io.send(leader, [ASK, number])) return Promise.resolve(undefined);
+    if (leader === undefined || !io.send(leader, [REQUEST, number])) return Promise.resolve(undefined);
     return new Promise((resolve) => {
       const timer: Timer = io.system.after(limits.waitsAskMs, () => resolve(undefined));
       this.tell = (waits) => {
@@ -68,8 +68,8 @@ export class LeaderWaits {
 
   /** Handles a peer's message. Returns false if it is of another kind. */
   take(from: string, [kind, number, text]: readonly unknown[]): boolean {
-    if (kind === ASK) this.io.send(from, [TOLD, number, JSON.stringify(this.io.own() ?? null)]);
-    if (kind === TOLD && number === this.last && typeof text === "string") this.tell((JSON.parse(text) as Waits | null) ?? undefined);
-    return kind === ASK || kind === TOLD;
+    if (kind === REQUEST) this.io.send(from, [RESPONSE, number, JSON.stringify(this.io.own() ?? null)]);
+    if (kind === RESPONSE && number === this.last && typeof text === "string") this.tell((JSON.parse(text) as Waits | null) ?? undefined);
+    return kind === REQUEST || kind === RESPONSE;
   }
 }

@@ -13,7 +13,7 @@ import type { HistoryReader } from "../stores.ts";
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;
-const KEPT_MS = 8 * DAY_MS;
+const RETENTION_MS = 8 * DAY_MS;
 /** Each row holds a minute, a namespace number and the counts. */
 const WIDTH = 2 + activityKinds.length;
 const STARTED = activityKinds.indexOf("started");
@@ -27,17 +27,17 @@ const CACHED_MAX = 2_048;
 /** The nominal cost of a database lookup, whose real time is spent on another thread. */
 const SEARCH_MS = 0.1;
 
-type Parts = {
+type Deps = {
   readonly state: State;
   readonly history: HistoryReader;
   readonly owners: Owners;
   readonly slices: Slices;
   readonly ring: Pick<ActivityRing, "beganMs">;
 };
-type Asked = Extract<Query, { kind: "activity" }>;
+type ActivityQuery = Extract<Query, { kind: "activity" }>;
 
 export class PastActivity {
-  private readonly parts: Parts;
+  private readonly parts: Deps;
   /** Every run that ended at or after this time has been counted. */
   private sinceMs = 0;
   /** The time when the ring started counting. */
@@ -55,7 +55,7 @@ export class PastActivity {
   private readonly holders = new Map<number, { readonly space: number; readonly previous: number }>();
 
   /** Must be called before the node applies its first entry. */
-  constructor(parts: Parts) {
+  constructor(parts: Deps) {
     const { clockMs, lastOrdinal } = parts.state;
     this.parts = parts;
     this.untilMs = clockMs;
@@ -66,21 +66,21 @@ export class PastActivity {
     this.isStopped = true;
   }
 
-  async addTo(view: ActivityView, { fromMs, toMs, stepMs, namespaces }: Asked): Promise<ActivityView> {
+  async addTo(view: ActivityView, { fromMs, toMs, stepMs, namespaces }: ActivityQuery): Promise<ActivityView> {
     const { state, slices, ring } = this.parts;
     // The ring has already dropped its oldest minutes, so adding the past would leave a gap.
     if (view.sinceMs > ring.beganMs) return view;
     if (fromMs < this.sinceMs) await this.readOn();
-    const sinceMs = Math.max(Math.min(Math.ceil(this.sinceMs / MINUTE_MS) * MINUTE_MS, this.untilMs), state.clockMs - KEPT_MS);
+    const sinceMs = Math.max(Math.min(Math.ceil(this.sinceMs / MINUTE_MS) * MINUTE_MS, this.untilMs), state.clockMs - RETENTION_MS);
     if (this.length === 0 || fromMs > this.untilMs) return { ...view, sinceMs };
-    const seen = namespaces && new Set(namespaces.flatMap((name) => state.groups.spaces.get(name)?.number ?? []));
+    const visible = namespaces && new Set(namespaces.flatMap((name) => state.groups.spaces.get(name)?.number ?? []));
     const sums = new Map(view.steps.map((step) => [step.atMs, activityKinds.map((kind) => step[kind])]));
     const { rows, length } = this;
     let at = 0;
     await slices.whole(() => {
       for (const end = Math.min(at + STEP_ROWS * WIDTH, length); at < end; at += WIDTH) {
         const atMs = (rows[at] as number) * MINUTE_MS;
-        if (atMs < fromMs || atMs >= toMs || atMs + MINUTE_MS <= sinceMs || seen?.has(rows[at + 1] as number) === false) continue;
+        if (atMs < fromMs || atMs >= toMs || atMs + MINUTE_MS <= sinceMs || visible?.has(rows[at + 1] as number) === false) continue;
         const stepAtMs = atMs - ((atMs - fromMs) % stepMs);
         const sum = sums.get(stepAtMs) ?? activityKinds.map(() => 0);
         for (let i = 0; i < sum.length; i++) sum[i] = (sum[i] as number) + (rows[at + 2 + i] as number);
@@ -96,7 +96,7 @@ export class PastActivity {
     if (this.reading !== undefined || this.below === undefined) return;
     const first = this.readShare();
     const rest = async (): Promise<void> => {
-      for (let goesOn = await first; goesOn && !this.isStopped;) goesOn = await this.readShare();
+      for (let hasMore = await first; hasMore && !this.isStopped;) hasMore = await this.readShare();
     };
     // Missing or unreadable history stays uncounted, and the next query retries.
     this.reading = rest()
@@ -133,8 +133,8 @@ export class PastActivity {
       return false;
     }
     for (let lookups = 0, record = this.records.at(-1); record && lookups < STEP_LOOKUPS; record = this.records.at(-1)) {
-      const held = this.holders.get(record.job);
-      let space = held?.previous === record.ordinal ? held.space : this.onlySpace();
+      const cached = this.holders.get(record.job);
+      let space = cached?.previous === record.ordinal ? cached.space : this.onlySpace();
       if (space === undefined) {
         lookups++;
         const jobId = this.parts.owners.known(record);
@@ -163,7 +163,8 @@ export class PastActivity {
   private count(record: HistoryRow, space: number): void {
     this.records.pop();
     this.sinceMs = Math.min(this.sinceMs, record.endAtMs + 1);
-    if (record.endAtMs < this.untilMs - KEPT_MS || this.length / WIDTH + 2 > limits.pastActivityRowsMax) return void this.end(this.sinceMs);
+    if (record.endAtMs < this.untilMs - RETENTION_MS || this.length / WIDTH + 2 > limits.pastActivityRowsMax)
+      return void this.end(this.sinceMs);
     if (this.holders.size >= CACHED_MAX) this.holders.clear();
     this.holders.set(record.job, { space, previous: record.previous });
     this.add(record.endAtMs, space, kindOfEnding[record.ending] as number, 1);

@@ -14,7 +14,7 @@ const program = process.argv[3] ?? (tool === "systemd" ? "systemd-analyze" : too
 const folder = mkdtempSync(join(tmpdir(), "pawl-record-"));
 const clock = join(folder, "clock.so");
 
-function ofSystemd({ text, zone, from }: RecordedRow): number[] {
+function systemdTimes({ text, zone, from }: RecordedRow): number[] {
   const base = `--base-time=@${Date.parse(`${from}Z`) / 1000}`;
   const args = ["calendar", `--iterations=${TIMES_RECORDED}`, base, text];
   const { stdout } = spawnSync(program, args, { encoding: "utf8", env: { ...process.env, TZ: zone } });
@@ -23,7 +23,7 @@ function ofSystemd({ text, zone, from }: RecordedRow): number[] {
 }
 
 /** `program` must be built from next.go. */
-function ofLibrary({ text, zone, from }: RecordedRow): number[] {
+function libraryTimes({ text, zone, from }: RecordedRow): number[] {
   const printed = execFileSync(program, [tool, text, zone, String(Date.parse(`${from}Z`) / 1000)], { encoding: "utf8" });
   return printed
     .split("\n")
@@ -32,7 +32,7 @@ function ofLibrary({ text, zone, from }: RecordedRow): number[] {
 }
 
 /** Runs cron in a mount namespace, so that it sees only this crontab. */
-function ofCron({ text, zone, from }: RecordedRow): number[] {
+function cronTimes({ text, zone, from }: RecordedRow): number[] {
   const startMs = Date.parse(`${from}Z`);
   const script = [
     "for each in /run /var/spool /etc/cron.d; do mount -t tmpfs -o mode=755 none $each || exit; done",
@@ -54,7 +54,7 @@ function ofCron({ text, zone, from }: RecordedRow): number[] {
 }
 
 /** Runs anacron daily at the time of `from`, as on an always-on machine, and adds the delay that it prints. */
-function ofAnacron({ text, zone, from }: RecordedRow): number[] {
+function anacronTimes({ text, zone, from }: RecordedRow): number[] {
   const [table, spool] = [join(folder, "anacrontab"), join(folder, "spool")];
   rmSync(spool, { recursive: true, force: true });
   mkdirSync(spool);
@@ -76,7 +76,7 @@ try {
   if (tool === "cron" || tool === "anacron") {
     execFileSync("cc", ["-shared", "-fPIC", "-o", clock, join(import.meta.dirname, "clock.c")]);
   }
-  const timesOf = { cron: ofCron, anacron: ofAnacron, systemd: ofSystemd, robfig: ofLibrary, cronexpr: ofLibrary }[tool];
+  const timesOf = { cron: cronTimes, anacron: anacronTimes, systemd: systemdTimes, robfig: libraryTimes, cronexpr: libraryTimes }[tool];
   const comments = readFileSync(tablePath(tool), "utf8")
     .split("\n")
     .filter((line) => line.startsWith("#"));
