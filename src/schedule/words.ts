@@ -1,6 +1,6 @@
 // Describes a schedule in one line of English. It describes behavior, not syntax, so equivalent expressions usually read the same.
 
-import { clock, cronInWords, every, nameOf } from "./cron-words.ts";
+import { clock, cronInWords, every, nameOf } from "./cronwords.ts";
 import { Kept } from "../base/kept.ts";
 import { limits } from "../limits.ts";
 import { fieldsOf, timezoneOf } from "./schedule.ts";

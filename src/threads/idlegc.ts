@@ -11,7 +11,7 @@ export type V8Heap = {
   size(): { readonly usedBytes: number; readonly heldBytes: number };
   /** Undefined in a program that embeds a node. */
   readonly collect: (() => void) | undefined;
-  /** Memory of the whole process, and what was freed of it beside V8's heap. */
+  /** The memory of the whole process, and how to release what was freed outside the V8 heap. */
   processBytes(): number;
   giveBack(): Promise<void>;
   /** The total CPU time of all threads. */

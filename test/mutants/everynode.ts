@@ -1,4 +1,4 @@
-// Mutants for every-node jobs and node name tags.
+// Mutants forevery-node jobs and node name tags.
 
 import { mutant, type Edit, type Mutant } from "./mutant.ts";
 
@@ -57,7 +57,7 @@ export const everyNode: readonly Mutant[] = [
   mutant("H26h", "what a node missed for lack of room has no record", promises, editJob("waitedSinceMs ?? clockMs", "clockMs")),
   mutant("H26i", "finished copies outlive their parent", promises,
     editJob("state.version < 4 ? [] : state.nodes.rows", "state.nodes.rows.slice(9)")),
-  mutant("H26i", "a deleted copy's retry waits for ever", promises, {
+  mutant("H26i", "a deleted copy's retry waits forever", promises, {
     file: "src/jobs/apply/executions.ts", find: ".everyNode === true) cancelLive(state, slot);", put: ".everyNode === true) return;",
   }),
   mutant("H26j", "a change queues runs for an absent node", promises, {

@@ -62,7 +62,7 @@ export const attaching: readonly Mutant[] = [
   }),
   mutant("H6m", "a worker confirms its starts late", workerAttachment, {
     file: "src/worker/remote/attachment.ts",
-    find: "    if (this.about.lostAfterMs > limits.leaseLeaderMs) this.beat(); // (T6)\n",
+    find: "    if (this.about.lostAfterMs > limits.leaseLeaderMs) this.beat();",
     put: "",
   }),
   mutant("H6f", "a result that the member itself produced is resent forever", attachedWorkers, {

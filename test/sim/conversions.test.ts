@@ -1,4 +1,4 @@
-// Simulates every-node jobs under conversions, deletions, quotas, drains and random faults (I25 in conversions.ts).
+// Simulates every-node jobs under conversions, deletions, quotas, drains and random faults (I28 in conversions.ts).
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

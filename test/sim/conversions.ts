@@ -1,5 +1,5 @@
 // Converts jobs to every-node and back, and updates, redrives and deletes them, while the quota changes and nodes are drained. Runs are
-// counted per node from events alone; a run of the plain job counts for every node. I25 requires:
+// counted per node from events alone; a run of the plain job counts for every node. I28 requires:
 // - No node runs a scheduled time twice, or exceeds `max_executions`.
 // - With overlap "skip", a plain run never overlaps a copy's run.
 // - A deleted job gets no run, and a drained or down node gets no scheduled run.
@@ -154,12 +154,12 @@ export class Conversions {
     const account = this.accounts.get(parentId) as Account;
     if (type === "job.updated" && node === PLAIN) this.counts.converted++;
     if (type.startsWith("execution.")) account.recorded.add(node);
-    if (type === "execution.queued") demand(account.state !== "deleted", "I25", `${name} runs after ${parentId} was deleted`);
+    if (type === "execution.queued") demand(account.state !== "deleted", "I28", `${name} runs after ${parentId} was deleted`);
     if (type === "execution.queued" && isRedrive(sequence)) this.counts.redriven++;
     else if (type === "execution.queued") this.ran(account, name, node, event);
     if (type === "execution.started" && !isRedrive(sequence)) {
       const overlaps = [...account.running].some(([other, on]) => other !== sequence && (on === node || on === PLAIN || node === PLAIN));
-      demand(!overlaps, "I25", `${name} starts beside another run`);
+      demand(!overlaps, "I28", `${name} starts beside another run`);
       account.running.set(sequence, node);
     }
     if (ends.has(type) || type === "execution.retrying") account.running.delete(sequence);
@@ -167,13 +167,13 @@ export class Conversions {
 
   private ran({ runs }: Account, name: string, node: string, { scheduledAtMs, atMs }: StoredEvent): void {
     const awayMs = atMs - (this.awaySinceMs.get(node) ?? atMs);
-    demand(awayMs < 1_000, "I25", `${name} gets a run though its node has been away for ${awayMs} ms`);
+    demand(awayMs < 1_000, "I28", `${name} gets a run though its node has been away for ${awayMs} ms`);
     runs.set(node, [...(runs.get(node) ?? []), scheduledAtMs]);
     this.counts[node === PLAIN ? "plainRuns" : "copyRuns"]++;
     for (const [each, own] of runs) {
       const all = each === PLAIN ? own : [...own, ...(runs.get(PLAIN) ?? [])];
-      demand(new Set(all).size === all.length, "I25", `${name} runs ${scheduledAtMs} twice on ${each}`);
-      demand(all.length <= RUNS_MAX, "I25", `${name} has more than ${RUNS_MAX} runs on ${each}`);
+      demand(new Set(all).size === all.length, "I28", `${name} runs ${scheduledAtMs} twice on ${each}`);
+      demand(all.length <= RUNS_MAX, "I28", `${name} has more than ${RUNS_MAX} runs on ${each}`);
     }
   }
 
@@ -196,7 +196,7 @@ export class Conversions {
   private ended(jobId: string, { recorded, createdAtMs }: Account): void {
     if (recorded.has(PLAIN)) return;
     const lacking = members.filter((node) => (this.upSinceMs.get(node) ?? Number.POSITIVE_INFINITY) < createdAtMs && !recorded.has(node));
-    demand(lacking.length === 0, "I25", `${jobId} has ended without a run or a record on ${lacking.join()}`);
+    demand(lacking.length === 0, "I28", `${jobId} has ended without a run or a record on ${lacking.join()}`);
     this.counts.oneOffsEnded++;
   }
 }

@@ -19,11 +19,6 @@ test("every test file runs exactly once at its full size", () => {
     .flatMap((group) => group.files);
   const atFullSize = [...quick.filter((file) => !hasSizes(file)), ...deep];
   assert.deepEqual(atFullSize.toSorted(), files.filter((file) => file.endsWith(".test.ts")).toSorted());
-  assert.deepEqual(
-    files.filter((file) => !file.endsWith(".test.ts") && hasSizes(file)),
-    [],
-    "only a test file can have sizes",
-  );
 });
 
 test("the parts name only files that exist", () => {

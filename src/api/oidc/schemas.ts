@@ -4,9 +4,8 @@ import Type from "typebox";
 import { limits } from "../../limits.ts";
 import { input, instant, text } from "../schema-parts.ts";
 
-const optional = (description: string, maxLength = 3_000): Type.TOptional<Type.TString> => {
-  return Type.Optional(Type.String({ maxLength, description }));
-};
+const optional = (description: string, maxLength = 3_000): Type.TOptional<Type.TString> =>
+  Type.Optional(Type.String({ maxLength, description }));
 
 export const offer = Type.Object({ enabled: Type.Boolean(), dashboard_url: optional("The address at which a browser must begin") });
 

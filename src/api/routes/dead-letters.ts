@@ -68,9 +68,8 @@ function decisionRoutes(backend: Backend): readonly Route[] {
       summary: "Redrives a job whose last execution failed. With an execution id, only if that is still the last one",
       body: redrive,
       revised: (body) => body ?? {},
-      handle: ({ param, body, origin }) => {
-        return changedJob(backend, { kind: "redrive", jobId: param("job_id"), executionId: body.execution_id }, origin);
-      },
+      handle: ({ param, body, origin }) =>
+        changedJob(backend, { kind: "redrive", jobId: param("job_id"), executionId: body.execution_id }, origin),
     }),
     route({
       ...changes("POST", `${PREFIX}/executions/{execution_id}/redrive`, "jobs:trigger", "job"),
@@ -89,9 +88,8 @@ function decisionRoutes(backend: Backend): readonly Route[] {
       summary: "Sets a dead letter aside without running it again. The job itself continues",
       query: asideQuery,
       answers: { 200: answers.putAside },
-      handle: ({ param, query: { reason = "", execution_id: executionId }, origin }) => {
-        return changedJob(backend, { kind: "put_aside", jobId: param("job_id"), executionId, reason }, origin);
-      },
+      handle: ({ param, query: { reason = "", execution_id: executionId }, origin }) =>
+        changedJob(backend, { kind: "put_aside", jobId: param("job_id"), executionId, reason }, origin),
     }),
   ];
 }

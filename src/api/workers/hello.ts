@@ -8,9 +8,8 @@ import { MEMBER_ID } from "../schemas.ts";
 import { validator } from "../validation.ts";
 
 const number = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER });
-const texts = (max: number, pattern?: string): ReturnType<typeof Type.Array> => {
-  return Type.Array(Type.String({ minLength: 1, maxLength: 64, ...(pattern === undefined ? {} : { pattern }) }), { maxItems: max });
-};
+const texts = (max: number, pattern?: string): ReturnType<typeof Type.Array> =>
+  Type.Array(Type.String({ minLength: 1, maxLength: 64, ...(pattern === undefined ? {} : { pattern }) }), { maxItems: max });
 
 const hello = Type.Object(
   {

@@ -8,7 +8,7 @@ import { needsTyping } from "./confirmation-level.ts";
 import { actionWords, bulkCommand, bulkRequest, describeSelection, type BulkVerb, type Selection } from "./bulk-operations.ts";
 import type { Operation } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
-import { FormDialog } from "./confirm-dialog.tsx";
+import { FormDialog } from "../ui/form-dialog.tsx";
 
 const POLL_MS = 250;
 const LITERAL_SEARCH = "Deleting matches the search as one text, accents and quotes included, so the list may show jobs that stay.";

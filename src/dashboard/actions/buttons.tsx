@@ -8,7 +8,7 @@ import type { Spaces } from "../access/permissions.ts";
 import { count } from "../format/humanize.ts";
 import { PromptDialog } from "./prompt-dialog.tsx";
 import { Command } from "../ui/copy-command.tsx";
-import { FormDialog } from "./confirm-dialog.tsx";
+import { FormDialog } from "../ui/form-dialog.tsx";
 
 type ActionButtonProps = {
   readonly action: Action;
@@ -37,15 +37,9 @@ export function ActionButton({ action, ids, after, look = "", label = action.lab
   );
 }
 
-export function Commands({
-  actions,
-  id,
-  others = [],
-}: {
-  readonly actions: readonly Action[];
-  readonly id: string;
-  readonly others?: readonly string[];
-}) {
+type CommandsProps = { readonly actions: readonly Action[]; readonly id: string; readonly others?: readonly string[] };
+
+export function Commands({ actions, id, others = [] }: CommandsProps) {
   return (
     <details class="commands">
       <summary>CLI commands</summary>

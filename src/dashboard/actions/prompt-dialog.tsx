@@ -6,7 +6,7 @@ import { pendingAction, submit, type PendingAction } from "./run-action.ts";
 import type { DialogValues } from "../cluster/queues.ts";
 import { count } from "../format/humanize.ts";
 import { Text } from "../editor/text-field.tsx";
-import { FormDialog } from "./confirm-dialog.tsx";
+import { FormDialog } from "../ui/form-dialog.tsx";
 
 export function PromptDialog({ asked }: { readonly asked: PendingAction }) {
   const { action, ids } = asked;

@@ -20,9 +20,8 @@ export function runWith({ inputs = {} }: Pick<Job, "inputs">, earlier: Job["inpu
     declared.map(([name, fallback]) => [name, Object.hasOwn(earlier, name) ? (earlier[name] ?? "") : fallback]),
   );
   // An empty field is omitted, unless it overrides a default.
-  const valuesIn = (typed: DialogValues = offered): (readonly [string, string])[] => {
-    return declared.flatMap(([name, fallback]) => (fallback === "" && !typed[name] ? [] : [[name, typed[name] ?? ""] as const]));
-  };
+  const valuesIn = (typed: DialogValues = offered): (readonly [string, string])[] =>
+    declared.flatMap(([name, fallback]) => (fallback === "" && !typed[name] ? [] : [[name, typed[name] ?? ""] as const]));
   return {
     name: "run-with",
     label: "Run with…",

@@ -44,9 +44,8 @@ export async function startSession(): Promise<void> {
 
 /** Renews an OIDC session when it expires. One tab redirects to the provider, and the others pick up the new session. */
 async function watchOidcSession(): Promise<void> {
-  const offer = (needsLogin: boolean): Promise<void> => {
-    return company.offerOidcLogin(needsLogin).catch((error: unknown) => void (loginError.value = errorMessage(error)));
-  };
+  const offer = (needsLogin: boolean): Promise<void> =>
+    company.offerOidcLogin(needsLogin).catch((error: unknown) => void (loginError.value = errorMessage(error)));
   const needsLogin = company.takeStartMark();
   company.watchInput();
   company.onSessionInOtherTab(() => void (signedOut.value && whoAmI()));

@@ -1,6 +1,6 @@
 // Formats durations, counts and schedules as readable text.
 
-import { cronInWords } from "../../schedule/cron-words.ts";
+import { cronInWords } from "../../schedule/cronwords.ts";
 import { parseFields } from "../../schedule/expression.ts";
 import { sameTimes } from "../../schedule/fields.ts";
 import { firstReading } from "../../schedule/firstreading.ts";

@@ -66,12 +66,9 @@ export function DependencyGraph({ graph, id }: GraphProps) {
 
 type Choosing = { readonly choose: (ids: readonly string[] | undefined) => void };
 
-function GraphSvg({
-  picture,
-  graph,
-  of,
-  choose,
-}: Choosing & { readonly picture: GraphLayout; readonly graph: Graph; readonly of: JobStates }) {
+type GraphSvgProps = Choosing & { readonly picture: GraphLayout; readonly graph: Graph; readonly of: JobStates };
+
+function GraphSvg({ picture, graph, of, choose }: GraphSvgProps) {
   const { boxes, ways, wide, high, boxWide } = picture;
   const holders = new Map(boxes.flatMap((each) => each.ids.map((id) => [id, each.ids[0]])));
   const open = new Map<string, { isOpen: boolean; on: string }>();

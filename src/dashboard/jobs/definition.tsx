@@ -45,9 +45,8 @@ export function DefinitionSection({ job }: { readonly job: Definition }) {
   const { schedule } = job;
   const json = JSON.stringify(job, null, 2);
   const settings = settingsOf(job);
-  const rowsWhere = (isDefault: boolean): readonly FactRow[] => {
-    return settings.flatMap(([name, value, is]): FactRow[] => (is === isDefault ? [[name, value]] : []));
-  };
+  const rowsWhere = (isDefault: boolean): readonly FactRow[] =>
+    settings.flatMap(([name, value, is]): FactRow[] => (is === isDefault ? [[name, value]] : []));
   const rows: readonly FactRow[] = [
     [
       job.alert !== undefined ? "Notifies when a job" : job.depends_on === undefined ? "Schedule" : "Runs after",

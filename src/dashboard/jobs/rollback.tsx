@@ -11,7 +11,7 @@ import { managedText, type ManagedResult } from "./drift-notice.ts";
 import type { Differences } from "./timeline-entries.ts";
 import type { Job } from "../app/types.ts";
 import { Changes } from "./diff.tsx";
-import { FormDialog } from "../actions/confirm-dialog.tsx";
+import { FormDialog } from "../ui/form-dialog.tsx";
 import { ErrorText } from "../ui/page-layout.tsx";
 import { Managed } from "./managed-banner.tsx";
 

@@ -36,9 +36,7 @@ type RunsResult = { readonly body?: readonly Execution[]; readonly isWhole?: boo
 async function fetchRuns(fromMs: number, toMs: number, signal: AbortSignal): Promise<RunsResult> {
   const found = await Promise.all(STATUSES.map((status) => runsAround(status, { fromMs, toMs }, { most: READ_MAX, maxAgeS: 0, signal })));
   const isIn = (atMs: number): boolean => atMs >= fromMs && atMs < toMs;
-  const isInBar = (run: Execution): boolean => {
-    return isIn(Date.parse(run.start_time ?? "")) || (run.status !== "completed" && isIn(endedMs(run)));
-  };
+  const isInBar = (run: Execution): boolean => isIn(Date.parse(run.start_time ?? "")) || (run.status !== "completed" && isIn(endedMs(run)));
   const body = found.flatMap(({ runs }) => runs).filter(isInBar);
   return { body: body.slice(0, SHOWN_MAX), isWhole: body.length <= SHOWN_MAX && found.every(({ isWhole }) => isWhole) };
 }

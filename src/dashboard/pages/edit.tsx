@@ -209,15 +209,7 @@ export function Edit() {
   );
 }
 
-function Save({
-  error,
-  label,
-  save,
-  back,
-  isOff = false,
-  space,
-  isCommand,
-}: {
+type SaveProps = {
   readonly error: string | undefined;
   readonly label: string;
   readonly save: () => Promise<void>;
@@ -225,7 +217,9 @@ function Save({
   readonly isOff?: boolean;
   readonly space: string | undefined;
   readonly isCommand: boolean;
-}) {
+};
+
+function Save({ error, label, save, back, isOff = false, space, isCommand }: SaveProps) {
   const [isBusy, setBusy] = useState(false);
   const why = disabledReason(needsWrite, space) ?? (isCommand ? disabledReason(needsShell, space) : undefined);
   const press = (event: Event): void => {

@@ -6,12 +6,9 @@ import type { QueryResult } from "../app/use-query.ts";
 
 type Children = { readonly children?: ComponentChildren };
 
-export function Head({
-  title,
-  trail,
-  children,
-  below,
-}: Children & { readonly title: string; readonly trail?: ComponentChildren; readonly below?: ComponentChildren }) {
+type HeadProps = Children & { readonly title: string; readonly trail?: ComponentChildren; readonly below?: ComponentChildren };
+
+export function Head({ title, trail, children, below }: HeadProps) {
   useEffect(() => {
     document.title = `${title} · Pawl`;
   }, [title]);
@@ -24,13 +21,14 @@ export function Head({
   );
 }
 
-export function Section({
-  title,
-  note,
-  more,
-  children,
-  id,
-}: Children & { readonly title: string; readonly note?: ComponentChildren; readonly more?: ComponentChildren; readonly id?: string }) {
+type SectionProps = Children & {
+  readonly title: string;
+  readonly note?: ComponentChildren;
+  readonly more?: ComponentChildren;
+  readonly id?: string;
+};
+
+export function Section({ title, note, more, children, id }: SectionProps) {
   return (
     <section id={id}>
       <header>
@@ -43,13 +41,9 @@ export function Section({
   );
 }
 
-export function QueryStatus({
-  asked,
-  what,
-}: {
-  readonly asked: Pick<QueryResult<unknown>, "error" | "body" | "status">;
-  readonly what: string;
-}) {
+type QueryStatusProps = { readonly asked: Pick<QueryResult<unknown>, "error" | "body" | "status">; readonly what: string };
+
+export function QueryStatus({ asked, what }: QueryStatusProps) {
   // A missing permission isn't styled as an error.
   if (asked.status === 403)
     return (

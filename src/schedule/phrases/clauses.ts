@@ -229,9 +229,7 @@ const times: readonly Clause[] = [
   [`(?:every|each) (?!second (?:${WEEKDAY}|day|week|month)${END}(?!s))(${INTERVAL})`, (interval) => ({ everyMs: durationMs(interval) })],
   [
     `of every (?:(${ORDINAL}) )?(minute|hour)`,
-    (step = "1", unit = "") => {
-      return units(unit, ({ highest }) => stepsOf(0, parseInt(step), highest));
-    },
+    (step = "1", unit = "") => units(unit, ({ highest }) => stepsOf(0, parseInt(step), highest)),
   ],
   [`(?:at|of) (second|minute|hour)s? (${rangesOf(NUMBER)})`, (unit, list) => units(unit, (scale) => numbersIn(list, scale))],
   [

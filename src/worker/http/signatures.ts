@@ -19,9 +19,7 @@ export function signatureHeaders(
   if (signers.length === 0) return {};
   const keys = signers.map(parseSigningKey);
   const stamp = Math.floor(wallMs / 1_000);
-  const sign = (text: string): string => {
-    return keys.map((key) => `v1,${createHmac("sha256", key).update(text).digest("base64")}`).join(" ");
-  };
+  const sign = (text: string): string => keys.map((key) => `v1,${createHmac("sha256", key).update(text).digest("base64")}`).join(" ");
   return {
     "webhook-id": executionId,
     "webhook-timestamp": String(stamp),

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
-import { Command } from "../ui/copy-command.tsx";
+import { Command } from "./copy-command.tsx";
 import { confirmLeaving } from "../app/unsaved-changes.ts";
 
 type FormDialogProps = {
