@@ -1,12 +1,11 @@
 // Converts job fields between their API and internal forms. Input has already passed schema validation.
 
+import { DAY_MS } from "../base/duration.ts";
 import { PawlError } from "../base/errors.ts";
 import { formatDuration, parseDuration } from "../base/time.ts";
 import { limits } from "../limits.ts";
 import { DEFAULT_QUEUE, keyIn, type JobSpec } from "./spec.ts";
 import { isOmitted, shownFields, type Field, type FieldValues, type ShownFields } from "./table.ts";
-
-const DAY_MS = 86_400_000;
 
 /** Parses the `fields` present in `body` into `values`. Null resets a field to its default, or removes it if optional. */
 export function parseFields<T extends object>(fields: readonly Field[], body: object, values: T): T {

@@ -3,20 +3,8 @@
 
 import { utf8Bytes, utf8Text } from "../base/bytes.ts";
 import { carriesPayload, countingEnds, isTimed } from "./spec.ts";
-import type {
-  AfterSpec,
-  AlertSpec,
-  AnySpec,
-  ClassSpec,
-  CountingEnd,
-  CronSpec,
-  DaysSpec,
-  EverySpec,
-  JobSpec,
-  RetrySpec,
-  RuleSpec,
-  WhenSpec,
-} from "./spec.ts";
+import type { AfterSpec, AlertSpec, AnySpec, ClassSpec, CountingEnd, CronSpec } from "./spec.ts";
+import type { DaysSpec, EverySpec, JobSpec, RetrySpec, RuleSpec, WhenSpec } from "./spec.ts";
 import { isOmitted, policyFields, propertyFields, valuesOf, type Field, type FieldValues } from "./table.ts";
 
 const zoneDefaults = { timezone: "UTC", gap: "run_at_gap_end", overlap: "first" } as const;

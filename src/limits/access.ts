@@ -1,7 +1,6 @@
 // Limits for credentials, passwords, sessions and request rates.
 
-const MINUTE_MS = 60_000;
-const DAY_MS = 86_400_000;
+import { DAY_MS, MINUTE_MS } from "../base/duration.ts";
 
 export const accessLimits = {
   /** How many `pawl dashboard` sign-in codes a node remembers. */

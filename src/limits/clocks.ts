@@ -1,6 +1,6 @@
 // Limits for a wall clock that can't be checked against other nodes.
 
-const DAY_MS = 86_400_000;
+import { DAY_MS } from "../base/duration.ts";
 
 export const clockLimits = {
   /** The starting time when the real time is unknown: 2026-01-01. */

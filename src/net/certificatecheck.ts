@@ -10,6 +10,7 @@ import { limits } from "../limits.ts";
 import { loadTls, type TlsMaterial } from "./certificates.ts";
 import { certificateUri, serverUri } from "./identity.ts";
 import { unusedCertificateWarning } from "./unusedcertificates.ts";
+import { DAY_MS } from "../base/duration.ts";
 
 /** Points to the guide, because the right command depends on the file and on how the cluster was set up. */
 const GUIDE = "(see docs/certificates.md)";
@@ -19,7 +20,6 @@ export type CertificateHolder = { readonly cluster: string; readonly node: strin
 /** The earliest expiry in the certificate chain, and any warning for the operator. */
 export type CertificateTerm = { readonly file: "ca.pem" | "node.pem"; readonly expiresAtMs: number; readonly warning: string | undefined };
 
-const DAY_MS = 86_400_000;
 const CHAIN_MAX = 8;
 
 type Settings = {

@@ -1,5 +1,6 @@
 // Parses English schedules such as "weekdays at 9:30", including all that words.ts prints. Phrases aren't stored, so the grammar can grow.
 
+import { DAY_MS } from "../base/duration.ts";
 import { formatDuration, formatInstant } from "../base/time.ts";
 import { limits } from "../limits.ts";
 import { parseClauses, type ParsedPhrase } from "./phrases/clauses.ts";
@@ -28,7 +29,6 @@ export type PhraseContext = {
   readonly nowMs?: number | undefined;
 };
 
-const DAY_MS = 86_400_000;
 const BOUNDS = ["start", "end", "jitterMs", "runsMax", "calendar", "once"] as const;
 /** A cron expression with an optional time zone, as `pawl job ls` prints it. */
 const CRON = /^(@(?!reboot)\w+|(?:[\d*?][^ :]* ){2}(?:\S+ ){2,3}?[\w*?#,/-]+?)(?: (UTC|[A-Za-z]+(?:\/[A-Za-z][\w+-]*)+))?$/;

@@ -1,5 +1,6 @@
 // Notes for schedule previews: which due times the calendar skipped or moved, and whether the times depend on the job's id.
 
+import { DAY_MS } from "../base/duration.ts";
 import { aroundHolidays, type DayOff } from "./holidays.ts";
 import { compileSchedule, timezoneOf } from "./schedule.ts";
 import type { CalendarDays, ScheduleSpec } from "../definition/spec.ts";
@@ -9,7 +10,6 @@ import { localText } from "./zone.ts";
 export const EXAMPLE_ID = "example";
 export const exampleNote = `H depends on the job's ID; these times are for a job named "${EXAMPLE_ID}"; set job_id to see yours`;
 
-const DAY_MS = 86_400_000;
 const DAYS_SHOWN = 5;
 /** How far ahead to look for days off. */
 const LOOKAHEAD_MS = 366 * DAY_MS;

@@ -1,5 +1,6 @@
 // Describes a schedule in one line of English. It describes behavior, not syntax, so equivalent expressions usually read the same.
 
+import { DAY_MS } from "../base/duration.ts";
 import { clock, cronInWords, every, nameOf } from "./cronwords.ts";
 import { Kept } from "../base/kept.ts";
 import { limits } from "../limits.ts";
@@ -7,7 +8,6 @@ import { fieldsOf, timezoneOf } from "./schedule.ts";
 import type { AnySpec, DaysSpec, RuleSpec, ScheduleSpec } from "../definition/spec.ts";
 import { localText, zoneText } from "./zone.ts";
 
-const DAY_MS = 86_400_000;
 const UNITS = [
   ["week", 604_800_000],
   ["day", 86_400_000],

@@ -3,6 +3,7 @@
 // (S1) Scheduling counts as uninterrupted while any node is up, so skipping idle time isn't an outage (H9).
 // (S2) As in a real cluster, a dead node is declared lost when its lease expires. Until then, time advances by heartbeats.
 
+import { DAY_MS } from "../base/duration.ts";
 import type { PawlError } from "../base/errors.ts";
 import { Queries } from "../cluster/answers/queries.ts";
 import { Timings } from "../cluster/figures/timings.ts";
@@ -41,7 +42,6 @@ const pace = {
   historyDropMs: SELDOM_MS,
   lookoutMs: 60_000,
 };
-const DAY_MS = 86_400_000;
 
 /** A clock that is always trusted and never reports an outage (S1). */
 class GaplessClock extends TrustedClock {
@@ -318,7 +318,7 @@ export class SimulatedCluster {
     } = this;
     if (this.leadership === undefined) return never;
     const { alerts, nodes, operations, groups } = state;
-    const isLosing = nodes.rows.some(({ id, session }) => session !== 0 && !this.members.has(id)); // A dead node's lease still has to expire (S2).
+    const isLosing = nodes.rows.some(({ id, session }) => session !== 0 && !this.members.has(id)); // A lease has yet to expire (S2).
     const times = [
       wheel.nextWakeMs(),
       isLosing ? nowMs + limits.beatMs : never,

@@ -1,13 +1,12 @@
 // Counts rejected credentials for /metrics, and logs one warning per address per minute. Never logs the credential itself.
 
+import { MINUTE_MS } from "../../base/duration.ts";
 import { Exposition } from "../../base/exposition.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 
 const reasons = ["token", "password", "code", "too_many"] as const;
 export type LoginRefusal = (typeof reasons)[number];
-
-const MINUTE_MS = 60_000;
 
 export class Refusals {
   private readonly counts = new Map<LoginRefusal, number>(reasons.map((why) => [why, 0]));

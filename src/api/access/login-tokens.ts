@@ -9,8 +9,8 @@ import type { Principal } from "../../jobs/tables/principals.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import type { Signers } from "./signers.ts";
+import { SECOND_MS } from "../../base/duration.ts";
 
-const SECOND_MS = 1_000;
 const PREFIX = "pawl_s_";
 const LOGIN = /^((browser|terminal)\.(\d{1,10})\.(\d{1,10})\.(\d{1,12})\.([\w-]{16})(?:\.([\w-]{16}))?)\.([\w-]{43})$/;
 

@@ -11,6 +11,7 @@ import { startThread } from "../../base/packed.ts";
 import { limits } from "../../limits.ts";
 import type { System, Timer } from "../../system.ts";
 import type { HashResponse, HashPriority, HashRequest } from "./passwordthread.ts";
+import { unprocessable } from "../../worker/payload.ts";
 
 const COST = [32_768, 8, 3] as const;
 const SALT_BYTES = 16;
@@ -42,7 +43,7 @@ export class Passwords {
     const text = validate(password, name, field);
     const salt = randomBytes(SALT_BYTES).toString("base64url");
     const hash = await this.hash(text, salt, COST, [name, "pawl"]);
-    if (hash === undefined) throw fieldError(field, "is too easy to guess; try a few unrelated words");
+    if (hash === undefined) throw unprocessable(field, "is too easy to guess; try a few unrelated words");
     return `scrypt.${COST.join(".")}.${salt}.${hash}`;
   }
 
@@ -131,9 +132,5 @@ function validate(password: string, name: string, field: string): string {
           ? "is too similar to the user name"
           : undefined;
   if (why === undefined) return text;
-  throw fieldError(field, why);
-}
-
-function fieldError(field: string, why: string): PawlError {
-  return new PawlError("unprocessable", `${field}: ${why}`, { field });
+  throw unprocessable(field, why);
 }

@@ -1,11 +1,10 @@
 // Per-caller rate limit on this node. A caller that has been idle may send a short burst.
 
+import { SECOND_MS } from "../../base/duration.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import { HttpRefusal, problems } from "../problem.ts";
 import type { Requester } from "./authentication.ts";
-
-const SECOND_MS = 1_000;
 
 export class RateLimiter {
   private readonly system: Pick<System, "monotonicMs">;

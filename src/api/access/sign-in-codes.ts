@@ -5,8 +5,7 @@ import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import { HttpRefusal, problems } from "../problem.ts";
 import type { Credential, Requester } from "./authentication.ts";
-
-const HOUR_MS = 3_600_000;
+import { HOUR_MS } from "../../base/duration.ts";
 
 /** A used code is kept for an hour without its credential, so it still counts toward the hourly limit. */
 type Code = { readonly maker: string; readonly madeAtMs: number; readonly expiresAtMs: number; credential: Credential | undefined };

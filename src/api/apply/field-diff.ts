@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { FieldChange } from "../../client/apply.ts";
 import type { FieldValues } from "../../definition/table.ts";
 import { limits } from "../../limits.ts";
+import { isObject } from "../../base/values.ts";
 
 /** Pass undefined for `applied` to skip drift detection. */
 export function fieldChanges(current: FieldValues, wanted: FieldValues, applied: FieldValues | undefined): FieldChange[] {
@@ -25,10 +26,6 @@ export function fieldChanges(current: FieldValues, wanted: FieldValues, applied:
   };
   walk("", current, wanted, applied);
   return changes;
-}
-
-function isObject(value: unknown): value is FieldValues {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 function partOf(value: unknown, name: string): unknown {

@@ -6,6 +6,7 @@ import { Value } from "typebox/value";
 import { nearest } from "../../base/didyoumean.ts";
 import { limits } from "../../limits.ts";
 import type { FieldError } from "../problem.ts";
+import { isObject } from "../../base/values.ts";
 
 /** The parts of JSON Schema that schemas.ts uses. */
 type SchemaNode = {
@@ -63,7 +64,7 @@ function* mismatch(form: SchemaNode, value: unknown, place: Place): Errors {
   else if (typeof value === "string") yield* textMismatch(form, value, path);
   else if (typeof value === "number") yield* numberMismatch(form, value, path);
   else if (Array.isArray(value)) yield* listMismatch(form, value, place);
-  else if (isRecord(value)) yield* objectMismatch(form, value, place);
+  else if (isObject(value)) yield* objectMismatch(form, value, place);
 }
 
 /** Reports errors for the anyOf branch that matches the value's type, or else for the first branch. */
@@ -165,21 +166,17 @@ function wrongKind({ type = [], description, properties }: SchemaNode, value: un
 
 function preview(value: unknown): string {
   if (Array.isArray(value)) return "a list";
-  if (isRecord(value)) return "an object";
+  if (isObject(value)) return "an object";
   const text = value === undefined ? "nothing" : JSON.stringify(value);
   return text.length <= SHOWN_CHARS ? text : `${text.slice(0, SHOWN_CHARS)}...`;
 }
 
 function isOfType(type: string | readonly string[], value: unknown): boolean {
   if (typeof type !== "string") return type.some((each) => isOfType(each, value));
-  if (type === "object") return isRecord(value);
+  if (type === "object") return isObject(value);
   if (type === "array") return Array.isArray(value);
   if (type === "integer") return Number.isInteger(value);
   return type === "null" ? value === null : typeof value === type;
-}
-
-function isRecord(value: unknown): value is Fields {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 function joinPath(path: string, name: string): string {

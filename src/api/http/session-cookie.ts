@@ -2,11 +2,10 @@
 // (C1) The cookie is signed, hidden from scripts (HttpOnly) and never sent from other sites (SameSite).
 // (C2) All ports of a host share cookies, so the name includes the signing key's id to keep two clusters apart.
 
+import { SECOND_MS } from "../../base/duration.ts";
 import type { Inherited, Login, LoginHolder, Logins } from "../access/login-tokens.ts";
 import type { Signer, Signers } from "../access/signers.ts";
 import type { System } from "../../system.ts";
-
-const SECOND_MS = 1_000;
 
 export type Session = { readonly expiresAtMs: number; readonly cookie: string };
 

@@ -1,15 +1,15 @@
 // Validates a job's `depends_on` and `alert`, and converts them to and from JSON. The state machine checks that the jobs exist.
 
-import { PawlError } from "../../base/errors.ts";
 import { formatDuration, parseDuration } from "../../base/time.ts";
 import type { AfterSpec, AlertSpec, WhenSpec } from "../../definition/spec.ts";
 import { limits } from "../../limits.ts";
 import type { AlertBody, DependsOnBody } from "../schemas.ts";
+import { unprocessable } from "../../worker/payload.ts";
 
 export function afterOf(upstreams: DependsOnBody): AfterSpec {
   const seen = new Set<string>();
   for (const [at, { job_id: jobId }] of upstreams.entries()) {
-    if (seen.has(jobId)) throw fieldError(`depends_on.${at}.job_id`, `${jobId} is listed twice`);
+    if (seen.has(jobId)) throw unprocessable(`depends_on.${at}.job_id`, `${jobId} is listed twice`);
     seen.add(jobId);
   }
   return { kind: "after", upstreams: upstreams.map(({ job_id: jobId, on = "success" }) => ({ jobId, on })) };
@@ -17,8 +17,9 @@ export function afterOf(upstreams: DependsOnBody): AfterSpec {
 
 export function alertOf({ on, after, match = {}, at_most_every: every }: AlertBody): AlertSpec {
   const isOverdue = on.includes("overdue");
-  if (isOverdue && after === undefined) throw fieldError("alert.after", "an overdue alert needs to know how late a run can be, like PT30M");
-  if (!isOverdue && after !== undefined) throw fieldError("alert.after", "only applies to an alert on overdue");
+  if (isOverdue && after === undefined)
+    throw unprocessable("alert.after", "an overdue alert needs to know how late a run can be, like PT30M");
+  if (!isOverdue && after !== undefined) throw unprocessable("alert.after", "only applies to an alert on overdue");
   const { job_id: jobId, ...rest } = match;
   return {
     kind: "alert",
@@ -32,7 +33,7 @@ export function alertOf({ on, after, match = {}, at_most_every: every }: AlertBo
 function boundedDuration(text: string, field: string, minMs: number): number {
   const ms = parseDuration(text, field);
   if (ms >= minMs && ms <= limits.timeoutMaxMs) return ms;
-  throw fieldError(field, `must be between ${formatDuration(minMs)} and ${formatDuration(limits.timeoutMaxMs)}`);
+  throw unprocessable(field, `must be between ${formatDuration(minMs)} and ${formatDuration(limits.timeoutMaxMs)}`);
 }
 
 /** Returns the fields in request form, or an empty object for a time-based job. */
@@ -60,9 +61,5 @@ export function checkUnchanged(upstreams: DependsOnBody | null, current: WhenSpe
       .join(" ");
   const was = current?.kind === "after" ? canonical(current) : "";
   if ((upstreams === null ? "" : canonical(afterOf(upstreams))) === was) return;
-  throw fieldError("depends_on", "a job's upstream jobs can't be changed; delete the job and create it again");
-}
-
-function fieldError(field: string, why: string): PawlError {
-  return new PawlError("unprocessable", `${field}: ${why}`, { field });
+  throw unprocessable("depends_on", "a job's upstream jobs can't be changed; delete the job and create it again");
 }

@@ -1,19 +1,17 @@
 // Converts schedules between API JSON and specs. The output parses back to the same schedule, including resolved cron H values.
 
+import { DAY_MS } from "../../base/duration.ts";
 import { hashText } from "../../base/checksum.ts";
 import { PawlError } from "../../base/errors.ts";
 import { formatDuration, formatInstant, parseDuration, parseInstant, parseLocalTime } from "../../base/time.ts";
 import type { AnySpec, RuleSpec, ScheduleSpec } from "../../definition/spec.ts";
 import { limits } from "../../limits.ts";
 import { compileSchedule, parseCron, scheduleOfJob, timezoneOf } from "../../schedule/schedule.ts";
-import { localOf, localText } from "../../schedule/zone.ts";
-import { instantInZone, instantOrAdvice } from "./local-times.ts";
+import { localOf, localText, instantOfLocal } from "../../schedule/zone.ts";
 import { boundNames } from "./merge-patch.ts";
 import { withoutPhrase } from "./phrases.ts";
 import type { RuleBody, ScheduleBody } from "../schemas.ts";
 import { checkAfterEnd, withAfterEnd } from "./after-end.ts";
-
-const DAY_MS = 86_400_000;
 
 /** Throws "invalid" or "unprocessable" with a field under "schedule". Pass `jobId` if the schedule is for a specific job. */
 export function scheduleSpecOf(given: ScheduleBody, jobId?: string, nowMs?: number): ScheduleSpec {
@@ -169,4 +167,31 @@ function presentRule(rule: RuleSpec): RuleBody & Pick<ScheduleBody, "after_end">
 
 function fieldError(field: string, why: string, code: "invalid" | "unprocessable" = "invalid"): PawlError {
   return new PawlError(code, `${field}: ${why}`, { field });
+}
+
+const YEAR_LAST = /^(\d{1,2})([./-])(\d{1,2})\2(\d{4})(?:,? (\d{1,2}):(\d\d))?$/;
+
+function instantInZone(text: string, field: string, timezone: string | undefined): number {
+  if (timezone === undefined) return parseInstant(text, field);
+  const localMs = parseLocalTime(text);
+  return localMs === undefined ? instantOrAdvice(text, field) : instantOfLocal(localMs, timezone);
+}
+
+function instantOrAdvice(text: string, field: string): number {
+  try {
+    return parseInstant(text, field);
+  } catch (error) {
+    if (!(error instanceof PawlError)) throw error;
+    const message = `${field}: expected a local time like ${examplesFor(text).join(" or ")}, got ${JSON.stringify(text.slice(0, 64))}`;
+    throw new PawlError("invalid", message, { field, cause: error });
+  }
+}
+
+/** 05/01/2026 could mean January or May, so show both. */
+function examplesFor(text: string): string[] {
+  const [, first = "", separator, second = "", year, hour = "9", minute = "00"] = YEAR_LAST.exec(text) ?? [];
+  const [a, b, hours] = [first, second, hour].map((part) => part.padStart(2, "0"));
+  const dates = [text, `${year}-${b}-${a}`, ...(separator === "." ? [] : [`${year}-${a}-${b}`])];
+  const times = new Set(dates.map((date) => `${date}T${hours}:${minute}`).filter((time) => parseLocalTime(time) !== undefined));
+  return times.size === 0 ? ["2026-01-05T09:00"] : [...times];
 }

@@ -18,13 +18,13 @@ import type * as forms from "./schemas.ts";
 import { PendingCookies, openPending, sealPending, type PendingLogin } from "./pending-logins.ts";
 import { Provider } from "./provider.ts";
 import { NotLoggedIn } from "./errors.ts";
+import { MINUTE_MS } from "../../base/duration.ts";
 
 export type OidcOutcome = "ok" | "refused" | "no_access" | "provider_error";
 export type OidcParts = { readonly rows: PrincipalRows; readonly callers: Callers; readonly system: System; readonly warn: Warn };
 type Begin = Call<Static<typeof forms.begin>, unknown>;
 type Finish = Call<Static<typeof forms.finish>, unknown>;
 
-const MINUTE_MS = 60_000;
 const DEVICE_INTERVAL_SECONDS = 5;
 /** A path on this site. Browsers read "//" and "/\" as the start of another host, and drop tabs and line breaks first. */
 const OWN_PATH = /^\/(?![/\\])[!-~]*$/;

@@ -1,5 +1,6 @@
 // Routes to log in, log out and identify the caller, for browsers and the CLI.
 
+import { MINUTE_MS } from "../../base/duration.ts";
 import { formatInstant } from "../../base/time.ts";
 import { permissions } from "../../jobs/access.ts";
 import { settingNames } from "../../jobs/tables/settings.ts";
@@ -19,8 +20,6 @@ import { PREFIX, route, type Call, type Result, type Route } from "../registry.t
 import { read } from "../reading.ts";
 import { newCode, noQuery } from "../schemas.ts";
 import { securedFor } from "../http/session-cookie.ts";
-
-const MINUTE_MS = 60_000;
 
 export type SignInParts = Pick<LoginParts, "rows" | "callers" | "codes" | "system"> & { readonly logIn: LogIn; readonly warn: Warn };
 

@@ -17,13 +17,12 @@ import { reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
 import { read, span } from "../reading.ts";
 import { activityQuery, forecastQuery } from "../schemas.ts";
+import { HOUR_MS, MINUTE_MS } from "../../base/duration.ts";
 
-const MINUTE_MS = 60_000;
-const HOUR_MS = 3_600_000;
 /** Reasons are truncated to keep frames small. The cluster route returns the full text. */
 const REASON_CHARS = 200;
 
-const scopeNote = "Counts cover the namespaces that the caller can see";
+const scope = "Counts cover the namespaces that the caller can see";
 
 export type StatsApi = {
   readonly routes: readonly Route[];
@@ -36,7 +35,7 @@ export function insight(backend: Backend, system: System): StatsApi {
   const routes = [
     route({
       ...reads("GET", `${PREFIX}/live`, "cluster:read", "list"),
-      summary: `Streams the status once a second, as server-sent events named live. ${scopeNote}; slots, members and pauses are cluster-wide`,
+      summary: `Streams the status once a second, as server-sent events named live. ${scope}; slots, members and pauses are cluster-wide`,
       answers: { 200: Type.String() },
       contentType: "text/event-stream",
       handle: ({ caller: { rights } }) => {
@@ -47,7 +46,7 @@ export function insight(backend: Backend, system: System): StatsApi {
     route({
       ...reads("GET", `${PREFIX}/activity`, "executions:read", "list"),
       isShared: true,
-      summary: `Counts started and finished executions in steps of whole minutes, omitting empty steps. ${scopeNote}`,
+      summary: `Counts started and finished executions in steps of whole minutes, omitting empty steps. ${scope}`,
       query: activityQuery,
       answers: { 200: answers.activity },
       handle: async ({ query, origin }) => {
@@ -62,7 +61,7 @@ export function insight(backend: Backend, system: System): StatsApi {
     route({
       ...reads("GET", `${PREFIX}/forecast`, "jobs:read", "list"),
       isShared: true,
-      summary: `Forecasts how many jobs are due each minute, up to a week ahead, omitting empty minutes. ${scopeNote}`,
+      summary: `Forecasts how many jobs are due each minute, up to a week ahead, omitting empty minutes. ${scope}`,
       query: forecastQuery,
       answers: { 200: answers.forecast },
       handle: async ({ query, origin }) => {

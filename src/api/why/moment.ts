@@ -1,12 +1,11 @@
 // Parses the time in a "why" query, and formats times and durations for the explanation in the requested time zone.
 
+import { MINUTE_MS, SECOND_MS } from "../../base/duration.ts";
 import { PawlError } from "../../base/errors.ts";
 import { parseLocalTime } from "../../base/time.ts";
 import { instantOfLocal, localText, zoneOf } from "../../schedule/zone.ts";
 import { queryInstant } from "../reading.ts";
 
-const SECOND_MS = 1_000;
-const MINUTE_MS = 60 * SECOND_MS;
 const FIELD = "at";
 
 /** The requested interval. A time without seconds covers the whole minute. */

@@ -1,5 +1,6 @@
 // Explains why a job wasn't due at a time that seems to match its schedule: DST, a day off, or the schedule's start or end.
 
+import { DAY_MS } from "../../base/duration.ts";
 import { hashText } from "../../base/checksum.ts";
 import { scheduleOfJob, timezoneOf, type ScheduleSpec } from "../../schedule/schedule.ts";
 import type { AnySpec, CalendarUse } from "../../definition/spec.ts";
@@ -8,8 +9,6 @@ import { dueIn, lastBefore } from "./due-times.ts";
 import type { Cause, Facts } from "./facts.ts";
 import type { Moment } from "./moment.ts";
 import { explainOutside } from "./window.ts";
-
-const DAY_MS = 86_400_000;
 
 type DstOptions = { readonly gap?: "run_at_gap_end"; readonly overlap?: "both" };
 

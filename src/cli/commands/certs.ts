@@ -13,6 +13,7 @@ import { variableOf } from "../../config/place.ts";
 import { makeCertificates, type Certificate, type CertificateMember } from "../../net/certificates.ts";
 import { readCertFolder, type CertFolder } from "../../net/certificatefolder.ts";
 import type { Context } from "../context.ts";
+import { DAY_MS } from "../../base/duration.ts";
 
 type Options = {
   readonly config?: string;
@@ -24,8 +25,6 @@ type Options = {
   readonly host: readonly string[];
   readonly renew?: boolean;
 };
-
-const DAY_MS = 86_400_000;
 
 export function addCerts(cluster: Command, context: Context): void {
   cluster

@@ -8,8 +8,8 @@ import type { Context, GlobalOptions } from "../context.ts";
 import { plain } from "../output.ts";
 import type { ShowTime } from "../format/timestamps.ts";
 import { haltText } from "../views.ts";
+import { HOUR_MS } from "../../base/duration.ts";
 
-const HOUR_MS = 3_600_000;
 const HOURS_MAX = 168;
 const BAR_CHARS = 40;
 

@@ -169,22 +169,8 @@ function codeOf({ error, unsettled }: WorkerEnd, context: Context): (typeof exit
 
 /** Fills in options from environment variables. Flags take precedence. */
 function withEnv(flags: Flags, { env, stderr }: Context["io"]): Flags {
-  const names = [
-    "name",
-    "slots",
-    "tags",
-    "cpu",
-    "memory",
-    "namespaces",
-    "plugins",
-    "httpAllowAddresses",
-    "grace",
-    "lostAfter",
-    "exitWhenIdle",
-    "containerSocket",
-    "containerMounts",
-    "shellUser",
-  ] as const;
+  const executors = ["plugins", "httpAllowAddresses", "containerSocket", "containerMounts", "shellUser"] as const;
+  const names = ["name", "slots", "tags", "cpu", "memory", "namespaces", "grace", "lostAfter", "exitWhenIdle", ...executors] as const;
   const variable = (name: string): string | undefined => env[`PAWL_WORKER_${name.replaceAll(/[A-Z]/g, "_$&").toUpperCase()}`] || undefined;
   const found = Object.fromEntries(
     names.flatMap((name) => {

@@ -3,7 +3,6 @@
 import { PawlError } from "../../base/errors.ts";
 import type { Client, Placement, Submitted, Why } from "../../client/index.ts";
 import type { Context, GlobalOptions } from "../context.ts";
-import { managedNote } from "../apply/drift-note.ts";
 import { plain } from "../output.ts";
 import { stillEveryNodeNote } from "../flags/placement.ts";
 import { upcomingText } from "./timestamps.ts";
@@ -107,4 +106,10 @@ export async function tellPlaces({ tags = [], mode = "all" }: Placement = {}, cl
   const what = tags.length === 1 ? "the tag" : `${mode} of the tags`;
   const then = "the job waits until a matching node joins; `pawl node ls` shows each node's tags";
   io.stderr.write(`no node has ${what} ${plain(tags.join(", "))}: ${then}\n`);
+}
+
+function managedNote({ managed_by: name, status }: { readonly managed_by: unknown; readonly status?: unknown }): string {
+  const isPause = status === "paused" || status === "resumed";
+  const then = isPause ? "undoes this only if the job's file sets `paused`" : "undoes this, unless you change the files too";
+  return `\`pawl apply --name ${String(name)}\` manages this job. The next apply ${then}`;
 }

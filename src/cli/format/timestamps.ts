@@ -1,5 +1,6 @@
 // Formats times for the CLI, except with --json. A terminal gets local time. Pipes and files get UTC in a stable format for scripts.
 
+import { DAY_MS } from "../../base/duration.ts";
 import { roughDuration } from "../durations.ts";
 
 /** `piped` overrides the default text for a pipe, which looks like "2026-11-21 09:30:00Z". */
@@ -10,7 +11,6 @@ type LocalTime = { readonly weekday: string; readonly day: string; readonly time
 
 /** Each locale only knows the abbreviations that are common in its country: PST, CET, AEST, IST. */
 const LOCALES = ["en-US", "en-GB", "en-AU", "en-IN"];
-const DAY_MS = 86_400_000;
 const formats = new Map<string, Intl.DateTimeFormat>();
 
 function partsOf(atMs: number, timeZone: string | undefined, locale: string): Partial<Record<Intl.DateTimeFormatPartTypes, string>> {

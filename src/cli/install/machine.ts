@@ -3,24 +3,7 @@
 
 import { spawnSync } from "node:child_process";
 import { lookup } from "node:dns/promises";
-import {
-  chmodSync,
-  closeSync,
-  existsSync,
-  fchmodSync,
-  fchownSync,
-  fsyncSync,
-  lstatSync,
-  mkdirSync,
-  openSync,
-  readFileSync,
-  readdirSync,
-  realpathSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from "node:fs";
+import * as fs from "node:fs";
 import { hostname, networkInterfaces } from "node:os";
 import { dirname, join } from "node:path";
 import { isLoopback } from "../../base/address.ts";
@@ -56,26 +39,26 @@ export class Machine {
   }
 
   has(path: string): boolean {
-    return existsSync(this.at(path));
+    return fs.existsSync(this.at(path));
   }
 
   read(path: string): string | undefined {
-    return this.has(path) ? wrapFileErrors(path, "read", () => readFileSync(this.at(path), "utf8")) : undefined;
+    return this.has(path) ? wrapFileErrors(path, "read", () => fs.readFileSync(this.at(path), "utf8")) : undefined;
   }
 
   write(path: string, text: string, mode: number): void {
     wrapFileErrors(path, "written", () => {
-      mkdirSync(dirname(this.at(path)), { recursive: true, mode: 0o755 });
-      writeFileSync(this.at(path), text, { flag: "wx" });
-      chmodSync(this.at(path), mode); // Override the umask.
+      fs.mkdirSync(dirname(this.at(path)), { recursive: true, mode: 0o755 });
+      fs.writeFileSync(this.at(path), text, { flag: "wx" });
+      fs.chmodSync(this.at(path), mode); // Override the umask.
     });
   }
 
   makeFolder(path: string, mode: number): void {
     if (this.has(path)) return;
     wrapFileErrors(path, "created", () => {
-      mkdirSync(this.at(path), { recursive: true, mode });
-      chmodSync(this.at(path), mode);
+      fs.mkdirSync(this.at(path), { recursive: true, mode });
+      fs.chmodSync(this.at(path), mode);
     });
   }
 
@@ -83,45 +66,45 @@ export class Machine {
   replace(path: string, content: string | Uint8Array, mode: number, owner?: Owner): void {
     const tempPath = `${this.at(path)}.new`;
     wrapFileErrors(path, "written", () => {
-      mkdirSync(dirname(tempPath), { recursive: true });
-      rmSync(tempPath, { force: true });
+      fs.mkdirSync(dirname(tempPath), { recursive: true });
+      fs.rmSync(tempPath, { force: true });
       // Use a descriptor, because the folder's owner could swap the file for a symlink in the meantime.
-      const fd = openSync(tempPath, "wx", 0o600);
+      const fd = fs.openSync(tempPath, "wx", 0o600);
       try {
-        const { uid, gid } = owner ?? statSync(dirname(tempPath));
-        writeFileSync(fd, content);
-        fchmodSync(fd, mode);
-        fchownSync(fd, uid, gid);
-        fsyncSync(fd);
+        const { uid, gid } = owner ?? fs.statSync(dirname(tempPath));
+        fs.writeFileSync(fd, content);
+        fs.fchmodSync(fd, mode);
+        fs.fchownSync(fd, uid, gid);
+        fs.fsyncSync(fd);
       } finally {
-        closeSync(fd);
+        fs.closeSync(fd);
       }
-      renameSync(tempPath, this.at(path));
+      fs.renameSync(tempPath, this.at(path));
     });
   }
 
   remove(path: string): void {
     const at = this.at(path);
     wrapFileErrors(path, "removed", () => {
-      const stats = lstatSync(at, { throwIfNoEntry: false });
+      const stats = fs.lstatSync(at, { throwIfNoEntry: false });
       // A mount point can only be emptied.
-      const isMounted = stats?.isDirectory() === true && stats.dev !== statSync(dirname(at)).dev;
-      const all = isMounted ? readdirSync(at).map((name) => join(at, name)) : [at];
-      for (const each of all) rmSync(each, { recursive: true, force: true });
+      const isMounted = stats?.isDirectory() === true && stats.dev !== fs.statSync(dirname(at)).dev;
+      const all = isMounted ? fs.readdirSync(at).map((name) => join(at, name)) : [at];
+      for (const each of all) fs.rmSync(each, { recursive: true, force: true });
     });
   }
 
   targetOf(path: string): string | undefined {
-    return this.has(path) && lstatSync(this.at(path)).isSymbolicLink() ? realpathSync(this.at(path)) : undefined;
+    return this.has(path) && fs.lstatSync(this.at(path)).isSymbolicLink() ? fs.realpathSync(this.at(path)) : undefined;
   }
 
   /** False for symlinks, such as the ones npm creates. */
   hasFile(path: string): boolean {
-    return lstatSync(this.at(path), { throwIfNoEntry: false })?.isFile() === true;
+    return fs.lstatSync(this.at(path), { throwIfNoEntry: false })?.isFile() === true;
   }
 
   isThisProgram(path: string): boolean {
-    return wrapFileErrors(path, "read", () => readFileSync(this.at(path)).equals(readFileSync(this.program.argv[0] as string)));
+    return wrapFileErrors(path, "read", () => fs.readFileSync(this.at(path)).equals(fs.readFileSync(this.program.argv[0] as string)));
   }
 
   /** Avoids copyFile, which preserves the owner: the user who uploaded the program could then change what root runs. */
@@ -130,7 +113,7 @@ export class Machine {
     const self = { uid: process.geteuid?.() ?? 0, gid: process.getegid?.() ?? 0 };
     this.replace(
       path,
-      wrapFileErrors(source, "read", () => readFileSync(source)),
+      wrapFileErrors(source, "read", () => fs.readFileSync(source)),
       0o755,
       self,
     );

@@ -1,5 +1,6 @@
 // Reads a page of the audit log, newest first. Records are keyed by sequence number.
 
+import { MINUTE_MS } from "../../base/duration.ts";
 import { utf8Text } from "../../base/bytes.ts";
 import type { Book, StoredAuditRecord } from "../../jobs/auditrecord.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
@@ -8,8 +9,6 @@ import { limits } from "../../limits.ts";
 import type { ColdPages } from "./stores.ts";
 
 type AuditQuery = Extract<Query, { kind: "audit" }>;
-
-const MINUTE_MS = 60_000;
 
 /** A page can be short or even empty and still have a cursor. */
 export async function auditPage(cold: ColdPages, lastOf: (book: Book) => number, query: AuditQuery): Promise<Page<StoredAuditRecord>> {

@@ -1,6 +1,7 @@
 // Finds the times that a backfill would run: the job's current schedule over a past range, minus times that have a completed or live
 // execution or are currently due. A range older than the retained history is rejected, since it's unknown which times ran.
 
+import { DAY_MS } from "../../base/duration.ts";
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
@@ -18,7 +19,6 @@ import type { HistoryReader } from "./stores.ts";
 import { afterEndOf } from "../../definition/afterend.ts";
 import { isSkipNote } from "../../jobs/onerun.ts";
 
-const DAY_MS = 86_400_000;
 const COMPLETED = endings.indexOf("completed");
 const SKIPPED = endings.indexOf("skipped");
 const PER_STEP = 64;

@@ -2,6 +2,7 @@
 // - The list of member problems is replicated, so each problem and its recovery are reported once, even across leader changes.
 // - Only persistent problems count, so a restart raises no alert.
 
+import { DAY_MS } from "../../base/duration.ts";
 import { formatInstant } from "../../base/time.ts";
 import type { Command } from "../../jobs/command.ts";
 import { settingNames, type Trouble } from "../../jobs/tables/settings.ts";
@@ -10,8 +11,6 @@ import { overdueNotices } from "../../planner/overdue.ts";
 import type { System } from "../../system.ts";
 import type { TrustedClock } from "../time/clock.ts";
 import type { HousekeepingParts } from "../upkeep/housekeeping.ts";
-
-const DAY_MS = 86_400_000;
 
 export class Lookout {
   private readonly parts: HousekeepingParts;

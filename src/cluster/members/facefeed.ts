@@ -4,7 +4,7 @@ import { epochOf, type LoginState } from "../../jobs/loginstate.ts";
 import type { State } from "../../jobs/state.ts";
 import { knownTypes, settingNames } from "../../jobs/tables/settings.ts";
 import type { CoreToFace } from "../port.ts";
-import { PrincipalFeed } from "./principalfeed.ts";
+import type { Principal } from "../../jobs/tables/principals.ts";
 
 export class FaceFeed {
   private readonly post: (message: CoreToFace) => void;
@@ -30,5 +30,25 @@ export class FaceFeed {
     if (types === this.types) return;
     this.types = types;
     this.post({ kind: "job_types", types: knownTypes(state.settings) });
+  }
+}
+
+/** The main thread needs each change of a user or token, to authenticate callers and close the streams of revoked ones. */
+class PrincipalFeed {
+  private readonly tell: (rows: readonly Principal[]) => void;
+  private state: State | undefined;
+  private seen = 0;
+
+  constructor(publish: (rows: readonly Principal[]) => void) {
+    this.tell = publish;
+  }
+
+  /** Called after each entry. Sends the full list, since it is small and rarely changes. */
+  look(state: State): void {
+    const { principals } = state;
+    if (state === this.state && principals.changes === this.seen) return;
+    this.state = state;
+    this.seen = principals.changes;
+    this.tell([...principals.rows.values()]);
   }
 }

@@ -29,6 +29,6 @@ export function clockDoubt(nowMs: number, wallMs: number): string | undefined {
     return `this machine's clock is at ${at(wallMs)}, more than 400 days ahead: scheduling continues from ${at(nowMs)}; ${hint}`;
   }
   if (nowMs - wallMs <= limits.clockBehindToldMs) return undefined;
-  const recovery = nowMs - wallMs <= limits.clockMeetsMaxMs ? "10% slower until the clock catches up" : "until the clock is corrected";
-  return `this machine's clock is at ${at(wallMs)}, behind this node's last known time: scheduling continues from ${at(nowMs)}, ${recovery}`;
+  const outlook = nowMs - wallMs <= limits.clockMeetsMaxMs ? "10% slower until the clock catches up" : "until the clock is corrected";
+  return `this machine's clock is at ${at(wallMs)}, behind this node's last known time: scheduling continues from ${at(nowMs)}, ${outlook}`;
 }

@@ -1,12 +1,12 @@
 // Converts the user and token forms to request bodies and equivalent commands, and derives user and token statuses.
 
+import { DAY_MS } from "../../base/duration.ts";
 import { typeable } from "../../base/values.ts";
 import { toIsoDuration } from "../editor/draft.ts";
 import { ALL_NAMESPACES, describeGrant, parseGrants } from "./permissions.ts";
 import type { AccessToken, User } from "../app/types.ts";
 
 export const ROLES = ["viewer", "submitter", "operator", "admin"];
-const DAY_MS = 86_400_000;
 const SOON_MS = 30 * DAY_MS;
 
 /** An empty `space` means all namespaces. */

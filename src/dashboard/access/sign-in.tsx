@@ -5,6 +5,7 @@ import { errorMessage } from "../app/api.ts";
 import { oidcUrl, goToProvider, hasUnsavedInput } from "./oidc.ts";
 import { invitation, me, loginError, signIn, type SignInRequest } from "../app/session.ts";
 import { writeStored, readStored } from "../app/preferences.ts";
+import { ErrorText } from "../ui/page-layout.tsx";
 
 type LoginMethod = "token" | "password" | "code";
 type FormValues = {
@@ -74,11 +75,7 @@ export function SignIn({ again }: { readonly again: boolean }) {
         <h2 id="signin">{invitation.value !== undefined ? "Choose a password" : again ? "You are logged out" : "Log in to Pawl"}</h2>
         <OidcButton />
         <p class="soft">{methodHint(way, again).replace(/^With/, oidcUrl.value === undefined ? "With" : "Or with")}</p>
-        {wrong === undefined ? null : (
-          <p class="failed" role="alert">
-            {wrong}
-          </p>
-        )}
+        <ErrorText error={wrong} look="failed" />
         <Fields way={way} typed={typed} put={put} />
         <div class="acts">
           <button class={oidcUrl.value === undefined ? "first" : undefined} aria-disabled={isBusy}>

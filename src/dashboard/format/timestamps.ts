@@ -1,6 +1,7 @@
 // Formats and parses instants in a time zone, given as a name like Europe/Berlin or as "local".
 
-const DAY_MS = 86_400_000;
+import { DAY_MS } from "../../base/duration.ts";
+
 const formats = new Map<string, Intl.DateTimeFormat>();
 
 function format(atMs: number, zone: string, options: Intl.DateTimeFormatOptions): string {

@@ -11,9 +11,11 @@ import { useTimedJobs } from "../runs/fetch-durations.ts";
 import type { Graph } from "../app/types.ts";
 import { isSlow } from "../runs/usual-duration.ts";
 import { count, duration } from "../format/humanize.ts";
-import { ChainTime } from "./estimate-summary.tsx";
+import type { ComponentChildren } from "preact";
+import { Time } from "../ui/timestamp.tsx";
 import { Section } from "../ui/page-layout.tsx";
 import { State } from "../ui/status-badge.tsx";
+import { MINUTE_MS } from "../../base/duration.ts";
 
 type GraphProps = { readonly graph: Graph; readonly id: string };
 type JobStates = ReadonlyMap<string, GraphStatus & { readonly time: JobTime | undefined }>;
@@ -207,5 +209,37 @@ function List({ graph, id, of, chosen, choose }: ListProps) {
             );
           })}
     </details>
+  );
+}
+
+type ChainTimeProps = { readonly estimate: Estimate | undefined; readonly slowest: JobTime | undefined };
+
+function ChainTime({ estimate, slowest }: ChainTimeProps): ComponentChildren {
+  return (
+    <p class="chain-time">
+      {estimate && <Finish estimate={estimate} />} {slowest && <Slowest time={slowest} />}
+    </p>
+  );
+}
+
+function Finish({ estimate: { id, atMs, isUnderWay, overdue } }: { readonly estimate: Estimate }): ComponentChildren {
+  const at = <Time at={new Date(Math.ceil(atMs / MINUTE_MS) * MINUTE_MS).toISOString()} worded />;
+  return (
+    <>
+      <b>
+        {isUnderWay ? id : `The next run of ${id}`} should finish {atMs - nowMs.value < MINUTE_MS && !overdue ? "within a minute" : at}
+        {overdue && " or later"}.
+      </b>{" "}
+      This is an estimate from the usual run times{overdue && `, but ${overdue} is already taking longer`}.
+    </>
+  );
+}
+
+function Slowest({ time: { id, ms, isRunning, usual } }: { readonly time: JobTime }): ComponentChildren {
+  return (
+    <>
+      The slowest job is <a href={to(["jobs", id])}>{id}</a>: {duration(ms)} {isRunning ? "so far" : "last time"}
+      {usual && <span class={isSlow(ms, usual) ? "warned" : ""}>, usually {duration(usual.ms)}</span>}.
+    </>
   );
 }

@@ -101,7 +101,7 @@ function settingsOf(job: Definition): readonly Setting[] {
   const defaultOverlap = (job.depends_on ?? job.alert) !== undefined ? "queue" : job.schedule === null ? "allow" : "skip";
   const retries =
     retry.max_attempts === 1 ? "none" : `${retry.max_attempts} attempts, first retry after ${formatIsoDuration(retry.initial_delay)}`;
-  const caughtUp = `${misfire.policy === "fire_once" ? "catch up the latest" : "catch up all"}, within ${formatIsoDuration(misfire.within)}`;
+  const catchUp = `${misfire.policy === "fire_once" ? "catch up the latest" : "catch up all"}, within ${formatIsoDuration(misfire.within)}`;
   const restarts = job.delivery === "at_most_once" ? "never run it twice" : "run it again";
   const hasLabels = Object.keys(labels).length > 0;
   return [
@@ -110,7 +110,7 @@ function settingsOf(job: Definition): readonly Setting[] {
     ["If still running when due", overlaps[overlap] ?? overlap, overlap === defaultOverlap],
     ["Concurrency limit", describeLimit(job.max_concurrent, job.concurrency_key, overlap), isDefault("max_concurrent", "concurrency_key")],
     ["Queue", <a href={to(["queues"])}>{job.queue}</a>, job.queue === job.namespace],
-    ["Missed runs", misfire.policy === "skip" ? "don't catch up" : caughtUp, isDefault("misfire")],
+    ["Missed runs", misfire.policy === "skip" ? "don't catch up" : catchUp, isDefault("misfire")],
     ["If the outcome is unknown", restarts, isDefault("delivery")],
     ["Runs on", describePlacement(job), job.placement.tags.length === 0 && job.resources === undefined && job.every_node !== true],
     ["Priority", job.priority, isDefault("priority")],

@@ -8,6 +8,7 @@ import type { Forecast } from "../app/types.ts";
 import { count, formatIsoDuration } from "../format/humanize.ts";
 import { Command, Copy } from "../ui/copy-command.tsx";
 import { Time } from "../ui/timestamp.tsx";
+import { ErrorText } from "../ui/page-layout.tsx";
 
 type Minute = Forecast["busiest"][number];
 
@@ -64,11 +65,7 @@ function GroupCommands({ id, count: groupSize, jitter }: { readonly id: string; 
           <Copy text={listed.text} label={`Copy ${count(listed.lines, "command")}`} />
         )}
       </p>
-      {error === undefined ? null : (
-        <p class="failed" role="alert">
-          {error}
-        </p>
-      )}
+      <ErrorText error={error} look="failed" />
       {listed === undefined ? null : (
         <pre class="payload" tabIndex={0} aria-label="Commands">
           {listed.text}

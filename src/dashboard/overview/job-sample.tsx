@@ -1,8 +1,8 @@
 // Shows a sample of the jobs that are due together, and how many more there are.
 
-import { to } from "../app/router.ts";
 import type { Forecast } from "../app/types.ts";
 import { count } from "../format/humanize.ts";
+import { Link } from "../ui/page-layout.tsx";
 
 type JobSampleProps = { readonly jobs: Forecast["busiest"][number]["jobs"]; readonly of: number; readonly noun?: string };
 
@@ -26,9 +26,7 @@ export function JobSample({ jobs, of, noun = "start" }: JobSampleProps) {
       {jobs.map(({ job_id: id, count: groupSize, followers }, i) => (
         <span key={id}>
           {i === 0 ? "" : ", "}
-          <a class="bare" href={to(["jobs", id])}>
-            {id}
-          </a>
+          <Link path={["jobs", id]}>{id}</Link>
           {followers === undefined ? null : (
             <span class="soft">
               {" "}

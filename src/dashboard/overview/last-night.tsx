@@ -5,16 +5,8 @@ import { allowCached, errorMessage } from "../app/api.ts";
 import { iso, runsAround } from "../runs/finished-runs.ts";
 import { failureCount, fetchPages } from "./failing-jobs.ts";
 import { live, nowMs, refreshCount } from "../app/live-stats.ts";
-import {
-  hasRecovered,
-  describeTally,
-  nightAt,
-  describeNight,
-  describeRecovery,
-  tallyOf,
-  type NightHours,
-  type NightTally,
-} from "./night-totals.ts";
+import { hasRecovered, describeTally, nightAt, describeNight, describeRecovery, tallyOf } from "./night-totals.ts";
+import type { NightHours, NightTally } from "./night-totals.ts";
 import { to } from "../app/router.ts";
 import { zone } from "../app/preferences.ts";
 

@@ -3,15 +3,8 @@
 import { useState } from "preact/hooks";
 import { askPages, errorMessage } from "../app/api.ts";
 import { useQuery } from "../app/use-query.ts";
-import {
-  BOOKS,
-  auditCommand,
-  auditQuery,
-  toDateTimeInput,
-  linkedDescription,
-  describeOrigin,
-  describeAction,
-} from "../access/audit-records.ts";
+import { BOOKS, auditCommand, auditQuery } from "../access/audit-records.ts";
+import { toDateTimeInput, linkedDescription, describeOrigin, describeAction } from "../access/audit-records.ts";
 import { notice } from "../actions/run-action.ts";
 import { useStableList } from "../app/stable-list.ts";
 import { parseLocalTime } from "../format/timestamps.ts";

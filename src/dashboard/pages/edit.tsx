@@ -10,7 +10,7 @@ import { DataTable } from "../ui/data-table.tsx";
 import { Command } from "../ui/copy-command.tsx";
 import { fieldErrorsOf, showFieldErrors, findInvalidInput } from "../editor/text-field.tsx";
 import { FORM_ID, JobForm } from "../editor/job-form.tsx";
-import { ErrorText, Head, Section } from "../ui/page-layout.tsx";
+import { ErrorText, Head, Link, Section } from "../ui/page-layout.tsx";
 import { Managed } from "../jobs/managed-banner.tsx";
 import { navigateAfterSave, currentRoute, to } from "../app/router.ts";
 import { localZone } from "../app/preferences.ts";
@@ -73,14 +73,7 @@ function NewLike({ like }: { readonly like: string | null }) {
   };
   return (
     <>
-      <Head
-        title="New job"
-        trail={
-          <a class="bare" href={to(["jobs"])}>
-            Jobs
-          </a>
-        }
-      >
+      <Head title="New job" trail={<Link path={["jobs"]}>Jobs</Link>}>
         New job{like === null ? "" : ` based on ${like}`}
       </Head>
       {fields === undefined ? null : <JobForm fields={fields} set={set} isNew isChanged={differences(first, fields).length > 0} />}
@@ -103,13 +96,7 @@ function EditHead({ id }: { readonly id: string }) {
       title={`Edit ${id}`}
       trail={
         <>
-          <a class="bare" href={to(["jobs"])}>
-            Jobs
-          </a>{" "}
-          /{" "}
-          <a class="bare" href={to(["jobs", id])}>
-            {id}
-          </a>
+          <Link path={["jobs"]}>Jobs</Link> / <Link path={["jobs", id]}>{id}</Link>
         </>
       }
     >

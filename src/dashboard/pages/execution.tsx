@@ -12,7 +12,7 @@ import { ActionButton, Commands } from "../actions/buttons.tsx";
 import { Attempts } from "../runs/attempts.tsx";
 import { RelatedSections, relatedRows } from "../runs/related-runs.tsx";
 import { FactList, type FactRow } from "../ui/description-list.tsx";
-import { Head, Section, QueryStatus } from "../ui/page-layout.tsx";
+import { Head, Link, QueryStatus, Section } from "../ui/page-layout.tsx";
 import { LastLine } from "../runs/last-line.tsx";
 import { Outputs } from "../runs/output.tsx";
 import { SlowBadge } from "../runs/slow-badge.tsx";
@@ -35,9 +35,7 @@ export function Execution() {
   if (run !== undefined && !isLive && !isOver) setOver(true);
   const trail = (
     <>
-      <a class="bare" href={to(["executions"])}>
-        Runs
-      </a>
+      <Link path={["executions"]}>Runs</Link>
       {run === undefined ? null : (
         <>
           {" "}
@@ -52,18 +50,14 @@ export function Execution() {
   if (run === undefined)
     return (
       <>
-        <Head title={id} trail={trail}>
-          {id}
-        </Head>
+        <Head title={id} trail={trail} />
         <QueryStatus asked={result} what={result.status === 404 ? "This run doesn't exist, or is no longer in the history" : "This run"} />
       </>
     );
   return (
     <>
       <Head title={`${run.job_id} ${run.status}`} trail={trail} below={<Buttons run={run} again={result.again} />}>
-        <a class="bare" href={to(["jobs", run.job_id])}>
-          {run.job_id}
-        </a>{" "}
+        <Link path={["jobs", run.job_id]}>{run.job_id}</Link>{" "}
         {run.warning === undefined ? <b class={run.status}>{statusPhrases[run.status]}</b> : <b class="warned">completed with a warning</b>}
         {took(run)}
       </Head>

@@ -14,10 +14,10 @@ import { useTimedJobs } from "../runs/fetch-durations.ts";
 import type { Execution } from "../app/types.ts";
 import { SLOWER_BY_MS } from "../runs/usual-duration.ts";
 import { count } from "../format/humanize.ts";
+import { HOUR_MS } from "../../base/duration.ts";
 
 const STATUSES = ["queued", "running", "completed", "warned", "failed", "cancelled", "missed", "skipped", "unknown"];
 const SINCE = { hour: "in the last hour", day: "in the last day", week: "in the last week" };
-const HOUR_MS = 3_600_000;
 const sinceMs: Readonly<Record<string, number>> = { hour: HOUR_MS, day: 24 * HOUR_MS, week: 168 * HOUR_MS };
 const PAGE = 100;
 

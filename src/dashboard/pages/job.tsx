@@ -8,7 +8,7 @@ import { useQuery } from "../app/use-query.ts";
 import { atMoment } from "../format/timestamps.ts";
 import { nowMs } from "../app/live-stats.ts";
 import { ActionButton, Commands } from "../actions/buttons.tsx";
-import { Head, Section, QueryStatus } from "../ui/page-layout.tsx";
+import { Head, Link, QueryStatus, Section } from "../ui/page-layout.tsx";
 import { DidItRun } from "../jobs/why-form.tsx";
 import { DependencyGraph } from "../graph/graph.tsx";
 import { DefinitionSection } from "../jobs/definition.tsx";
@@ -35,18 +35,12 @@ export function Job() {
   const chain = useChain(path);
   const { body: job } = result;
   useJobZone(job);
-  const trail = (
-    <a class="bare" href={to(["jobs"])}>
-      Jobs
-    </a>
-  );
+  const trail = <Link path={["jobs"]}>Jobs</Link>;
   if (job === undefined || chain === undefined) {
     const what = result.status === 404 ? "This job doesn't exist, or was deleted" : "This job";
     return (
       <>
-        <Head title={id} trail={trail}>
-          {id}
-        </Head>
+        <Head title={id} trail={trail} />
         <QueryStatus asked={result} what={what} />
       </>
     );

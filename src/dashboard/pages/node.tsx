@@ -8,11 +8,11 @@ import { useQuery } from "../app/use-query.ts";
 import { useStableList } from "../app/stable-list.ts";
 import { ActionButton, Commands } from "../actions/buttons.tsx";
 import { FactList, type FactRow } from "../ui/description-list.tsx";
-import { Empty, Head, Section, QueryStatus } from "../ui/page-layout.tsx";
+import { Empty, Head, Link, QueryStatus, Section } from "../ui/page-layout.tsx";
 import { PauseDetails } from "../cluster/pause-banner.tsx";
 import { NodeState } from "../cluster/node-status.tsx";
 import { RunTable, runId } from "../runs/run-table.tsx";
-import { currentRoute, to } from "../app/router.ts";
+import { currentRoute } from "../app/router.ts";
 import { latestFirst } from "../ui/row-order.ts";
 import { versionLabel } from "../cluster/workers.tsx";
 import type { Execution, WorkerNode } from "../app/types.ts";
@@ -25,17 +25,11 @@ export function Node() {
   const id = currentRoute.value.parts[1] ?? "";
   const result = useQuery<WorkerNode[]>("/nodes", POLL_MS);
   const node = result.body?.find(({ node_id: name }) => name === id);
-  const trail = (
-    <a class="bare" href={to(["cluster"])}>
-      Cluster
-    </a>
-  );
+  const trail = <Link path={["cluster"]}>Cluster</Link>;
   if (node === undefined)
     return (
       <>
-        <Head title={id} trail={trail}>
-          {id}
-        </Head>
+        <Head title={id} trail={trail} />
         <QueryStatus asked={result} what="This node" />
         {result.body === undefined ? null : <Empty>This node doesn't exist, or left more than ten minutes ago.</Empty>}
       </>

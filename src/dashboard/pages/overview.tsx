@@ -3,19 +3,11 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { jobActions, deadLetterActions } from "../actions/actions.ts";
 import { useQuery } from "../app/use-query.ts";
-import {
-  JOBS_MAX,
-  sortByFailure,
-  findFailing,
-  findUnhandled,
-  failureCount,
-  failedRuns,
-  failingSince,
-  failureSummary,
-} from "../overview/failing-jobs.ts";
+import { JOBS_MAX, sortByFailure, findFailing, findUnhandled } from "../overview/failing-jobs.ts";
+import { failureCount, failedRuns, failingSince, failureSummary } from "../overview/failing-jobs.ts";
+import type { FailingJob } from "../overview/failing-jobs.ts";
 import { useFrozenRows, useFreeze } from "../app/stable-list.ts";
 import { lastRun } from "../jobs/last-run.ts";
-import type { FailingJob } from "../overview/failing-jobs.ts";
 import { ELECTING, areStatsForbidden, live, nowMs, leaderStatus } from "../app/live-stats.ts";
 import { ActionButton } from "../actions/buttons.tsx";
 import { DataTable } from "../ui/data-table.tsx";

@@ -13,6 +13,7 @@ import { LastLine } from "./last-line.tsx";
 import { SlowBadge } from "./slow-badge.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
+import { Link } from "../ui/page-layout.tsx";
 
 export const runId = ({ execution_id: id, job_id: job, scheduled_at: due }: Execution): string => id ?? `${job} ${due}`;
 
@@ -108,13 +109,7 @@ function Row({ run, rows, times, ofJob, hasEnd, isGone }: RowProps) {
         </td>
       )}
       <td class="fit">
-        {id === null ? (
-          due
-        ) : (
-          <a class="bare" href={to(["executions", id])}>
-            {due}
-          </a>
-        )}
+        {id === null ? due : <Link path={["executions", id]}>{due}</Link>}
         {many > 1 ? `, ${many.toLocaleString("en")} times` : ""}
       </td>
       {hasEnd ? <td class="fit soft later">{isOpen(run) ? "not yet" : <Time at={run.end_time ?? run.scheduled_at} seconds />}</td> : null}

@@ -4,6 +4,7 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { Command } from "./copy-command.tsx";
 import { confirmLeaving } from "../app/unsaved-changes.ts";
+import { ErrorText } from "./page-layout.tsx";
 
 type FormDialogProps = {
   readonly title: string;
@@ -37,11 +38,7 @@ export function FormDialog({ title, children, error, command, label, isReady, su
       <form onSubmit={send}>
         <h2 id="question">{title}</h2>
         {children}
-        {error === undefined ? null : (
-          <p class="failed" role="alert">
-            {error}
-          </p>
-        )}
+        <ErrorText error={error} look="failed" />
         {command === undefined ? null : <Command text={command} />}
         <div class="acts">
           <button class="first" aria-disabled={!isReady}>

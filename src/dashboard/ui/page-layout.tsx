@@ -2,13 +2,14 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
+import { to } from "../app/router.ts";
 import type { QueryResult } from "../app/use-query.ts";
 
 type Children = { readonly children?: ComponentChildren };
 
 type HeadProps = Children & { readonly title: string; readonly trail?: ComponentChildren; readonly below?: ComponentChildren };
 
-export function Head({ title, trail, children, below }: HeadProps) {
+export function Head({ title, trail, children = title, below }: HeadProps) {
   useEffect(() => {
     document.title = `${title} · Pawl`;
   }, [title]);
@@ -18,6 +19,15 @@ export function Head({ title, trail, children, below }: HeadProps) {
       <h1 id="title">{children}</h1>
       {below}
     </div>
+  );
+}
+
+/** A link to another page, styled like the text around it. */
+export function Link({ path, children }: Children & { readonly path: readonly string[] }) {
+  return (
+    <a class="bare" href={to(path)}>
+      {children}
+    </a>
   );
 }
 
@@ -68,9 +78,9 @@ export function Empty({ children }: Children) {
   return <p class="note soft">{children}</p>;
 }
 
-export function ErrorText({ error }: { readonly error: string | undefined }) {
+export function ErrorText({ error, look = "why" }: { readonly error: string | undefined; readonly look?: "why" | "failed" }) {
   return error === undefined ? null : (
-    <p class="why" role="alert">
+    <p class={look} role="alert">
       {error}
     </p>
   );

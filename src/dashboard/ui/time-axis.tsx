@@ -8,10 +8,10 @@ import { nowMs } from "../app/live-stats.ts";
 import { currentRoute, to } from "../app/router.ts";
 import { spans, ticksOf, packLabels, type Scale, type SpanName, type Step } from "./time-scale.ts";
 import { zone } from "../app/preferences.ts";
+import { DAY_MS } from "../../base/duration.ts";
 
 const WIDTH = 1000;
 const LINE = 86;
-const DAY_MS = 86_400_000;
 /** The widths of the "now" marker and of an hour label, as fractions of the chart. */
 const FLAG = 0.08;
 const HOUR = 0.045;

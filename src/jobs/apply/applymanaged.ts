@@ -4,15 +4,8 @@ import { ByteReader, utf8Text } from "../../base/bytes.ts";
 import { digest } from "../../base/checksum.ts";
 import { limits } from "../../limits.ts";
 import { decodeDefinition, type Definition } from "../definition.ts";
-import {
-  ownCommit,
-  type ApplyBegin,
-  type ApplyStep,
-  type ItemRow,
-  type ManagedItemState,
-  type ManagedItem,
-  type SetRow,
-} from "../managed.ts";
+import { ownCommit } from "../managed.ts";
+import type { ApplyBegin, ApplyStep, ItemRow, ManagedItemState, ManagedItem, SetRow } from "../managed.ts";
 import { refused, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";

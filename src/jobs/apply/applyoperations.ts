@@ -5,6 +5,7 @@
 //      changed, counted as refused, or gone.
 // (W4) Pause and resume update only the job's row, not its definition.
 
+import { DAY_MS } from "../../base/duration.ts";
 import type { ByteReader } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
 import { coldKeys } from "../tables/cold.ts";
@@ -19,8 +20,6 @@ import { cancel, current, notAnInstant, pauseRow, resumeRow, trigger } from "./a
 import { redrive } from "./applyfailures.ts";
 import { makeExecution, origin } from "./executions.ts";
 import { copiesReached, copyRefusal } from "./operationcopies.ts";
-
-const DAY_MS = 86_400_000;
 
 export function applyBegin(state: State, body: ByteReader, index: number): Reply {
   const fields = JSON.parse(body.string()) as OperationFields;

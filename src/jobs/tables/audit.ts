@@ -3,6 +3,7 @@
 // (B1) In `work`, only the first few changes of a kind per minute get their own records. The rest become one summary record, so changing a
 //      million jobs doesn't write a million rows.
 
+import { MINUTE_MS } from "../../base/duration.ts";
 import { utf8Bytes, type ByteReader, type ByteWriter } from "../../base/bytes.ts";
 import { digest } from "../../base/checksum.ts";
 import { formatInstant } from "../../base/time.ts";
@@ -13,7 +14,6 @@ import { coldKeys, type ColdRows } from "./cold.ts";
 type Chain = { number: number; hash: string };
 type Tally = { seen: number; first: AuditEvent | undefined; more: number; last: string };
 
-const MINUTE_MS = 60_000;
 const INITIAL_HASH = "";
 
 export function hashRecord(record: StoredAuditRecord): string {

@@ -3,33 +3,20 @@
 import { nearest } from "../../base/didyoumean.ts";
 import { WEEKDAYS } from "../expression.ts";
 import { zoneNamed } from "../zone.ts";
+import { DATE, DURATION, END, INTERVAL, MONTH, MONTH_NAMES, NTH, NTH_NAMES } from "./vocabulary.ts";
+import { NUMBER, OF_MONTH, ORDINAL, TIME, TO, UNIT_MS, WEEKDAY } from "./vocabulary.ts";
 import {
-  DATE,
   dayStartMs,
-  DURATION,
   durationMs,
-  END,
-  INTERVAL,
   itemsOf,
   listOf,
-  MONTH,
-  MONTH_NAMES,
-  NTH,
-  NTH_NAMES,
-  NUMBER,
   numberIn,
   numbersIn,
-  OF_MONTH,
-  ORDINAL,
   rangesOf,
   scales,
   secondOfDay,
   secondsOfDay,
-  TIME,
-  TO,
-  UNIT_MS,
   phraseError,
-  WEEKDAY,
 } from "./vocabulary.ts";
 
 /** A local date and time, as if its zone were UTC. */

@@ -1,5 +1,6 @@
 // Turns the clauses of a recurring phrase into cron expressions or an interval, and rejects ambiguous phrases.
 
+import { MINUTE_MS } from "../../base/duration.ts";
 import { formatDuration, formatInstant } from "../../base/time.ts";
 import { limits } from "../../limits.ts";
 import { instantOfLocal } from "../zone.ts";
@@ -9,7 +10,6 @@ import { phraseError } from "./vocabulary.ts";
 /** One schedule in its API form. */
 export type PhraseRule = { readonly cron?: string; readonly every?: string; readonly anchor?: string; readonly timezone?: string };
 
-const MINUTE_MS = 60_000;
 const DAY_MINUTES = 1440;
 const DAY_MS = DAY_MINUTES * MINUTE_MS;
 const WEEK_MS = 7 * DAY_MS;

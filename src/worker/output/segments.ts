@@ -2,13 +2,13 @@
 // named after their expiry, and all others use plain ones. When space runs out, the oldest plain segment is evicted, unless timed segments
 // take up more than half of the space.
 
+import { SECOND_MS } from "../../base/duration.ts";
 import { limits } from "../../limits.ts";
 
 /** `untilMs` is 0 for a plain segment. A closed segment takes no more writes. */
 export type OutputSegment = { readonly number: number; readonly untilMs: number; bytes: number; isClosed: boolean };
 
 const NAME = /^(\d{8})(?:-until-(\d{1,15}))?\.out$/;
-const SECOND_MS = 1_000;
 
 export function segmentName({ number, untilMs }: OutputSegment): string {
   return `${String(number).padStart(8, "0")}${untilMs === 0 ? "" : `-until-${untilMs}`}.out`;

@@ -1,5 +1,6 @@
 // Expands an iCalendar recurrence rule (RFC 5545, 3.3.10) into days, such as the fourth Thursday in November. Days count from 1970-01-01.
 
+import { DAY_MS } from "../../../base/duration.ts";
 import type { PawlError } from "../../../base/errors.ts";
 
 export type RecurrenceBounds = {
@@ -28,7 +29,6 @@ type Rule = {
   readonly positions: readonly number[] | undefined;
 };
 
-const DAY_MS = 86_400_000;
 const WEEKDAYS = ["SU", "MO", "TU", "WE", "TH", "FR", "SA"];
 const FREQUENCIES = ["DAILY", "WEEKLY", "MONTHLY", "YEARLY"];
 const KNOWN = ["FREQ", "INTERVAL", "COUNT", "UNTIL", "BYMONTH", "BYMONTHDAY", "BYYEARDAY", "BYDAY", "BYSETPOS", "WKST"];

@@ -13,17 +13,9 @@ const overlaps: ReadonlyMap<string, string> = new Map([
   ["Replace", "cancel_running"],
 ]);
 const BACKOFF_LIMIT_DEFAULT = 6;
-/** The last two only control how long Kubernetes keeps finished pods. */
-const CRON_JOB_FIELDS = [
-  "schedule",
-  "timeZone",
-  "concurrencyPolicy",
-  "startingDeadlineSeconds",
-  "suspend",
-  "jobTemplate",
-  "successfulJobsHistoryLimit",
-  "failedJobsHistoryLimit",
-];
+/** These only control how long Kubernetes keeps finished pods. */
+const POD_HISTORY = ["successfulJobsHistoryLimit", "failedJobsHistoryLimit"];
+const CRON_JOB_FIELDS = ["schedule", "timeZone", "concurrencyPolicy", "startingDeadlineSeconds", "suspend", "jobTemplate", ...POD_HISTORY];
 const JOB_FIELDS = [
   "template",
   "backoffLimit",

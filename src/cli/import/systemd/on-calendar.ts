@@ -1,6 +1,7 @@
 // Converts systemd calendar events and time spans (systemd.time(7)) to equivalent schedules. In systemd, both the weekday and the date must
 // match, a time in a DST gap is skipped, and a time that DST repeats runs once.
 
+import { DAY_MS } from "../../../base/duration.ts";
 import { weekdayNames } from "../../../schedule/holidays.ts";
 import { zoneOf } from "../../../schedule/zone.ts";
 import { ascending, cronListOf, isAffectedByDst, stepped, unreadable, windowOf, zoneField, type YearWindow } from "../cron-fields.ts";
@@ -30,7 +31,6 @@ const shorthands: ReadonlyMap<string, string> = new Map([
   ...["yearly", "annually", "anually"].map((word) => [word, "01-01"] as const),
   ...["semiannually", "semi-annually", "biannually", "bi-annually"].map((word) => [word, "01,07-01"] as const),
 ]);
-const DAY_MS = 86_400_000;
 const units: readonly (readonly [RegExp, number])[] = [
   [/^(?:usec|[uµμ]s)$/, 0.001],
   [/^(?:msec|ms)$/, 1],

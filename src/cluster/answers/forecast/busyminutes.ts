@@ -1,5 +1,6 @@
 // Finds a forecast's busiest minutes and the jobs behind them. Results are cached, as later queries mostly hit the same minutes.
 
+import { MINUTE_MS } from "../../../base/duration.ts";
 import { withDays } from "../../../planner/calendars.ts";
 import { scheduleOnce } from "../../../schedule/schedule.ts";
 import type { State } from "../../../jobs/state.ts";
@@ -7,7 +8,6 @@ import type { BusyMinute } from "../../../jobs/views.ts";
 import type { ComputedForecast } from "./forecast.ts";
 import type { Slices } from "../slices.ts";
 
-const MINUTE_MS = 60_000;
 const TOP_MINUTES = 5;
 const TOP_JOBS = 3;
 const STEP_GROUPS = 16;

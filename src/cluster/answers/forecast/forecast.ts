@@ -3,6 +3,7 @@
 // - A dependent job is counted in the minute when the head of its chain is due.
 // - Paused jobs are excluded. Overlap skips can't be predicted.
 
+import { MINUTE_MS } from "../../../base/duration.ts";
 import { withDays } from "../../../planner/calendars.ts";
 import { scheduleOnce, type DueTimes } from "../../../schedule/schedule.ts";
 import { jobFlags } from "../../../jobs/tables/jobtable.ts";
@@ -13,7 +14,6 @@ import { matchesDemand, needOf, type Wanted } from "../../../jobs/views/demand.t
 import { limits } from "../../../limits.ts";
 import { ChainHeads } from "./chainheads.ts";
 
-const MINUTE_MS = 60_000;
 /** Kept small because steps are ten times slower just after startup. */
 const STEP_ROWS = 256;
 /** Per-step limits: cron times computed, cron expressions started, and minutes updated for interval jobs. */

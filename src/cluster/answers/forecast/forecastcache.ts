@@ -4,6 +4,7 @@
 //      is spent. An uncached forecast ignores the budget, as long as the cache has room.
 // (F3) With millions of jobs a forecast takes a few hundred milliseconds, so the cache is warmed shortly after startup.
 
+import { MINUTE_MS } from "../../../base/duration.ts";
 import { PawlError } from "../../../base/errors.ts";
 import type { State } from "../../../jobs/state.ts";
 import type { Space } from "../../../jobs/tables/groups.ts";
@@ -14,8 +15,6 @@ import type { System } from "../../../system.ts";
 import { BusyMinutes } from "./busyminutes.ts";
 import { ForecastBuilder, type ComputedForecast } from "./forecast.ts";
 import type { Slices } from "../slices.ts";
-
-const MINUTE_MS = 60_000;
 
 type CacheEntry = { readonly forecast: ComputedForecast; readonly busy: BusyMinutes; readonly asOfMs: number; readonly untilMs: number };
 type ForecastFilter = {

@@ -2,6 +2,7 @@
 // (A1) It only stores per-minute deltas of the existing event counters, so its cost is constant and it never reads the history.
 // (A2) Entries are assigned to minutes by the cluster clock. A restart resets the counts; `sinceMs` marks where they begin.
 
+import { MINUTE_MS } from "../../../base/duration.ts";
 import { eventCode } from "../../../jobs/tables/eventlog.ts";
 import type { Space } from "../../../jobs/tables/groups.ts";
 import type { ActivityCounts, ActivityView } from "../../../jobs/views.ts";
@@ -14,7 +15,6 @@ import { NamespaceActivity } from "../namespaces/activity.ts";
 export const activityKinds = ["started", "completed", "failed", "cancelled", "missed", "skipped", "unknown"] as const satisfies
   readonly (keyof ActivityCounts)[];
 
-const MINUTE_MS = 60_000;
 const MINUTES = 8 * 1_440;
 
 const codes = activityKinds.map((kind) => eventCode[`execution.${kind}`]);

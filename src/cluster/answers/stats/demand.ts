@@ -3,6 +3,7 @@
 // (D2) Only the leader knows what is waiting. Without it the query fails, since a guess could shut down workers that are needed.
 // (D3) Upcoming runs come from the forecast, starting at the next whole minute. Anything due earlier will soon be waiting or running.
 
+import { MINUTE_MS } from "../../../base/duration.ts";
 import { PawlError } from "../../../base/errors.ts";
 import type { State } from "../../../jobs/state.ts";
 import type { Query, Waits } from "../../../jobs/views.ts";
@@ -10,8 +11,6 @@ import { matchesDemand, machinesFor, runStats, slotsFor, type DemandView } from 
 import { limits } from "../../../limits.ts";
 import type { System } from "../../../system.ts";
 import type { Forecasts } from "../forecast/forecastcache.ts";
-
-const MINUTE_MS = 60_000;
 
 type DemandQuery = Extract<Query, { readonly kind: "demand" }>;
 type Leader = { now(): Promise<Waits | undefined> };

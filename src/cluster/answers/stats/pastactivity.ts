@@ -1,5 +1,6 @@
 // Lazily rebuilds the activity from before startup by reading the history backward, as far as time and memory limits allow.
 
+import { DAY_MS, MINUTE_MS } from "../../../base/duration.ts";
 import { PawlError } from "../../../base/errors.ts";
 import { endings, type HistoryRow } from "../../../jobs/history.ts";
 import type { State } from "../../../jobs/state.ts";
@@ -11,8 +12,6 @@ import { namespaceOf } from "../namespaces/visibility.ts";
 import type { Slices } from "../slices.ts";
 import type { HistoryReader } from "../stores.ts";
 
-const MINUTE_MS = 60_000;
-const DAY_MS = 86_400_000;
 const RETENTION_MS = 8 * DAY_MS;
 /** Each row holds a minute, a namespace number and the counts. */
 const WIDTH = 2 + activityKinds.length;
