@@ -8,16 +8,21 @@ const under = (folder, names) => names.split(" ").map((name) => `${folder}/${nam
 /** Path prefixes under test/, slowest first. A file belongs to the first part that matches it. */
 export const parts = {
   static: ["tidy/", "constants.", "monitoring/promtool.", "bench/tasks."],
-  simulator: ["sim/sim.", "sim/"],
+  simulator: ["sim/sim.", "sim/", ...under("schedule", "oracle days holidays"), "planner/churn.", ...under("jobs", "finished replicas")],
   browser: ["dashboard/pages.", "process/oidc.", ...under("dashboard", "forms search runs night timeline-page")],
   manual: ["docs/typed.", "process/threemachines.", ...under("docs", "examples languages"), "python/"],
-  processes: ["process/", "api/passwords."],
+  processes: [
+    ...under("process", "children recovery roles chaos apply lasting tls"),
+    "process/",
+    ...under("cli", "import onerun recovery rollback"),
+    "api/passwords.",
+  ],
   released: ["released/"],
   bench: under("bench", "smoke peers"),
 };
 
 /** `npm test` runs these, plus every file that isn't in any part. */
-const quick = [...under("process", "failover node"), "dashboard/pages.", ...under("sim", "sim linear causes"), "python/generated."];
+const quick = ["process/failover.", "dashboard/pages.", ...under("sim", "failover crowd linear causes"), "python/generated."];
 /** Slowest first. The remaining folders share one process. */
 const largeFolders = ["api", "cluster", "storage", "cli", "schedule", "jobs", "planner", "worker", "net", "raft", "dashboard"];
 

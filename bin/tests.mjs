@@ -60,7 +60,9 @@ async function runGroup(group, env) {
 
 /** Returns "" if the build fails. test/process/executable.test.ts reports that failure. */
 function buildExecutable() {
-  const { status } = spawnSync(process.execPath, [join(root, "bin", "binary.mjs")], { stdio: ["ignore", "ignore", "inherit"] });
+  console.log("building the executable");
+  const { status, stderr } = spawnSync(process.execPath, [join(root, "bin", "binary.mjs")], { encoding: "utf8" });
+  if (status !== 0) console.error(stderr);
   return status === 0 ? join(root, "dist.binary", "pawl") : "";
 }
 

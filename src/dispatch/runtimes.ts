@@ -1,4 +1,4 @@
-// Corrects an attempt's times if its node's clock was far behind. A small skew is left alone, since either clock could be wrong.
+// Corrects an attempt's times if its node's clock was far behind, trusting only durations. A small skew stays: either clock may be wrong.
 
 import { limits } from "../limits.ts";
 

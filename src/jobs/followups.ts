@@ -28,7 +28,7 @@ export type DeadLetterView = {
   readonly sinceMs: number;
 };
 
-/** Dead letters grouped by error text, ignoring any numbers in it. `jobs` is a sample. */
+/** Dead letters grouped by error text, ignoring ids and numbers other than HTTP statuses and exit codes. `jobs` is a sample. */
 export type FailureView = { readonly error: string; readonly count: number; readonly newestAtMs: number; readonly jobs: readonly string[] };
 
 export type AlertView = {

@@ -17,7 +17,7 @@ export const retentionLimits = {
   archiveBusyBytes: 32 * 1024,
   archiveCalmMs: 250,
   archiveDelayMaxMs: 60_000,
-  /** The usual and maximum number of jobs archived per log entry. Larger batches would be cheaper, but would delay starts. */
+  /** Backlogged jobs archived per log entry, and the cap on the entry's total. Larger batches would be cheaper, but would delay starts. */
   archiveJobs: 2_048,
   archiveJobsMax: 4_096,
 

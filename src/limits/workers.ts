@@ -48,7 +48,7 @@ export const workerLimits = {
   /** Longer than a lease, so that a member that stops because its disk is full gets no further attempt. */
   fullDiskGivenBackMs: 30_000,
   fullDiskGivenBackMax: 3,
-  /** How many times workers can hand back a run that their settings forbid (about four minutes) before attempts start to count. */
+  /** Workers hand back a run that their settings forbid up to this attempt number (about four minutes). Later attempts count. */
   unfitGivenBackMax: 100,
   unfitGivenBackMs: 100,
   /** Handlers that ignored their abort signal and never returned. At this many, the process stops starting runs. */

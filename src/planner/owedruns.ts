@@ -1,4 +1,4 @@
-// Settles a job's pending due times before it changes (H1f). Each is queued with the old definition or recorded in the history.
+// Settles pending due times before a job changes (H1f). Those that would have run are queued with the old definition; others are recorded.
 
 import { runsOfParent } from "../jobs/apply/admission.ts";
 import type { PlanWriter } from "../jobs/items.ts";

@@ -9,7 +9,7 @@ import { sized } from "../support/depth.ts";
 import { layOut, TOKEN, until } from "../support/processes.ts";
 import { BrowserPage, pageWithoutBrowser, type Page } from "./browsing.ts";
 import { awaitRun } from "./chain.ts";
-import { findChromium, withChromium, launch } from "./chromium.ts";
+import { withChromium, launch } from "./chromium.ts";
 import { submitHostile } from "./hostile.ts";
 import { findingsBeforeMidnight, findingsOn } from "./visual-checks.ts";
 import { seeManager } from "./managed.ts";
@@ -37,27 +37,19 @@ async function assertEscaped(page: Page, address: string): Promise<void> {
   assert.equal(await page.count("#page img, #page script, #page pre pre"), 0, address);
 }
 
-async function pageInBrowser(t: TestContext, chromium: string, api: string): Promise<Page> {
-  const browser = await launch(chromium);
-  t.after(() => browser.close());
-  const context = await browser.newContext({ viewport: { width: 1280, height: 900 } });
-  return new BrowserPage(await context.newPage(), api);
-}
-
-async function mainPaths(t: TestContext, chromium?: string): Promise<void> {
+async function mainPaths(t: TestContext): Promise<void> {
   const { nodes, client } = await layOut(t, ["node-a"], `${SETTINGS}[email]\ninbox = "inbox"\n`);
   for (const node of nodes) node.start();
   await nodes[0]?.ready();
   const found = await submitHostile(client);
   const api = nodes[0]?.api ?? "";
-  const page = await (chromium === undefined ? pageWithoutBrowser(t, api) : pageInBrowser(t, chromium, api));
+  const page = await pageWithoutBrowser(t, api);
   await signIn(page);
   const worker = await startIdleWorker([api]);
   for (const [address, wanted] of pagesWith(found)) {
     await page.open(address);
     await page.sees(wanted);
     await assertEscaped(page, address);
-    if (page instanceof BrowserPage && address === "/jobs") assert.deepEqual(await findingsOn(page), []);
   }
   await worker.stop();
   await edit(page, client);
@@ -157,6 +149,6 @@ async function inBrowser(t: TestContext, chromium: string): Promise<void> {
   assert.deepEqual(errors, []);
 }
 
-// `npm test` needs nothing but Node.js, so without a browser it takes the main paths in a simulated DOM.
-if (sized(true, false)) test("the dashboard's main paths", (t) => mainPaths(t, findChromium()));
+// `npm test` needs nothing but Node.js, so it uses a simulated DOM.
+if (sized(true, false)) test("the dashboard's main paths", mainPaths);
 else test("the dashboard, in a browser", { concurrency: 2 }, withChromium(inBrowser));

@@ -1,7 +1,6 @@
 // Accessibility and layout checks: screen readers, both themes, phones and zoom.
 
 import { AxeBuilder } from "@axe-core/playwright";
-import { sized } from "../support/depth.ts";
 import type { BrowserPage } from "./browsing.ts";
 
 const DESKTOP = { width: 1280, height: 900 };
@@ -31,10 +30,8 @@ async function axeOn(page: BrowserPage, rules: readonly string[] = []): Promise<
 export async function findingsOn(page: BrowserPage): Promise<readonly string[]> {
   const { tab } = page;
   const found = [...(await axeOn(page))];
-  for (const colorScheme of sized<readonly "dark"[]>([], ["dark"])) {
-    await tab.emulateMedia({ colorScheme });
-    found.push(...(await axeOn(page, ["color-contrast"])).map((text) => `${colorScheme}: ${text}`));
-  }
+  await tab.emulateMedia({ colorScheme: "dark" });
+  found.push(...(await axeOn(page, ["color-contrast"])).map((text) => `dark: ${text}`));
   await tab.emulateMedia({ colorScheme: "light" });
   for (const width of WIDTHS_PX) {
     await tab.setViewportSize({ ...DESKTOP, width });

@@ -4,22 +4,19 @@ import assert from "node:assert/strict";
 import { availableParallelism } from "node:os";
 import { describe, it } from "node:test";
 import { limits } from "../../src/limits.ts";
-import { sized } from "../support/depth.ts";
 import { isolate } from "./faults/cuts.ts";
 import { runAll } from "./pool.ts";
 import { runSeed, Simulation } from "./run.ts";
 import type { Order } from "./worker.ts";
 import { WALL_START_MS } from "./world.ts";
 
-const SEEDS = sized(12, 60);
+const SEEDS = 60;
 /** Clocks that were saved at times, in 2099, and in 1970. */
 const EDGE_SEEDS = [33, 41, 52];
-/** Its chains have many joins, which few seeds do. */
-const JOINS_SEED = 19;
 const STORM_MS = 20_000;
 describe("simulation", () => {
   it(`finds no violation in ${SEEDS} seeds`, async (t) => {
-    const seeds = [...new Set([JOINS_SEED, ...Array.from({ length: SEEDS }, (_, i) => SEEDS - i)])];
+    const seeds = Array.from({ length: SEEDS }, (_, i) => SEEDS - i);
     const next = (): Order | undefined => {
       const seed = seeds.pop();
       return seed === undefined ? undefined : { seed, stormMs: STORM_MS, twice: false };
@@ -32,8 +29,7 @@ describe("simulation", () => {
     assert.ok(totals.sum("missed") > SEEDS, "too little came due while nobody was there to prove anything");
     assert.ok(totals.sum("joinRuns") > SEEDS, "too few runs of joins to prove anything");
     for (const what of ["installed snapshot", "wiped"]) assert.ok(totals.count(what) * 10 > SEEDS, `too few: ${what}`);
-    // Any change shifts what a seed draws, so a dozen seeds have these rare faults only by luck.
-    for (const what of sized([], ["worker killed", "worker cut off", "name taken"])) assert.ok(totals.count(what) > 0, `none: ${what}`);
+    for (const what of ["worker killed", "worker cut off", "name taken"]) assert.ok(totals.count(what) > 0, `none: ${what}`);
   });
 
   it("finds none in some days of one node on a small machine, whose power and clock come and go", async () => {
@@ -48,7 +44,7 @@ describe("simulation", () => {
   });
 
   it("replays bit for bit", async () => {
-    for (const seed of sized([7], [7, 8])) {
+    for (const seed of [7, 8]) {
       assert.deepEqual(await runSeed({ seed, stormMs: 8000 }), await runSeed({ seed, stormMs: 8000 }));
     }
   });

@@ -102,7 +102,7 @@ export class Pawl {
    * program, when it is not this one.
    */
   constructor(args: readonly string[], env: Readonly<Record<string, string>> = {}, build = root) {
-    const clean = Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(PAWL|NODE)_/.test(name)));
+    const clean = Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(PAWL|NODE)_(?!COMPILE_CACHE)/.test(name)));
     // What a test has Node load before the program, a clock for example, is not loaded by the executable.
     const isPlain = build === root && env["NODE_OPTIONS"] === undefined;
     const [program, ...first] = isPlain && executable ? [executable] : [process.execPath, join(build, "bin", "pawl")];

@@ -1,4 +1,4 @@
-// Picks the default namespace for new jobs, and authorizes a batch line by line, because the core would reject the whole batch.
+// Picks new jobs' default namespace, and authorizes a batch line by line, as the core would reject it whole. The core checks single jobs.
 
 import { PawlError } from "../../base/errors.ts";
 import { runsPrograms, type Permission } from "../../jobs/access.ts";

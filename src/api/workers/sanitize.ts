@@ -1,15 +1,14 @@
 // Sanitizes the values that job code puts into a worker's call, so one bad value can't fail the call and stop the worker. Lone surrogates
 // become U+FFFD. A result or checkpoint that can't be stored unchanged is dropped with a warning.
 
-import { isObject } from "../../base/values.ts";
 import type { Mend } from "../json.ts";
 
 type Fields = Record<string, unknown>;
 
 /** Runs before schema validation. */
 export const sanitizeCall: Mend = (body, problemOf) => {
-  if (!isObject(body)) return;
-  for (const entry of [body["results"], body["running"]].flat().filter(isObject)) {
+  if (!isFields(body)) return;
+  for (const entry of [body["results"], body["running"]].flat().filter(isFields)) {
     for (const name of ["error", "warning", "output"]) {
       const text = entry[name];
       if (typeof text === "string") entry[name] = text.toWellFormed();
@@ -26,6 +25,10 @@ export const sanitizeCall: Mend = (body, problemOf) => {
     }
   }
 };
+
+function isFields(value: unknown): value is Fields {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
 
 function textsOf(value: unknown): string[] {
   return typeof value === "string" && value !== "" ? [value] : [];

@@ -66,7 +66,7 @@ function makeDue(state: State, copy: number, dueMs: number): void {
   state.jobs.rows.touch(copy);
 }
 
-/** Applies each item only if its job is unchanged since the leader read it (H1). */
+/** Applies each item only if the job and node rows that it relies on are unchanged since the leader read them (H1). */
 export function applyCopies(state: State, body: ByteReader): void {
   const { dated, dropped, added, waiting = [], ended = [] } = JSON.parse(body.string()) as CopiesOrder;
   const { everyNode, jobs, nodes } = state;

@@ -1,4 +1,4 @@
-// Views of the queues that have jobs or settings. Callers see only the queues and counts of the jobs in their own namespaces.
+// Views of the queues that have jobs or settings. Restricted callers get their namespaces' queues and counts, plus the shared settings.
 
 import type { State } from "../state.ts";
 import { DEFAULT_QUEUE } from "../../definition/spec.ts";

@@ -4,7 +4,7 @@
 // (T2) The lease counts from when the acknowledged heartbeat was sent, on the worker's clock, so it expires before the leader's. Without a
 //      lease nothing starts, but running attempts continue (H6, H7).
 // (T4) The worker switches members if its member goes silent or violates the protocol.
-// (T5) It stops all attempts if another worker takes its name, or if it joins a different cluster, where tokens start over.
+// (T5) It stops attempts that are no longer its own: all of them if its name is taken or it joins another cluster, where tokens restart.
 // (T6) With a long `lostAfterMs` it confirms starts at once, since only confirmed ones get that grace (dispatch/unconfirmed.ts).
 
 import { limits } from "../../limits.ts";

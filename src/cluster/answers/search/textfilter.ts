@@ -1,4 +1,4 @@
-// A Bloom filter of the 1-, 2- and 3-grams in one part of the job table. It starts at full size and is halved while it stays sparse.
+// A Bloom filter of the 1- to 3-grams in one job table part. It is halved while it stays sparse, and never rules out an added text.
 
 import { requiredTexts, type Search } from "../../../jobs/views/searchtext.ts";
 import { limits } from "../../../limits.ts";

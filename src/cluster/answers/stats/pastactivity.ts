@@ -1,4 +1,5 @@
 // Lazily rebuilds the activity from before startup by reading the history backward, as far as time and memory limits allow.
+// It counts only records in the state that the node started from. The ring (activity.ts) counts the entries applied since.
 
 import { DAY_MS, MINUTE_MS } from "../../../base/duration.ts";
 import { PawlError } from "../../../base/errors.ts";
