@@ -53,3 +53,26 @@ test("H9: a job that skips late runs has none queued when it is paused or resche
   ];
   for (const change of changes) assert.equal(runsAfterPause(settingNames.halt, spec(hourly, policyClass("skip")), change), 0);
 });
+
+test("H27: a skipped time that passes during a pause stays skipped when another skip is added", () => {
+  const play = new Play(["a"]);
+  play.add("j", spec(hourly, policyClass("fire_all")));
+  play.set(settingNames.halt, { reason: "", by: "admin", atMs: NOON });
+  for (let hour = 0; hour < 2; hour++) {
+    play.pass(HOUR + SECOND);
+    assert.equal(play.ask({ kind: "skip", jobId: "j" }), "changed");
+  }
+  play.set(settingNames.halt, undefined);
+  play.pass(SECOND);
+  assert.equal(play.records("j").filter((record) => record.endsWith("completed")).length, 1);
+});
+
+test("H26: a trigger during a pause waits until a new node's copy is scheduled, so that it reaches every node", () => {
+  const play = new Play(["a"]);
+  play.add("j", everywhere(hourly));
+  play.set(settingNames.halt, { reason: "", by: "admin", atMs: NOON });
+  play.machine.up("b");
+  const trigger = (): unknown[] => [play.ask({ kind: "trigger", jobId: "j" }), play.machine.state.live.pool.count];
+  assert.deepEqual(trigger(), ["stale", 0]);
+  assert.deepEqual(trigger(), ["triggered", 2]);
+});

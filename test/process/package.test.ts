@@ -78,8 +78,7 @@ test("a clone that was never built builds itself before it is packed", async (t)
   mkdirSync(join(clone, "src"));
   writeFileSync(join(clone, "src", "index.ts"), "export const one: number = 1;\n");
   for (const name of ["dashboard", "base/native"]) cpSync(join(root, "src", name), join(clone, "src", name), { recursive: true });
-  writeFileSync(join(clone, "src", "dashboard", "main.tsx"), 'document.title = "Pawl";
-');
+  writeFileSync(join(clone, "src", "dashboard", "main.tsx"), 'document.title = "Pawl";');
   const { stdout } = await run("tar", ["-tzf", await pack(clone, clone)]);
   const compiled = ["dist/index.d.ts", "dist/index.js"];
   const native = readdirSync(join(root, "src/base/native")).map((name) => `dist/base/native/${name}`);

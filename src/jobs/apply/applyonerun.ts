@@ -11,7 +11,7 @@ import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { isAhead } from "../tables/skips.ts";
 import { current, trigger } from "./applychanges.ts";
-import { CopyTimes, passSkipOn } from "./copyskips.ts";
+import { CopyTimes, passSkipOn, recordedUntilMs } from "./copyskips.ts";
 
 /** Input names are validated here, against the exact definition that the run is pinned to (H12). */
 export function applyTriggerWith(state: State, body: ByteReader, index: number): Reply {
@@ -41,7 +41,7 @@ function changeSkips(state: State, job: number, order: SkipOrder): Reply | undef
   const atMs = "add" in order ? order.add : order.remove;
   const passedMs = everyNode.isParent(job) ? new CopyTimes(state, job).passedMs : clockMs;
   if (!isAhead(atMs, passedMs)) return refused("conflict", "that run's time has passed");
-  const ahead = skips.of(job).filter((each) => isAhead(each.atMs, passedMs));
+  const ahead = skips.of(job).filter((each) => isAhead(each.atMs, Math.min(passedMs, recordedUntilMs(state, job))));
   const others = ahead.filter((each) => each.atMs !== atMs);
   const skip = "add" in order ? { atMs, by: order.by, reason: order.reason, askedAtMs: clockMs } : undefined;
   if (skip === undefined) {

@@ -36,16 +36,19 @@ export class CopyTimes {
   }
 }
 
+/** During a break, a job can be overdue. It still needs the skips for times that have passed but have no record yet. */
+export function recordedUntilMs({ version, jobs, clockMs }: State, job: number): number {
+  return version < 4 ? clockMs : Math.min(clockMs, ((jobs.dueAtMs[job] as number) || Number.POSITIVE_INFINITY) - 1);
+}
+
 /** Adds the parent's skip at `atMs` to all copies, or removes it. Past due times must already be recorded. */
 export function passSkipOn(state: State, parent: number, atMs: number, skip: SkipRow | undefined): void {
-  const { everyNode, jobs, skips, clockMs } = state;
+  const { everyNode, skips, clockMs } = state;
   const times = new CopyTimes(state, parent);
   for (const copy of everyNode.copiesOf(parent)) {
     const ownMs = times.on(copy, atMs);
     if (!isAhead(ownMs, clockMs)) continue;
-    // A copy whose node is down may be overdue, and then still needs its past skips.
-    const passedMs = state.version < 4 ? clockMs : Math.min(clockMs, ((jobs.dueAtMs[copy] as number) || Number.POSITIVE_INFINITY) - 1);
-    const others = skips.of(copy).filter((each) => each.atMs !== ownMs && isAhead(each.atMs, passedMs));
+    const others = skips.of(copy).filter((each) => each.atMs !== ownMs && isAhead(each.atMs, recordedUntilMs(state, copy)));
     skips.set(copy, skip === undefined ? others : [...others, { ...skip, atMs: ownMs }]);
   }
 }
@@ -55,11 +58,8 @@ export function inheritSkips(state: State, parent: number, copy: number): void {
   const { skips } = state;
   if (!skips.has(parent)) return;
   const times = new CopyTimes(state, parent);
-  const timed = skips.of(parent).filter(({ atMs }) => atMs !== NEXT_RUN);
-  skips.set(
-    copy,
-    timed.map((skip) => ({ ...skip, atMs: times.on(copy, skip.atMs) })),
-  );
+  const inherited = skips.of(parent).flatMap((skip) => (skip.atMs === NEXT_RUN ? [] : { ...skip, atMs: times.on(copy, skip.atMs) }));
+  skips.set(copy, inherited);
 }
 
 /** The skips that can still take effect (for a parent, on any node). */

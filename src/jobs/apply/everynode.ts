@@ -52,7 +52,7 @@ export class Copier {
     if (everyNode.isEmpty || everyNode.isPassingOn) return false;
     if (!everyNode.isParent(job)) return (everyNode.copies.get(job)?.undatedSinceMs ?? 0) !== 0;
     const isBehind = (copy: number): boolean => this.own.current(state, refOfJob(state, copy)) !== undefined;
-    return everyNode.copiesOf(job).some((copy) => isBehind(copy) && !waitsThrough(state, copy, after));
+    return everyNode.copiesOf(job).some((copy) => this.awaitsCopies(state, copy) || (isBehind(copy) && !waitsThrough(state, copy, after)));
   }
 
   /** Creates, updates or drops copies after a job is created or updated. `carried` has the counts of a replaced parent. */
