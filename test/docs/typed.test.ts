@@ -70,9 +70,9 @@ test("output comparison ignores times and ids, but nothing else", () => {
   assert.ok(matchesOutput("token pawl_x7Yq\n", "token pawl_…\n") && !matchesOutput("token pawl_x\nmore\n", "token pawl_…\n"));
 });
 
-// Most of a page's time is spent waiting for elections and jobs.
-describe("each page works as it is written", { concurrency: 2 }, () => {
-  for (const page of pages.filter(({ path }) => chosen?.includes(basename(path, ".md")) ?? true)) {
+// Most of a page's time is spent waiting for elections and jobs. The slowest pages are near the end of the manual, so start there.
+describe("each page works as it is written", { concurrency: 4 }, () => {
+  for (const page of pages.toReversed().filter(({ path }) => chosen?.includes(basename(path, ".md")) ?? true)) {
     test(page.path, async (t) => {
       const lines = [setupOf(page), ...commandsOf(page).map(({ line }) => line)].join("\n");
       const missing = PROGRAMS.find((name) => lines.includes(`${name} `) && !existsSync(`/usr/bin/${name}`));

@@ -172,7 +172,9 @@ export class Oracle {
   private submitted(key: string, event: StoredEvent, isBack = false): void {
     const { id, schedule, misfire, queue, paused, isUntimed, uid } = this.definition(event.job, event.generation);
     const isFree = isBack || isUntimed;
-    const nextMs = paused || isFree ? 0 : schedule.kind === "at" ? schedule.atMs : dueAfter(schedule, event.atMs);
+    // A copy that had to wait for room also answers for the times that passed meanwhile (H26h).
+    const fromMs = Math.min(event.atMs, this.state.everyNode.copies.get(event.job)?.undatedSinceMs || event.atMs);
+    const nextMs = paused || isFree ? 0 : schedule.kind === "at" ? schedule.atMs : dueAfter(schedule, fromMs);
     const counts = { made: 0, most: runsMaxOf(schedule) };
     const since = { lastMs: 0, sinceMs: event.atMs };
     this.accounts.set(key, { id, schedule, misfire, queue, nextMs, ...since, paused, gone: false, records: 0, ...counts, isFree });
