@@ -39,7 +39,7 @@ export type WorkerOptions = {
   readonly servers: readonly string[];
   /** A token with worker:run in all namespaces. */
   readonly token?: string | undefined;
-  /** A file to read the token from instead. It is reread for each new connection. */
+  /** A file that contains the token, as an alternative to `token`. It is reread for each new connection. */
   readonly tokenFile?: string | undefined;
   /** A CA certificate (PEM) to trust instead of the system's. */
   readonly ca?: string | undefined;
@@ -50,7 +50,7 @@ export type WorkerOptions = {
   readonly plugins?: readonly PluginRow[] | undefined;
   /** Whether to run shell jobs. */
   readonly shell?: boolean | undefined;
-  /** The user that commands run as, instead of this process's own. Implies `shell`, unless that is false. */
+  /** The user to run commands as, instead of this process's user. Setting it enables shell jobs unless `shell` is false. */
   readonly shellUser?: string | undefined;
   /** Whether to run container jobs. Pass an object to set the Docker or Podman socket, or the folders that jobs may mount. */
   readonly container?: boolean | { readonly socket?: string | undefined; readonly mounts?: readonly string[] | undefined } | undefined;
@@ -63,7 +63,7 @@ export type WorkerOptions = {
   readonly tags?: readonly string[] | undefined;
   /** Run only jobs in these namespaces. */
   readonly namespaces?: readonly string[] | undefined;
-  /** The CPUs and memory (MiB) offered to jobs that declare resources. The defaults are based on the machine's. */
+  /** The CPUs and memory (MiB) offered to jobs that declare resources. The defaults are based on what the machine has. */
   readonly cpu?: number | undefined;
   readonly memoryMb?: number | undefined;
   /** How long running attempts get to finish when the worker is stopped. Defaults to 20 s. */
@@ -79,8 +79,8 @@ export type WorkerOptions = {
 export type RunningWorker = {
   readonly name: string;
   /**
-   * Resolves when the worker exits: after stop(), when idle, or with an error if the cluster rejects it. If it ends with an error and your
-   * program never read this or called stop(), the exit code becomes 1.
+   * Resolves when the worker exits: after stop(), when idle, or with an error if the cluster rejects it. An error also sets the process's
+   * exit code to 1, unless your program has read `ended` or called stop().
    */
   readonly ended: Promise<WorkerEnd>;
   /** Stops taking work, gives running attempts the grace period to finish, and disconnects. */
@@ -220,7 +220,7 @@ function guardedFolder(socket = ""): string {
     stdio: ["pipe", "ignore", "ignore"],
   });
   guardian.unref();
-  // The pipe is a socket, which would keep this process alive.
+  // Unref the guardian's stdin, which is a socket and would otherwise keep this process alive.
   if (guardian.stdin instanceof Socket) guardian.stdin.unref();
   return folder;
 }
@@ -353,7 +353,7 @@ class RemoteWorker implements RunningWorker {
     if (reply.error !== undefined) throw new PawlError(reply.error.code, reply.error.message);
   }
 
-  /** A worker has neither the state nor the output, so it asks its member. */
+  /** Asks the connected member for the run details that an alert needs, because a worker stores neither state nor output. */
   private async investigate(executionId: string, withinMs: number): Promise<AlertFindings | undefined> {
     const timeoutMs = withinMs + Math.min(withinMs, limits.alertFetchRelayMs);
     const reply = await this.ask({ kind: "investigate", id: ++this.lastQuestion, executionId, withinMs }, timeoutMs);
@@ -383,7 +383,6 @@ class RemoteWorker implements RunningWorker {
     });
   }
 
-  /** Shuts down gracefully (W1). */
   async stop(): Promise<WorkerEnd> {
     if (this.isStopping) return this.ended;
     this.isStopping = true;

@@ -21,7 +21,7 @@ export type Packed = {
   readonly importModule: (name: string) => Promise<unknown>;
 };
 
-/** As the first argument, this makes the executable run another part instead of the CLI. */
+/** When passed as the first argument, this flag makes the executable run another `Part` instead of the CLI. */
 export const partFlag = "--pawl-part";
 
 export const packed = (globalThis as { pawlPacked?: Packed }).pawlPacked;
@@ -40,7 +40,7 @@ const threads: Readonly<Partial<Record<Part, WorkerOptions>>> = {
 export function startThread(part: Part, workerData?: unknown): Worker {
   const options = { ...threads[part], workerData };
   if (packed !== undefined) return new Worker(packed.boot, { ...options, eval: true, argv: [part, ...packed.folders] });
-  // A thread inherits --input-type, with which Node refuses a file as the entry point.
+  // Use a data: URL, because a thread inherits --input-type, and with that flag Node rejects a file as the entry point.
   const entry = `import ${JSON.stringify(urlOf(part))};`;
   return new Worker(new URL(`data:text/javascript,${encodeURIComponent(entry)}`), options);
 }

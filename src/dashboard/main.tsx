@@ -220,6 +220,6 @@ startClock();
 listenToKeys({ findJob, findAnything });
 const root = document.getElementById("page");
 if (root !== null) render(<App />, root);
-// Must run before the router, because it removes the login code from the URL.
+// Start the session first, so that the login code is gone from the URL before the router reads it.
 void startSession();
 startRouter();

@@ -1,4 +1,4 @@
-// Intervals that count from the end of a run. The next due time is a simple sum, so the entry that ends the run can compute it.
+// Intervals measured from the end of a run. The next due time is a simple sum, so the state machine computes it when the run ends.
 
 import type { SharedSchedule } from "./stored.ts";
 import type { WhenSpec } from "./spec.ts";

@@ -75,7 +75,7 @@ export function meaningOf({ ranges, other }: CodeRules, code: number, isSuccess:
   return ranges.find(({ from, to }) => from <= code && code <= to)?.meaning ?? (isSuccess ? "ok" : (other ?? "retry"));
 }
 
-/** A comma after a meaning separates two rules. Any other comma separates the codes of one rule. */
+/** Splits the text into rules. A comma after a meaning, like "ok", ends a rule. Any other comma separates a rule's codes. */
 function splitRules(text: string, field: CodeField): readonly string[] {
   const spaced = text
     .toLowerCase()

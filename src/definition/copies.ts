@@ -4,7 +4,7 @@ import type { JobSpec } from "./spec.ts";
 
 const NODE_TAG = "node:";
 
-/** Every node has this tag, though its settings don't list it. */
+/** Returns the tag that identifies one node. Each node has its own such tag, without listing it in its settings. */
 export function nodeTag(node: string): string {
   return NODE_TAG + node;
 }
@@ -26,7 +26,7 @@ export function splitCopyId(jobId: string): { readonly parentId: string; readonl
   return at < 0 ? undefined : { parentId: jobId.slice(0, at), node: jobId.slice(at + 1) };
 }
 
-/** A copy inherits every field. Its class keeps `everyNode`, so a cheap class check rules out ordinary jobs. */
+/** Builds a node's copy from the parent's spec. It keeps `everyNode`, so a cheap class check can tell it from ordinary jobs. */
 export function copySpec(parent: JobSpec, node: string, paused: boolean): JobSpec {
   return { ...parent, paused, class: { ...parent.class, placement: { tags: [nodeTag(node)], mode: "all" } } };
 }

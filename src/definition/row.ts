@@ -31,7 +31,7 @@ export type FieldRow = {
   readonly minMs?: number;
   /** Defaults to 30 days. */
   readonly maxMs?: number;
-  /** The value that the stored form leaves out (empty by default). Stored jobs depend on it, so it must never change. */
+  /** A field with this value (empty by default) isn't stored. Stored jobs depend on the value, so it must never change. */
   readonly omitted?: unknown;
   /** The value used when a caller doesn't set the field. Defaults to `omitted`, but may change between releases. */
   readonly default?: unknown;
@@ -39,7 +39,7 @@ export type FieldRow = {
   readonly optional?: true;
   /** The field can only be set when the job is created. */
   readonly fixed?: true;
-  /** The state version that introduced the field or, with `isNew`, the values that match it. */
+  /** The state version that introduced the field. If `isNew` is set, only the values that it accepts need this version. */
   readonly since?: number;
   readonly isNew?: (value: unknown, namespace: string) => boolean;
   readonly flag?: string;

@@ -161,8 +161,8 @@ function ruleFrom(stored: StoredRule): RuleSpec {
 }
 
 /**
- * The key that interns equal schedules, or "" for a one-shot. An interval's phase lives in each job's due time, not in the key. For
- * dependent jobs and alerts, the text isn't interned but is used to link them up (apply/dependencies.ts).
+ * Returns the key used to intern equal schedules, or "" for a one-shot. It omits an interval's phase, which each job's due time holds. For
+ * dependent jobs and alerts, the text isn't interned: it links them to their triggers (apply/dependencies.ts).
  */
 export function scheduleText(schedule: WhenSpec): string {
   if (schedule.kind === "at" || schedule.kind === "boot") return "";

@@ -7,7 +7,7 @@ import { rulesOf } from "../jobs/versions.ts";
 import { limits } from "../limits.ts";
 import type { AttachRefusal } from "../worker/remote/messages.ts";
 
-/** `known` is the newest session of this attachment that the relaying member has applied. */
+/** `known` is this attachment's newest session, according to the log entries that the relaying member has applied. */
 export type AttachMessage = { readonly kind: "attach"; readonly known: number } & Omit<AttachFields, "replaces">;
 
 /** `silentMs` is the time since the session that holds the name was last heard from. */

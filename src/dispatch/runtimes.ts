@@ -1,4 +1,4 @@
-// Corrects an attempt's times if its node's clock was far behind, trusting only durations. A small skew stays: either clock may be wrong.
+// Corrects an attempt's times, keeping its duration, if its node's clock was far behind. Small skews are left, as either clock may be off.
 
 import { limits } from "../limits.ts";
 
@@ -8,6 +8,6 @@ export type RunTimes = { readonly startAtMs: number; readonly endAtMs: number };
 export function runTimes(reported: RunTimes, startedAtMs: number): RunTimes {
   const { startAtMs, endAtMs } = reported;
   if (startAtMs === 0 || startAtMs >= startedAtMs - limits.clockSkewMaxMs) return reported;
-  // The clock may have been corrected during the attempt.
+  // Keep a plausible end time as it is, since the node's clock may have been corrected during the attempt.
   return { startAtMs: startedAtMs, endAtMs: endAtMs < startedAtMs ? startedAtMs + Math.max(0, endAtMs - startAtMs) : endAtMs };
 }

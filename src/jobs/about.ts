@@ -3,7 +3,7 @@
 import { ByteWriter, utf8Text } from "../base/bytes.ts";
 import type { DueSpan } from "./spans.ts";
 
-/** Refers to a finished execution by history ordinal and index into `endings`. `KEPT` is added if its result was stored. */
+/** A finished execution: its history ordinal, and an index into `endings`. `KEPT` is added to the index if a result was stored. */
 export type EndRef = readonly [ordinal: number, ending: number];
 export const KEPT = 8;
 
@@ -14,7 +14,7 @@ export type About = {
   readonly redriveOf?: number;
   /** The upstream runs, in the order that the job lists its dependencies. */
   readonly after?: readonly EndRef[];
-  /** The runs of the chain's first job that this run covers. A list, so the format can support chains with several roots. */
+  /** Which runs of the chain's root job this run covers. It is a list so that the format can support several roots. */
   readonly spans?: readonly [DueSpan];
   /** All inputs, including defaults. Present only if the trigger set at least one. */
   readonly inputs?: Readonly<Record<string, string>>;
@@ -37,7 +37,7 @@ export type Aside = { readonly atMs: number; readonly by: string; readonly reaso
 export type News = {
   readonly events: readonly StoredNewsEvent[];
   readonly more: number;
-  /** Breaks down `more`: events superseded by a listed one on the same subject, and other recoveries. Since state version 4. */
+  /** Parts of `more`: `repeats` were superseded by a listed event; `recoveries` are other recoveries. Since state version 4. */
   readonly counted?: { readonly repeats: number; readonly recoveries: number } | undefined;
   readonly undelivered?: Undelivered | undefined;
 };
@@ -60,7 +60,7 @@ export type StoredNewsEvent = {
   readonly executionId?: string | undefined;
   readonly scheduledAtMs?: number | undefined;
   readonly attempts?: number | undefined;
-  /** Marks a `failed` event whose outcome is unknown. `text` can't show this, as jobs write their own errors. Since state version 4. */
+  /** Marks a `failed` event whose outcome is unknown. Not inferred from `text`, which a job can set freely. Since state version 4. */
   readonly isUnknown?: boolean | undefined;
   /** The error or problem description, or "" if there is none. */
   readonly text: string;
@@ -69,7 +69,7 @@ export type StoredNewsEvent = {
 /** An upstream execution, as passed to the dependent job's executor. */
 export type UpstreamRun = {
   readonly jobId: string;
-  /** Absent when its record has aged out, or is not on this node yet. */
+  /** Absent if the execution's history record has expired or hasn't reached this node yet. */
   readonly executionId?: string | undefined;
   readonly status: string;
   /** The result as JSON, if it was kept. */

@@ -27,7 +27,7 @@ const operator: readonly Permission[] = [...submitter, "settings:write", "secret
 const admin: readonly Permission[] = [...operator, "access:admin", "audit:read"];
 
 export const roles = { viewer, submitter, operator, admin } as const;
-/** Permissions that the admin role includes only as admin@*, because they affect all namespaces or are just as powerful. */
+/** Permissions that only admin@* includes, not a namespace's admin role, because they give power over all namespaces. */
 const globalAdminOnly: readonly Permission[] = ["cluster:admin", "shell:write", "worker:run"];
 
 /** Whether this job type runs programs on the node's machine, which requires shell:write. */

@@ -32,13 +32,13 @@ export function messageOf({ cold }: State, sequence: number): News | undefined {
   return news?.events[0]?.event === "test" ? undefined : news;
 }
 
-/** Whether a live execution of an alert carries events. Only a redrive can be either a message or a test. */
+/** Whether an alert's live execution is a real message rather than a test. A redrive can be either, so it needs a lookup. */
 export function isMessage(state: State, slot: number): boolean {
   const origin = state.live.originOf(slot);
   return origin === SCHEDULED || (origin !== TRIGGER && messageOf(state, state.live.sequence[slot] as number) !== undefined);
 }
 
-/** An alert that has changed gets no extended retries, because its events are better sent in a new message. */
+/** Whether a message gets extended retries. It doesn't if its alert was edited, as the events are better sent in a new message. */
 function hasLongRetry(state: State, slot: number): boolean {
   const { live, jobs } = state;
   const job = live.job[slot] as number;
@@ -51,7 +51,7 @@ function hasLongRetry(state: State, slot: number): boolean {
 /** Returns the job's policies, with extended retries if this execution is an alert message that qualifies. */
 export function withPatience(state: State, slot: number, spec: ClassSpec): ClassSpec {
   if (state.version < 3 || !hasLongRetry(state, slot)) return spec;
-  // A receiver that accepts the connection and never answers would otherwise hold up all later events for an hour.
+  // Shorten the default timeout, or a receiver that accepts the connection but never answers would delay later events by an hour.
   const capsTimeout = spec.jobType === "http" && spec.timeoutMs === limits.timeoutDefaultMs;
   const retry = { ...spec.retry, maxAttempts: limits.attemptsMax };
   return { ...spec, retry, timeoutMs: capsTimeout ? limits.alertRequestTimeoutMs : spec.timeoutMs };

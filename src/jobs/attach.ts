@@ -21,7 +21,7 @@ export type WorkerOffer = {
   readonly version: string;
   /** The worker exits after being idle for a while, so other workers get work first. */
   readonly leavesIdle?: boolean | undefined;
-  /** The machine's boot id. The member copies it from a header, which older members ignore. */
+  /** The machine's boot id. The worker sends it in an HTTP header, which older members ignore. */
   readonly bootId?: string | undefined;
   readonly cpuMilli: number;
   readonly memoryMib: number;
@@ -36,7 +36,7 @@ export type AttachFields = {
   readonly turn: number;
   /** The worker's previous session as the leader saw it, or 0 if it had none. */
   readonly replaces: number;
-  /** The highest token that the worker has received. Its attempts with higher tokens never started. */
+  /** The highest fencing token that the worker has received. Attempts assigned to it with higher tokens never started. */
   readonly newest: number;
   readonly slots: number;
   /** How long the worker can be silent before its attempts are considered lost. */

@@ -1,5 +1,5 @@
-// Decides which changes leave a job due while its queue or the cluster is paused, or a copy's node is down (H9). The misfire policy applies
-// only afterward, once the delay is known. The state machine and the leader must agree on this.
+// Decides whether a job's overdue runs stay pending if it is changed while its queue or the cluster is paused, or a copy's node is down
+// (H9). The misfire policy applies later, once the delay is known. The state machine and the leader must decide alike.
 
 import { specFrom } from "../definition/stored.ts";
 import { specOf } from "./definition.ts";
@@ -11,7 +11,7 @@ import { jobFlags } from "./tables/jobtable.ts";
 /** The stored definition after an update. A trigger or a skip leaves it "unchanged". */
 export type SpecAfter = Uint8Array | "unchanged";
 
-/** False for a chained job or an alert, whose runs are never missed. */
+/** Whether the job's queue or the cluster is paused. Always false for dependent jobs and alerts, which never miss runs. */
 export function isInPausedQueue(state: State, job: number): boolean {
   const isPaused = state.settings.halt !== undefined || state.classOf(job).queue.halt !== undefined;
   return isPaused && state.version > 3 && !state.jobs.has(job, jobFlags.follows);
@@ -31,7 +31,7 @@ export function waitsThrough(state: State, job: number, after: SpecAfter | undef
   if (before.class.everyNode !== spec.class.everyNode || JSON.stringify(before.schedule) !== JSON.stringify(spec.schedule)) return false;
   const node = copy && state.nodes.find(copy.node);
   if (copy !== undefined && (node === undefined || !selectsNode(spec.class, node))) return false;
-  // This run starts however late it is, so it can keep the definition that it was due with.
+  // Unless its misfire policy is "skip", a one-off job runs however late it is, so its run can keep the old definition.
   const runsAnyway = before.schedule.kind === "at" && before.class.misfire.policy !== "skip";
   return isAway || (before.class.queue === spec.class.queue && !runsAnyway);
 }

@@ -142,7 +142,7 @@ export type Command =
   | { readonly kind: "grow"; readonly key: KeyUse | undefined; readonly jobs: number }
   /** Changes no state. Used to write an audit record before an action is taken. */
   | { readonly kind: "record"; readonly key: KeyUse | undefined }
-  /** Delivers more of the pending upstream outcomes to dependent jobs. */
+  /** Delivers the next batch of pending upstream outcomes to dependent jobs. */
   | { readonly kind: "tell" }
   /** Writes the cold rows of up to `most` finished jobs. */
   | { readonly kind: "archive"; readonly most: number }

@@ -13,7 +13,7 @@ export function groupOfRow({ name }: Pick<Grantee, "name">): string {
   return name.slice(PREFIX.length);
 }
 
-/** The grants are sorted and deduplicated. */
+/** Returns a function that maps a user's groups to their grants, sorted and deduplicated. */
 export function groupGrantsIn(rows: Iterable<Grantee>): (groups: readonly string[]) => readonly string[] {
   const mapped = new Map<string, readonly string[]>();
   for (const row of rows) if (row.kind === "group") mapped.set(groupOfRow(row), row.grants);

@@ -24,7 +24,7 @@ export type CopiesOrder = {
   readonly dropped: readonly (JobRef & { readonly session: number; readonly missed?: MissedRuns | undefined })[];
   /** Nodes that lack their copy of this parent. */
   readonly added: readonly (JobRef & { readonly node: string })[];
-  /** `waiting` lists nodes whose copy doesn't fit, and `ended` lists parents that are done on all nodes. Since state version 4. */
+  /** `waiting`: nodes whose copy there is no capacity for. `ended`: parents that are done on all nodes. Since state version 4. */
   readonly waiting?: readonly (JobRef & { readonly node: string })[];
   readonly ended?: readonly JobRef[];
 };
@@ -33,7 +33,7 @@ export type MissedRuns = { readonly fromMs: number; readonly toMs: number; reado
 /** The reason recorded for runs that a node missed before its copy was dropped. */
 export const NODE_GONE = "node_gone";
 
-/** Selects among the nodes that can run the job: members by default, and workers only if a placement tag matches. */
+/** Whether a node gets a copy. It must be able to run the job, and a worker is only selected by a matching placement tag. */
 export function selectsNode(parent: ClassSpec, node: NodeRow): boolean {
   const { placement } = parent;
   return (
@@ -46,7 +46,7 @@ export function lacksCopy(state: State, parent: number, node: NodeRow): boolean 
   return everyNode.copyOn(parent, node.id) === 0 && selectsNode(state.classOf(parent).spec, node) && !everyNode.hasEndedOn(parent, node.id);
 }
 
-/** A one-shot job that has started on a node must neither count as completed there nor start again if the node returns. */
+/** Returns "cancelled" for a one-shot copy that has started, so it neither counts as completed nor reruns if its node returns. */
 export function statusIfDropped({ jobs }: State, copy: number): string | undefined {
   return jobs.has(copy, jobFlags.oneShot) && jobs.lastAtMs[copy] !== 0 ? "cancelled" : undefined;
 }
@@ -124,7 +124,7 @@ export function readyNodeOf({ everyNode, nodes }: State, copy: number): NodeRow 
   return node !== undefined && node.session !== 0 && node.halt === undefined ? node : undefined;
 }
 
-/** A copy treats its node's downtime like a cluster outage (H9). Returns Infinity until the node is back. */
+/** Since when the job could be started. For a copy, node downtime counts as an outage (H9): Infinity until the node is back. */
 export function servedOnNodeSince(state: State, job: number, sinceMs: number): number {
   const copy = state.everyNode.copies.get(job);
   if (copy === undefined) return sinceMs;

@@ -41,7 +41,7 @@ export type AlertView = {
   readonly mutedUntilMs?: number | undefined;
   /** Why the alert's messages aren't being delivered. */
   readonly error?: string | undefined;
-  /** The events that the error holds up, pending ones included. */
+  /** The events that can't be delivered because of `error`. The count includes the events in `pending`. */
   readonly undelivered?: { readonly count: number; readonly sinceMs: number; readonly nextAttemptAtMs: number } | undefined;
   readonly late?: LateMessage | undefined;
   readonly dropped?: number | undefined;
@@ -63,7 +63,7 @@ export type CalendarView = CalendarRow & {
   readonly days: number;
   /** Whether the due times of the calendar's jobs are still being recomputed. */
   readonly isRefreshing: boolean;
-  /** The first few jobs that the calendar leaves with no due times, and the known total. */
+  /** The first few jobs whose due times are all excluded by the calendar. `stoppedCount` is how many are known in total. */
   readonly stopped: readonly { readonly jobId: string }[];
   readonly stoppedCount: number;
 };

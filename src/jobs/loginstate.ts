@@ -6,13 +6,13 @@ export const RESTORED_PREFIX = "r-";
 export type LoginState = {
   /** Goes into the signature of every login and the hash of every password code. */
   readonly epoch: string;
-  /** The setting that lists the admin's ended sessions, as stored. The admin has no row. */
+  /** The raw value of the setting that lists the admin's ended sessions. They are kept there because the admin has no user row. */
   readonly adminLogouts: string;
 };
 
 /**
- * A restored cluster may have the old cluster's keys but not its logouts, so it adds its own id to login signatures. Other clusters add
- * nothing, like released versions. A node that doesn't know its cluster yet accepts neither kind.
+ * Returns the epoch for login signatures. A restored cluster uses its id, as it may have the old cluster's keys but not its logouts. Other
+ * clusters use "", as released versions do. A node that doesn't know its cluster yet uses an epoch that matches no login.
  */
 export function epochOf(clusterId: string): string {
   if (clusterId === "") return "unknown";

@@ -111,7 +111,7 @@ export class Lines {
     return created;
   }
 
-  /** Pinned lines (L4) are rare, so each is freed as soon as it is empty. */
+  /** Finds or creates a line for executions with pinned resources (L4). Such lines are rare, so each is freed once empty. */
   private pinnedLine(of: number, shared: ShardClass, resources: ResourcesSpec | undefined): Line {
     const name = `${of} ${resources?.cpuMilli} ${resources?.memoryMib}`;
     const known = this.pinned.get(name);

@@ -31,7 +31,7 @@ type AccessChecks = {
 
 const permissions = { job: "jobs:write", queue: "settings:write", calendar: "settings:write", namespace: "access:admin" } as const;
 
-/** Using a set requires write access to all of its jobs. Otherwise anyone could interrupt its applies or add to it. */
+/** Changing a set requires write access to all of its jobs, or anyone could interrupt its `pawl apply` or add jobs to it. */
 export function authorizeManage(state: State, change: ManageChange, rights: Rights, { need, of }: AccessChecks): AuditTold {
   const { set } = change.kind === "manage_begin" ? change.begin : change.step;
   const held = (findSet(state, set)?.counts ?? []).map(([namespace]) => namespace);
@@ -54,7 +54,7 @@ export function authorizeManage(state: State, change: ManageChange, rights: Righ
   return { book: "work", action, target: `${kind} ${id}`, ...(namespace !== EVERYWHERE && { namespace }) };
 }
 
-/** A new job stores no author, so its audit record says which apply made it. */
+/** Tells the audit log which `pawl apply` created a job, because a new job stores no author. */
 function originOf(state: State, set: string): AuditTold["change"] {
   const row = findSet(state, set);
   const commit = row && ownCommit(row);

@@ -63,7 +63,7 @@ export function misfireItems(
   return 1;
 }
 
-/** One record for all due times from `dueMs` to `toMs`, whatever the policy says. */
+/** Writes a single "missed" record for all due times from `dueMs` to `toMs`, regardless of the misfire policy. */
 export function missedItem(state: State, book: ScheduleBook, writer: PlanWriter, job: number, dueMs: number, toMs: number): void {
   const { generation, revision } = state.jobs;
   const { count, lastMs } = book.missed(job, dueMs, toMs);

@@ -24,7 +24,7 @@ export function operationCommand(state: State, change: OperationChange, key: Key
   if (change.kind === "backfill") return backfillCommand(state, change, { by, end }, key);
   const { action, select, rate, isDry, running, dependants } = change;
   const at = action === "redrive" ? "" : "1";
-  // Matching by words finds more, and a script written for an earlier release must not delete more than it did.
+  // Cancel never matches by words: that finds more jobs, so a script written for an earlier release would delete too many.
   const byWords = select.search !== undefined && action !== "cancel" && state.version >= WORDS_VERSION ? true : undefined;
   return begin({ action, select, byWords, rate, isDry, running, dependants, by, end, at }, [], key);
 }
@@ -38,7 +38,7 @@ function backfillCommand(
   const { jobId, times, fromMs, toMs, most, isDry, uid } = change;
   const found = findJob(state, jobId);
   const job = found !== 0 && definitionOf(state, found).uid === uid ? found : 0;
-  // Row 0 counts as used and has generation 0, so -1 is needed to make members of every version refuse the backfill.
+  // If the job is missing (row 0), generation -1 makes members of every version refuse the backfill. 0 would match that row.
   const generation = job === 0 ? -1 : (state.jobs.generation[job] as number);
   const backfill = { jobId, job, generation, fromMs, toMs, count: times.length, most };
   return begin({ action: "backfill", select: {}, isDry, backfill, ...of, at: "0" }, times, key);
@@ -58,7 +58,7 @@ export function selectionText(select: Selection): string {
   return parts.length === 0 ? "all jobs" : parts.join(" ");
 }
 
-/** Recomputes due times in a resume step that have passed since the scan, because those still fall within the pause. */
+/** Recomputes a resume step's due times if they have passed since the scan, because the jobs were still paused then. */
 export function refreshResumeStep(state: State, items: Uint8Array, nowMs: number): Uint8Array {
   const runs = [...decodeRanges(items)];
   if (!runs.some(({ value }) => value !== 0 && value <= nowMs)) return items;

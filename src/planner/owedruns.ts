@@ -1,4 +1,4 @@
-// Settles pending due times before a job changes (H1f). Those that would have run are queued with the old definition; others are recorded.
+// Settles a job's pending due times before it changes (H1f): each is queued with the old definition, or recorded as not run.
 
 import { runsOfParent } from "../jobs/apply/admission.ts";
 import type { PlanWriter } from "../jobs/items.ts";

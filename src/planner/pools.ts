@@ -26,7 +26,7 @@ type Candidates = {
   readonly leaving: readonly NodeRow[];
   last: NodeRow[];
   lastPlan: number;
-  /** Caches the large-enough sessions by resource request. Each concurrency key makes a class, so many classes share a size. */
+  /** The sessions with enough CPU and memory, cached by resource request because many classes request the same amounts. */
   readonly bySize: Map<string, readonly NodeRow[]>;
 };
 
@@ -35,7 +35,7 @@ export class Pools {
   private readonly reserved: Reserved;
   private plan = 0;
   private sessions: readonly NodeRow[] = [];
-  /** Snapshots to detect changes, since a node's row is reused across sessions and its offer arrives after the session starts. */
+  /** Session numbers and offers as last seen, to detect changes. Comparing rows wouldn't work, since they change in place. */
   private numbers: readonly number[] = [];
   private offers: readonly (NodeOffer | undefined)[] = [];
   private tellTypes = false;
@@ -111,7 +111,7 @@ export class Pools {
       if (at >= open.length) at = 0;
       const place = open[at] as number;
       const node = sessions[place] as NodeRow;
-      if (reserved.freeOf(node) <= 0) open.splice(at, 1); // Full for the rest of this plan (O2).
+      if (reserved.freeOf(node) <= 0) open.splice(at, 1); // A full session is dropped for the rest of this plan (O2).
       else if (!reserved.spares(node, line.needs) || isClaimed(node)) at++;
       else {
         fitting.turn = place;
@@ -133,7 +133,7 @@ export class Pools {
     const { last } = fitting;
     for (let at = 0; at < last.length;) {
       const node = last[at] as NodeRow;
-      if (reserved.freeOf(node) <= 0) last.splice(at, 1); // Full for the rest of this plan (O2).
+      if (reserved.freeOf(node) <= 0) last.splice(at, 1); // A full session is dropped for the rest of this plan (O2).
       else if (!reserved.spares(node, line.needs) || isClaimed(node)) at++;
       else return this.given(node, line);
     }
@@ -161,7 +161,7 @@ export class Pools {
   private named(needs: ClassSpec): readonly NodeRow[] | undefined {
     const { tags } = needs.placement;
     if (!tags.some(isNodeTag)) return undefined;
-    // Look up a copy's node directly, because thousands of copies can be due at once, each with its own class.
+    // Look up the node of an every-node job's copy by name. Thousands of copies can be due at once, each with its own class.
     const isCopy = needs.everyNode === true && tags.length === 1;
     return (isCopy ? tags.flatMap((tag) => this.byName.get(nodeInTag(tag)) ?? []) : this.sessions).filter((node) => mayRun(node, needs));
   }
@@ -170,7 +170,8 @@ export class Pools {
     const known = this.byNeeds.get(needs);
     if (known !== undefined) return known;
     const named = this.named(needs);
-    const ids = new Set(named ? [] : this.pools.filter(({ first }) => mayRun(first, needs)).map(({ id }) => id)); // Once per pool (O1).
+    // The class is matched once per pool, not per session (O1).
+    const ids = new Set(named ? [] : this.pools.filter(({ first }) => mayRun(first, needs)).map(({ id }) => id));
     const name = named ? `sessions ${named.map(({ session }) => session).join(" ")}` : [...ids].join(" ");
     let fitting = this.byPools.get(name);
     if (fitting === undefined) {

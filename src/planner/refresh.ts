@@ -16,7 +16,7 @@ export class CalendarRefresh {
   private readonly state: State;
   private readonly book: ScheduleBook;
   private current: Refresh | undefined;
-  /** The newest entry that was proposed when the change was seen (F1). */
+  /** The index of the last entry proposed before the calendar change was noticed (F1). */
   private afterIndex = 0;
   private isProposed = false;
   /** Indexed by schedule reference: 1 if the schedule uses the calendar. */

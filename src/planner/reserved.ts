@@ -26,7 +26,7 @@ export class Reserved {
     return hasResources({ offer, cpuMilli: cpuMilli + taken.cpuMilli, memoryMib: memoryMib + taken.memoryMib }, needs);
   }
 
-  /** The sum of the fractions of a node's CPU, memory and slots that must free up to fit a run after `before`. 0 if it fits. */
+  /** How much of a node must free up to fit this run as well as `before`: the summed fractions of its CPU, memory and slots. */
   shortage(node: NodeRow, { resources }: ClassSpec, before?: ClassSpec): number {
     let sum = Math.max(0, (before === undefined ? 1 : 2) - this.freeOf(node)) / Math.max(1, node.slots);
     for (const name of amounts) {

@@ -63,7 +63,7 @@ export class SkipAwareWriter extends PlanWriter {
     return skips.of(job).map(({ atMs }) => (atMs === NEXT_RUN ? (jobs.dueAtMs[job] as number) : atMs));
   }
 
-  /** Also splits at skips that no longer match a due time, because the state machine can't tell the difference. */
+  /** Splits a range at each skip, even one that no longer matches a due time, since the state machine treats all skips alike. */
   private pieces(span: Span): readonly Span[] {
     const [job, generation, revision, fromMs, toMs, , nextDueMs] = span;
     if (fromMs === toMs || !this.state.skips.has(job)) return [span];

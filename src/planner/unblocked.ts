@@ -6,7 +6,7 @@ import { countingEnds } from "../definition/spec.ts";
 import type { State } from "../jobs/state.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";
 
-/** Wider fan-outs are notified gradually, so they aren't predicted. */
+/** The most dependents for which a release is predicted. A job with more notifies them gradually. */
 const FOLLOWERS_MAX = 16;
 const FAILURE = countingEnds.indexOf("failure");
 

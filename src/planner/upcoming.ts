@@ -67,7 +67,7 @@ class Upcoming {
   }
 }
 
-/** A parent's run stands for that run on all copies. It is upcoming until the last copy is due, and shows the next copy's time. */
+/** The upcoming runs of an every-node job. A run stays upcoming until its last copy is due, and shows the next copy's time. */
 class UpcomingOfParent extends Upcoming {
   private readonly times = new CopyTimes(this.state, this.job);
   private readonly copies = this.state.everyNode.copiesOf(this.job);

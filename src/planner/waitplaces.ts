@@ -17,7 +17,7 @@ export class Places {
   private unused = 1;
   private asked = 0;
 
-  /** The OS only commits the pages that are actually touched. */
+  /** Allocates the arrays at full size, which is cheap because the OS only commits the pages that are touched. */
   constructor(items: number) {
     this.item = new Uint32Array(items + 1);
     this.line = new Uint32Array(items + 1);

@@ -63,7 +63,7 @@ function byName(queues: Queues): Record<string, QueueWaits> {
 
 type Add = (space: Space, queue: QueueRow, one: Waiting) => void;
 
-/** Extrapolates from the first items, for lines that don't determine a namespace: parked runs, and jobs from state version 1. */
+/** Estimates counts from a line's first items. Used when it can mix namespaces: parked runs, and jobs from state version 1. */
 function countBySample(state: State, lines: Lines, line: WaitList, reason: WaitReason, add: Add): void {
   const times = Math.max(1, line.count / limits.parkedCountedMax);
   for (const item of lines.firstOf(line, limits.parkedCountedMax)) {

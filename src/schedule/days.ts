@@ -54,7 +54,7 @@ function daysOf(rules: DayRules, length: number, first: number): number {
   return (rules.both ? dates & weekdays : dates | weekdays) & all;
 }
 
-/** Friday for a Saturday, Monday for a Sunday, unless that is in another month. */
+/** Moves a Saturday to Friday and a Sunday to Monday. If that would leave the month, moves the other way. */
 function nearestWorkday(date: number, length: number, first: number): number {
   const weekday = (first + date - 1) % 7;
   if (weekday === 6) return date === 1 ? 3 : date - 1;

@@ -5,7 +5,7 @@ import { cronFieldsIn, onceIn, rateIn, convertQuartz, weekdaysByName, type Conve
 
 type MakeError = (reason: string) => Error;
 
-/** Matches a weekday number, but not the week after a # or a step. */
+/** Matches a weekday number, but not the number after a "#" or "/". */
 const DAY_NUMBER = /(^|[,-])(\d)/g;
 const LOCAL = "; if you set timezone, leave out the Z";
 
@@ -29,7 +29,7 @@ export function refuseDialect(expression: string, fields: readonly string[], mak
   }
   const [year] = fields.slice(6);
   if (fields.length === 7 && year !== "*" && year !== "?" && /^[\d*,/-]+$/.test(year as string)) {
-    // Only Quartz requires a "?". Without one, the weekdays keep their numbers.
+    // Quartz requires a "?", so an expression without one isn't Quartz, and its weekday numbers aren't converted.
     const here = convertQuartz(fields);
     const cron = marks.length === 0 ? fields.slice(0, 6).join(" ") : here.cron;
     throw makeError(`ends with the year ${year}; ${rewriteHint({ ...here, cron })}`);

@@ -124,7 +124,7 @@ export class WorkingDays implements DueTimes {
     return undefined;
   }
 
-  /** Steps through working days that have their own or moved due times. Only the first can lack one after `afterMs`. */
+  /** Finds the first due time after `afterMs` by stepping through working days, including times moved there from days off. */
   private firstMoved(afterMs: number, limitMs: number): number | undefined {
     let working = this.workingDay(this.dayOf(afterMs), 1);
     while (working !== undefined) {

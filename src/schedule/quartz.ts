@@ -3,13 +3,13 @@
 
 import { weekdayNames } from "./holidays.ts";
 
-/** `start` and `end` are local times. `years` is the year field, if one start and one end can't express it. */
+/** `start` and `end` are local times. `years` holds the year field if that isn't a single range. */
 export type ConvertedCron = { readonly cron: string; readonly start?: string; readonly end?: string; readonly years?: string };
 
 const [FIRST_YEAR, LAST_YEAR] = [1970, 2199];
 const RATE = /^rate\(\s*(\d+) (minute|hour|day)s?\s*\)$/i;
 
-/** The last two `fields` are the weekday and the year. The others are kept, except that "?" and a bare step get a star. */
+/** Converts the last two `fields`, the weekday and the year. In the others, "?" becomes a star, and "/5" gets one in front. */
 export function convertQuartz(fields: readonly string[]): ConvertedCron {
   const [year = "*", weekday = "*"] = fields.toReversed();
   const others = fields.slice(0, -2).map((field) => field.replace(/^\?$/, "*").replace(/^\//, "*/"));

@@ -6,7 +6,7 @@ import { sameTimes } from "./fields.ts";
 import { fieldsOf } from "./schedule.ts";
 import type { ScheduleSpec } from "../definition/spec.ts";
 
-/** A cheap prefilter. Both parsers agree on most expressions, so lists needn't parse every job's twice. */
+/** Matches expressions that the legacy and current parsers may read differently, so that only those are parsed twice. */
 const MAY_DIFFER = /\?|#|[a-z]{4}| \*[/,]\S+( \S+ \S+)?$/i;
 
 export function changedWhenSaved(spec: ScheduleSpec): string | undefined {

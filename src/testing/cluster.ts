@@ -31,9 +31,9 @@ import { SimulatedMember, type MemberIo, type SimulatedMachine } from "./member.
 import { MemoryHistory, MemoryRows } from "./memory.ts";
 
 const never = Number.POSITIVE_INFINITY;
-/** A small integer like the defaults, so that V8 gives both objects the same shape. */
+/** An interval long enough to rarely elapse. It is a V8 small integer, so that `pace` has the same shape as `usualPace`. */
 const SELDOM_MS = 2 ** 30 - 1;
-/** There are no replicas to compare state hashes with, and all history is kept. */
+/** Effectively disables state hash checks and history cleanup: a simulation has no replicas and keeps all history. */
 const pace = {
   ...usualPace,
   firstMarkMs: SELDOM_MS,
@@ -318,7 +318,8 @@ export class SimulatedCluster {
     } = this;
     if (this.leadership === undefined) return never;
     const { alerts, nodes, operations, groups } = state;
-    const isLosing = nodes.rows.some(({ id, session }) => session !== 0 && !this.members.has(id)); // A lease has yet to expire (S2).
+    // A dead node's lease hasn't expired yet (S2).
+    const isLosing = nodes.rows.some(({ id, session }) => session !== 0 && !this.members.has(id));
     const times = [
       wheel.nextWakeMs(),
       isLosing ? nowMs + limits.beatMs : never,

@@ -5,7 +5,7 @@ import type { Client, Execution, Why } from "../client/index.ts";
 import { limits } from "../limits.ts";
 import type { TimeSpan } from "./script.ts";
 
-/** A run that never started, or was still waiting at the end. With `range_count`, it stands for that many, up to `range_to`. */
+/** A run that never started, or was still waiting at the end. A range record covers `range_count` runs, ending at `range_to`. */
 export type MissedRun = Pick<Execution, "job_id" | "scheduled_at" | "status" | "range_to" | "range_count"> & {
   /** The code for the cause. `why` is the explanation that `pawl job why` prints. */
   readonly code: Why["code"];

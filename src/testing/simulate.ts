@@ -58,7 +58,7 @@ export type SimulateOptions = {
   readonly nodes?: number | readonly SimulatedNode[] | undefined;
   /** Called with epoch milliseconds whenever simulated time advances. Pass `vi.setSystemTime` to keep `new Date()` in sync. */
   readonly setTime?: ((nowMs: number) => unknown) | undefined;
-  /** The real-time limit for a handler, and for the `jobs` function between two changes. Defaults to PT4S. */
+  /** How much real time a handler may take, and how long the `jobs` function may go without a change. Defaults to PT4S. */
   readonly patience?: string | undefined;
 };
 
@@ -87,7 +87,7 @@ const names: Readonly<Record<keyof SimulateOptions, true>> = {
   jobs: true, handlers: true, from: true, for: true, takes: true, failures: true, seed: true, nodes: true, setTime: true, patience: true,
 };
 
-/** A misspelled option would be ignored, and the test could pass for the wrong reason. */
+/** Rejects unknown options. Otherwise a misspelled one would be ignored, and the test could pass for the wrong reason. */
 function checkNames(options: SimulateOptions): void {
   const other = Object.keys(options).find((name) => !Object.hasOwn(names, name));
   if (other !== undefined) throw invalidOption(other, `unknown option; the options are ${Object.keys(names).join(", ")}`);

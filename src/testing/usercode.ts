@@ -26,7 +26,7 @@ export class UserCodeRunner {
     this.patienceMs = patienceMs;
   }
 
-  /** `work` must wrap promises that depend on simulated time in `wait`, which lets the clock advance. */
+  /** Runs user code. `work` must pass any promise that depends on simulated time to `wait`, so that the clock can advance. */
   async run<T>(what: string, work: (wait: (time: Promise<void>) => Promise<void>) => T | Promise<T>): Promise<T> {
     const call: Call = { what, sleeps: 0 };
     this.calls.add(call);

@@ -55,7 +55,7 @@ class Investigation {
     const [execution, job] = await Promise.all([this.execution(executionId), this.job(jobId)]);
     const run = { executionId, nodeId: execution?.nodeId };
     if (!this.includesOutput) return run;
-    // A job created after the failure merely reuses the id, and may be in another namespace.
+    // Omit the output if the job was created after the failure: it only reuses the id, and may be in another namespace.
     if (namespace === undefined || job === undefined || job.createdAtMs > atMs) return { ...run, outputError: NOT_FETCHED };
     if (job.spec.namespace !== namespace) return { ...run, outputError: OTHER_NAMESPACE };
     return { ...run, ...(await this.outputOf(executionId, attempts ?? execution?.attempt ?? 1, run.nodeId)) };

@@ -22,7 +22,7 @@ type Settings = {
 type LoadProblem = { readonly why: string; readonly sinceMs: number; isTold: boolean };
 
 export class CertificateWatch {
-  /** The warning about a newer certificate in the wrong place, while there is one. */
+  /** A warning that is set while a newer certificate lies unused in the wrong place. */
   unused: string | undefined;
   private readonly settings: Settings;
   private readonly directory: string | undefined;
@@ -61,7 +61,7 @@ export class CertificateWatch {
       const { warning } = this.termOf(this.directory, this.used);
       if (warning !== undefined) this.log.warn(warning);
     } catch (error) {
-      this.log.warn(messageOf(error)); // It has expired since startup.
+      this.log.warn(messageOf(error)); // The certificate has expired since startup.
     }
     if (this.unused !== undefined) this.log.warn(this.unused);
     this.timers.set(

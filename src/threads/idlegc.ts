@@ -11,7 +11,7 @@ export type V8Heap = {
   size(): { readonly usedBytes: number; readonly heldBytes: number };
   /** Undefined in a program that embeds a node. */
   readonly collect: (() => void) | undefined;
-  /** The memory of the whole process, and how to release what was freed outside the V8 heap. */
+  /** `processBytes` is the whole process's memory use. `giveBack` returns memory freed outside the V8 heap to the OS. */
   processBytes(): number;
   giveBack(): Promise<void>;
   /** The total CPU time of all threads. */
@@ -40,7 +40,7 @@ export class RestingHeap {
     const nowMs = this.system.monotonicMs();
     const restedMs = this.system.restedMs?.() ?? 0;
     const isIdle = restedMs - this.restedMs > limits.restingShare * (nowMs - this.lookedAtMs);
-    // The main thread can be nearly idle while thousands of jobs a second pass through it. A collection would make them late.
+    // Check the whole process: the main thread can look idle at thousands of jobs a second, and a GC would delay them.
     const processBusyMs = this.heap.processBusyMs();
     const isProcessIdle = processBusyMs - this.processBusyMs < limits.restingProcessBusyShare * (nowMs - this.lookedAtMs);
     this.processBusyMs = processBusyMs;
@@ -53,7 +53,7 @@ export class RestingHeap {
     this.processBytes = Number.POSITIVE_INFINITY;
     void this.heap.giveBack().then(() => {
       const afterBytes = this.heap.processBytes();
-      // After a large gain, try again next time: V8 frees buffers in the background, and the other thread may collect later.
+      // If much was freed, trim again next time: V8 frees buffers in the background, and the other thread may collect later.
       this.processBytes = beforeBytes - afterBytes < limits.restingProcessSpareBytes ? afterBytes : 0;
     });
   }

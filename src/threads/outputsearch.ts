@@ -7,7 +7,7 @@ import type { Answer, AttemptView, ExecutionView, Query } from "../jobs/views.ts
 
 export type FoundOutput = { readonly parts: readonly OutputPart[] | undefined; readonly isAway?: boolean };
 
-/** With `attempt`, a node can leave out the other attempts. An older member returns them all. */
+/** Where output is fetched from. Passing `attempt` asks for only that attempt, but older Pawl versions return all attempts. */
 export type OutputSources = {
   readonly self: string;
   /** Queries this node's own state. */
@@ -66,7 +66,7 @@ function placedAttempts(execution: ExecutionView | undefined): readonly PlacedAt
   return attempts.length === 0 && attempt > 0 && nodeId !== undefined ? [{ attempt, nodeId }] : attempts;
 }
 
-/** A warning for each unreachable member, if one of the first `forgotten` attempts has no output. */
+/** Warns about each unreachable member if an early attempt has no output. `forgotten` is how many ran on unknown nodes. */
 function possiblyMissing(forgotten: number, parts: readonly OutputPart[], unreached: readonly string[]): OutputPart[] {
   const found = new Set(parts.map(({ attempt }) => attempt));
   let attempt = forgotten;

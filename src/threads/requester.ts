@@ -14,6 +14,6 @@ export function keyOf(origin: ChangeOrigin): KeyUse | undefined {
   const scope = hash("sha256", JSON.stringify([origin.number || origin.principal, origin.route, origin.key]));
   const key = { scope, bodyHash: origin.bodyHash ?? "" };
   if (!origin.number) return key;
-  // A renewed token has a new number, but the same name. `via` tells a user's own tokens apart.
+  // Also scope the key by name, because renewing a token changes its number. `via` tells one user's tokens apart.
   return { ...key, nameScope: hash("sha256", JSON.stringify([origin.principal, origin.via, origin.route, origin.key])) };
 }

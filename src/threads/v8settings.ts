@@ -5,7 +5,7 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { isSmallMachine } from "../base/machine.ts";
 
-/** Log entry buffers count toward the small heap's limit, and would otherwise trigger one major GC after another. */
+/** Lets the heap grow faster. Log entry buffers count toward its limit, and would otherwise cause constant major GCs. */
 export function letHeapGrow(): void {
   if (!isSmallMachine()) setFlagsFromString("--heap-growing-percent=200");
 }
@@ -20,7 +20,7 @@ export function expectDetachedBuffers(): void {
 
 type Collect = (options: { readonly type: "major"; readonly execution: "sync"; readonly flavor: "last-resort" }) => void;
 
-/** --expose-gc is process-wide and both threads collect at the same time, so one may clear the flag before the other uses it. */
+/** How often to try setting --expose-gc. The flag is process-wide, so the other thread may clear it before it is used. */
 const EXPOSE_TRIES = 3;
 
 /** Runs a "last-resort" collection in this thread. After any other kind, V8 keeps the pages that it has freed. */

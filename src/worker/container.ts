@@ -124,7 +124,7 @@ class Containers {
     return step(what, this.create(body, context));
   }
 
-  /** The name has a random suffix: clusters that share the engine use the same tokens, and a copied data directory has the same id. */
+  /** Adds a random suffix to the container's name, since clusters that share an engine can have the same tokens and owner id. */
   private async create(body: object, context: RunContext): Promise<string> {
     const { engine, system } = this.options;
     const name = `pawl-${context.token}-${randomId(system)}`;

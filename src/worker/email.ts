@@ -78,7 +78,7 @@ function partialOutcome(refusals: readonly MailFailure[], recipients: Recipients
   const summary = `the message was accepted for ${recipients.deliveredCount} of ${recipients.count} recipients`;
   const text = `${endpoint}: ${summary}; the server rejected ${named.join(", ")}${others}`;
   const { news, jobId, executionId, logger, output } = context;
-  // A test alert should fail, since its purpose is to find wrong addresses.
+  // A test alert fails if any recipient is rejected, since its purpose is to find wrong addresses.
   const isRealAlert = news?.events.some(({ event }) => event !== "test") === true;
   if (!isRealAlert || refusals.some(({ responseCode = 0 }) => responseCode < 500)) return failedWith(text);
   output.write("log", `warn ${text}\n`);

@@ -81,7 +81,7 @@ export function thrownText(thrown: unknown): string {
   return text.toWellFormed();
 }
 
-/** Far more than is stored, because truncating before secrets are masked could expose the start of one. */
+/** This limit is far above the stored length, because truncating before secrets are masked could expose part of a secret. */
 const TEXT_MAX_CHARS = 1_048_576;
 
 function ownText(value: unknown): string {

@@ -6,7 +6,7 @@ import { unprocessable } from "./payload.ts";
 /** Matches percent signs, leading or trailing spaces (which HTTP would drop), and anything but printable ASCII. */
 const NEEDS_ENCODING = /%|^ | $|[^ -~]/gu;
 
-/** The prefix keeps an input from becoming a header like Authorization. Proxies drop headers with underscores. */
+/** Names are prefixed so an input can't set, say, Authorization. "_" becomes "-", since proxies drop names with underscores. */
 export function inputHeaders(inputs: InputValues): Record<string, string> {
   return Object.fromEntries(
     Object.entries(inputs).map(([name, value]) => {
@@ -15,7 +15,7 @@ export function inputHeaders(inputs: InputValues): Record<string, string> {
   );
 }
 
-/** What a signature covers: one "name:value" line for each header, sorted by name. */
+/** Returns the inputs in the form that is signed: one "name:value" line for each input header, sorted by name. */
 export function signedInputs(inputs: InputValues): string {
   const headers = inputHeaders(inputs);
   return Object.keys(headers)

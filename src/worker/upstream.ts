@@ -6,10 +6,10 @@ import { limits } from "../limits.ts";
 /** An upstream execution that the current one depends on. */
 export type FollowedRun = {
   readonly jobId: string;
-  /** Absent when its record has aged out. */
+  /** Absent when the upstream run's record has aged out of the history. */
   readonly executionId?: string | undefined;
   readonly status: string;
-  /** What it returned, if its job has `keep_result`. Reading it throws if the result was omitted. */
+  /** What the upstream run returned, if its job has `keep_result`. Reading this property throws if the result was omitted. */
   readonly result?: unknown;
   /** Why the result is unavailable even though the run returned one, for example because it exceeded 4 KiB. */
   readonly resultOmitted?: string | undefined;
@@ -39,7 +39,7 @@ export function presentUpstreamRun({ jobId, executionId, status, result, resultO
   };
 }
 
-/** The whole list in JSON, for $PAWL_UPSTREAM_FILE. */
+/** The whole list of upstream runs as JSON, for $PAWL_UPSTREAM_FILE. */
 export function upstreamJson(runs: readonly UpstreamRun[]): string {
   return JSON.stringify(runs.map(presentUpstreamRun));
 }

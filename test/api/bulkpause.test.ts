@@ -1,4 +1,4 @@
-// When the sender of a batch without an idempotency key pauses, the lines received so far are processed and acknowledged.
+// If a client pauses while sending a batch that has no idempotency key, the lines received so far are processed and acknowledged.
 
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
@@ -15,7 +15,7 @@ function lines(count: number, from = 0): string {
   return Array.from({ length: count }, (_, i) => `${JSON.stringify({ ...good, job_id: `job-${from + i}` })}\n`).join("");
 }
 
-/** Sends `first`, waits until `minJobs` jobs exist, pauses long enough to flush the remainder, then sends `rest`. */
+/** Sends `first`, waits until `minJobs` jobs exist, pauses until the server flushes its buffered lines, then sends `rest`. */
 async function sendWithPause(first: string, minJobs: number, rest: string): Promise<PauseResult> {
   const { api, backend, system } = await face();
   let resume: () => void = () => undefined;

@@ -1,4 +1,4 @@
-// Unambiguous input is accepted in any spelling. Ambiguous input is rejected with the correct form.
+// Unambiguous input is accepted in any spelling. Ambiguous input is rejected with an error that shows the correct form.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

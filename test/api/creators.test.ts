@@ -1,4 +1,4 @@
-// Finding the creator of a job with no audit record of its own: the real audit log yields the right principal or none.
+// When a job has no audit record of its own, looking up its creator in the real audit log yields the right principal or none.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

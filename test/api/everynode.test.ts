@@ -1,4 +1,4 @@
-// Jobs that run on every node, through the real routes and client in simulated time, and the flags that ask for them.
+// Tests every-node jobs through the real routes and client in simulated time. Also tests the CLI flags that create such jobs.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -14,7 +14,7 @@ const rotate: NewJob = {
   retry: { max_attempts: 1 },
 };
 
-/** Three nodes for two and a half hours. The work fails on node-2. */
+/** Simulates three nodes for two and a half hours. Runs fail on node-2. */
 function play(jobs: SimulateOptions["jobs"], alerted: string[] = []): ReturnType<typeof simulate> {
   return simulate({
     from: "2026-03-02T00:10:00Z",

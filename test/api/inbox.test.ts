@@ -1,4 +1,4 @@
-// The routes of the inbox and `pawl inbox`, on a node that has one and on a node that doesn't.
+// The inbox routes and `pawl inbox`, on nodes with and without an inbox.
 
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";

@@ -1,4 +1,4 @@
-// OIDC login against a real provider, with injected faults. See test/planner/groups.test.ts for how mappings affect the state.
+// OIDC login against a real provider, with injected faults. See test/planner/groups.test.ts for how group mappings affect the state.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";

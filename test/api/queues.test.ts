@@ -1,4 +1,4 @@
-// The API for queues, pausing and draining nodes.
+// The API for managing queues, for pausing, and for draining nodes.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

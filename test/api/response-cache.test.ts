@@ -1,4 +1,4 @@
-// Callers that send max-age share one core query, and never get a response older than they allow. Others bypass the cache.
+// Callers that send max-age share one core query and never get a response older than they allow. Other callers bypass the cache.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// Dashboard sessions: whose they are, how long they last, and what ends them. With real nodes: test/process/credentials.test.ts.
+// Who owns a dashboard session, how long it lasts, and what ends it. test/process/credentials.test.ts covers sessions on real nodes.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// Routes that accept ?consistency=stale respond without a majority and report their staleness. The client knows which they are.
+// Routes that accept ?consistency=stale respond without a majority and report their staleness. The client knows which routes do.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -43,7 +43,7 @@ test("every quorum read has a stale variant that reports its age", async () => {
     const path = pathOf(route.path);
     const takesStale = "consistency" in route.query.properties;
     assert.equal(stalePathOf(path) !== undefined, takesStale, `the client and the server disagree about ${path}`);
-    // Output is not part of the state, so it has no age.
+    // Skip the logs routes: output isn't part of the replicated state, so staleness doesn't apply to it.
     if (path.endsWith("/logs")) continue;
     const fresh = await ask(api, "GET", path);
     assert.equal(fresh.statusCode === 503, takesStale, path);

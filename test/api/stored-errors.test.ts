@@ -1,4 +1,4 @@
-// Errors that the replicated state stores in their old wording reach the caller in the current wording.
+// The replicated state stores some errors in an old wording. Tests that callers get the current wording.
 
 import assert from "node:assert/strict";
 import { readFileSync, readdirSync } from "node:fs";

@@ -1,4 +1,4 @@
-// One bad value in an HTTP worker's call harms only its own attempt.
+// A bad value in an HTTP worker's call affects only the attempt that it describes, not the rest of the call.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

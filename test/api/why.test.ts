@@ -130,7 +130,7 @@ const table: readonly (readonly [asked: string, known: Scenario, code: Cause["co
     "08:00", { runs: [late], spec: { ...spec, schedule: once }, turns: [paused, { atMs: at("08:20:00"), did: "resume", by: "alice" }] },
     "paused", /^It was paused by alice from 07:10 until 08:20\.$/, /trigger/,
   ],
-  // The job was rescheduled to 08:00 only after that time had passed, so the pause isn't the cause.
+  // The job was rescheduled to 08:00 when 08:00 had already passed, so the pause isn't why the run was missed.
   ["08:00", { runs: [late], spec: { ...spec, schedule: once }, status: "paused", turns: [paused, halfPast] }, "missed", /missed/, /t/],
   ["08:00", { runs: [late], status: "paused", turns: [{ ...paused, withOthers: true }] }, "missed", /missed/, /trigger/],
   ["08:00", { status: "paused", turns: [paused] }, "paused", /^It has been paused by alice since 07:10\.$/, /pawl job resume report/],

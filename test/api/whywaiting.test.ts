@@ -37,7 +37,7 @@ class Cluster extends Machine {
     this.create(jobId, spec(at(NOON), part), NOON);
   }
 
-  /** Returns the explanation and the suggested next step, for `atMs` or else for now. */
+  /** Returns the explanation and the suggested next step for the time `atMs`, which defaults to the current time. */
   async why(jobId: string, atMs?: number): Promise<[text: string, next: string]> {
     const answer = await queriesOf(this).answer({ kind: "job", jobId });
     assert.ok(answer.kind === "job" && answer.job !== undefined);

@@ -1,4 +1,4 @@
-// The CLI, the API and the dashboard read a typed duration alike.
+// The CLI, the API and the dashboard all parse a user-entered duration in the same way.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// `npm run capacity` estimates match the benchmark records. test/tidy.test.ts checks the table in docs/capacity.md.
+// The estimates from `npm run capacity` match the recorded benchmarks. test/tidy.test.ts checks the table in docs/capacity.md.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// The chain, concurrency key and alert judges report each kind of violation once, and accept what faults can legitimately cause.
+// The checkers for chains, concurrency keys and alerts report each kind of violation once, and accept legitimate effects of faults.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -13,7 +13,7 @@ export const keyLimits: Readonly<Record<string, number>> = { "wide-0": 3, "wide-
 export const ALERT = "alert";
 
 export type FeatureEvidence = {
-  /** Every job's executions, read once the cluster is idle. Those of the branches and the join include `upstream`. */
+  /** Every job's executions, read once the cluster is idle. Executions of the branch and join jobs include `upstream`. */
   readonly executions: readonly Execution[];
   readonly visits: readonly Visit[];
   readonly messages: readonly Message[];
@@ -22,7 +22,7 @@ export type FeatureEvidence = {
   readonly isUpgrade: boolean;
 };
 
-/** An execution in the diamond. It covers the first job's runs with numbers in (`after`, `to`]. */
+/** An execution in the diamond-shaped chain. It covers the runs of the chain's first job numbered in (`after`, `to`]. */
 type Run = {
   readonly execution: Execution;
   readonly id: string;
@@ -62,7 +62,7 @@ function isCompleted({ execution }: Run): boolean {
   return execution.status === "completed";
 }
 
-/** Returns a job's runs, oldest first. A branch covers its upstream run, whether or not it has `for_run`. */
+/** Returns a job's runs, oldest first. What a branch run covers is taken from `upstream`, so it doesn't need `for_run`. */
 function runsOf(executions: readonly Execution[], jobId: string): Run[] {
   const own = executions.flatMap((execution) => {
     const { job_id: of, execution_id: id } = execution;
@@ -125,14 +125,20 @@ function judgeJoin(join: Run, before: Run | undefined, branches: readonly (reado
   return [finding("wrong", execution, `is for ${execution.for_run}, but its branches followed ${followed}`)];
 }
 
-/** If a branch is far ahead, its oldest run that the join still remembers also covers earlier ones (docs/chains.md). */
+/**
+ * Whether the branch run `end` can satisfy `join`. A join remembers only a branch's latest runs, so if the branch is far ahead, the oldest
+ * remembered run stands in for the forgotten ones (docs/chains.md).
+ */
 function countsFor(end: Run, join: Run, branch: readonly Run[]): boolean {
   if (end.after < join.to) return true;
   const ahead = branch.filter((run) => run.number >= end.number && run.number < join.number && isCompleted(run));
   return ahead.length >= limits.endsPerDependencyMax;
 }
 
-/** Runs without `for_run` never match runs with it, so around an upgrade a branch is sure to cover only its own upstream run. */
+/**
+ * Checks that the join ran for the newest run that both branches completed. Runs with and without `for_run` never match, so a branch's
+ * first run after an upgrade is assumed to cover only its own upstream run.
+ */
 function judgeLastJoin(joins: readonly Run[], branches: readonly (readonly Run[])[]): Finding[] {
   const spans = branches.map((runs) =>
     runs.flatMap((run, at) => {
@@ -157,7 +163,7 @@ function judgeNumbering(runs: readonly Run[], isUpgrade: boolean): Finding[] {
   return odd === undefined ? [] : [finding("wrong", odd.execution, "has no for_run")];
 }
 
-/** A node whose history lags may omit an id from the header, but never sends a wrong one. */
+/** Checks a run's requests. A node whose history lags may omit an id from Pawl-Upstream, but must never send a wrong id. */
 function judgeVisits(run: Run, visits: readonly Visit[]): Finding[] {
   if (isCompleted(run) && visits.length === 0) return [finding("lost", run.execution, "is completed, but its target saw nothing")];
   const odd = visits.find(({ upstream }) => upstream.join() !== run.named.filter((id) => upstream.includes(id)).join());
@@ -165,8 +171,9 @@ function judgeVisits(run: Run, visits: readonly Visit[]): Finding[] {
 }
 
 /**
- * An attempt that completed its execution held the key from its start until after the mock responded. So it overlapped every attempt with a
- * newer token that arrived before that response. Other attempts prove nothing, since they may have been abandoned.
+ * Checks the concurrency key's limits. An attempt that completed its execution held the key from its start until after the mock responded.
+ * So it overlapped every attempt that has a newer token and reached the mock before that response. Attempts that didn't complete prove
+ * nothing, since they may have been abandoned.
  */
 export function judgeKey({ executions, visits }: FeatureEvidence): Finding[] {
   const completed = executions.filter(({ job_id: id, status }) => Object.hasOwn(keyLimits, id) && status === "completed");
@@ -189,13 +196,13 @@ function failuresIn(executions: readonly Execution[]): Execution[] {
   return executions.filter(({ job_id: id, status }) => id !== ALERT && (status === "failed" || status === "unknown"));
 }
 
-/** A message that was delivered twice counts once. */
+/** Totals the events that the messages report without an execution id. A message that was delivered twice counts once. */
 function countedIn(messages: readonly Message[]): number {
   const counts = new Map(messages.map(({ id, named, more }) => [id, more + named.filter((each) => each === null).length]));
   return [...counts.values()].reduce((sum, count) => sum + count, 0);
 }
 
-/** A failure may be reported twice, since a message can arrive even though its node never saw the response. */
+/** Allows a failure to be reported twice, because a node resends a delivered message if it never saw the response. */
 export function judgeAlert({ executions, messages }: FeatureEvidence): Finding[] {
   const failures = failuresIn(executions);
   const failed = new Set(failures.map(({ execution_id: id }) => id));

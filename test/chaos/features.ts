@@ -12,7 +12,7 @@ import type { Stage } from "./stage.ts";
 import { Targets, type Behavior } from "./targets.ts";
 
 const BROKEN = "always-fails";
-/** A node that was sent a snapshot fetches the history that it lacks, and can name an upstream execution only after that. */
+/** How long a node gets to fetch missing history after receiving a snapshot. Until it has, it can't name upstream executions. */
 const HISTORY_WITHIN_MS = 60_000;
 const RAISED_WITHIN_MS = 180_000;
 const READS_AT_ONCE = 16;
@@ -42,7 +42,7 @@ export class Features {
     if (troubleMs !== undefined) this.calmTimer = setTimeout(() => this.targets.calmDown(), troubleMs);
   }
 
-  /** The state's version is raised some seconds after the last node was upgraded, and that should happen under load too. */
+  /** Keeps the load running until the state version is raised, which happens a few seconds after the last node is upgraded. */
   async outlastUpgrade(): Promise<void> {
     const { options, nodes, client } = this.stage;
     if (!this.isOn || options.from === undefined || nodes.some(({ program }) => program !== root)) return;
@@ -115,7 +115,7 @@ export class Features {
       await this.submit({
         ...this.calling(ALERT, "webhook"),
         alert: { on: ["failed"], at_most_every: "PT10S" },
-        // An older leader gives up after three attempts, and a short run has no time for the default's long delays.
+        // Override the retry policy: an older leader gives up after three attempts, and the default delays are too long for a short test.
         ...(hasOwnRetry ? { retry: { max_attempts: 1_000, backoff: "fixed", initial_delay: "PT1S" } } : {}),
       });
       return true;
@@ -126,7 +126,7 @@ export class Features {
     }
   }
 
-  /** The first job stays paused until the others exist, so that they follow all of its runs. */
+  /** Keeps the chain's first job paused until the downstream jobs exist, so that they miss none of its runs. */
   private async submitDiamond(): Promise<void> {
     const { first, branches } = diamond;
     const after = (...ids: readonly string[]): Pick<NewJob, "depends_on"> => ({ depends_on: ids.map((id) => ({ job_id: id })) });
@@ -138,7 +138,10 @@ export class Features {
     await acknowledged(() => this.stage.client.jobs.resume(first, { idempotencyKey: `resume-${first}` }));
   }
 
-  /** The key is oversubscribed, and `overlap: queue` prevents a backlog. The broken job fails more often than an alert can list. */
+  /**
+   * The keyed jobs want more runs than their concurrency key allows, and use `overlap: queue` so that no backlog builds up. The broken job
+   * produces more failures than an alert message can list.
+   */
   private recurringJobs(): NewJob[] {
     const schedule = { every: "PT1S" };
     const keyed = Object.entries(keyLimits).map(([id, limit]): NewJob => ({

@@ -25,7 +25,7 @@ export type Behavior = "fine" | "flaky" | "busy" | "broken" | "webhook";
 
 type News = { readonly events: readonly { readonly execution_id?: string }[]; readonly more: number };
 
-/** The longest delay lets the other branch get more runs ahead than a join remembers. */
+/** The longest delay stalls one branch until the other is ahead by more runs than a join can remember. */
 const FLAKY_DELAYS_MS = [...Array.from({ length: 50 }, () => 0), 300, 300, 300, 300, 1_500, 1_500, 1_500, 3_500, 3_500, 13_000];
 const FLAKY_FAILS_ONE_IN = 5;
 const BUSY_MS = 1_200;
@@ -97,9 +97,9 @@ export class Targets {
     response.writeHead(fails && !signal.aborted ? 500 : 200).end();
   }
 
-  /** Simulates downtime by resetting the connection, because another process could take a closed port. */
+  /** Simulates downtime by resetting connections rather than closing the port, which another process could then take. */
   private async deliver(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    // A node may be killed while it sends.
+    // Reading the body fails if the sending node is killed mid-request.
     const body = await text(request).catch(() => undefined);
     if (body === undefined) return;
     const status = this.webhookStatus();

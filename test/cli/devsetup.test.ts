@@ -1,4 +1,4 @@
-// How `pawl dev` handles busy ports, a second instance and the PATH, and how commands detect that they are connected to it.
+// How `pawl dev` handles busy ports, a second instance and the PATH, and how commands detect that they are talking to a dev cluster.
 
 import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
@@ -14,7 +14,7 @@ import { recordOf } from "../../src/cli/flags/payload.ts";
 import { fakeServer, folder, ranWith } from "./helpers.ts";
 
 const TOKEN = "the-token-of-pawl-dev-0123456789";
-/** Below the ephemeral port range, and different for concurrent test runs. */
+/** The first port to use. It is below the ephemeral range, and depends on the PID so that concurrent test runs don't collide. */
 const FIRST = 10_000 + 30 * (process.pid % 300);
 const ranges = [FIRST, FIRST + 10];
 

@@ -22,7 +22,7 @@ class LocalMachine {
     this.env = { HOME: folder(t), PAWL_SERVICE_ROOT: this.machine.path("/") };
   }
 
-  /** The token is the port's number. */
+  /** Records a local cluster on `port`, using the port number as its token. */
   note(port: number, pid = process.pid): { pid: number; servers: string[]; tokenFile: string } {
     const tokenFile = join(this.env.HOME, `${port}.token`);
     writeFileSync(tokenFile, String(port));

@@ -1,4 +1,4 @@
-// Inputs, skips and --after-end intervals, end to end: the CLI against a real node, with real commands and requests.
+// End-to-end tests of inputs, skipped runs and --after-end intervals: the CLI against a real node, with real commands and requests.
 
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";

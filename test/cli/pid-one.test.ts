@@ -1,4 +1,4 @@
-// The shell that acts as PID 1, tested with real processes, in their own PID namespace where supported.
+// Tests the shell that acts as PID 1. The processes are real, and get their own PID namespace where that is supported.
 
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";

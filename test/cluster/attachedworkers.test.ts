@@ -1,4 +1,4 @@
-// How a member tracks attached workers: attempts they bring, starts that never reach them, and results kept until committed.
+// How a member tracks attached workers: attempts they already hold on attaching, starts they never receive, and uncommitted results.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

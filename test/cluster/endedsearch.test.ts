@@ -1,4 +1,4 @@
-// Searching archived jobs matches a naive scan as jobs end and are recreated, and later searches read few rows.
+// A search of archived jobs gives the same results as a naive scan, even as jobs end and are recreated. Later searches read few rows.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -41,7 +41,7 @@ class Archive {
     for (const jobId of this.descriptions.keys()) this.change({ kind: "cancel", jobId, running: "leave" });
   }
 
-  /** Replaces an archived job with this id, if there is one. */
+  /** Creates a job and cancels it, replacing any archived job with the same id. */
   end(jobId: string, description: string): void {
     this.change({ kind: "create", jobId, spec: this.specOf(jobId, description) });
     this.change({ kind: "cancel", jobId, running: "leave" });

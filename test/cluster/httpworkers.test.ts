@@ -211,7 +211,7 @@ test("a second instance is refused while the first calls, and takes the name onc
   assert.equal(codeOf(cluster.call(second, 1)), "conflict");
   while (first() === undefined) cluster.pass(STEP_MS);
   assert.deepEqual([tokensIn(cluster.call(second, 1)), cluster.endings], [[], ["unknown"]]);
-  // The first instance must not get the name back, even if the second is silent while it works.
+  // The worker's first instance must not regain its name, even if the second instance goes silent while running an attempt.
   cluster.pass(2 * limits.workerSilenceMs);
   assert.equal(codeOf(cluster.call({ newest: token })), "conflict");
 });

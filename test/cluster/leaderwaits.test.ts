@@ -1,4 +1,5 @@
-// Only the leader knows how many runs are waiting. Followers send one request for all callers, and report unknown on a timeout.
+// Only the leader knows how many runs are waiting. A follower asks it once for all concurrent callers, and reports the counts as unknown if
+// the request times out.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

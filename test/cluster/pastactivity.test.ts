@@ -1,4 +1,4 @@
-// Activity after a restart and live statistics on waiting runs are correct for each team, and reveal nothing about other teams.
+// Each team gets correct activity counts after a restart, and correct statistics on waiting runs. Neither reveals other teams' data.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// A node publishes its CPU and memory once, and only after every member supports that.
+// A node publishes its CPU and memory capacity once, and only after every member supports the feature.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

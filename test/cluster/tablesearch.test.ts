@@ -1,5 +1,5 @@
-// Searches by name, label and last status match a full scan as jobs change, in a table that spans several parts. Parts that were already
-// searched aren't read again.
+// Searching by name, label or last status gives the same results as a full scan, even as jobs change. The job table is searched in several
+// parts, and parts that were already searched aren't read again.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,5 +1,5 @@
-// Text search matches a naive scan as jobs change, for callers with different rights, in both lists and operations. Repeated or incremental
-// searches read few definitions.
+// Text search gives the same results as a naive scan, even as jobs change. Covers job lists and bulk operations, and callers with different
+// rights. Repeating or extending a search reads few job definitions.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -24,7 +24,7 @@ import { coldOf, queriesOf } from "./answering.ts";
 
 const JOBS = 600;
 const seed = Number(process.env["PAWL_SEED"] ?? Date.now() % 2 ** 31);
-/** By principal number; 0 is the admin. */
+/** Each principal's grants, indexed by principal number. Principal 0 is the admin. */
 const GRANTS = [["admin@*"], ["viewer@*", "jobs:write@*"], ["submitter@a"], ["submitter@a", "viewer@b", "jobs:write@b"]] as const;
 const [ADMIN, NO_PAYLOADS, ONLY_A, PAYLOADS_IN_A] = [0, 1, 2, 3];
 const rightsOf = (reader: number): Rights => new Rights(GRANTS[reader] ?? []);
@@ -46,7 +46,7 @@ const TEXTS = [
   "new", "no", "report night", "rep night", "repo pg_", "reps data", "uberblick", "job rep",
 ];
 
-/** The other selectors that lists and operations share. Most jobs are due in an hour, the others in a day. */
+/** Filters besides text search that both lists and bulk operations accept. Most jobs are due in an hour, the rest in a day. */
 const SELECTORS: readonly JobFilter[] = [
   { owner: "Reps" },
   { owner: "reps" },
@@ -265,7 +265,7 @@ test("a search builds on earlier ones, until a definition is written", async () 
     reads++;
     return get(key);
   };
-  /** Counts the reads for a search. Matching jobs are read too, but their blocks are cached after the first time. */
+  /** Returns how many reads a search makes. This includes loading the matching jobs, unless their blocks are already cached. */
   const readsOf = async (search: string, count: number, reader = ADMIN): Promise<number> => {
     reads = 0;
     assert.equal((await jobs.listed({ search, status: "scheduled" }, reader)).length, count);

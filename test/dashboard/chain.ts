@@ -1,4 +1,4 @@
-// A job with several upstreams shows which run of the root job it is waiting for, and its execution shows which run it was for.
+// For a job with several upstreams, the dashboard shows which run of the root job it awaits, and which run each execution belongs to.
 
 import type { Client } from "../../src/client/index.ts";
 import { until } from "../support/processes.ts";

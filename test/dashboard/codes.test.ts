@@ -1,4 +1,4 @@
-// Exit codes in the dashboard's form, and a warning on its pages.
+// Entering exit codes in the dashboard's job form, and viewing and finding a run that ended with a warning.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

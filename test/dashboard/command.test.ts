@@ -1,4 +1,4 @@
-// The CLI command shown by the job form creates the same job, falling back to JSON for fields that have no flag.
+// The job form shows a CLI command that creates the same job as the form. The command uses JSON for fields that have no flag.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

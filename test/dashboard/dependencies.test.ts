@@ -170,6 +170,6 @@ test("a bulk redrive lists the jobs that were rejected", async (t) => {
   assert.deepEqual(await redriveMany(ids, seen, (done) => reported.push(done)), ["j-1100: it runs already"]);
   assert.deepEqual(reported, [1_000, 1_200]);
   assert.equal(requested.length, 1_200);
-  // An unknown outcome is redriven by execution id, since what the user checked doesn't apply to a later run.
+  // A run with an unknown outcome is redriven by execution id, because the user has checked only that run, not any later one.
   assert.deepEqual(requested.slice(0, 2), [{ job_id: "j-0", execution_id: "x-0" }, { job_id: "j-1" }]);
 });

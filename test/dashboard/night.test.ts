@@ -1,5 +1,5 @@
-// The overview, the forecast, the cluster page and the wall in a real browser, on three nodes with 100,000 jobs.
-// With PAWL_TEST_PICTURES, screenshots of the pages go to that folder.
+// Tests the overview, forecast, cluster and wall display pages in a real browser, on three nodes with 100,000 jobs. Set PAWL_TEST_PICTURES
+// to a folder to save screenshots of the pages there.
 
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
@@ -17,7 +17,7 @@ const FOLLOWERS = 31;
 const inHours = (hours: number): string => new Date(Date.now() + hours * HOUR_MS).toISOString();
 const rarely = { every: "P300D", start_at: inHours(2_400) };
 
-/** A zone in which it is between 22:00 and 23:00. */
+/** Returns a time zone whose local time is now between 22:00 and 23:00. */
 function eveningZone(): string {
   const ahead = ((22 - new Date().getUTCHours() + 36) % 24) - 12;
   return `Etc/GMT${ahead > 0 ? "-" : "+"}${Math.abs(ahead)}`;
@@ -157,7 +157,7 @@ async function wallAndElection({ page, nodes, client, home }: Scene): Promise<Re
 
 async function restart(t: TestContext, { page, home }: Scene, dead: RealNode): Promise<void> {
   dead.start();
-  // A clean stop writes a checkpoint, so the node has only its history to count from.
+  // Stop cleanly to write a checkpoint. The restarted node then has no log to replay, and must count activity from its history.
   await home.kill("SIGTERM");
   await page.sees(/Not live since \d\d:\d\d\. node-a isn't responding/);
   assert.equal(await page.count(".ribbon"), 0);

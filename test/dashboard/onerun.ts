@@ -1,4 +1,4 @@
-// Dashboard flows for inputs, skips and intervals that count from the end of a run.
+// Dashboard flows for run inputs, skipped runs, and intervals measured from the end of a run.
 
 import assert from "node:assert/strict";
 import type { Client } from "../../src/client/index.ts";

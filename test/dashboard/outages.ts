@@ -55,7 +55,7 @@ export async function connection(t: TestContext, { page: { tab }, nodes, client 
   await page.sees(/once was updated/);
   assert.equal((await client.jobs.get("once")).revision, 2);
 
-  // Runs and revisions arrive separately, and each makes the page longer.
+  // Wait for both runs and revisions before measuring: they load separately, and each makes the page longer.
   await page.sees(/Live.*started manually.*2 runs completed.*created it/);
   await page.sees(/changed it · revision 2/);
   const before = await positions(page);

@@ -46,7 +46,7 @@ function after(...ids: readonly string[]): object {
   return { job_type: "shell", payload: { argv: ["sh", "-c", "true"] }, depends_on: ids.map((job_id) => ({ job_id })) };
 }
 
-/** A large chain that is blocked by one bad price. */
+/** A large chain of jobs, blocked because "clean-prices" fails on invalid input. */
 const chain: Readonly<Record<string, object>> = {
   "clean-prices": shell("echo 'line 812: price is not a number: n/a' >&2; exit 2", { cron: "0 2 * * *" }, "", "shop"),
   "clean-orders": shell("true", { cron: "0 2 * * *" }, "", "shop"),

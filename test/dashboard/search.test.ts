@@ -71,7 +71,7 @@ async function slash({ page }: Scene): Promise<void> {
   await page.sees(/1 job found.*report ?finance/);
 }
 
-/** Records the headings from the moment that the search has changed. */
+/** A script that records every heading shown once the URL's query no longer contains "nowhere". */
 const WATCH = `window.said = new Set();
 new MutationObserver(() => location.search.includes("nowhere") || said.add(document.querySelector("h1").textContent.trim()))
   .observe(document.body, { subtree: true, childList: true, characterData: true })`;

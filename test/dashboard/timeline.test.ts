@@ -9,7 +9,10 @@ import type { AuditRecord, Execution } from "../../src/dashboard/app/types.ts";
 const STATUSES: Readonly<Record<string, string>> = { "+": "completed", "-": "failed", s: "skipped", "?": "unknown" };
 const FIELDS: Readonly<Record<string, string>> = { U: "payload.url", D: "description" };
 
-/** Builds a history from one character per minute, oldest first: a run, a change (U or D), or T for the oldest kept revision. */
+/**
+ * Builds a history from one character per minute, oldest first. U and D are changes to the job, T is the oldest revision kept, and the
+ * characters in STATUSES are runs.
+ */
 function historyFrom(signs: string): { revisions: Revision[]; runs: Execution[] } {
   const [revisions, runs]: [Revision[], Execution[]] = [[], []];
   for (const [minute, sign] of [...signs].entries()) {

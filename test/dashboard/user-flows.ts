@@ -37,7 +37,7 @@ export function pagesWith({ failed, refused }: Failures): readonly (readonly [st
     ],
     ["/alerts", /Nobody is notified when a job fails.*Add an alert/],
     ["/queues", /No runs are waiting\..*default/],
-    // The jobs run at midnight, which the 24-hour forecast doesn't reach during the first hour of the day.
+    // Ask for 72 hours: the jobs run at midnight, which the 24-hour forecast doesn't reach during the first hour of the day.
     ["/forecast?hours=72", /3 starts in a minute/],
     ["/nodes", /\d members? and 1 worker are accepting runs.*node-a.*hands.*gpu/],
     ["/nodes/hands", /hands ?is accepting runs.*Nothing is running on this node.*stores no data/],
@@ -154,7 +154,7 @@ export async function manageAlert(page: Page): Promise<void> {
   await page.sees(/tell-me was deleted/);
 }
 
-/** Limits a queue, then pauses it, a node and the cluster. Each shows who paused it and why, and what is waiting. */
+/** Sets a queue's limit, then pauses the queue, a node and the cluster. Each must show who paused it, why, and what waits. */
 export async function limitAndPause(page: Page, client: Client): Promise<void> {
   await client.queues.set("a-queue", { weight: 2 });
   await page.open("/queues");

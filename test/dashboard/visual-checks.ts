@@ -12,7 +12,7 @@ const BAR_MAX_PX = 100;
 const MOVING = `[...document.querySelectorAll("*")].map((each) => getComputedStyle(each))
   .filter(({ transitionDuration: time, animationName: name }) => /[1-9]/.test(time) || name !== "none").length`;
 
-/** Skips a top bar that shows "Not live": it takes a third row on a phone, and a busy machine can cause it on any page. */
+/** Selects the top bar unless it shows "Not live". That notice adds a third row on phones, and a busy machine can trigger it. */
 const BAR = `document.querySelector(".bar:not(:has(.tools .down))")`;
 const SIZES = `[document.documentElement.scrollWidth - innerWidth, ${BAR}?.offsetHeight ?? 0]`;
 
@@ -52,7 +52,7 @@ export function topsOf({ tab }: BrowserPage, selector: string): Promise<number[]
   return tab.evaluate(`[...document.querySelectorAll(${JSON.stringify(selector)})].map((each) => each.getBoundingClientRect().top)`);
 }
 
-/** Runs `findingsOn` on the overview with the next run due tomorrow, which makes its rows longest. */
+/** Runs `findingsOn` on the overview when its rows are longest, which is when the next run is due tomorrow. */
 export async function findingsBeforeMidnight(page: BrowserPage): Promise<readonly string[]> {
   const at = new Date(new Date().setUTCHours(24, 8, 0, 0)).toISOString();
   const isForecast = ({ pathname }: URL): boolean => pathname === "/api/v1/forecast";

@@ -1,4 +1,4 @@
-// Rules for every entry in the field table, tested by taking `owner` from CLI flag to stored form and back.
+// Rules that every entry in the field table must follow. The `owner` field is traced from CLI flag to stored form and back.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -2,7 +2,7 @@
 
 import { blocksOf, type Page } from "./pages.ts";
 
-/** `code` is 0 unless the line ends with a comment such as `# exits with 1`. */
+/** `code` is the expected exit code: 0, unless the line ends with a comment such as `# exits with 1`. */
 export type ShownCommand = { readonly line: string; readonly printed: string; readonly code: number };
 
 /** A command continues on the next line after a backslash or inside single quotes. */

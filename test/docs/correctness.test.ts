@@ -37,7 +37,7 @@ test("the page lists exactly the interleavings that need mutants", () => {
 test("the page defines every cited rule", () => {
   let cited = 0;
   for (const [path, text] of textsIn("src", "test", "bench", "docs")) {
-    // A file may number invariants of its own in its header.
+    // Skip the H labels that a file defines in its own header, since those are local invariants.
     const own = new Set([...text.matchAll(/^\/\/ \((H\d+)\)/gm)].map(([, rule]) => rule));
     for (const [rule] of text.matchAll(/\bH\d+(?:[a-z]\b|\.\d+\b|\b)/g)) {
       if (own.has(rule)) continue;

@@ -1,4 +1,4 @@
-// Checks that docs/install matches the output of `pawl install`, and that its flags, variables, routes and Secret keys exist.
+// Checks that docs/install matches the output of `pawl install`, and uses only flags, variables, routes and Secret keys that exist.
 
 import assert from "node:assert/strict";
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";

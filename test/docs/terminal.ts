@@ -1,5 +1,6 @@
-// Simulates a reader's terminal on machines built from isolated Linux namespaces. test/docs/setups/ prepares them for each page. The reader
-// is either the user anna on an empty machine, or root on a cluster's admin machine. `npm`, `sudo`, `crontab`, `ssh` and `scp` are stubs.
+// Simulates the terminal of someone following the manual. Machines are isolated Linux namespaces, which test/docs/setups/ prepares for each
+// page. The user is either anna on an empty machine, or root on a cluster's admin machine. `npm`, `sudo`, `crontab`, `ssh` and `scp` are
+// stubs.
 
 import assert from "node:assert/strict";
 import { chmodSync, copyFileSync, cpSync, existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
@@ -29,7 +30,7 @@ export class Terminal {
   private readonly page: Page;
   private readonly machine: string;
   private readonly home: string;
-  /** Earlier commands such as `export` and `cd`. Each command runs in a new shell, so they are replayed first. */
+  /** Earlier commands that changed the shell's state, like `export` and `cd`. They are replayed in each command's new shell. */
   private readonly exports: string[] = [];
 
   constructor(lan: Lan, page: Page) {
@@ -65,7 +66,7 @@ export class Terminal {
   async type(line: string): Promise<LanOutput> {
     const { code, text } = await this.run("script -qec 'bash /tmp/line' /dev/null", line);
     if (/^(?:export|unset|cd|umask) /.test(line)) this.exports.push(line);
-    // A progress line starts with a carriage return.
+    // Remove progress lines, which start with a carriage return.
     return { code, text: stripVTControlCharacters(text).replace(/^\r[^\n]+\n/gm, "") };
   }
 

@@ -38,7 +38,7 @@ function allTexts(): ProgramText[] {
     "these pages are empty",
   );
   const lines = pages.flatMap(({ path, text }) => text.split("\n").map((line, at) => ({ path, line: at + 1, text: line })));
-  // Messages that the state machine stores can't change, so src/api/responses/stored-errors.ts rewords them.
+  // Skip messages that the state machine stores: they can't change, so src/api/responses/stored-errors.ts rewords them for users.
   const stored = ["src/jobs/apply/applycalendars.ts"];
   return [...programTexts().filter(({ path }) => !stored.includes(path)), ...lines];
 }

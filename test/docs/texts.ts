@@ -23,7 +23,7 @@ function proseIn(tokens: readonly Token[]): Token[] {
 function textsOf(path: string): ProgramText[] {
   const source = readFileSync(join(root, path), "utf8");
   if (!path.endsWith(".tsx")) return proseIn(scan(source).tokens).map(({ line, text }) => ({ path, line, text }));
-  // The scanner doesn't know JSX. Compiling it moves the lines, so each text is looked up again.
+  // Compile the JSX first, since the scanner can't parse it. That changes line numbers, so look up each text in the original source.
   const lines = source.split("\n");
   return proseIn(scan(transformSync(source, { loader: "tsx", charset: "utf8" }).code).tokens).map(({ text }) => {
     const start = text.trim().slice(0, 30);

@@ -1,5 +1,5 @@
-// Tests how a worker's attach changes the state: attempts that it holds continue, and starts that it never received are requeued. A stale
-// attach, or one that uses a member's name, changes nothing.
+// Tests how the state changes when a worker attaches: attempts that the worker holds continue, and starts that it never received are
+// requeued. An attach command that is stale or uses a member's name changes nothing.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -84,7 +84,7 @@ test("members keep their names, and take them from workers", () => {
   assert.equal(machine.state.nodes.find("n1")?.session, member);
   machine.attach({ connection: 2 ** 40 });
   machine.run("job");
-  // Peer links refuse a member whose incarnation is lower than the recorded one, so a worker must not record any.
+  // Attaching a worker must not record an incarnation, or peer links could refuse a later member of that name for having a lower one.
   assert.equal(machine.state.nodes.incarnationOf("w"), undefined);
   machine.up("w", { incarnation: 1 });
   assert.equal(machine.state.nodes.incarnationOf("w"), 1);

@@ -1,4 +1,4 @@
-// At-boot jobs on workers that can't tell when they boot.
+// Tests at-boot jobs on workers that can't tell when their machine booted.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

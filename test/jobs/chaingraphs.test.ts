@@ -1,4 +1,4 @@
-// Runs random dependency graphs against the simulator's checker, without a cluster so that there is time for many more. Covers slow
+// Runs random dependency graphs against the simulator's checker. Leaving out the cluster makes time for many more graphs. Covers slow
 // branches, failures, manual runs, pauses and a replica that keeps restarting. PAWL_SEED replays one graph.
 
 import assert from "node:assert/strict";

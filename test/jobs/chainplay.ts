@@ -1,4 +1,4 @@
-// Fixture for job chains: a state machine whose runs the test starts and ends. Runs of the first job are numbered 1, 2, 3.
+// Fixture for job chains: a state machine in which the test starts and ends each run. The first job's runs are numbered 1, 2, 3.
 
 import assert from "node:assert/strict";
 import type { CountingEnd, JobSpec } from "../../src/definition/spec.ts";
@@ -93,8 +93,8 @@ export class ChainPlay {
   }
 
   /**
-   * Runs the job, or returns "waits" if it isn't due. "3: 2-3 3" means that it covered run 3 of the first job, and that its two upstream
-   * runs covered runs 2-3 and run 3.
+   * Runs the job and returns which runs of the chain's first job it covered, or "waits" if it isn't due. For example, "3: 2-3 3" means that
+   * the job covered run 3, while one of its upstream runs covered runs 2-3 and the other covered run 3.
    */
   report(jobId = "report"): string {
     if (!this.isDue(jobId)) return "waits";
@@ -105,7 +105,7 @@ export class ChainPlay {
     return `${this.spanText(sequence)}: ${named.join(" ")}`;
   }
 
-  /** Formats the range of first-job runs that this run covers, or "?" if it is unknown. */
+  /** Formats the range of runs of the chain's first job that this run covers, or "?" if the range is unknown. */
   private spanText(sequence: number): string {
     const { from, to } = extrasOf(this.machine.state, sequence)?.spans?.[0] ?? { from: sequence, to: sequence };
     if (!this.firstRuns.includes(to)) return "?";

@@ -58,7 +58,7 @@ export class Play {
     return order === undefined ? [] : [{ kind: "copies", text: JSON.stringify(order) }];
   }
 
-  /** Runs the leader's copy maintenance until it is idle, then checks that a restarted replica has the same state. */
+  /** Lets the leader update the per-node copies until none needs work, then checks that a restarted replica has the same state. */
   keep(): void {
     for (let left = 5; this.order().length > 0; left--) {
       assert.ok(left > 0, "the leader comes to no end");
@@ -68,7 +68,7 @@ export class Play {
     assert.deepEqual([everyNode.parents, everyNode.copies], [this.machine.state.everyNode.parents, this.machine.state.everyNode.copies]);
   }
 
-  /** Advances the clock and finishes every run that can start. Runs on the node `failing` fail. */
+  /** Advances the clock and finishes every run that can start. `failing` names a node on which every run fails. */
   pass(ms: number, failing = ""): void {
     const { machine, leader } = this;
     const { live } = machine.state;
@@ -111,7 +111,7 @@ export class Play {
       .toSorted();
   }
 
-  /** Returns the job's history as scheduled hour and outcome, such as "13 completed". Ranges also show their count. */
+  /** Returns each history record as scheduled hour and outcome, like "13 completed". A record of several runs adds their count. */
   records(jobId: string): string[] {
     const { state, history } = this.machine;
     const job = this.machine.job(jobId);

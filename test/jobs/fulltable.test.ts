@@ -1,4 +1,4 @@
-// A new job reloads its failed upstream job into the table. If the new job took the last row, that must not crash every node.
+// Creating a job reloads its failed upstream job into the table. Tests that nodes don't crash if the new job took the last free row.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

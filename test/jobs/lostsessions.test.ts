@@ -1,4 +1,4 @@
-// When many sessions end together, one scan finds their runs, and releases them in the same order as if they had ended one by one.
+// When many sessions end together, one scan finds their runs and releases them in the same order as if each session had ended in turn.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

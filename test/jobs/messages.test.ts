@@ -1,4 +1,4 @@
-// Tests what happens to an alert's events when their message isn't delivered, and when they are dropped on purpose.
+// Tests what happens to an alert's events if their message isn't delivered, and in which cases events are dropped on purpose.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

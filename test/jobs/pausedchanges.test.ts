@@ -16,7 +16,7 @@ function policyClass(policy: (typeof policies)[number]): Partial<ClassSpec> {
   return { queue: "mail", overlap: "allow", misfire: { policy, withinMs: 60 * SECOND, max: 2 } };
 }
 
-/** Pauses for three scheduled times, makes the change right after each, and counts the runs after the pause. */
+/** Applies `change` after each of three scheduled times during a pause. Returns how many runs complete after the pause. */
 function runsAfterPause(pause: string, job: JobSpec, change?: Plannable): number {
   const play = new Play(["a"]);
   play.leader.servedSinceMs = NOON - 1;

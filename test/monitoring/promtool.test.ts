@@ -97,7 +97,7 @@ test("each cause fires its rule once, and no other", (t) => {
   const tests = cases.map(({ name, series, fires, at = "30m" }) => ({
     name,
     interval: "1m",
-    // A healthy second cluster must not hide the first one's trouble.
+    // Add a healthy second cluster, which must not mask the problems of the cluster under test.
     input_series: [...seriesOf({ ...healthy, ...series }, "pawl"), ...(name === "no targets" ? [] : seriesOf(healthy, "pawl-staging"))],
     promql_expr_test: [
       {

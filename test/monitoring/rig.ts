@@ -27,10 +27,10 @@ export class Rig {
     this.client = createClient({ servers: this.servers, token: TOKEN, ca: readFileSync("certs/a/ca.pem", "utf8") });
   }
 
-  /** Also changes this process's working directory to the cluster's folder. */
+  /** Starts the cluster, and changes this process's working directory to the cluster's folder. */
   static async started(t: TestContext): Promise<Rig> {
     let rig: Rig | undefined;
-    // Registered first, so that it runs before the hook that removes the folder.
+    // Register this hook first, so that the rig stops before another hook removes its folder.
     t.after(() => rig?.stop());
     const { nodes, folder } = await layOut(t, ["a", "b", "c"]);
     process.chdir(folder);
@@ -61,7 +61,7 @@ export class Rig {
     return stdout;
   }
 
-  /** Starts Prometheus with the generated files, shortening only `for` and the scrape and evaluation intervals. */
+  /** Starts Prometheus with the generated files, but with shorter `for` durations and scrape and evaluation intervals. */
   async startPrometheus(): Promise<void> {
     const output = await this.pawl("install", "--for", "prometheus");
     await this.pawl(...(/pawl (token add .*)/.exec(output)?.[1] ?? "").replaceAll("'", "").split(" "));

@@ -1,4 +1,4 @@
-// Mutants forevery-node jobs and node name tags.
+// Mutants for every-node jobs and node name tags.
 
 import { mutant, type Edit, type Mutant } from "./mutant.ts";
 

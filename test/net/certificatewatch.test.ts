@@ -126,7 +126,7 @@ test("a CA is rotated in three rounds, each link reconnects, and no frame is los
       const before = dials(node);
       node.links.setTls(round(node.id));
       node.system.advance(1);
-      // The first round only adds a trusted CA, which doesn't affect open links.
+      // Don't wait for new links in the first round: it only adds a trusted CA, which doesn't affect open links.
       if (round !== rounds[0]) await renewed(node, before);
     }
   }

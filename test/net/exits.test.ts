@@ -23,7 +23,7 @@ async function dialAfter(a: TestNode, ms: number, inbound = 0): Promise<void> {
   await unlinked(a, inbound);
 }
 
-/** "a" reaches "b" through a proxy, which `end` stops. "b" reaches "a" directly. */
+/** Starts two nodes: "a" reaches "b" through a proxy, and "b" reaches "a" directly. Calling `end` stops the proxy. */
 async function proxied(t: TestContext): Promise<{ a: TestNode; b: TestNode; end: () => void }> {
   const { proxy = 0, ...ports } = await freePorts("a", "b", "proxy");
   const sockets: Socket[] = [];

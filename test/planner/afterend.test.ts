@@ -1,4 +1,4 @@
-// Tests intervals that count from the end of a run. Every outcome restarts the interval, so the series never stalls (H27).
+// Tests intervals that are measured from the end of a run. Every outcome restarts the interval, so the job never stalls (H27).
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -41,9 +41,9 @@ const DRAIN_ENTRIES_SPARE = 1_000;
 export class Churn {
   private readonly random: Random;
   private readonly changes: Changes;
-  /** This replica leads, and restarts now and then. */
+  /** The leader's replica, which is restarted occasionally. */
   private machine: Machine;
-  /** This replica applies the same entries and never restarts. */
+  /** A second replica, which applies the same entries as the leader but never restarts. */
   private readonly witness: Machine;
   private readonly history = new MemoryHistory();
   private readonly system: System;
@@ -53,7 +53,7 @@ export class Churn {
   private nowMs = NOON;
   private incarnation = 0;
 
-  /** A `scale` of 50 makes more jobs due than the planner reads in one plan. */
+  /** `scale` multiplies the table sizes. At 50, more jobs come due than the planner can read in one pass. */
   constructor(seed: number, scale = 1) {
     const random = seeded(seed);
     const capacity = { jobsMax: scale * pick(random, [8, 40, 300]), liveMax: scale * pick(random, [6, 60, 1_000]) };
@@ -71,7 +71,7 @@ export class Churn {
     this.openAll();
   }
 
-  /** Returns how many attempts started. */
+  /** Runs `steps` random steps, and returns the number of attempts that started. */
   async play(steps: number): Promise<number> {
     const { random } = this;
     const [maxInFlight, endsOneIn, stepMs] = [1 + random(6), pick(random, [1, 3, 20, 200]), pick(random, [20, 200, 1_000])];

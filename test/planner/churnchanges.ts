@@ -1,5 +1,5 @@
-// Generates the random changes for churn.ts. Few ids and many keys force constant reuse of job numbers and class references. Each seed has
-// its own mix.
+// Generates the random changes for churn.ts. It uses few job ids and many keys, so that job numbers and class references are constantly
+// reused. Each seed has its own mix of changes.
 
 import { executionId } from "../../src/base/token.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";

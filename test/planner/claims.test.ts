@@ -17,7 +17,7 @@ const MINUTE = 60 * SECOND;
 const key = (maxConcurrent: number): Partial<ClassSpec> => ({ concurrencyKey: "default/db", maxConcurrent });
 const paused = { reason: "", by: "alice", atMs: 0 };
 
-/** Runs of uneven length, so that they never all end together. */
+/** Returns a stream whose runs have random durations, so that they never all end together. */
 function busy(policy: Partial<ClassSpec>, waiting = 5, meanMs = 2 * SECOND): Stream {
   const random = seeded(1);
   return { policy, waiting, runMs: () => meanMs * (0.5 + random()) };
@@ -259,7 +259,7 @@ function drawStream(random: () => number): Stream {
   return { policy, waiting: pick(random, [1, 3, 8]), isTriggered: random() < 0.2, runMs: () => meanMs * (0.5 + random()) };
 }
 
-/** Runs one random mix. Returns how often the checker saw a later run start first. */
+/** Simulates one random workload. Returns how many times a waiting run was overtaken by a later run. */
 function playMix(seed: number): number {
   const random = seeded(seed);
   const drawNode = (): CrowdNode => ({ slots: pick(random, [2, 6, 20]), cpu: pick(random, [2, 4, 4]), tags: pick(random, [[], ["gpu"]]) });
@@ -280,7 +280,7 @@ function playMix(seed: number): number {
     const { name = "", shared } = waitersIn(crowd.machine.state)[0] ?? {};
     const starts = shared?.queue.starts ?? 0;
     if (name !== oldest.name || name === "") oldest = { name, second, starts };
-    // Allow for slow queues: a low priority waits long for its turn, and only every other turn goes to a scheduled run.
+    // The bounds are generous, because low-priority runs rarely get a turn, and scheduled runs get only every other turn.
     const isStarved = second - oldest.second > 200 && (starts - oldest.starts > 42 + limits.overtakesMax || starts === oldest.starts);
     assert.ok(!isStarved, `${name} has been the oldest for ${second - oldest.second} s and ${starts - oldest.starts} starts of its queue`);
   }

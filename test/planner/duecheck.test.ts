@@ -1,4 +1,4 @@
-// Tests stored run times when time zone data changes, as with a new Node.js or back and forth during a rolling upgrade. Two fixed-offset
+// Tests stored run times when the time zone data changes: once with a new Node.js, or repeatedly during a rolling upgrade. Two fixed-offset
 // zones simulate the old and new data. PAWL_SEED picks another seed.
 
 import assert from "node:assert/strict";
@@ -23,7 +23,7 @@ const daily = (zone: string, hour = 2): ScheduleSpec => ({
   overlap: "first",
 });
 
-/** Returns a schedule book that interprets job a's stored schedule as `of`, like a leader with different zone data. */
+/** Returns a schedule book that substitutes `of` for the schedule of job "a", to mimic a leader with other zone data. */
 function bookOf(machine: Machine, of: ScheduleSpec): ScheduleBook {
   const { schedules, jobs } = machine.state;
   const own = jobs.schedule[machine.job("a")] as number;
@@ -64,7 +64,7 @@ test("H14: a job fires once a day, however often leaders with different zone dat
         now = 1 - now;
         const book = bookOf(machine, zones[now] as ScheduleSpec);
         leader.elect(book);
-        // Sometimes a leader is replaced before it has checked the job.
+        // Sometimes skip the check, as if the leader were replaced before it reached the job.
         if (random(4) !== 0) runCheck(machine, book);
       }
       leader.pass(HOUR / 2);

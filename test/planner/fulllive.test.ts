@@ -1,4 +1,5 @@
-// When the live table is full, a job released by its upstream job stays due. The planner must not keep proposing it.
+// Tests that when the table of live executions is full, a dependant that is ready to run stays due, and that the planner doesn't keep
+// proposing it.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

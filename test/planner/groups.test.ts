@@ -1,4 +1,4 @@
-// Tests group mappings: OIDC users have exactly their groups' grants, as of the entry that changes a mapping (H19f).
+// Tests that OIDC users have exactly their groups' grants, and that a changed mapping takes effect in the same log entry (H19f).
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

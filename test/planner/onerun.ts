@@ -57,7 +57,7 @@ export class Bench {
     return this.ask({ kind: "skip", jobId, window, ...more });
   }
 
-  /** Moves the clock, and lets the leader plan. */
+  /** Advances the clock to `count` minutes after noon, and lets the leader plan. */
   at(count: number): void {
     this.leader.pass(minute(count) - this.machine.clockMs);
     this.leader.settle();

@@ -43,7 +43,7 @@ async function listJobIds({ machine }: Play, filter: JobFilter): Promise<string[
   return answer.page.items.map(({ jobId }) => jobId).toSorted();
 }
 
-/** The copy j@a comes before its parent in the table, and j@b after it. */
+/** Creates an every-node job "j" whose row in the job table lies between those of its copies, j@a and j@b. */
 function setUp(): Play {
   const play = new Play();
   play.add("gone", spec(hourly));

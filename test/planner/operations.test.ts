@@ -92,7 +92,7 @@ class Cluster {
     return this.of(number);
   }
 
-  /** What a backfill of the job would run. */
+  /** Returns the scheduled times that a backfill of the job would run. */
   async missing(jobId: string, fromMs: number, toMs: number, isAll = false): Promise<DueTimesView> {
     const { state, history } = this.machine;
     const slices = new Slices({ monotonicMs: () => this.nowMs, soon: (run) => setImmediate(run) });
@@ -139,7 +139,7 @@ test("each selected job is paused once, despite failovers and lost or repeated s
   const first = (await cluster.step()) as Command[];
   cluster.apply(first);
   assert.equal(cluster.paused().length, limits.pausedPerStepMax);
-  // The previous leader's step arrives late, and the applied step is repeated.
+  // Deliver the previous leader's step late, along with a duplicate of the step that was already applied.
   cluster.machine.entry([...lost, ...first]);
   assert.equal(cluster.of(number).done, limits.pausedPerStepMax);
   cluster.runner = cluster.elected();
@@ -159,7 +159,7 @@ test("a job updated between the scan and the step is still changed once; a job c
   const seen = (await cluster.step()) as Command[];
   cluster.change({ kind: "update", jobId: "job-50", patch: { description: "new" } });
   cluster.change({ kind: "cancel", jobId: "job-60", running: "leave" });
-  // These reuse the numbers of the deleted jobs.
+  // These new jobs reuse the row numbers of the deleted jobs.
   cluster.machine.create("late-1", spec(hourly), NOON + HOUR);
   cluster.machine.create("late-2", spec(hourly), NOON + HOUR);
   cluster.machine.create("late-3", spec(hourly), NOON + HOUR);
@@ -226,7 +226,7 @@ test("job why reports who paused a job in bulk, for as long as history is kept",
   await operateAt(10, { action: "pause", select: { labels: { team: "a" } } });
   assert.match(why("job-1", 60), /^paused: It has been paused by alice since 12:10, along with other jobs\. It won't run then/);
   await operateAt(130, { action: "resume", select: { status: "paused" } });
-  // The resume below finds job-1 already active, so it must not affect that job's explanation.
+  // job-1 is already active, so the bulk resume below must not change what `why` says about it.
   await operateAt(140, { action: "pause", select: { prefix: "job-5" } });
   await operateAt(150, { action: "resume", select: {} });
   for (const minutes of [60, 120]) {
@@ -235,7 +235,7 @@ test("job why reports who paused a job in bulk, for as long as history is kept",
   assert.match(why("job-1", 145), /^not_due: /);
   assert.match(why("job-5", 30), /^not_due: /);
   assert.equal(why("job-5", 145), "paused: It was paused by alice from 14:20 until 14:30.");
-  // Operations drop off the list after a day, but are remembered for as long as that period's history.
+  // An operation is listed for only a day, but `why` can still cite it until the history from that time expires.
   machine.clockMs = NOON + 10 * limits.operationShownMs;
   cluster.begin({ action: "pause", select: {}, isDry: true });
   assert.match(why("job-1", 60), /by alice from 12:10 until 14:10/);

@@ -19,7 +19,7 @@ function line(tags: readonly string[], resources?: ClassSpec["resources"]): Line
 }
 
 class Sessions {
-  /** How often a session was compared with a placement. */
+  /** The number of times a session was checked against a job's placement requirements. */
   compared = 0;
   readonly reserved = new Reserved();
   readonly pools = new Pools(this.reserved);

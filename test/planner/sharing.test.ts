@@ -246,7 +246,7 @@ test("resources: a node gets no more than it offers, and nothing until it makes 
   assert.equal(play.started.length, 3);
 });
 
-/** Returns how a job due every ten seconds catches up after an outage of `awayMs`. Each run ends before the next plan. */
+/** Simulates an outage of `awayMs`, and returns how a ten-second interval job catches up. Runs end before the next plan. */
 function catchUp(misfire: ClassSpec["misfire"], awayMs: number): { ran: number; records: string[] } {
   const play = new Play();
   play.add("a", everyTen, { overlap: "skip", misfire });
@@ -293,7 +293,7 @@ test("H9: a catch-up run also waits for a run created while its entry was in fli
   play.leader.pass(2 * SECOND);
   const planned = play.leader.plan();
   const { machine } = play;
-  // An entry from before the outage that is only committed now.
+  // Simulate an entry that was proposed before the outage but is only committed now.
   machine.clockMs = NOON;
   machine.one({ kind: "trigger", key: undefined, ref: machine.ref("a") });
   machine.clockMs = NOON + 2 * SECOND;

@@ -7,7 +7,7 @@ import { limits } from "../../src/limits.ts";
 import { at, HOUR, Machine, NOON, spec } from "../jobs/machine.ts";
 import { Leader } from "./leader.ts";
 
-/** Run lengths in steps of `limits.rereadMs`. A culprit crashes its worker long before a healthy job finishes. */
+/** How many steps of `limits.rereadMs` it takes a culprit job to crash its worker, and a healthy job to finish. */
 const STEPS = { culprit: 3, healthy: 30 };
 
 class Crashes extends Leader {
@@ -42,7 +42,7 @@ class Crashes extends Leader {
     this.machine.up(node, { slots: this.slots });
   }
 
-  /** Several entries are in flight at once, as under load. */
+  /** Advances the simulation by one step. Plans three entries before applying any, as happens under load. */
   step(): void {
     this.pass(limits.rereadMs);
     for (const planned of [this.plan(undefined, 1), this.plan(undefined, 1), this.plan()]) this.apply(planned);

@@ -87,7 +87,7 @@ describe("max_executions", () => {
     machine.one({ kind: "trigger", key: undefined, ref: machine.ref("a") });
     assert.equal(machine.state.schedules.size, 1);
     const dueAt = runFor(leader, 60 * MINUTE);
-    // The triggered run doesn't count toward the limit.
+    // The manually triggered run doesn't count toward the job's maximum number of runs.
     assert.deepEqual([dueAt.get("a")?.slice(1), dueAt.get("b")], [minutes(10, 20), minutes(10, 20)]);
     assert.deepEqual([machine.job("a"), machine.job("b"), machine.state.schedules.size], [0, 0, 0]);
   });

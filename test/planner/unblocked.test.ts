@@ -1,4 +1,5 @@
-// The planner speculatively starts a dependant in the same entry as its upstream result. A wrong guess must lose nothing.
+// The planner speculatively starts a dependant in the same entry as its upstream job's result. Tests that no run is lost when the
+// speculation is wrong.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

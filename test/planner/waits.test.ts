@@ -1,4 +1,4 @@
-// Tests that the wait reason for one job, derived from the state, agrees with the totals from the leader's planner.
+// Tests that a job's reason for waiting, as derived from the state, agrees with the planner's totals of waiting runs.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -105,7 +105,7 @@ test("a run that waits for its job's previous run says so; running and future ru
   assert.equal(jobWaitsFor(machine.state, machine.job("own")), undefined);
   leader.pass(SECOND);
   leader.settle();
-  // A leader periodically writes an empty entry while something is due.
+  // Apply an empty entry, as a real leader does periodically while a run is due.
   machine.entry([]);
   const text = "waits for its previous run to finish";
   assert.deepEqual(jobWaitsFor(machine.state, machine.job("own")), { reason: "self", text });

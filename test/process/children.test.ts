@@ -25,12 +25,12 @@ import { installed, requires, rootUser } from "../support/requires.ts";
 
 const skip = process.platform !== "linux";
 const isRoot = process.getuid?.() === 0;
-/** The trailing `true` stops the shell from exec'ing `ls`, which opens a descriptor of its own. */
+/** Lists the shell's descriptors. `true` keeps the shell from exec'ing `ls`, which would add a descriptor of its own. */
 const LIST = "ls -m /proc/$$/fd; true";
 const STREAMS = "0, 1, 2";
-/** A high number, because Node.js itself only protects the first few descriptors that it inherits. */
+/** A descriptor to leak on purpose. It is high because Node.js already hides the first few from its child processes. */
 const LEFT_OPEN_FD = 200;
-/** A test's timeout can't interrupt a blocking call or kill a child, so children need their own. */
+/** Gives a child process its own timeout, because the test's timeout can't interrupt a blocking call or kill a child. */
 const bounded = { timeout: underLoad(240_000), killSignal: "SIGKILL" } as const;
 
 const PLUGIN = `import { exec, execSync } from "node:child_process";

@@ -1,4 +1,4 @@
-// A real node and two real workers run a command on every node, with inputs, exit codes and a skip that outlives a crash.
+// Tests an every-node command on a real node and two real workers, with inputs, exit codes, and a skip that must survive a crash.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -187,7 +187,7 @@ test("each credential is revoked with its owner on all nodes, and a restored clu
     const later = [await fixture.newUser("carla"), await fixture.newToken("later")];
     const printed = await restore(fixture, backup);
     await fixture.keyIsEverywhere();
-    // Dora gets the number that Carla had.
+    // After the restore, Dora reuses Carla's user number. Carla's credentials must still be rejected.
     await fixture.expect("dora", await fixture.newUser("dora"));
     await fixture.expect(401, stolen, ...sessions, ...later);
     await fixture.refuse({ code, password: PASSWORD });

@@ -1,4 +1,4 @@
-// Three real members and ten real workers that come, go and die while a job runs on every node (H26).
+// Tests an every-node job on three real members, while ten real workers join, leave and die (H26).
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -28,7 +28,7 @@ async function waitForRuns(client: Client, names: readonly string[], aheadMs = 0
   const nowMs = Date.now();
   for (const name of names) {
     await until(`${name} has run`, WAIT_MS, async () => {
-      // The request fails if the node has no copy yet, or if the member it goes to is down.
+      // Ignore errors: the node may not have its copy of the job yet, or the request may go to a member that is down.
       const outcomes = await outcomesOn(client, name).catch(() => []);
       return outcomes.some(({ dueMs, status }) => dueMs > nowMs + aheadMs && status === "completed");
     });

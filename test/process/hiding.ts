@@ -98,7 +98,7 @@ async function fetchAll(apis: readonly string[], id: string): Promise<string> {
   const read = async (url: string): Promise<string> => {
     const controller = new AbortController();
     const answer = await fetch(url, { headers: { authorization: `Bearer ${TOKEN}` }, signal: controller.signal });
-    // The event stream never ends by itself.
+    // Abort an event stream after a second, because it never ends by itself.
     if (url.includes("/events")) setTimeout(() => controller.abort(), 1_000);
     let text = "";
     try {

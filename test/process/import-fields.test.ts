@@ -1,4 +1,4 @@
-// `pawl apply` and `pawl job import` against a real node, with placement, inputs, codes and schedules in words.
+// Tests `pawl apply` and `pawl job import` on a real node, with placement, inputs, exit codes and plain-English schedules.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -100,7 +100,7 @@ async function chainsAndEveryNode(project: Project): Promise<void> {
   await jobs.submit(everywhere("theirs") as NewJob);
   project.has(yearly("top"), after("below", "top"), everywhere("all"));
   await project.apply(0, "--yes");
-  // Each of these would delete "below", and then fail to create it again.
+  // Apply must refuse each of these upstream jobs, or it would delete the job "below" and then fail to recreate it.
   for (const upstream of ["all", "theirs", "theirs@a"]) {
     project.has(yearly("top"), after("below", upstream), everywhere("all"));
     assert.match(await project.apply(1, "--yes"), /job below: .*nothing was changed/s);
@@ -152,7 +152,7 @@ async function crontab(project: Project): Promise<void> {
   assert.match(await project.apply(1, "--yes", ...flags), /add --adopt/);
   assert.match(await project.apply(0, "--yes", "--adopt", ...flags), /Plan: 2 to adopt unchanged\./);
   await project.apply(0, "--check", ...flags);
-  // Applying the same crontab line for another machine must not move the job away from this one.
+  // Applying the same crontab line for machine "b" must not move the job away from machine "a".
   assert.match(await project.apply(2, "--yes", ...flags.with(-1, "b")), /already runs on a/);
   for await (const job of project.client.jobs.list({ prefix: "echo" })) assert.equal(job.last_run, null, job.job_id);
   const { code, stderr } = await project.pawl("apply", "-", "--name", "crontab", "--yes", "--prune=9");

@@ -39,7 +39,7 @@ async function stdoutOf(pawl: Pawl): Promise<string> {
   return pawl.stdout;
 }
 
-/** The session expires while the dialog is half filled in. */
+/** Changes and removes a group mapping, expiring the session while the dialog is half filled in. */
 async function changeAndRemove(page: Page, group: string, expire: () => Promise<void>): Promise<void> {
   const [row, dialog] = [page.getByRole("row", { name: group }), page.getByRole("dialog")];
   await page.reload();
@@ -63,7 +63,7 @@ async function inDashboard({ nodes, provider, first, client }: Fixture, page: Pa
   const expire = async (): Promise<void> => {
     await page.context().clearCookies({ name: /^pawl-/ });
     await page.evaluate(`localStorage.setItem("pawl.company", "2020-01-01T00:00:00Z")`);
-    // Changing the grants closes the page's event stream, so the page notices before its next poll.
+    // Change the grants to close the page's event stream, so that the page notices the expired session before its next poll.
     await client.groups.map("ops", ["admin@*", `viewer@round-${++rounds}`]);
   };
   // Start at a member whose address isn't registered with the provider.
@@ -112,7 +112,7 @@ async function withBrowser({ nodes, folder }: Fixture, page: Page): Promise<void
   const login = new Pawl(["login", "--server", nodes[2]?.api ?? ""], { HOME: folder, BROWSER: "true" });
   const address = await until("an address is shown", 20_000, () => /^ {2}(http\S+)\n/m.exec(login.stderr)?.[1]);
   await page.goto(address, { waitUntil: "commit" });
-  // Somebody else may have sent this link, so nothing is handed over without a click.
+  // The login link could have come from an attacker, so the CLI gets no credentials unless the user confirms.
   await page.getByRole("button", { name: "Cancel" }).click();
   await page.waitForURL("**/");
   assert.equal(login.stdout, "");

@@ -100,7 +100,7 @@ test("a clone that was never built builds itself before it is packed", async (t)
 test("`npm install --global .` in a fresh clone installs the clone's packages", async (t) => {
   const [clone, tools] = [temporaryFolder(t), temporaryFolder(t)];
   for (const name of ["bin", "package.json", "package-lock.json"]) cpSync(join(root, name), join(clone, name), { recursive: true });
-  // The outer npm is real. The nested one would download packages, so a stub prints its arguments instead.
+  // The test runs the real npm, but stubs the npm that the install calls in turn, which would download packages.
   writeFileSync(join(tools, "npm"), '#!/bin/sh\necho "asked for npm $*" >&2; exit 1\n', { mode: 0o755 });
   const script = 'real=$(command -v npm); PATH="$0:$PATH" "$real" install --global --offline .';
   const env = { PATH: process.env["PATH"], HOME: tools, npm_config_prefix: tools };

@@ -17,7 +17,7 @@ export function after(id: string, upstream: string): object {
   return { job_id: id, job_type: "noop", depends_on: [{ job_id: upstream }] };
 }
 
-/** A folder that is applied under its own name. */
+/** A folder of job files. `pawl apply` uses the folder's name as the name of the apply. */
 export class Project {
   readonly path: string;
   readonly client: Client;
@@ -50,12 +50,12 @@ export class Project {
     return said;
   }
 
-  /** Runs `pawl apply` interactively. Each prompt is answered by the next function. */
+  /** Runs `pawl apply` interactively, calling the next function in `answers` for each prompt. */
   applyAsked(...answers: readonly (() => Promise<string>)[]): Promise<{ code: number; said: string }> {
     return this.applyWatched([], answers, () => undefined);
   }
 
-  /** `planned` is called when the first plan is printed. */
+  /** Like `applyAsked`, but also takes flags, and calls `planned` when the first plan is printed. */
   async applyWatched(
     flags: readonly string[],
     answers: readonly (() => Promise<string>)[],
@@ -78,7 +78,7 @@ export class Project {
     return { code: await run(["apply", this.path, ...flags], io, { onSignal: none, onInputEnd: none, exitNow: none }), said };
   }
 
-  /** Installs a fake git whose repository has only this commit. */
+  /** Installs a fake `git` that reports a single commit, with a hash made from `digit` and a time of `seconds`. */
   isAt(digit: string, seconds: number): void {
     const bin = this.env["PATH"] as string;
     mkdirSync(bin, { recursive: true });

@@ -65,7 +65,7 @@ async function arrangements(project: Project): Promise<void> {
   assert.match(await project.apply(0, "--dry-run"), /loses: 1 planned skip; any waiting run/);
 }
 
-/** The namespace fills up between the plan and its steps. */
+/** Checks that apply reports the jobs it deleted but couldn't recreate, when a namespace fills up after planning. */
 async function missingJobs(project: Project): Promise<void> {
   const { client } = project;
   project.has(yearly("head"), after("tail", "head"));
@@ -98,8 +98,8 @@ async function skipsOfOneNode(project: Project): Promise<void> {
 }
 
 /**
- * A kill loses output that is stuck behind a full pipe, so apply must flush its note before deleting jobs. It must also call
- * `outliveOutput`, or a closed pipe would end it with exit code 0.
+ * Checks that `pawl apply` flushes its warning before deleting jobs, because output stuck behind a full pipe is lost if the process is
+ * killed. It must also call `outliveOutput`, or a closed pipe would make it exit with code 0.
  */
 async function slowReader(project: Project): Promise<void> {
   project.has(yearly("front"), after("back", "front"));

@@ -19,7 +19,7 @@ test("a node never rejects a token created while it was down", async (t) => {
     const token = await createToken(leader, `t${round}`);
     away.start();
     let status = 0;
-    // Any other status is final.
+    // Retry only while the node is unreachable (0) or catching up (503).
     while (status === 0 || status === 503) status = await statusFor(away, token);
     seen.add(status);
   }

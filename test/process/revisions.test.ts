@@ -35,7 +35,7 @@ async function byApply(client: Client, pawl: (...words: string[]) => Promise<Ran
   assert.equal(now.revisions[0]?.apply, undefined);
 }
 
-/** `writer` may change jobs and read the audit log, but not see payloads. */
+/** Checks that payloads stay hidden from `writer`, a client that may change jobs and read the audit log. */
 async function hiddenPayloads({ jobs, secrets, operations }: Client, writer: Client): Promise<void> {
   const url = "http://127.0.0.1:1/hook";
   await until("the cluster has its key", 20_000, () => secrets.set("stripe-key", "a long enough value").catch(() => false));

@@ -6,9 +6,9 @@ import { test } from "node:test";
 import { layOut, TOKEN, type RealNode } from "../support/processes.ts";
 
 /**
- * Column 1 is the lowest role needed; "own" needs only a valid token. Column 2 is where it is needed: in the namespace of the "job" or
- * "execution" in the path, in "any" namespace, or in all ("cluster"). "list" and "secret" routes hide what the caller can't access. JOB and
- * EXECUTION belong to NS, the namespace under test.
+ * The access rules of each route. Column 1 is the lowest role needed ("own" means any valid token). Column 2 is where the caller needs that
+ * role: in the namespace of the "job" or "execution" in the path, in "any" namespace, or in all of them ("cluster"). "list" and "secret"
+ * routes hide what the caller can't access. The placeholders JOB and EXECUTION belong to NS, the namespace under test.
  */
 const table = `
 viewer     list       GET    /api/v1/jobs
@@ -227,7 +227,7 @@ test("each route answers each role as the table says, here and in a foreign name
   await node.ready();
   assert.deepEqual(await unlisted(node), [], "routes without a row");
   const callers = await createCallers(node);
-  // Each request gets its own job, because it may delete it.
+  // Create one job per request, because some requests delete their job.
   const count = rows.filter(targetsObject).length * callers.length + 1;
   const job = { job_type: "noop", schedule: { every: "P1D" } };
   const run = new Map<string, string>();

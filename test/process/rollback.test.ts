@@ -34,7 +34,7 @@ test("pause --save and resume --from neither lose nor repeat a run, even if the 
     before.client.jobs.submit({ job_id: id, job_type: "http", payload: { url: ledger.url() }, ...fields } as NewJob);
   const [backup, saved] = [join(before.folder, "last.pawl"), join(before.folder, "saved.json")];
   await start(before);
-  // One of these is due every 100 ms, so the pause falls close to a run.
+  // Stagger the jobs 100 ms apart, so that the cluster is always paused close to a scheduled run.
   for (const [at, id] of TICKS.entries()) {
     const schedule = { every: "PT1S", anchor: `2026-01-01T00:00:00.${at}00Z` };
     await add(id, { schedule, overlap: "allow", misfire: { policy: "skip", within: "PT1S" } });

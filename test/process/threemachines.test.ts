@@ -104,7 +104,7 @@ async function checkLostDisk(lan: Lan): Promise<void> {
 
 async function checkFailover(lan: Lan): Promise<void> {
   const leader = (await statusOf(lan)).leader_id ?? assert.fail("no leader");
-  // The page's alert would hold a second message back for five minutes.
+  // Replace the alert from the manual with a new one, because it would delay its second message by five minutes.
   await runOn(lan, ADMIN, "pawl alert rm alert-email && pawl alert add again --on failed --email ops@example.com");
   lan.pullPlug(leader);
   await until("another machine leads", 60_000, async () => {

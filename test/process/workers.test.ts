@@ -21,7 +21,7 @@ async function checkBadToken(t: TestContext, folder: string, api: string): Promi
   assert.match(stranger.stderr, /this token is unknown, expired or revoked/);
 }
 
-/** An alert that runs on a worker gets a failed run's node and output from its member. */
+/** Checks that an alert running on a worker can ask the worker's member where a failed run ran and what it printed. */
 async function checkAlert(client: Client, api: string): Promise<void> {
   let details: string | undefined;
   const worker = await createWorker({
@@ -62,7 +62,7 @@ test("workers take work, survive the loss of their member, and stop cleanly", as
   const submit = (job: NewJob): Promise<unknown> => client.jobs.submit({ schedule_time: new Date().toISOString(), ...job });
   const ended = (jobId: string): ReturnType<typeof runs> =>
     until(`${jobId} has ended`, 40_000, async () => {
-      // The request can fail, because the client still tries the dead member occasionally.
+      // Ignore errors, because the client still tries the dead member occasionally.
       const run = await runs(jobId).catch(() => undefined);
       return run !== undefined && ["completed", "failed", "unknown"].includes(run.status) ? run : undefined;
     });

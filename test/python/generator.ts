@@ -16,7 +16,7 @@ export type OpenApiDocument = {
   readonly paths: Readonly<Record<string, Readonly<Record<string, ApiOperation>>>>;
   readonly components: { readonly schemas: Readonly<Record<string, JsonSchema>> };
 };
-/** `name` is like "jobs.pause", or has no dot for a method of the client itself. */
+/** A route with its Python method name, such as "jobs.pause". A name without a dot is a method of the client itself. */
 type NamedRoute = ApiOperation & { readonly method: string; readonly path: string; readonly name: string };
 type BodyCode = { readonly positional: readonly string[]; readonly keywords: readonly string[]; readonly code: string | undefined };
 
@@ -44,18 +44,18 @@ const names: Readonly<Record<string, readonly string[]>> = {
   "POST /cluster/members/{member_id}/demote": ["cluster.demote"],
   "GET /openapi.json": ["openapi"],
   ...Object.fromEntries(["events", "live", "activity", "forecast", "metrics", "livez", "readyz"].map((name) => [`GET /${name}`, [name]])),
-  // The internal WebSocket of `pawl worker`, whose protocol changes between versions.
+  // No method: this is the internal WebSocket of `pawl worker`, and its protocol changes between versions.
   "GET /workers/connect": [],
-  // OIDC login needs a person with a browser. Programs use tokens.
+  // No methods for OIDC login, because it needs a person with a browser. Programs use tokens.
   "GET /auth/company": [],
   "POST /auth/company/begin": [],
   "POST /auth/company/finish": [],
 };
 
-/** Maps streaming methods to their functions in _streams.py. The OpenAPI document doesn't describe stream items. */
+/** Maps streaming methods to handwritten functions in _streams.py, because the OpenAPI document omits stream items. */
 const streams: Readonly<Record<string, string>> = { events: "events", live: "live", "executions.follow": "output" };
 const verbs: Readonly<Record<string, string>> = { POST: "create", PUT: "set", DELETE: "remove" };
-/** The client sets these itself. */
+/** Parameters that the client sets itself, so they don't become method arguments. */
 const ownParameters = new Set(["follow", "Last-Event-ID", "Idempotency-Key"]);
 /** Timestamp fields. They are strings in the API, but the client also accepts a datetime. */
 const instants = new Set(["at", "from", "to", "start_time"]);
@@ -110,7 +110,7 @@ function routesOf({ paths }: OpenApiDocument): NamedRoute[] {
   return routes;
 }
 
-/** POST /jobs/{job_id}/pause is jobs.pause, GET /jobs is jobs.list, and PUT /queues/{queue} is queues.set. */
+/** Derives a method name from a route: POST /jobs/{job_id}/pause becomes jobs.pause, and GET /jobs becomes jobs.list. */
 function methodName(method: string, path: string): string {
   const [group = "", ...rest] = path.split("/").slice(1);
   const words = rest.filter((part) => !part.startsWith("{"));
@@ -149,7 +149,7 @@ function renderMethod(route: NamedRoute, types: PythonTypes): string {
   ];
   const [returned, code] = readerOf(route, { mediaType, schema, isPaged }, types);
   const parameters = ["self", ...positional, ...(keywords.length > 0 ? ["*", ...keywords] : [])];
-  // A method named `list` shadows the builtin inside its class.
+  // Write `builtins.list`, because a method named `list` shadows the builtin inside its class.
   const signature = `    def ${route.name.split(".").at(-1)}(${parameters.join(", ")}) -> ${returned}:`.replaceAll(
     "list[",
     "builtins.list[",

@@ -1,4 +1,4 @@
-// The Python package installs without an index, and passes a strict type check together with the manual's examples.
+// Tests that the Python package installs offline, and that it and the manual's examples pass a strict type check.
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";

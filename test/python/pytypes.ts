@@ -58,7 +58,7 @@ export class PythonTypes {
     for (const name of Object.keys(components)) this.component(name);
   }
 
-  /** The annotation for a schema. An object that has no name yet gets `name`. */
+  /** Returns the Python type annotation for a schema. An object type that has no name yet is defined as `name`. */
   of(schema: JsonSchema, name: string): string {
     if (schema.$ref !== undefined) return this.component(schema.$ref.slice(schema.$ref.lastIndexOf("/") + 1));
     if (schema.enum !== undefined) return `Literal[${schema.enum.map(literal).join(", ")}]`;
@@ -71,7 +71,7 @@ export class PythonTypes {
     return `dict[str, ${this.of(values, `${name}Value`)}]`;
   }
 
-  /** The same annotation, for use outside types.py. */
+  /** Like `of`, but prefixes generated type names with `types.`, for use outside types.py. */
   qualified(schema: JsonSchema, name: string): string {
     return this.of(schema, name).replaceAll(/"[^"]*"|\w+/g, (word) => (this.names.has(word) ? `types.${word}` : word));
   }

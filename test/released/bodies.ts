@@ -1,5 +1,5 @@
-// Job bodies that cover every field and schedule kind of version 2, with default and unusual values. The release's output for them is
-// recorded by definitions.ts, and fill.ts stores them in its data.
+// Job bodies that cover every field and schedule kind of version 2, with default and unusual values. definitions.ts records the release's
+// output for them, and fill.ts adds them to the release's data directory.
 
 export type Body = { readonly job_id: string } & Readonly<Record<string, unknown>>;
 type Bodies = Readonly<Record<string, object>>;
@@ -125,7 +125,7 @@ const fields: Bodies = {
 
 const scheduled = Object.entries(schedules).map(([name, schedule]) => [name, { schedule }] as const);
 
-/** In dependency order. Some of these jobs need the calendar `holidays`. */
+/** The job bodies, in dependency order. Some of them need the calendar `holidays`. */
 export const bodies: readonly Body[] = [...scheduled, ...Object.entries(fields)].map(([name, rest]) => ({
   job_id: `def-${name}`,
   job_type: "noop",

@@ -28,7 +28,7 @@ for (const [version, then] of recordings) {
   });
 }
 
-// Each release gets its own node, because a call that it doesn't have would change the output of later calls.
+// Use a separate node per release, because calls that only newer releases support would change the output of later calls.
 test("command output matches each release, except for additions", { concurrency: true }, async (t) => {
   await Promise.all(
     recordings.map(([version, then]) =>

@@ -1,5 +1,5 @@
 // Opens data written by each release: a single node killed mid-work, the same data years later, and the only survivor of three members. The
-// result must match what the release itself made of that data (see make.ts).
+// result must match what the release itself returned for that data (see make.ts).
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -31,11 +31,11 @@ type Recorded = {
     readonly next: unknown;
   };
   readonly member: ApiSnapshot & { readonly told: unknown };
-  /** From version 2 on. */
+  /** Recorded only for version 2 and later. */
   readonly credentials?: Readonly<Record<string, Credentials>>;
   readonly records?: unknown;
   readonly resumed?: unknown;
-  /** From version 3 on. */
+  /** The expected result of `readV3`. Recorded only for version 3 and later. */
   readonly third?: unknown;
 };
 

@@ -26,7 +26,7 @@ type Member = { readonly id: string; readonly peer: string; readonly api: string
 
 export class DatedNode {
   readonly id: string;
-  /** "host:port" for the other nodes. */
+  /** The "host:port" address at which other nodes reach this node. */
   readonly peer: string;
   readonly api: string;
   readonly dataDir: string;
@@ -78,7 +78,7 @@ export class DatedNode {
     await this.process?.kill(signal);
   }
 
-  /** A string body is sent as NDJSON. */
+  /** Sends an API request. A string body is sent as NDJSON, and any other body as JSON. */
   async send({ method, path, body, headers }: Request): Promise<Response> {
     const type = { "content-type": typeof body === "string" ? "application/x-ndjson" : "application/json" };
     return fetch(this.api + path, {

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { bodies } from "./bodies.ts";
 
-/** The relevant parts of the signatures in version 2. */
+/** The parts of version 2's types and function signatures that this file needs. */
 type Spec = { readonly class: object; readonly schedule: object };
 type Released = {
   readonly jobSpecOf: (body: object, known: object, nowMs: number) => Spec;

@@ -1,5 +1,5 @@
-// Has a release fill its data directory with every kind of job, execution and record, over three runs of its node. The date is the night
-// DST ends in Berlin, when 02:30 occurs at both 00:30 and 01:30 UTC.
+// Fills a release's data directory with every kind of job, execution and record, starting its node three times. The clock is set to the
+// night when DST ends in Berlin, so 02:30 local time occurs at both 00:30 and 01:30 UTC.
 
 import { Ledger } from "../support/ledger.ts";
 import { until } from "../support/processes.ts";
@@ -10,10 +10,10 @@ import { Filler, WAIT_MAX_MS, later, long, now, tenMinutes } from "./filler.ts";
 import type { Version } from "./versions.ts";
 
 const on = (time: string): number => Date.parse(`2026-10-25T${time}Z`);
-/** Nothing is due from this time until 01:40. */
+/** The time at which tests reopen the data. No job is due between then and 01:40. */
 export const reopenedAtMs = on("01:33:00");
 
-/** More jobs than can share one stored definition. */
+/** The number of jobs in the batch, chosen so that their definitions don't all fit in one stored row. */
 const LISTED = 20;
 /** An NDJSON batch as `pawl job import` sends it, with one invalid line. */
 const list = Array.from({ length: LISTED }, (_, at) =>
@@ -101,7 +101,7 @@ async function secondRun(filler: Filler): Promise<void> {
   await filler.see({ removed: "completed" });
 }
 
-/** These changes exist only in the log, because the node is killed before its next checkpoint. */
+/** Makes changes that end up only in the log, because the node is killed before its next checkpoint. */
 async function thirdRun(filler: Filler): Promise<void> {
   const stubborn = { command: "trap '' TERM; sleep 4" };
   await filler.send("POST", "/jobs", { job_id: "cancelling", job_type: "shell", ...now, payload: stubborn });

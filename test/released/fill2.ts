@@ -1,5 +1,5 @@
-// Writes the data that is new in version 2, most of it twice: `early` names end up in a checkpoint, and `late` names only in the log.
-// Unfinished work waits in a paused queue until seen2.ts resumes it. All passwords, tokens and secrets are test values.
+// Writes the data that is new in version 2, most of it twice: objects named `early-*` end up in a checkpoint, and those named `late-*` only
+// in the log. Unfinished work waits in a paused queue until seen2.ts resumes it. All credentials and secrets are test values.
 
 import assert from "node:assert/strict";
 import { until } from "../support/processes.ts";
@@ -13,10 +13,10 @@ export type Credentials = { readonly tokens: Readonly<Record<string, string>>; r
 
 const YEARLY = { schedule: { cron: "0 12 1 1 *" } };
 const FAILING = { payload: { fail: true }, retry: { max_attempts: 1 } };
-/** Every nth job body is also submitted in a batch. */
+/** One in this many job bodies is also submitted in a batch. */
 const BULK_STEP = 4;
 
-/** A command whose output is its result. */
+/** Returns a shell job that stores the command's output as the run's result. */
 export function returning(command: string, env: object = {}): object {
   return { job_type: "shell", keep_result: true, payload: { command: `{ ${command}; } > "$PAWL_RESULT"`, env } };
 }
@@ -78,7 +78,7 @@ async function fillDefinitions(filler: Filler, age: Age): Promise<void> {
   await filler.send("PUT", `/jobs/${age}-merged`, { resources: { cpu: null }, schedule: { jitter: null }, overlap: "cancel_running" });
 }
 
-/** Adds a diamond, and a join of two unrelated jobs. In each, only one of the two upstream jobs has finished. */
+/** Adds a diamond-shaped chain, and a join of two unrelated jobs. Each join still waits for one of its two upstream jobs. */
 async function fillChains(filler: Filler, age: Age): Promise<void> {
   const after = (...names: readonly string[]): object => ({ depends_on: names.map((name) => ({ job_id: `${age}-${name}` })) });
   const joining = returning('echo "$PAWL_UPSTREAM"');
@@ -95,7 +95,7 @@ async function fillChains(filler: Filler, age: Age): Promise<void> {
   await filler.see({ [`${age}-left`]: "completed", [`${age}-one`]: "completed" });
 }
 
-/** Dead letters, and an alert whose message about one of them has not been sent yet. */
+/** Adds dead letters, and an alert that has an unsent message about one of them. */
 async function fillFailures(filler: Filler, age: Age): Promise<void> {
   const alert = { on: ["failed"], match: { job_id: `${age}-dead` } };
   await add(filler, age, {

@@ -1,4 +1,4 @@
-// What version 3 can store and version 2 could not. As in fill2.ts, `early` names end up in a checkpoint and `late` ones only in the log.
+// Writes the data that is new in version 3. Objects named `early-*` end up in a checkpoint, and those named `late-*` only in the log.
 // Unfinished work waits in a paused queue until seen3.ts resumes it.
 
 import assert from "node:assert/strict";
@@ -7,7 +7,7 @@ import { later, now, type Filler } from "./filler.ts";
 
 const YEARLY = { schedule: { cron: "0 12 1 1 *" } };
 
-/** The items managed by the apply named `age`. */
+/** Returns the items that `pawl apply` manages under the name `age` ("early" or "late"). */
 export function appliedItems(age: Age): readonly object[] {
   const job = (name: string, rest: object): object => ({
     kind: "job",
@@ -53,7 +53,7 @@ async function fillFields(filler: Filler, age: Age): Promise<void> {
   await filler.see({ [`${age}-warned`]: "completed", [`${age}-warned-alert`]: "completed" });
 }
 
-/** Every-node jobs: recurring with a skip, waiting, completed, and failed. */
+/** Adds every-node jobs in four states: recurring with a skipped run, waiting, completed, and failed. */
 async function fillCopies(filler: Filler, age: Age): Promise<void> {
   const everywhere = { every_node: true };
   await add(filler, age, {

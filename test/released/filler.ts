@@ -17,7 +17,7 @@ export class Filler {
     this.node = node;
   }
 
-  /** Returns the response body. */
+  /** Sends a request, asserts that it succeeded, and returns the response body. */
   async send<T = unknown>(method: string, path: string, body?: unknown, headers: Readonly<Record<string, string>> = {}): Promise<T> {
     const response = await this.node.ask({ method, path: `/api/v1${path}`, body, headers });
     assert.ok(response.status < 300, `${method} ${path}: ${JSON.stringify(response.body)}`);

@@ -1,4 +1,4 @@
-// Unpacks a release's data and opens it with a node of any build. The expected results were recorded the same way from that release.
+// Unpacks a release's data and opens it with a node of any build. The expected results come from running this on the release itself.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";

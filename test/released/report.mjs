@@ -1,4 +1,4 @@
-// The plugin that jobs in the released data use. It imports nothing, so that it works with every build.
+// The plugin used by the jobs in each release's data. It imports nothing, so that it works with every build.
 
 export const report = {
   type: "report",

@@ -20,7 +20,7 @@ export async function fetchRows(node: DatedNode, path: string): Promise<readonly
   return found;
 }
 
-/** Identifies an execution by its id. Missed and skipped runs have none, so they use job, time and status. */
+/** Returns an execution's id. Missed and skipped runs have no id, so they are identified by job, time and status. */
 function nameOf({ execution_id: id, job_id: job, scheduled_at: at, status }: Row): string {
   return typeof id === "string" ? id : `${job} ${at} ${status}`;
 }

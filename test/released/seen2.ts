@@ -43,7 +43,7 @@ async function tryCredentials(node: DatedNode, age: string, { tokens, code }: Cr
     const { name, grants, via, expires_at: expiresAt } = body as Row;
     results[kind] = { status, name, grants, via, expires_at: expiresAt };
   }
-  // The early code has expired.
+  // Log in by password and by one-time code. The code from the `early` phase has expired by now.
   for (const [kind, by] of Object.entries({ password: { name: `${age}-anna` }, code: { code } })) {
     results[kind] = (await node.ask({ method: "POST", path: "/api/v1/auth/login", body: { ...by, password: PASSWORD } })).status;
   }

@@ -1,5 +1,5 @@
-// Cron parsing as it was before state version 2: cron-parser plus validation. Clusters still store expressions that it accepted, and their
-// run times must not change.
+// The cron parser from before state version 2: the cron-parser package plus validation. Clusters still store expressions that this parser
+// accepted, and their run times must not change.
 
 import { CronExpressionParser } from "cron-parser";
 import { noDays } from "../../src/schedule/days.ts";

@@ -1,16 +1,16 @@
-// Examples from other schedulers' manuals must run when those manuals say, or be rejected with an error that names the dialect and the Pawl
-// equivalent. The expected times were worked out by hand from each manual.
+// Tests cron examples from other schedulers' manuals. Each must either run at the documented times, or be rejected with an error that names
+// the dialect and the Pawl equivalent. The expected times were worked out by hand.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { hashText } from "../../src/base/checksum.ts";
 import { compileSchedule, parseCron } from "../../src/schedule/schedule.ts";
 
-/** A Tuesday; the month began on a Sunday. */
+/** The default time after which runs are listed: a Tuesday, in a month that begins on a Sunday. */
 const AFTER = "2026-03-03 00:00";
 type Row = readonly [expression: string, due: readonly string[], timezone?: string | undefined, after?: string];
 
-/** `due` times are in UTC. Each may omit the prefix that it shares with the previous one. */
+/** Tests each row. `due` times are in UTC, and may omit leading parts, such as the year, that match the previous time. */
 function check(rows: readonly Row[]): void {
   for (const [expression, due, timezone, after = AFTER] of rows) {
     test(expression, () => {
@@ -54,7 +54,7 @@ describe("crontab(5)", () => {
   checkRefusals([["@reboot", /@reboot/]]);
 });
 
-// Fixed times run once, right after the DST gap if they fall into it. Wildcard schedules follow the clock.
+// A fixed-time job runs once, and if DST skips its time, it runs right after the gap. Wildcard schedules follow the wall clock.
 describe("cron(8), across DST changes", () => {
   const [spring, autumn] = ["2026-03-28 12:00", "2026-10-24 12:00"];
   check([
@@ -83,7 +83,7 @@ describe("Quartz, its CronTrigger tutorial", () => {
     ["0 15 10 L-2 * ?", ["2026-03-29 10:15:00", "04-28 10:15:00"]],
     ["0 0 12 1/5 * ?", ["2026-03-26 12:00:00", "31 12:00:00", "04-01 12:00:00"], undefined, "2026-03-21 12:00"],
     ["0 11 11 11 11 ?", ["2026-11-11 11:11:00", "2027-11-11 11:11:00"]],
-    // The tutorial gives these weekdays as numbers. They are spelled here as the errors below suggest.
+    // The tutorial gives these weekdays as numbers. They are written as names here, as Pawl's error messages recommend.
     ["0 15 10 ? * FRIL", ["2026-03-27 10:15:00", "04-24 10:15:00"]],
     ["0 15 10 ? * FRI#3", ["2026-03-20 10:15:00", "04-17 10:15:00"]],
   ]);

@@ -1,4 +1,4 @@
-// An accepted phrase means what its author meant: known traps, and properties over phrases whose meaning is known beforehand.
+// Tests that schedule phrases are parsed as their author intended, using known pitfalls and generated phrases with a known meaning.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -197,7 +197,7 @@ test(`changing a word of an accepted phrase changes the schedule or is refused, 
     fc.constantFrom(" ", ", ", "; "),
     fc.array(fc.nat(59), { minLength: 12, maxLength: 12 }),
   );
-  // Also pair each clause with the clauses that it may need to be valid, so that none goes untested.
+  // Some clauses are invalid on their own, so also pair each clause with every partner clause to make sure that it is tested.
   const pairs = CLAUSES.flatMap((clause) => PARTNERS.map((partner): [string[], string, number[]] => [[partner, clause], ", ", []]));
   const unused = new Set(CLAUSES);
   for (const [clauses, separator, picks] of [...pairs, ...fc.sample(phrases, { seed, numRuns: sized(400, 5_000) })]) {
@@ -218,7 +218,8 @@ test(`changing a word of an accepted phrase changes the schedule or is refused, 
     const schedule = readPhrase(when, { nowMs: NOW_MS });
     const implied = when.includes("at minute") ? /every (?:hour|day|week)/ : /every (?:day|week)/;
     for (const changed of [...template.matchAll(CHOICE)].map((_, at) => filled(at))) {
-      // Days that are listed twice are redundant. Named weekdays come every week anyway, and named minutes every hour.
+      // Skip changes that don't affect the meaning: a day that is listed twice, or a period that is already implied, such as "every week"
+      // with a named weekday or "every hour" with a named minute.
       const isRedundant =
         (/weekdays|weekends/.test(when) && /every (?:Mon|Tues)day/.test(when)) ||
         changed.replace(implied, "") === when.replace(implied, "");

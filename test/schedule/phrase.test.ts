@@ -1,4 +1,4 @@
-// Schedules in words: what people type, what is refused, and that everything Pawl shows can be read back. PAWL_SEED replays a run.
+// Tests which schedule phrases are accepted or rejected, and that every phrase Pawl prints can be parsed. PAWL_SEED replays a run.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -253,7 +253,7 @@ test(`the words for any cron expression read back as the same times (seed ${SEED
     const text = scheduleInWords(spec);
     const typed = scheduleSpecOf({ when: text });
     assert.ok(typed.kind === "cron" && typed.timezone === timezone, `${cron}: ${text}`);
-    // The words don't show whether times were written as a list or as a step, which only matters when DST begins or ends.
+    // Ignore `elapsed`, which only matters at a DST change: a phrase doesn't show whether the cron times were a list or a step.
     const isSame = sameTimes({ ...fieldsOf(typed), elapsed: true }, { ...fieldsOf(spec), elapsed: true });
     assert.ok(isSame, `${cron}: ${text}: ${typed.expression}`);
   }

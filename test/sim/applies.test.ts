@@ -1,8 +1,8 @@
-// Races several applies under one name in a simulated cluster with faults. Each change reaches a random node after a delay, and no applier
-// gives up.
-// I22: an apply begins only on the version that it names, only the newest apply changes a job, and a job exists exactly when its managed
-// row does. So a replacement that is refused or lost in a failover leaves the old job. One that succeeds keeps the job's skips, mute and
-// run count.
+// Races several `pawl apply` runs under one name in a simulated cluster with faults. Each change reaches a random node after a delay, and
+// no client gives up.
+// I22: an apply begins only on the version that it was planned against, only the newest apply changes a job, and a job exists exactly when
+// its managed row does. So if a replacement is refused, or lost in a failover, the old job remains. A successful replacement keeps the
+// job's skips, mute and run count.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -27,7 +27,10 @@ const IDS = ["applied-1", "applied-2"];
 const APPLIERS = 3;
 const FAR_MS = Date.UTC(2300, 0, 1);
 
-/** For the checker, each step stores its apply id in the job's description, and each begin stores its planned version in the commit. */
+/**
+ * Picks an apply's next change. For the checker, it stores the apply's id in the job's description, and the version that the apply was
+ * planned against in `commit.atMs`.
+ */
 function nextChange({ world }: Simulation, state: State, apply: number): Change {
   if (apply === 0 || world.chance(0.15)) {
     const plannedOn = findSet(state, SET)?.version ?? 0;
@@ -40,7 +43,7 @@ function nextChange({ world }: Simulation, state: State, apply: number): Change 
   const created: StepChange = { kind: "create", jobId, spec: wanted };
   const updated: StepChange = { kind: "update", jobId, patch: { description } };
   const changed: StepChange = world.chance(0.2) ? { kind: "cancel", jobId, running: "leave" } : updated;
-  // Half of the replacements can't succeed, because their job would run after one that doesn't exist.
+  // Make half of the replacements fail, by giving them an upstream job that doesn't exist.
   const impossible = { ...wanted, schedule: { kind: "after", upstreams: [{ jobId: "nobody", on: "success" }] } } as const;
   const replaced: StepChange = { kind: "replace", jobId, spec: world.chance(0.5) ? wanted : impossible };
   const change = from === "" ? created : world.chance(0.4) ? replaced : changed;

@@ -59,7 +59,7 @@ export class Causes {
     // If a run that fell in a pause is later recorded as missed, the pause is still the cause.
     const pause = tracked?.expected.findIndex(({ atMs, code }) => code === "paused" && atMs === expected.atMs) ?? -1;
     if (tracked === undefined || (pause >= 0 && expected.code === "missed")) return;
-    // A resumed one-off job would have run, had an unfinished run not blocked it. So the cause is the skip, not the pause.
+    // If a resumed one-off job is skipped because an earlier run is unfinished, the cause is the skip rather than the pause.
     if (pause >= 0 && expected.code === "skipped") tracked.expected.splice(pause, 1);
     const alike = tracked.expected.filter(({ code }) => code === expected.code);
     if (alike.length >= SAMPLES_MAX) tracked.expected.splice(tracked.expected.indexOf(alike[0] as Expected), 1);
@@ -108,7 +108,7 @@ export class Causes {
     const runs: ExecutionView[] = found.map((row) => showRecord(state, row, job.jobId));
     const slot = sequence === undefined ? 0 : state.live.find(sequence);
     if (slot !== 0) runs.push(showLive(state, slot, job.jobId));
-    // Retention has dropped the history for that day.
+    // Skip the check if retention has already dropped this run's history record.
     if (runs.length === 0 && (sequence !== undefined || code === "missed" || code === "skipped" || code === "unknown")) return;
     const facts: Facts = { ...known, runs };
     const cause = causeAt(facts, { fromMs: atMs, toMs: atMs + 1 });

@@ -1,6 +1,6 @@
 // Checks the invariants of a chain with one root job (I17), using only the log's events and the graph:
-// - The upstream runs of each run all cover the same root run.
-// - A join takes the newest such root run, once, and never goes back.
+// - All of a run's upstream runs stem from the same run of the root job.
+// - A join runs once for the newest root run that its upstream jobs share, and never for an older one afterwards.
 // - A busy job catches up on the runs that it skipped.
 // - After every entry, each job that could run is due.
 
@@ -27,10 +27,10 @@ export class ChainJudge {
   joinRuns = 0;
   private readonly state: State;
   private readonly graph: Graph;
-  /** Keyed by job number, which is safe because these jobs are never deleted. */
+  /** The chain's jobs by job number. The numbers are never reused, because these jobs are never deleted. */
   private readonly jobs = new Map<number, Job>();
   private readonly spans = new Map<number, DueSpan>();
-  /** The execution numbers of the first job. */
+  /** The execution numbers of the root job's runs. */
   private readonly firstRuns: number[] = [];
 
   constructor(state: State, graph: Graph) {
@@ -38,7 +38,7 @@ export class ChainJudge {
     this.graph = graph;
   }
 
-  /** Called after each entry. `recordOf` returns an event's history record, if it ends, skips or misses a run. */
+  /** Called after each entry. `recordOf` returns the history record for an event about an ended, skipped or missed run. */
   entry(events: readonly StoredEvent[], recordOf: (event: StoredEvent) => HistoryRow | undefined): void {
     if (events.some(({ type }) => type === "job.submitted")) this.findJobs();
     for (const event of events) {
@@ -100,7 +100,7 @@ export class ChainJudge {
   private used(job: Job, ready: readonly number[]): DueSpan {
     const to = ready.at(-1) ?? 0;
     const isJoin = job.inputs.length > 1;
-    // Execution numbers have gaps, so the span of a join may begin between two runs.
+    // The root job's execution numbers have gaps, so the range that a join covers may begin between two root runs.
     const begins = job.inputs.map(({ unused }) => Math.min(...unused.filter((end) => covers(end, ready[0] ?? 0)).map(({ from }) => from)));
     const from = to === 0 ? 0 : Math.max(...begins, isJoin ? job.done + 1 : 0);
     for (const input of job.inputs) input.unused = isJoin ? input.unused.filter((end) => end.to > to) : [];
@@ -133,7 +133,7 @@ export class ChainJudge {
     const bare = isJoin && isDue && end.to !== 0 ? input.unused.filter(({ to }) => to === 0) : [];
     const all = [...input.unused.filter(({ to }) => to !== 0), end].sort((one, other) => one.to - other.to);
     const kept: RunOutcome[] = [];
-    // Newest first. An outcome for the same root run, or one beyond the limit, is merged into the newer one.
+    // Go from newest to oldest. Merge an outcome into the next newer one if they share a root run or the list is full.
     for (const each of all.toReversed()) {
       const newer = kept[0];
       const isFolded = newer !== undefined && (newer.to === each.to || kept.length === (isJoin ? limits.endsPerDependencyMax : 1));

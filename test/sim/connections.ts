@@ -36,7 +36,7 @@ export class Connection {
   readonly socket: SimSocket;
   readonly up = new Direction();
   readonly down = new Direction();
-  /** Drops all messages without notifying either end. */
+  /** When true, all messages are dropped without notifying either end. */
   isCut = false;
   isAccepted = false;
   private isAttached = false;
@@ -163,7 +163,7 @@ export class SimSocket extends EventEmitter implements Socket {
     this.connection.toServer(() => this.connection.receive(data));
   }
 
-  /** Only needed when sending job output, which simulated jobs don't produce. */
+  /** Does nothing. Workers only ping when they send job output, and simulated jobs produce none. */
   ping(): void {}
 
   close(): void {

@@ -1,9 +1,9 @@
-// Converts jobs to every-node and back, and updates, redrives and deletes them, while the quota changes and nodes are drained. Runs are
-// counted per node from events alone; a run of the plain job counts for every node. I28 requires:
+// Converts ordinary jobs to every-node jobs and back, and updates, redrives and deletes them, while the quota changes and nodes are
+// drained. Runs are counted per node from events alone, and a run of the ordinary job counts for every node. I28 requires:
 // - No node runs a scheduled time twice, or exceeds `max_executions`.
-// - With overlap "skip", a plain run never overlaps a copy's run.
+// - With overlap "skip", a run of the ordinary job never overlaps a run of a per-node copy.
 // - A deleted job gets no run, and a drained or down node gets no scheduled run.
-// - A one-off job ends only when every member that has been up since its creation has a run or a record.
+// - A one-off job ends only when every member that has been up since the job was created has a run or a history record.
 
 import { nodeTag, splitCopyId } from "../../src/definition/copies.ts";
 import type { JobPatch, JobSpec } from "../../src/definition/spec.ts";
@@ -68,7 +68,7 @@ export class Conversions {
   private readonly names = new Map<string, string>();
   /** When each node's current uninterrupted session began. */
   private readonly upSinceMs = new Map<string, number>();
-  /** When each node was drained or went down. The check allows a second, because the leader may already have planned a run. */
+  /** When each node was drained or went down. Runs are tolerated for one more second, as they may already be planned. */
   private readonly awaySinceMs = new Map<string, number>();
   private made = 0;
   private tidyRounds = 0;

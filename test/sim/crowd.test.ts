@@ -1,4 +1,4 @@
-// Checks I18 in a simulated cluster under constant load: a run that waits for a busy key or a whole node starts, despite failovers.
+// Checks I18 under constant simulated load and failovers: a run eventually starts even if it needs a busy key or a whole node.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// Tests the simulator's disk damage in isolation. It must be detectable on open, or the simulation would expect the impossible.
+// Tests that the simulator's disk damage can be detected when the data is opened, because simulations expect nodes to detect it.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -59,14 +59,14 @@ export class EveryNode {
   private readonly names = new Map<string, string>();
   /** Whether the job table was ever nearly full, in which case a node may have had to wait for its copy. */
   private wasFull = false;
-  /** Whether a job has changed in this entry. */
+  /** Whether the current log entry has changed a job. */
   private hasChanged = false;
 
   constructor(state: State) {
     this.state = state;
   }
 
-  /** Creates both jobs, then occasionally changes the recurring one. */
+  /** Creates the recurring job and the at-boot job, then occasionally changes the recurring job. */
   begin(world: World, nodes: readonly SimNode[], isOver: () => boolean): void {
     if (isOver()) return;
     const up = nodes.filter(({ up: isUp, assembled }) => isUp && assembled !== undefined);
@@ -122,7 +122,7 @@ export class EveryNode {
     if (type === "job.cancelled") {
       this.counts.dropped++;
       demand((this.state.nodes.find(name)?.session ?? 0) === 0 || there.at(-1)?.fromMs === atMs, "I23", `${name} is up and lost its copy`);
-      // A member loses its copy when it is removed, and is owed no more runs.
+      // A removed member loses its copy of the job, so stop expecting runs on that member.
       close(there, atMs);
     }
     if (type !== "execution.queued" && type !== "execution.missed" && type !== "execution.skipped") return;
@@ -149,7 +149,7 @@ export class EveryNode {
       const machine = this.machine(id);
       if (worker === undefined || worker.offer.bootId === machine.bootId) continue;
       machine.bootId = worker.offer.bootId;
-      // If the previous boot's run is still due, this boot shares it.
+      // Don't count this boot if the previous boot's run is still due, because one run serves both.
       const copy = findJob(state, copyId(BOOTED, id));
       if (findJob(state, BOOTED) !== 0 && (copy === 0 || jobs.dueAtMs[copy] === 0 || machine.boots === machine.bootRuns)) machine.boots++;
     }
@@ -163,7 +163,7 @@ export class EveryNode {
     const firstMs = (Math.floor(this.active[0].fromMs / EVERY_MS) + 1) * EVERY_MS;
     for (const [name, { there, records, boots, bootRuns }] of this.machines) {
       for (let dueMs = firstMs; dueMs <= untilMs; dueMs += EVERY_MS) {
-        // A member that is down when the job is created gets its copy from the leader a little later.
+        // Check a member only from its first record on, because it gets its copy late if it was down when the job was created.
         const isOwed = within(this.active, dueMs) && within(there, dueMs) && (name.startsWith("w") || dueMs >= Math.min(...records));
         demand(!isOwed || records.has(dueMs), "I23", `${name} has no record for ${dueMs}`);
         this.counts.required += Number(isOwed);

@@ -14,7 +14,7 @@ import type { Exit } from "./sockets.ts";
 
 const KILLS = sized(12, 100);
 const TARGET_MS = 500;
-/** Together with the time since the last heartbeat, this is shorter than an election timeout. */
+/** A pause too short to cause an election timeout, even when added to the time since the last heartbeat. */
 const BRIEF_MS = 750;
 
 class Cluster extends Simulation {
@@ -49,7 +49,7 @@ class Cluster extends Simulation {
     return this.until(this.world.nowMs + ms);
   }
 
-  /** The time from `strike` to the start of a job that is due right after it. Some followers lack the leader's last entry. */
+  /** Calls `strike` on the leader while some followers lag behind, and returns how long it takes for the next job to start. */
   async firstStartAfter(strike: (leader: SimNode) => void): Promise<number> {
     const {
       world,

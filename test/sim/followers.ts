@@ -1,8 +1,8 @@
-// Checks dependencies, dead letters and alerts (I13), recomputed from the log's records:
-// - Each run refers to one qualifying run of every upstream job, which no earlier run has used.
-// - At the end, no job is idle although its dependencies are met. chainjudge.ts checks joins.
-// - A job is a dead letter exactly while its latest run has failed and hasn't been handled.
-// - Each failure is in exactly one place: a delivered alert message, a live one, or waiting for one that is due.
+// Checks dependencies, dead letters and alerts (I13) by recomputing them from the log's records:
+// - Each run of a dependant consumes one qualifying run of every upstream job, and never one that it has consumed before.
+// - At the end, no job whose dependencies are met is left idle. chainjudge.ts checks joins.
+// - A job is a dead letter if and only if its latest run has failed and hasn't been handled.
+// - Each failure is in exactly one alert message, which is either delivered, being sent, or due.
 
 import { countEvents, KEPT, type News } from "../../src/jobs/about.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
@@ -21,7 +21,7 @@ import { demand } from "./oracle.ts";
 export const ALERT = "watch";
 
 type End = { readonly ordinal: number; readonly how: string };
-/** `usedUpTo` is the latest history ordinal when the job was created or last consumed its upstream runs. */
+/** A dependent job. `usedUpTo` is the history's position when the job was created or last consumed its upstream runs. */
 type Follower = { readonly upstreams: readonly UpstreamSpec[]; readonly named: Set<number>; usedUpTo: number; isJoin: boolean };
 
 const failures = new Set(["failed", "unknown"]);
@@ -56,9 +56,9 @@ export class Followers {
   private newestOrdinal = 0;
   private failed = 0;
   private delivered = 0;
-  /** The failed executions listed in delivered messages. */
+  /** The failed executions that delivered alert messages have reported. */
   private readonly named = new Set<string>();
-  /** Live messages of the alert, by sequence. */
+  /** Alert messages that are still being sent, by execution sequence number. */
   private readonly messages = new Map<number, News>();
   private isWatched = false;
 
@@ -80,7 +80,7 @@ export class Followers {
 
   private made(jobKey: string, event: StoredEvent): void {
     const jobId = this.nameOf(jobKey, event);
-    // A new job under the id of a deleted one has no runs yet.
+    // If the new job reuses a deleted job's id, forget the deleted job's latest run.
     if (this.deleted.delete(jobId)) this.newest.delete(jobId);
     const { schedule } = this.specOf(jobId) ?? {};
     if (jobId === ALERT) this.isWatched = true;
@@ -133,7 +133,7 @@ export class Followers {
     this.messageEnded(sequence, how);
     const isFailure = failures.has(how);
     const follower = this.followers.get(jobId);
-    // This run belongs to a deleted job whose id has since been reused.
+    // Ignore the run if its job was deleted and another job now has the same id.
     if (isDeleted && !this.deleted.has(jobId)) return;
     if (sequence !== 0 || isFailure) this.newest.set(jobId, { ordinal, how, sequence });
     // A skipped or missed run also consumes the upstream runs that made it due.

@@ -11,7 +11,7 @@ import type { World } from "./world.ts";
 const GROUPS = ["data", "ops"] as const;
 const GRANTS = ["admin@*", "admin@reports", "viewer@*"] as const;
 
-/** Returns a random mapping, login or removal, based on a node's possibly stale state. A login's own grants must be ignored. */
+/** Returns a random mapping, login or removal, based on possibly stale state. Logins carry grants that Pawl must ignore. */
 export function groupChange(world: World, state: State | undefined): Change {
   const [grants, person] = [[world.pick(GRANTS)], world.pick(["anna", "ben"])];
   const value: PrincipalFields = world.chance(0.6)

@@ -16,10 +16,10 @@ import type { World } from "./world.ts";
 
 const PREFIX = "mass-";
 const JOBS = 8;
-/** Slow enough for the leader to change during an operation. */
+/** The rate of each bulk operation, low enough that the leader can change while the operation runs. */
 const PER_SECOND = 10;
 const REQUEST_GAP_MS = 700;
-/** Chosen so that some scheduled times fall within a pause. */
+/** The jobs' interval, short enough that some scheduled times fall within a pause. */
 const DUE_MS = 5_000;
 /** Bulk pause and resume don't rewrite the definition, so the revision stays at 1. */
 const FIRST_REVISION = 1;

@@ -1,6 +1,6 @@
 // Skips, triggers, pauses and redrives two jobs through random nodes of a simulated cluster, and checks:
-// I25: a run is skipped on request exactly if the log has a skip for it, and no range record absorbs it.
-// I26: an after-end job isn't scheduled while a run is live. Otherwise it is due exactly one interval after the interval last restarted.
+// I25: a run is recorded as skipped on request if and only if the log has a skip for it. That record is never merged into a range.
+// I26: an after-end job isn't scheduled while a run is live. Otherwise it is due exactly one interval after its timer last restarted.
 
 import type { ClassSpec, JobSpec, WhenSpec } from "../../src/definition/spec.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
@@ -19,7 +19,7 @@ const FIXED = "one-fixed";
 const AFTER_END = "one-after-end";
 const EVERY_MS = 1_500;
 const ACTION_GAP_MS = 900;
-/** The fraction of seeds that get these jobs. The other seeds are unaffected. */
+/** The fraction of seeds whose simulation includes this file's two jobs. The other seeds are unaffected. */
 const SHARE = 0.2;
 const SKIPPED = endings.indexOf("skipped");
 
@@ -44,10 +44,10 @@ const specs = new Map([
 ]);
 
 export class OneRun {
-  /** Runs that were skipped on request. */
+  /** The number of runs that were skipped on request. */
   skipped = 0;
   private readonly state: State;
-  /** The skips of the fixed job before the newest entry. */
+  /** The times that the fixed-interval job was set to skip, before the latest entry was applied. */
   private standing: readonly number[] = [];
   private dueMs = 0;
 
@@ -95,7 +95,7 @@ export class OneRun {
     this.standing = state.skips.of(job).map(({ atMs }) => atMs);
   }
 
-  /** Skips are always for future times, so a skip or its undo never shares an entry with that time's record. */
+  /** Checks a record against the skips from earlier entries. Its own entry can only add or undo skips for future times. */
   private checkRecord({ scheduledAtMs: fromMs, rangeToMs: toMs, ending, note }: HistoryRow): void {
     const isRequested = this.standing.some((atMs) => atMs >= fromMs && atMs <= toMs);
     const isSkip = ending === SKIPPED && isSkipNote(note) && fromMs === toMs;

@@ -67,7 +67,7 @@ export class Places {
   }
 }
 
-/** Checks a replica's queue and key counters against its rows. Must hold after entries and after restarts. */
+/** Checks that a replica's queue and key counters match its rows, as they must after every entry and restart. */
 export function groupsAgree(state: State, where: string): void {
   const queues = new Map<string, number>();
   const keys = new Map<string, number>();

@@ -131,7 +131,7 @@ class SimWorker {
     this.awayUntilMs = Math.min(this.awayUntilMs, byMs);
   }
 
-  /** Gives the worker the current members, as DNS would, because all those it knew may have been replaced. */
+  /** Tells the worker the current members' addresses, as DNS would, because every member it knew may have been replaced. */
   findMembers(): void {
     this.line.learn(this.around.nodes.map(({ id }) => `${id}:2`));
   }
@@ -140,7 +140,7 @@ class SimWorker {
     return this.simFace.holds(sequence, token);
   }
 
-  /** `isPower` simulates a power cut, where the OS doesn't close the connection. */
+  /** Kills the worker. With `isPower`, simulates a power cut, in which the OS doesn't close the connection. */
   kill(isPower: boolean): void {
     this.process.alive = false;
     if (isPower && this.connection) this.connection.isCut = true;
@@ -191,7 +191,7 @@ export class Remotes {
     const bootId = `${name}-${this.boots.get(name) ?? 0}`;
     const worker = new SimWorker(name, bootId, this.around, (connection) => void this.connections.set(connection.id, connection));
     this.workers.push(worker);
-    // A process that began to leave during the faults may be replaced long after they stop.
+    // A worker that is slow to shut down may be replaced after the faults end, so tell its replacement the current members.
     if (!this.around.storming) worker.findMembers();
   }
 

@@ -1,5 +1,5 @@
-// Checks that starts sent to an unreachable worker are reassigned quickly, although its running attempts get more time (H6m). Only the
-// current leader's own starts count, because it must know which ones arrived.
+// Checks that attempts which never reached an unreachable worker are reassigned quickly, while those it is already running get more time
+// (H6m). Only attempts sent by the current leader are checked, because it can't know whether earlier ones arrived.
 
 import { limits } from "../../src/limits.ts";
 import { demand } from "./oracle.ts";
@@ -10,7 +10,7 @@ import type { World } from "./world.ts";
 const POLL_MS = 500;
 /** Time for a new leader's first entry to be applied everywhere. */
 const SETTLED_MS = 1_000;
-/** Allows for messages still in flight, and for the entry that revokes the starts. */
+/** Extra time for messages that are still in flight, and for the log entry that revokes the undelivered attempts. */
 const SLACK_MS = 5_000;
 
 type Context = { readonly world: World; readonly judge: Judge; leader(): SimNode | undefined };
@@ -22,13 +22,13 @@ export type UnreachableWorker = {
 };
 
 export class Silences {
-  /** The tokens of starts that never reached their worker. */
+  /** The fencing tokens of attempts that never reached their worker. */
   readonly seen = new Set<number>();
   private readonly around: Context;
   private readonly away: () => readonly UnreachableWorker[];
   private leader = "";
   private sinceMs = 0;
-  /** The latest token once the current leader had settled. All later tokens were issued by this leader. */
+  /** The newest fencing token as of `SETTLED_MS` after the last election. The current leader issued all higher tokens. */
   private firstToken = Number.POSITIVE_INFINITY;
 
   constructor(around: Context, away: () => readonly UnreachableWorker[]) {

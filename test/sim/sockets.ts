@@ -10,7 +10,7 @@ import type { SimNode } from "./node.ts";
 import { demand } from "./oracle.ts";
 import type { Process, World } from "./world.ts";
 
-/** Connections to a killed process close and dials are refused. A proxy accepts them and resets them. A vanished machine is silent. */
+/** How a node dies. New connections to it are refused (killed), accepted and then reset (proxy), or unanswered (vanished). */
 export type Exit = "killed" | "killed behind a proxy" | "vanished";
 export type DialFailure = "ECONNREFUSED" | "ECONNRESET" | "ETIMEDOUT" | "EHOSTUNREACH";
 
@@ -18,7 +18,7 @@ type Connection = { readonly from: Endpoint; readonly to: Endpoint };
 /** The last frame received from a leader, and whether there has been evidence of its exit since. */
 type LeaderContact = { readonly raft: Raft; readonly leader: string; readonly term: number; readonly atMs: number; isDoubted: boolean };
 
-/** One process, and what it knows of its peers, by their ids. */
+/** A node's process and its knowledge of each peer, keyed by peer id. */
 type Endpoint = {
   readonly node: SimNode;
   readonly process: Process;
@@ -63,7 +63,7 @@ export class Sockets {
     for (const peer of this.endpoints.keys()) if (peer !== node.id) this.dial(own, peer);
   }
 
-  /** The node's process has ended. */
+  /** Called when the node's process ends. */
   end(node: SimNode, how: Exit): void {
     const own = this.endpoints.get(node.id);
     if (own === undefined || own.exit !== undefined) return;
@@ -78,7 +78,7 @@ export class Sockets {
     }
   }
 
-  /** The connection that `from` has opened to `to` breaks. */
+  /** Breaks the outbound connection from node `from` to node `to`. */
   close(from: SimNode, to: SimNode): void {
     const connection = this.endpoints.get(from.id)?.outbound.get(to.id);
     if (connection) this.closeAfter(connection, 0);

@@ -1,5 +1,5 @@
-// Checks the limit on how many later runs may overtake a waiting run (I18, docs/sharing.md). It applies to the oldest run that is blocked
-// only by a key, or by the one node that can run it.
+// Checks the limit on how many later runs may overtake a waiting run (I18, docs/sharing.md). The limit protects the oldest run that is
+// waiting only for a concurrency key, or for capacity on the one node that can run it.
 
 import { hasRoom, isFull, runsMost, sharedObstacle } from "../../src/jobs/apply/admission.ts";
 import type { State } from "../../src/jobs/state.ts";
@@ -10,11 +10,11 @@ import { eligibleNodes } from "../../src/jobs/views/waiting.ts";
 import { limits } from "../../src/limits.ts";
 import { demand } from "./oracle.ts";
 
-/** `name` stays the same when a due time becomes a queued execution. */
+/** A run that is waiting to start. Its `name` stays the same when it changes from a due job into a queued execution. */
 export type Waiter = { readonly name: string; readonly sinceMs: number; readonly shared: ShardClass };
 type Oldest = Waiter & { readonly firstAtMs: number; overtakes: number };
 
-/** The leader checks claims ten times a second, and runs that it has already proposed still start. */
+/** A grace period, because the leader checks claims only ten times a second, and runs already proposed still start. */
 const SLACK_MS = 1_500;
 const IN_FLIGHT_MAX = 4;
 
@@ -40,7 +40,7 @@ export function waitersIn(state: State): Waiter[] {
 }
 
 export class Turns {
-  /** Later starts that were counted against the bound. */
+  /** The number of overtaking runs that were counted against the limit. */
   counted = 0;
   private readonly state: State;
   /** The oldest waiter for each key or node. */

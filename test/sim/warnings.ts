@@ -1,5 +1,5 @@
-// Checks I27: a completed run has a warning exactly if its last attempt warned, despite resends and failovers, and an attempt that gave up
-// is never retried. The token picks which attempts warn or give up, so no random number is consumed.
+// Checks I27: despite resends and failovers, a completed run has a warning if and only if its last attempt warned, and an attempt that gave
+// up is never retried. An attempt's fencing token decides whether it warns or gives up, so no random number is consumed.
 
 import type { HistoryRow } from "../../src/jobs/history.ts";
 import { lastErrorOf } from "../../src/jobs/apply/messages.ts";
@@ -23,7 +23,7 @@ export function judged(token: number, outcome: number, text: string): readonly [
 }
 
 export class Warnings {
-  /** The leader drops warnings before state version 3, so they are only required from this token on. */
+  /** The first fencing token for which warnings are required. Before state version 3, the leader drops them. */
   private sureFromToken = Number.POSITIVE_INFINITY;
   private announced = 0;
 

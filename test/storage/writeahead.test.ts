@@ -1,4 +1,5 @@
-// A retired database is closed and read from LevelDB's write-ahead file. If that file isn't the whole database, it stays open.
+// Tests that a retired database is closed and then read directly from LevelDB's write-ahead file. The database stays open if that file
+// doesn't hold all its data.
 
 import assert from "node:assert/strict";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
@@ -13,7 +14,7 @@ import { hard, logWrite, range, small } from "./entries.ts";
 import type { Kv } from "../../src/storage/disk.ts";
 
 const BLOCK_BYTES = 32 * 1024;
-/** What LevelDB adds to a value of 16 KiB or more with a key of four bytes. */
+/** LevelDB's overhead per record, for a four-byte key and a value of at least 16 KiB. */
 const EXTRA_BYTES = 28;
 const options = { writeBufferBytes: 1 << 24, openFilesMax: 64, compression: false };
 
@@ -41,7 +42,7 @@ function readsFromFile(kv: Kv, key: string): boolean {
 
 test("values of all sizes read as they were written, wherever they meet the end of a block", async () => {
   const kv = await disk.open("db", options);
-  // Each pair leaves 0 to 8 bytes of a block, then fills the next one.
+  // In each pair of sizes, the first leaves 0 to 8 bytes free in a block, and the second fills the next block.
   const edges = [0, 1, 6, 7, 8].flatMap((left) => [BLOCK_BYTES - EXTRA_BYTES - left, BLOCK_BYTES - EXTRA_BYTES + Math.max(0, left - 7)]);
   const values = [...edges, 0, 1, 127, 128, 16_383, 16_384, 200_000, 5, 5, 5].map(valueOf);
   for (const [at, value] of values.entries()) await put(kv, keyOf(at), value);
@@ -87,7 +88,7 @@ for (const [name, then] of Object.entries(others)) {
 
 test("the scrubber finds damage in the file of a full segment of the log", async () => {
   const log = await openLog(disk, { ...small, logHeldMaxBytes: 1 << 20 });
-  // The fourth segment is made after the first one has retired.
+  // Write until there are four segments, because by then the first segment has been retired.
   while (disk.databases().length < 4) {
     await finished((done) => log.write(logWrite(hard(1, "a"), range(log.lastIndex + 1, log.lastIndex + 5, 1)), done));
   }

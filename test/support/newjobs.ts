@@ -8,7 +8,7 @@ const instant = fc.integer({ min: Date.UTC(2027, 0), max: Date.UTC(2040, 0) }).m
 const zone = fc.constantFrom("UTC", "Europe/Berlin", "America/New_York", "Asia/Kolkata");
 const cron = fc.constantFrom("* * * * *", "0 9 * * 1-5", "*/15 8-18 1 */2 *", "30 2 * * SUN", "5 0 9 * * *");
 const text = fc.string({ unit: "grapheme", maxLength: 40 });
-/** Starts with a capital or a digit, to avoid keys such as `constructor`, which are rejected. */
+/** Names start with a capital or a digit, to avoid keys that Pawl rejects, such as `constructor`. */
 const name = fc.stringMatching(/^[A-Z0-9][A-Za-z0-9_-]{0,20}$/);
 
 const schedule = fc.oneof(

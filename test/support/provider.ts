@@ -22,11 +22,11 @@ export class TestProvider {
   subject = "1";
   readonly accounts = new Map<string, Fields>([["1", { preferred_username: "Anna", groups: ["ops"] }]]);
   fault: "none" | "down" | "slow" | "failing" | "busy" | "slow_down" = "none";
-  /** Claims to put into ID tokens, and another key to sign them with. */
+  /** Set this to forge ID tokens, by overriding their claims or signing them with a different key. */
   forged: { readonly claims?: Fields; readonly key?: KeyObject } | undefined;
   /** Fixed responses by path, in place of the provider's own. */
   readonly canned = new Map<string, readonly [status: number, body: object]>();
-  /** Changes each JSON response of the provider. */
+  /** A hook with which a test can modify each of the provider's JSON responses. */
   edit: (body: Fields) => void = () => undefined;
   /** Every issued token. `prompts` counts login prompts, and `held` counts requests left unanswered. */
   readonly issued: string[] = [];
@@ -52,14 +52,14 @@ export class TestProvider {
     });
     await once(server.listen(0, "127.0.0.1"), "listening");
     t.after(() => server.close().closeAllConnections());
-    // Browsers treat localhost and the nodes' 127.0.0.1 as different sites.
+    // Without TLS, use localhost, so that browsers treat the provider and the nodes (on 127.0.0.1) as different sites.
     this.issuer = `${tls === undefined ? "http://localhost" : "https://127.0.0.1"}:${(server.address() as AddressInfo).port}`;
     this.returnUrl = `${dashboardUrl}/login/company`;
     this.restart();
     return this;
   }
 
-  /** By default, ID tokens carry all claims. */
+  /** Restarts the provider with `changes` applied to its configuration. By default, ID tokens carry all claims. */
   restart(changes: Configuration = {}, key = this.key): void {
     this.key = key;
     const provider = new Provider(this.issuer, { ...this.configuration(), ...changes });
@@ -129,7 +129,7 @@ export class TestProvider {
 export class Visitor {
   private readonly jar = new Map<string, string>();
 
-  /** Returns the query string with which the provider sends the browser back. */
+  /** Visits the authorization URL, and returns the query string of the provider's redirect back to Pawl. */
   async authorize(url: string): Promise<string> {
     const back = await this.open(url);
     assert.ok(back instanceof URL, `the provider showed a page: ${String(back)}`);

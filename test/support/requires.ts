@@ -6,7 +6,7 @@ import type { TestContext } from "node:test";
 
 export type Requirement = { readonly name: string; readonly isMet: boolean };
 
-/** Includes /proc, /dev/full and the programs that every distribution has, such as `setsid` and `timeout`. */
+/** Requires Linux, which implies /proc, /dev/full and standard programs such as `setsid` and `timeout`. */
 export const linux: Requirement = { name: "Linux", isMet: process.platform === "linux" };
 export const rootUser: Requirement = { name: "root", isMet: process.getuid?.() === 0 };
 
@@ -14,14 +14,14 @@ export function installed(program: string): Requirement {
   return { name: program, isMet: spawnSync("/bin/sh", ["-c", 'command -v "$0"', program]).status === 0 };
 }
 
-/** Builds a requirement from a check that returns what is missing, or undefined if nothing is. */
+/** Returns a requirement that is met if `obstacle`, a description of what this machine lacks, is undefined. */
 export function noObstacle(obstacle: string | undefined): Requirement {
   return { name: `another machine (${obstacle})`, isMet: obstacle === undefined };
 }
 
 /**
- * Start a test with `if (!requires(t, linux)) return;`. If a requirement isn't met, the test is reported as skipped, with the reason.
- * When CI is set, it fails instead, so that a green build means that it ran.
+ * Start a test with `if (!requires(t, linux)) return;`. If a requirement isn't met, the test is reported as skipped, with the reason. When
+ * the CI variable is set, the test fails instead, so that a green build can't hide skipped tests.
  */
 export function requires(t: Pick<TestContext, "skip">, ...requirements: readonly Requirement[]): boolean {
   const missing = requirements.filter(({ isMet }) => !isMet).map(({ name }) => name);

@@ -169,7 +169,7 @@ test("a job is refused with the code, field and text that the API has for it", a
   const submit = async (client: Client): Promise<void> => {
     for (const body of bodies) {
       const { code, field, detail } = (await ask(api, "POST", "/api/v1/jobs", body)).json<Record<string, string>>();
-      // The API tests' fake backend knows fewer job types and payloads.
+      // Skip errors about job types and payloads, because the API tests' fake backend supports fewer of them than `simulate`.
       if ((field === "job_type" && code === "unprocessable") || field?.startsWith("payload") === true) continue;
       const sent = client.request({ method: "POST", path: "/api/v1/jobs", body, change: true });
       const error: unknown = await sent.then(

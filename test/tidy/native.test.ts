@@ -1,4 +1,4 @@
-// The committed addons are exactly what their source compiles to.
+// Checks that the committed native addons are identical to a fresh build of their source.
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";

@@ -1,4 +1,4 @@
-// A green run means that every test file ran, and that none of its tests was left out.
+// Checks that the test runner reports success only if every test in every file ran.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";

@@ -1,4 +1,4 @@
-// Checks the archives that are copied into and out of containers against the real tar.
+// Uses the real `tar` to check the archives that are copied into and out of containers.
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";

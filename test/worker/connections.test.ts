@@ -23,7 +23,7 @@ type Rig = {
   readonly close: () => void;
 };
 
-/** The server never answers /slow. */
+/** Sets up an HTTP executor and a local server. The server never answers requests for /slow. */
 async function rig(t: TestContext): Promise<Rig> {
   const [system, sockets, requests] = [new TestSystem(), [] as net.Socket[], [] as http.IncomingMessage[]];
   const server = http.createServer((request, response) => {

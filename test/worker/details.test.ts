@@ -139,7 +139,7 @@ type Cluster = {
   readonly includesOutput?: boolean;
 };
 
-/** Has member a fetch the details of run x-1 for alert run x-9. Returns them, followed by the members that it queried. */
+/** Fetches the details of run x-1 for alert run x-9, on member "a". Returns the details, then the members queried. */
 async function fetchDetails({ ranOn = "b", job = {}, kept = {}, includesOutput = true }: Cluster): Promise<[FailedRun?, ...string[]]> {
   const { namespace = "ops", createdAtMs = 0 } = job;
   const queried: string[] = [];

@@ -225,7 +225,7 @@ test("the refusals of Microsoft 365 and Gmail get their own advice, and no reply
   );
 });
 
-/** Issues token-1, token-2 and so on, unless it is given another reply. */
+/** Starts an OAuth token endpoint that issues token-1, token-2 and so on, unless the test sets `reply`. */
 async function tokenEndpoint() {
   const endpoint = { forms: [] as Record<string, string>[], reply: undefined as readonly [number, string] | undefined };
   const server = http

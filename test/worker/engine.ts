@@ -216,7 +216,7 @@ export class FakeEngine {
     return [...this.containers].map(([name, { body }]) => ({ Id: name, Labels: body.Labels }));
   }
 
-  /** tool:9 doesn't exist, ghcr.io needs ann's password, and slow:1 never finishes. */
+  /** Simulates an image pull: tool:9 doesn't exist, ghcr.io needs the password of user "ann", and slow:1 never finishes. */
   private pull(query: URLSearchParams, request: IncomingMessage, response: ServerResponse, respond: Respond): void {
     const image = `${query.get("fromImage")}:${query.get("tag")}`;
     const header = request.headers["x-registry-auth"];

@@ -1,4 +1,4 @@
-// Tests that a job's exit code and status rules decide the outcome of commands, containers and requests, unless Pawl stopped them.
+// Tests that a job's rules for exit codes and HTTP statuses decide an attempt's outcome, unless Pawl itself stopped the attempt.
 
 import assert from "node:assert/strict";
 import { createServer } from "node:http";

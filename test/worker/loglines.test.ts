@@ -28,7 +28,7 @@ test("the runner names job and execution of a run that it can't start or can't e
   runner.start(startBatch([{ sequence: 1, token: 1, type: "hand" }, start(2, 10), start(3, 1e6), start(40, 10)]));
   system.advance(10 + limits.abortMaxMs);
   assert.deepEqual(lines, [
-    // Without the definition, the job id is unknown too.
+    // The job id is logged as undefined here, because the node doesn't have the job's definition.
     "undefined x-1 this node doesn't have the job definition that this run uses",
     "job-40 x-14 no free slot",
     "job-2 x-2 the attempt is still running after its abort",

@@ -19,7 +19,7 @@ after(() => {
 });
 
 const skip = cgroups === undefined ? "no control groups can be made here" : false;
-/** `tail` buffers the whole 40 MB, because it is one unterminated line. */
+/** A command that uses 40 MB of memory: its data has no newline, so `tail` must buffer all of it. */
 const HOG = "{ head -c 40000000 /dev/zero; exec sleep 600; } | tail -n 1";
 /** Twenty subshells share one 4 MB variable through copy-on-write. */
 const SHARING = ["x=$(head -c 4000000 /dev/zero | tr '\\0' a)", ...Array<string>(20).fill("(sleep 600; :) &"), "echo ready; wait"].join(

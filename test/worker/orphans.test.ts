@@ -1,4 +1,4 @@
-// Tests that a node kills the commands in its journal at startup, and nothing else (H6h, J1, L1), including records of older versions.
+// Tests that at startup a node kills the commands listed in its journal, even by older versions, and no other process (H6h, J1, L1).
 // outlive.test.ts tests this with a node that really gets killed.
 
 import assert from "node:assert/strict";

@@ -1,5 +1,5 @@
-// Tests that no process of a command outlives its attempt (S2, S3), or the node's restart after kill -9 (H6h). Uses real processes that
-// escape their group, session and parent, both without cgroups and with them where available.
+// Tests that a command's processes are all gone when its attempt ends (S2, S3), or when the node restarts after kill -9 (H6h). Uses real
+// processes that escape their group, session and parent. Runs without cgroups, and also with them where available.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -23,7 +23,7 @@ const folder = fs.mkdtempSync(path.join(os.tmpdir(), "pawl-outlive-"));
 after(() => fs.rmSync(folder, { recursive: true, force: true }));
 
 const STAY = "sh -c 'echo $$; exec sleep 600'";
-/** Ways to escape. Each process prints its pid, keeps running and ignores SIGTERM. */
+/** Commands that escape their process group, session or parent. Each prints its pid, keeps running and ignores SIGTERM. */
 const escapes = [
   `setsid ${STAY} &`,
   `(set -m; ${STAY} &)`,
@@ -31,7 +31,7 @@ const escapes = [
   `(setsid ${STAY} &)`,
   `(env -i PATH="$PATH" ${STAY} &)`,
 ];
-/** Clears its environment and leaves the session, so only a cgroup can track it. */
+/** A command that clears its environment and leaves its session, so that only a cgroup can track it. */
 const unmarked = `(env -i PATH="$PATH" setsid ${STAY} &)`;
 
 const system = new ProcessSystem();

@@ -26,7 +26,7 @@ test("containers are polled in turn, and a slow engine is polled less often", as
     system.advance(500);
     await settled();
   }
-  // The first round was scheduled with only one container. The one-second poll is followed by a ten-second pause.
+  // The poll at 10000 was scheduled before "b" was added. Polling "b" takes one second, which causes a ten-second pause.
   assert.deepEqual(polls, ["a 5000", "a 10000", "b 12500", "a 23500"]);
   rounds.remove(a);
   rounds.remove(b);

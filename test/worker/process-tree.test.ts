@@ -13,7 +13,7 @@ const SHELL = 50;
 const own = { executionId: "space-1", token: "64" };
 const run: Run = { ...own, session: 100, startedAt: "1000" };
 
-/** Builds a table with init, an unrelated shell, this process, and its child, the first process of `run`. */
+/** Builds a fake process table with four entries: init, an unrelated shell, this process, and the first process of `run`. */
 function machine(sought?: "everywhere") {
   const rows = new Map<number, Row>([
     [INIT, { parent: 0, session: 1, startedAt: 1 }],

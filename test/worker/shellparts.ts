@@ -10,7 +10,7 @@ import { Pipes } from "../../src/worker/shell/pipes.ts";
 import { processTable } from "../../src/worker/shell/processes.ts";
 import { contextOf } from "./fixtures.ts";
 
-/** Processes are tracked by execution id, so concurrent or repeated test runs must not share one. */
+/** An id unique to this test process. Commands are tracked by execution id, so separate test runs must use different ids. */
 export const ownId = `space-${process.pid}`;
 
 export function commandContext(payload: unknown, overrides: Partial<RunContext> = {}): ReturnType<typeof contextOf> {

@@ -1,4 +1,4 @@
-// Tests that an attempt gets the secrets it refers to or fails naming the missing one, and that its outcome never reveals them.
+// Tests that an attempt gets the secrets it refers to, that the error names any missing secret, and that outcomes never reveal secrets.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -35,7 +35,7 @@ export type ReadFiles = {
   readonly notes: readonly string[];
 };
 
-/** Files larger than this are assumed to contain more than comments. */
+/** The largest file that is read to check whether it contains only comments. */
 const PEEK_BYTES = 64 * 1024;
 const SKIPPED_SHOWN = 10;
 const TOO_LONG = `the entry is longer than ${limits.bodyMaxBytes} bytes`;
@@ -77,7 +77,7 @@ class EntryReader implements ReadFiles {
   readonly problems: string[] = [];
   readonly notes: string[] = [];
   private readonly flags: ReadingFlags;
-  /** The fast YAML path is used only without flags, because only the import readers support them. */
+  /** True if no import flags were given. The fast YAML reader doesn't support them, so it is used only in that case. */
   private readonly hasNoFlags: boolean;
   private readonly client: Client;
   private readonly context: Context;
@@ -210,7 +210,7 @@ function textUpTo(file: string, maxBytes: number): string | undefined {
     : undefined;
 }
 
-/** Commenting out every entry is deliberate. An empty file is more likely the output of a command that failed. */
+/** Throws for an empty file, which is likely a failed command's output. A file of only comments counts as deliberate. */
 function hasOnlyComments(file: string, text: string): boolean {
   if (!/\S/.test(text)) throw new PawlError("config", `${file} is empty; delete it, or add a comment to it`);
   return !/\.(?:json|ndjson|jsonl)$/i.test(file) && !/^[ \t]*(?!#|---[ \t]*$)\S/m.test(text);

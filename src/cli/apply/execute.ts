@@ -8,7 +8,7 @@ import { sendInBatches, requestItem, wavesOf, type PlanEntry } from "./requests.
 export type FailedStep = { readonly item: PlanEntry; readonly error: ItemError };
 type Wave = { readonly items: readonly PlanEntry[]; readonly stepOf: (item: PlanEntry) => ApplyStepItem };
 
-/** Settings are created first and deleted last. Jobs are deleted before others are created, so a renamed job never runs twice. */
+/** Creates settings first and deletes them last. Deletes old jobs before creating new ones, so a renamed job never runs twice. */
 function stepWaves({ wanted, left, atomic }: FullPlan, prunes: boolean): Wave[] {
   const isJob = ({ kind }: PlanEntry): boolean => kind === "job";
   const pruned = prunes ? left : [];
@@ -40,7 +40,7 @@ export type StepWatch = {
   readonly missing: Set<string>;
 };
 
-/** Returns the steps that failed. After a failure, later waves only recreate the missing jobs. */
+/** Returns the steps that failed. After a failure, it only recreates the jobs that were deleted for replacement. */
 export async function executePlan(
   { apply }: Client,
   order: PlanInput,

@@ -1,4 +1,4 @@
-// Reads plain YAML with js-yaml, which is over ten times faster. Errors and anything it might read differently go to the import parser.
+// Reads plain YAML with js-yaml, over ten times faster than the import parser, which still handles invalid or ambiguous files.
 
 import { EVENT_ID, SCALAR_STYLE, YAMLException, constructFromEvents, parseEvents, type Event } from "js-yaml";
 import { isObject } from "../../base/values.ts";
@@ -68,7 +68,7 @@ function outlineOf(events: readonly Event[], text: string): Outline | undefined 
   return { starts, notes };
 }
 
-/** False if a number may have lost precision, or the two parsers might spell a key differently. */
+/** False if a number may have lost precision, or if js-yaml and the import parser might read a key differently. */
 function isExact(value: unknown): boolean {
   if (typeof value === "number") return Math.abs(value) <= Number.MAX_SAFE_INTEGER;
   if (typeof value !== "object" || value === null) return true;

@@ -40,7 +40,7 @@ export function commitDetails(git: RunGit, path: string): Pick<ApplyCommit, "dir
   return { ...(dirty && { dirty }), ...(place !== undefined && { repository: sourceDigest(place) }) };
 }
 
-/** True if the last apply came from another repository. A clone that contains that commit is related, whatever its origin. */
+/** True if the last apply came from another repository. False if this clone has the applied commit, even if the origins differ. */
 export function isUnrelated(own: ApplyCommit | undefined, applied: ApplyCommit | null | undefined, git: RunGit): boolean {
   if (own === undefined || applied === undefined || applied === null) return false;
   if (git("cat-file", "-e", `${applied.id}^{commit}`) !== undefined) return false;

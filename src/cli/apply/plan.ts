@@ -173,7 +173,7 @@ function dependencyProblems(wanted: readonly PlanEntry[], deleted: readonly Plan
   return [...blocked, ...inCycles.map((item) => problemOf(item, "depends_on: it would depend on itself, directly or through other jobs"))];
 }
 
-/** Checks that calendars and upstream jobs will exist. In a replacement, the cluster would check only after deleting the job. */
+/** Checks that referenced calendars and upstream jobs will exist. The cluster would notice only after deleting a replaced job. */
 async function danglingRefs(
   client: Client,
   input: PlanInput,

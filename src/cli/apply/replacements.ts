@@ -28,7 +28,7 @@ function jobsIn(uses: readonly (RoomUse | undefined)[]): Map<string, number> {
   return sums;
 }
 
-/** A job takes two steps if an upstream job is replaced, pruned or converted, or if other jobs need the capacity it frees. */
+/** Returns the jobs to replace in one step. Excludes a job if its upstream is deleted or converted, or others need its capacity. */
 export function atomicReplacements(wanted: readonly PlanEntry[], deleted: readonly PlanEntry[], limits: NewLimits): Set<PlanEntry> {
   const changing = new Set([...deleted, ...wanted.filter(({ plan }) => plan.followers !== undefined)].map(({ name }) => name));
   const needed = jobsIn(wanted.map(({ plan }) => plan.needs));

@@ -11,7 +11,7 @@ export type NamedItem = Pick<ApplyItem, "kind" | "name"> & { readonly entry: Fil
 
 export type PlanEntry = NamedItem & { readonly plan: PlannedItem };
 
-/** The number of JSON keys that wrap each definition, and the request as a whole. */
+/** An allowance for wrapper keys in the JSON, counted once per definition and once per request. */
 const ENVELOPE_KEYS = 6;
 
 export function requestItem({ kind, name, entry }: NamedItem, replace: boolean): ApplyItem {

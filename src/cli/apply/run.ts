@@ -36,7 +36,7 @@ const AGAIN = "apply again to finish";
 const outdated: readonly string[] = ["superseded", "conflict", "not_found"];
 
 export async function runApply(pathArg: string | undefined, given: ApplyFlags, context: Context): Promise<void> {
-  // In `--prune jobs/`, the path was parsed as the option's value.
+  // In `--prune jobs/`, the parser mistakes the path for the value of --prune, so recover the path from there.
   const tookPath = pathArg === undefined && typeof given.prune === "string" && !/^\d+$/.test(given.prune);
   const [path, flags] = tookPath ? [given.prune as string, { ...given, prune: true }] : [pathArg, given];
   if (path === undefined) throw new PawlError("invalid", "specify what to apply, for example: pawl apply jobs/");
@@ -44,7 +44,7 @@ export async function runApply(pathArg: string | undefined, given: ApplyFlags, c
     throw new PawlError("invalid", `--prune: expected a number, like --prune=120, got ${JSON.stringify(flags.prune)}`);
   }
   const name = nameOf(path, flags);
-  // Otherwise `pawl apply --yes | head` would exit with 0 partway through the plan.
+  // Keep going if stdout closes. Otherwise `pawl apply --yes | head` would exit with 0 partway through the plan.
   if (flags.check || !flags.dryRun) context.outliveOutput?.();
   const client = context.connect(flags);
   const { entries, problems, notes } = await readFiles(path, flags, client, context);
@@ -61,7 +61,7 @@ function nameOf(path: string, { name }: ApplyFlags): string {
   throw new PawlError("invalid", name === undefined ? `give these jobs a name with --name: ${form}` : `--name: expected ${form}`);
 }
 
-/** Prints the problems, and returns the error that ends the command. With --json, that error contains them. */
+/** Prints the problems and returns the error to exit with. With --json, the problems are included in the error. */
 function refusal(code: PawlError["code"], problems: readonly string[], end: string, { json }: ApplyFlags, { io }: Context): PawlError {
   const shown = problems.slice(0, limits.applyProblemsShown);
   const count = `${problems.length} ${problems.length === 1 ? "problem" : "problems"}`;
@@ -77,7 +77,7 @@ class ApplyRun {
   private readonly commit: ApplyCommit | undefined;
   private readonly flags: ApplyFlags;
   private readonly context: Context;
-  /** The latest apply known not to supersede this command: initially the one found at startup, later its own. */
+  /** The id of the last apply as of startup, and later of this command's own apply. Any other id means a concurrent apply. */
   private knownApply: number | undefined;
   private hasBegun = false;
   private readonly missing = new Set<string>();
@@ -154,7 +154,7 @@ class ApplyRun {
     else if (applied > 0) out.line(`Applied ${applied} ${applied === 1 ? "change" : "changes"}.`);
   }
 
-  /** A newer commit must be recorded even without changes, or an older commit could be applied after it. */
+  /** Whether to record the commit although no items changed. Recording a newer commit blocks later applies of older ones. */
   private hasToRecord({ wanted, last_apply: last }: FullPlan, age: CommitOrder): boolean {
     if ((age === "older" && !this.flags.rollback) || wanted.some(({ plan }) => plan.denied !== undefined)) return false;
     const isCleanAgain = last?.commit?.dirty === true && this.commit?.dirty !== true;
@@ -162,7 +162,7 @@ class ApplyRun {
     return isNewCommit || wanted.some(({ plan }) => plan.action === "record");
   }
 
-  /** Guards against name clashes: the default name is the folder's, and many repositories have a folder called jobs. */
+  /** Rejects a default name that another repository uses. The default is the folder's name, and many folders are called "jobs". */
   private checkRepository({ name, left, last_apply: last }: FullPlan): void {
     if (this.flags.name !== undefined || left.length === 0 || !isUnrelated(this.commit, last?.commit, this.git)) return;
     const other = `${name} was last applied from a commit that this repository doesn't have, and manages items that these files lack`;
@@ -195,7 +195,7 @@ class ApplyRun {
     if (denied.length > 0) throw refusal("forbidden", denied, this.soFar, this.flags, this.context);
   }
 
-  /** --prune=N is an upper bound, so the same command can finish an interrupted apply. */
+  /** Rejects excessive pruning. --prune=N is a maximum, not an exact count, so rerunning it can finish an interrupted apply. */
   private checkPruning({ name, left: { length: count }, managedCount }: FullPlan): void {
     const { prune } = this.flags;
     if (prune === undefined || count <= (typeof prune === "string" ? Number(prune) : managedCount / 2)) return;
@@ -211,7 +211,7 @@ class ApplyRun {
     if (!/^y(?:es)?$/i.test(answer.trim())) throw new PawlError("conflict", this.soFar);
   }
 
-  /** If `isConfirmed` is set, the user confirmed the apply, so the commit is recorded as deployed. */
+  /** Executes the plan. The git commit is recorded as deployed only if the user confirmed the apply (`isConfirmed`). */
   private async carryOut(plan: FullPlan, isConfirmed: boolean): Promise<string | undefined> {
     const { client, order, context } = this;
     try {
@@ -222,7 +222,7 @@ class ApplyRun {
       throw error;
     }
     this.hasBegun = true;
-    // Warn in advance and wait for the write, so the note survives even if the process is killed.
+    // Flush the warning before deleting any job, so the user sees it even if the process is killed.
     const atRisk = deletedFirst(plan)
       .map((name) => plain(name))
       .join(", ");

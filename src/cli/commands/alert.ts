@@ -191,7 +191,7 @@ async function testAlert(id: string, options: GlobalOptions & { readonly wait: s
   context.out.line(`not delivered after ${options.wait}: ${why}; check on it with \`pawl execution get ${executionId}\``);
 }
 
-/** Adds caveats to a successful test: it bypasses pauses and mutes, and an inbox catches mail without sending it. */
+/** Describes a successful test, with caveats: tests bypass pauses and mutes, and the dev inbox catches mail without sending it. */
 async function verdictOn(run: Execution, client: Client, { out }: Context): Promise<string> {
   const [alerts, mails] = await Promise.all([orNone(client.alerts.list()), run.job_type === "email" ? orNone(client.inbox.list()) : []]);
   const { paused = false, muted_until: until = null } = alerts.find(({ job_id: id }) => id === run.job_id) ?? {};

@@ -163,7 +163,7 @@ function tableOf(records: readonly AuditRecord[], { time }: Display): TableView 
   return { head: ["TIME", "BY", "VIA", "FROM", "ACTION", "TARGET", "NAMESPACE", "CHANGE"], rows };
 }
 
-/** Audit records for settings don't store the old value, so omit it rather than print "none". */
+/** Formats a change. Records of settings don't store the old value, so only the new value is shown for them. */
 function changeTexts(action: string, name: string, before: unknown, after: unknown): string[] {
   if (before !== null || !/\.(?:set|delete)$/.test(action)) return [`${name} ${formatValue(before)} -> ${formatValue(after)}`];
   if (after === null) return [];

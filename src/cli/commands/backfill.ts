@@ -105,7 +105,7 @@ async function selectedIds(labels: Readonly<Record<string, string>>, { jobs }: C
   const wanted = Object.entries(labels);
   const ids: string[] = [];
   for await (const job of jobs.list(wanted[0] === undefined ? {} : { label: wanted[0].join("=") })) {
-    // A paused job's backfill would wait forever.
+    // Select only active jobs, because a paused job's backfill would wait forever.
     const isActive = ["scheduled", "queued", "running"].includes(job.status);
     if (!isBackfillable(job) || !isActive || !wanted.every(([name, value]) => job.labels?.[name] === value)) continue;
     if (ids.push(job.job_id) > limits.backfillJobsMax) {

@@ -1,5 +1,5 @@
 // `pawl cluster init`: creates or updates a cluster's folders, and prints the next steps.
-// (I1) A known cluster's name, address or folder never creates a second cluster, whatever the working directory.
+// (I1) Reusing a known cluster's name, address or folder never creates a second cluster, from any working directory.
 
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { isIPv6 } from "node:net";
@@ -48,7 +48,6 @@ type InitResult = {
   readonly plan: ClusterPlan;
   /** The machines whose files changed. */
   readonly changed: readonly PlannedMachine[];
-  /** Whether the plan changed. */
   readonly isChanged: boolean;
 };
 
@@ -128,7 +127,7 @@ function parseMachines(words: readonly string[]): readonly PlannedMachine[] {
 }
 
 function changedMachines(before: readonly PlannedMachine[], { add = [], move = [], remove = [] }: Options): readonly PlannedMachine[] {
-  // The new machine would inherit the old one's certificate, which may be revoked.
+  // Reject removing and adding the same name at once: the new machine would inherit a certificate that may be revoked.
   const both = add.map(parseMachine).find(({ id }) => remove.includes(id));
   if (both !== undefined) throw new PawlError("invalid", `to replace ${both.id}, use --remove and --add in separate commands`);
   const kept = remove.reduce(withoutMachine, before);
@@ -184,7 +183,7 @@ async function planOf(options: Options, given: readonly PlannedMachine[], before
   return { name: options.name ?? base.name, machines, apiPort, peerPort, ...rightsOf(options, before), emailUrl, emailFrom, settings };
 }
 
-/** Reads what jobs are allowed to do from flags only, because environment variables configure the local machine. */
+/** Reads the jobs' permissions from flags. Environment variables are ignored, because they configure only the local machine. */
 function rightsOf(options: Options, before: ClusterPlan | undefined): Pick<ClusterPlan, "shell" | "shellUser" | "allowAddresses"> {
   const flags = { "shell-user": options.shellUser, "http-allow-addresses": options.httpAllowAddresses };
   const sources = { toml: undefined, env: {}, flags };
@@ -203,7 +202,7 @@ function parsePort(text: string | undefined, flag: string): number | undefined {
   throw new PawlError("invalid", `${flag}: expected a port from 1024 to 65535, got ${JSON.stringify(text)}`);
 }
 
-/** Prompting keeps the password out of the shell history, and saves the user from escaping it. */
+/** Prompts for the URL's password if it is missing. A prompt avoids both the shell history and the need for escaping. */
 async function withPassword(url: URL, io: Io): Promise<string> {
   if (url.username === "" || url.password !== "") return url.href;
   const password = await promptHidden(io, `Password for ${url.hostname}: `);

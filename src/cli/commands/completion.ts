@@ -10,7 +10,7 @@ import type { Context, GlobalOptions } from "../context.ts";
 /** A marker that tells the shell to use its own file name completion. */
 const FILES = ":files";
 
-/** Bash also splits words at : and =, which may appear in job ids, so the script strips that prefix from each suggestion. */
+/** Bash splits words at : and =, which job ids may contain. So the script trims suggestions up to the last : or = typed. */
 const bash = `_pawl() {
   local -a words
   read -ra words <<< "\${COMP_LINE:0:COMP_POINT}"

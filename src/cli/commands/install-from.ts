@@ -30,7 +30,7 @@ export async function installFrom(
   if (plan.start !== undefined) start(kind, plan.start, machine);
   plan.finish();
   if (options.json !== true) for (const line of [...changesOf(plan, folder), ...plan.left]) out.line(line);
-  // With --certificates, the folder may have a token that the node doesn't know yet.
+  // With --certificates, prefer the installed token, because the node may not know the folder's token yet.
   const token = options.certificates === true && machine.has(places.token) ? readAdminToken(machine.at(places.token)) : folder.token;
   const arrival = await waitForJoin({ ...folder, token }, context);
   if (arrival.state === "stuck") throw stuck(kind, folder, machine);
@@ -53,7 +53,7 @@ async function refuseEmptyStart(kind: ManagerKind, folder: MachineFolder): Promi
     const how = `To fetch it from the others, run \`sudo pawl resync --discard --config ${places.settings}${server}\`, then run this again`;
     throw new PawlError("conflict", `${id} has been part of this cluster, but its data is gone. ${how}`);
   }
-  // A sole founder could start a new cluster by itself. If machines were added later, only the user knows if this is a lost disk.
+  // Don't start the sole founder of a cluster that has since grown: if it lost its disk, it would create a second cluster.
   if (cluster.members.length > 1 || servers.length <= 1) return;
   const sentences = [
     `${id} wasn't started: it has no data, and no other machine confirms that it's a member`,

@@ -54,7 +54,7 @@ function forPrometheus(found: ScrapedCluster | undefined): Bundle {
   };
 }
 
-/** Returns undefined if no cluster is specified or known on this machine. Throws if there is one but it doesn't respond. */
+/** Returns undefined if no cluster is specified or known on this machine. Throws if the cluster doesn't respond. */
 async function clusterOf(options: Options, context: Parts): Promise<ScrapedCluster | undefined> {
   const { env } = context.io;
   const isKnown = options.server !== undefined || Boolean(env["PAWL_SERVER"]) || allNearby(env).length > 0 || findLogin(env, undefined);
@@ -65,12 +65,12 @@ async function clusterOf(options: Options, context: Parts): Promise<ScrapedClust
     ca,
   } = findPlace(options, env);
   const hasTls = server.startsWith("https:");
-  // A single node may only know the address that it listens on, like 0.0.0.0.
+  // For a single node, use the address we connected to, because the node may report only a listen address like 0.0.0.0.
   const addressOf = (api: string): string => (members.length === 1 ? server : api).replaceAll(/^https?:\/\/|\/$/g, "");
   return { members: members.map(({ id, api }) => ({ id, address: addressOf(api) })), hasTls, ca: hasTls ? certificatesIn(ca) : undefined };
 }
 
-/** Extracts only the certificates, because the copy is world-readable and a CA file may also hold a private key. */
+/** Extracts only the certificates from a CA file, which may also hold a private key. The result goes in a world-readable file. */
 function certificatesIn(pem: string | undefined): string | undefined {
   return pem
     ?.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)

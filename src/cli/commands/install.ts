@@ -96,7 +96,7 @@ function printPlan({ form, steps, left }: Plan, { out }: Pick<Context, "out">): 
   for (const { what } of steps) out.line(`  - ${what}`);
 }
 
-/** Throws unless the user confirms, and is root if the plan needs it (S1). */
+/** Throws if the user doesn't confirm (S1), or if the plan needs root and the user isn't root. */
 async function confirmPlan(
   { needsRoot }: Pick<Plan, "needsRoot">,
   { yes }: InstallOptions,

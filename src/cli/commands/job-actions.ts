@@ -1,4 +1,4 @@
-// Commands that act on named or filtered jobs. Named jobs are handled in order, and only an error that isn't job-specific stops the rest.
+// Commands that act on named or filtered jobs. Named jobs are handled in order, continuing past errors that affect only one job.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";

@@ -94,7 +94,7 @@ function checkWork({ type }: Flags, body: Partial<NewJob>): void {
   if (body.job_type === undefined) throw new PawlError("invalid", "--payload needs --type, which says what kind of job it is for");
 }
 
-/** Only a warning, because a program's path can contain spaces. */
+/** Warns if the command is one argument that looks like shell syntax. It isn't an error, since a path can contain spaces. */
 function warnOfShellSyntax(id: string, [first = "", ...others]: readonly string[], { io }: Context): void {
   if (others.length > 0 || !/[\s|;&<>]/.test(first)) return;
   const fix = typeable(["pawl", "job", "update", id, "--", "sh", "-c", first]);

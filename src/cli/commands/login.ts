@@ -70,7 +70,7 @@ export function addLogin(program: Command, context: Context): void {
     });
 }
 
-/** An older server lacks this route and responds with "unauthorized", which counts as no. */
+/** Whether the server offers OIDC login. False for an older server, which lacks this route and responds with "unauthorized". */
 async function offersOidc(calls: Client["companyLogin"]): Promise<boolean> {
   try {
     return (await calls.offer()).enabled;

@@ -65,7 +65,7 @@ async function jobLogs(id: string, options: Options, context: Context): Promise<
   });
 }
 
-/** Tries the id as a run id, since people paste the one that `pawl job trigger` prints. Rethrows the job's error if that fails. */
+/** If no job has this id, tries it as a run id, which people paste from `pawl job trigger`. Rethrows `error` if that fails too. */
 async function runNamed(id: string, { executions }: Client, error: unknown): Promise<Run> {
   if (!(error instanceof PawlError) || error.code !== "not_found") throw error;
   const run = await executions.get(id).catch(() => Promise.reject(error));
@@ -76,7 +76,7 @@ function whyHint(id: string): string {
   return `To see why: ${plain(typeable(["pawl", "job", "why", id]))}`;
 }
 
-/** With --follow, waits for the first run of a job that can still have one. */
+/** Picks the run to show. With --follow, if the job hasn't run yet but still can, waits for its first run. */
 async function runToShow(id: string, client: Client, { follow = false, json }: Options, io: Io): Promise<Run | undefined> {
   for (let isFirst = true; ; isFirst = false) {
     const job = await client.jobs.get(id);
@@ -113,7 +113,7 @@ async function print(id: string, client: Client, options: Options, context: Cont
   const parts = await client.executions.logs(id);
   if (options.json) return context.out.json(parts);
   const { io } = context;
-  // Pipes get the job's own bytes and nothing else.
+  // Decorate the output only on a terminal. A pipe gets exactly what the job wrote.
   const isTerminal = io.stdout.isTTY === true && io.stderr.isTTY === true;
   const hasSeveral = parts.some(({ attempt }) => attempt !== parts[0]?.attempt);
   for (const [at, { attempt, stream, text }] of parts.entries()) {

@@ -33,7 +33,7 @@ export type BulkFlags = GlobalOptions & {
   readonly dependants?: boolean;
 };
 
-/** A backfill ends when its last run is created, so the results must be checked separately. */
+/** Advice to check the results separately, because a backfill ends as soon as it has created its last run. */
 export const BACKFILL_RESULTS =
   "check the results with `pawl job history`. A regular run that is due while one of these is in progress may be skipped";
 
@@ -70,7 +70,7 @@ function selectionOf({ select, namespace, prefix, search, status, queue, type, l
   return Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
 }
 
-/** True if the command selects jobs by filter rather than by name. Throws if it does neither or both. */
+/** True if the command selects jobs by filter. Throws unless it has either a filter or job names, but not both. */
 export function isBulkCommand([jobId]: readonly string[], options: BulkFlags): boolean {
   const isSelected = options.all === true || Object.keys(selectionOf(options)).length > 0;
   if (jobId === undefined && !isSelected) throw new PawlError("invalid", "name the jobs, or use --select label=value or --all");

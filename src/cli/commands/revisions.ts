@@ -78,7 +78,7 @@ export async function showRevisions(id: string, options: GlobalOptions & LimitOp
   io.stderr.write(`note: ${plain(`it differs from what \`pawl apply --name ${managed.name}\` last applied: ${fields}`)}\n`);
 }
 
-/** The rollback is conditional on the revision that was read, so the printed diff matches what changed. */
+/** Rolls back only if the job hasn't changed since it was read, so the printed diff is accurate. */
 async function rollBack(id: string, options: RollbackOptions, context: Context): Promise<void> {
   const [wanted, expected] = [options.to, options.ifRevision].map((text) => (text === undefined ? undefined : parseRevision(text)));
   const { jobs } = context.connect(options);

@@ -1,4 +1,4 @@
-// `pawl token`: manages service and personal tokens. A new token is written to a private file, or by itself to stdout.
+// `pawl token`: manages service and personal tokens. A new token goes to a private file, or is the only output on stdout.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
@@ -91,7 +91,7 @@ async function createInFile(file: string, client: Client, wanted: NewAccessToken
   }
 }
 
-/** If the response with the token was lost, the token is unusable, so this revokes it and creates another. */
+/** Creates a token. If the response containing its secret was lost, revokes the unusable token and creates another. */
 async function createToken({ tokens }: Client, wanted: NewAccessToken): Promise<MadeToken> {
   const created = await tokens.add(wanted);
   if (created.token !== null) return created;

@@ -120,7 +120,7 @@ async function work(flags: Flags, context: Context): Promise<void> {
   const { servers, token, ca } = connection;
   // With `pawl dev`, never reread the token file, because it could later hold another cluster's token (W2).
   const worker = await startWorker({ ...own, ...(nodes ? devDefaults(nodes, flags) : { tokenFile }), servers, token, ca, logger });
-  // `pawl worker install` waits for this file. A worker that never attaches reports why in `ended`.
+  // `pawl worker install` waits for this file. A failure to attach is ignored here, because `worker.ended` reports it.
   if (io.env["RUNTIME_DIRECTORY"] === places.runtime) worker.attached.then(() => writeFileSync(places.attached, "")).catch(() => undefined);
   if (dev !== undefined) logger.info("this worker joins `pawl dev`, runs what its nodes run, and stops when it stops");
   const orphaned = new Promise<WorkerEnd>(

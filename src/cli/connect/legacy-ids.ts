@@ -11,7 +11,7 @@ import { formerIdOf, hashIn } from "../import/derive-ids.ts";
 export async function replaceFormerIds(command: Command, context: Context): Promise<void> {
   let client: Client | undefined;
   const current = async (given: string): Promise<string> => {
-    // `--after` takes JOB:failure too.
+    // Strip the condition from an `--after` value like JOB:failure.
     const id = given.replace(/:(?:success|failure|completion)$/, "");
     const hash = hashIn(id);
     if (hash === undefined) return given;
@@ -51,7 +51,7 @@ async function jobFormerlyNamed(id: string, hash: string, { jobs }: Client): Pro
   }
 }
 
-/** If the crontab sets SHELL, the command is the shell's last argument. */
+/** Returns an imported job's command. If its crontab set SHELL, the command is the last element of `argv`. */
 function commandOf(job: Fields): string {
   const payload = recordIn(job, "payload");
   const command = payload["command"] ?? listIn(payload, "argv").at(-1);

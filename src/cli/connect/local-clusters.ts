@@ -54,7 +54,7 @@ function service(root: string): readonly Nearby[] {
   const caFile = [places.authority, `${places.data}/tls/ca.pem`].map(at).findLast(isReadable);
   try {
     const { own, members } = apiUrlsOf({ file: at(places.settings), flags: {}, env }, caFile !== undefined);
-    // Without TLS, the token would go to whoever has taken the port of a stopped service.
+    // Skip a stopped service that has no TLS, because the token would go to whichever process has taken its port.
     if (own.startsWith("http:") && !RUNNING.some((path) => lstatSync(at(path), { throwIfNoEntry: false }) !== undefined)) return [];
     return [{ kind: "service", title: "the service on this machine", servers: [own], members, tokenFile: at(places.token), caFile }];
   } catch (error) {

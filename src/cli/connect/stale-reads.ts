@@ -1,6 +1,6 @@
-// Implements --stale, and the fallback to stale reads when the cluster has no majority. Scripts must not mistake stale data for fresh, so
-// without --stale it goes only to a terminal, and the exit code is nonzero. `pawl cluster status` always falls back, because it explains
-// the outage.
+// Implements --stale, and the fallback to stale reads when the cluster has no majority. So that scripts can't mistake stale data for fresh,
+// the fallback prints only to a terminal and exits with a nonzero code. `pawl cluster status` always falls back, since its purpose is to
+// explain the outage.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";

@@ -1,5 +1,5 @@
-// For remote servers given without a scheme, tries TLS first, and falls back to plain HTTP (the old default) only if they don't speak TLS.
-// A bad certificate is an error, and nothing is sent. Also explains scheme, port and CA mistakes.
+// For a remote server given without a scheme, tries TLS, then plain HTTP (the old default) if the server doesn't speak TLS. A bad
+// certificate is an error, and nothing is sent. This file also explains scheme, port and CA mistakes.
 
 import { TransportError, type Transport } from "../../client/transport.ts";
 
@@ -18,7 +18,7 @@ const ADVICE: readonly (readonly [RegExp, string])[] = [
   [/^http:.*(other side closed|ECONNRESET)/, "it closed the connection without responding; if it uses TLS, use https://"],
 ];
 
-/** A message may list several servers, each as "URL: what happened", separated by semicolons. */
+/** Replaces known connection errors with advice. `message` may have several "URL: error" parts, separated by semicolons. */
 export function withAdvice(message: string): string {
   return message.replaceAll(/(https?:\/\/[^\s/]+): (?:(?!; https?:\/\/).)*/gs, (whole, server: string) => {
     const advice = ADVICE.find(([pattern]) => pattern.test(whole))?.[1];

@@ -15,7 +15,7 @@ export async function answerMeanwhile(system: System): Promise<void> {
   for (let turn = 0; turn < TURNS_PER_REQUEST; turn++) await new Promise<void>((resolve) => system.soon(resolve));
 }
 
-/** Listens only where it is known to be allowed: on a fixed loopback port without TLS. */
+/** Starts the placeholder server, but only where listening is certain to be allowed: on a fixed loopback port without TLS. */
 export async function doorOf({ node, api, tls }: Config, refusal?: PawlError): Promise<Door | undefined> {
   return isLoopback(api.host) && tls === undefined && api.port !== 0 ? serveStartup(node.id, api, refusal) : undefined;
 }

@@ -22,7 +22,7 @@ export type RestartParts = {
 /** The share of the disk reserve that must be free before restarting. It doubles each time a restart runs out of space. */
 const FIRST_SHARE = 1 / 8;
 
-/** Returns undefined for other errors, or if the disk reports free space (as with a quota), since waiting wouldn't help. */
+/** Returns a "disk is full" error if `error` was caused by a full disk. Quota errors are excluded, as waiting would not help. */
 export async function fullDiskError(error: unknown, freeSpace: RestartParts["freeSpace"]): Promise<PawlError | undefined> {
   // Match on the message, because LevelDB doesn't report the error code.
   if (!/ENOSPC|No space left on device/.test(messageOf(error))) return undefined;

@@ -1,5 +1,5 @@
-// PID 1 must reap orphans, but Node reaps only its own children. So as PID 1, Pawl replaces itself with a shell that starts it again.
-// (I1) Signals, standard input and the exit code pass through.
+// PID 1 must reap orphans, but Node reaps only its own children. So as PID 1, Pawl execs a shell, which runs Pawl as its child.
+// (I1) The shell passes signals, standard input and the exit code through.
 
 import { existsSync } from "node:fs";
 import { ownArguments } from "../../base/packed.ts";

@@ -2,7 +2,7 @@
 
 import type { Context } from "../context.ts";
 
-/** Log rotation scripts send these. Without a listener, two would end the process, and SIGUSR1 would open Node's debugger to all users. */
+/** Sent by log rotators. If unhandled, SIGHUP and SIGUSR2 end the process, and SIGUSR1 opens the debugger to all users. */
 export const harmlessSignals: readonly NodeJS.Signals[] = ["SIGHUP", "SIGUSR1", "SIGUSR2"];
 
 /** Calls `stop` for each SIGTERM and SIGINT, and when the terminal that shows the output is closed. */

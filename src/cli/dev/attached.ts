@@ -1,6 +1,6 @@
-// Detects whether a command is connected to the user's own `pawl dev`, and when that process exits.
-// (B1) Both the servers and the admin token must match a running `pawl dev`. Another cluster could be using its ports, but wouldn't accept
-//      its token.
+// Detects whether a command is connected to the user's own `pawl dev`, and watches for that `pawl dev` to exit.
+// (B1) Both the servers and the admin token must match a running `pawl dev`. Another cluster could be using the same ports, but wouldn't
+//      accept the token.
 
 import { dirname } from "node:path";
 import { PawlError } from "../../base/errors.ts";

@@ -23,7 +23,7 @@ export function thisInstallation(): Installation {
 }
 
 export function invocationOf({ kind, program }: Installation, path: string | undefined, cwd: string): OwnCommand {
-  // npm and npx add these folders for their own scripts only, so another terminal won't have them.
+  // Ignore node_modules/.bin folders: npm and npx add them to the PATH only for their own scripts, not for other terminals.
   const folders = (path ?? "").split(delimiter).filter((folder) => folder !== "" && !folder.endsWith(join("node_modules", ".bin")));
   if (folders.some((folder) => isProgram(join(folder, "pawl")))) return { command: "pawl", install: undefined };
   const near = relative(cwd, program);

@@ -1,4 +1,4 @@
-// Nodes can't find `./hello.sh` from their temporary folder. `pawl dev` runs such jobs in the current folder; otherwise the CLI warns.
+// Handles paths like `./hello.sh`, which nodes can't find. With `pawl dev`, the job runs in the current folder; otherwise the CLI warns.
 
 import { statSync } from "node:fs";
 import { isAbsolute } from "node:path";
@@ -27,7 +27,7 @@ export function withLocalFiles(
   return { job: { ...job, payload: { ...payload, cwd } }, note };
 }
 
-/** A bare first word is looked up in the PATH. */
+/** Whether the word is a relative path to a local file. A program name without a slash isn't: it is looked up in the PATH. */
 function isLocalFile(word: string, at: number): boolean {
   if (isAbsolute(word) || (at === 0 && !word.includes("/"))) return false;
   try {

@@ -15,9 +15,9 @@ export type ChosenPorts = {
 };
 export type PortOptions = {
   readonly nodes: number;
-  /** Requires this as the first API port, with no fallback. */
+  /** If set, the first node must use this API port, with no fallback. */
   readonly port?: number | undefined;
-  /** The ports of the last run on the same data. */
+  /** The ports that `pawl dev` last used with this data folder. */
   readonly before?: readonly Ports[] | undefined;
   /** The first port of each range to try. */
   readonly ranges?: readonly number[] | undefined;

@@ -3,7 +3,7 @@
 import { PawlError } from "../../base/errors.ts";
 import type { InputValues } from "../../definition/inputs.ts";
 
-/** "month" has no default, "month=11" has one. */
+/** Parses input declarations like "month" (no default) or "month=11" (with a default). */
 export function declaredInputs(texts: readonly string[]): InputValues {
   return Object.fromEntries(texts.map((text) => split(text) ?? [text, ""]));
 }

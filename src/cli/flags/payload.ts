@@ -94,7 +94,6 @@ function typeOf(named: string | undefined, isKept: boolean, current: unknown, fa
   return named ?? (isKept && current !== undefined ? undefined : fallback);
 }
 
-/** Merges headers, matching their names case-insensitively. */
 function mergeHeaders(named: JobBody, current: JobBody): JobBody {
   const names = new Set(Object.keys(named).map((name) => name.toLowerCase()));
   return { ...Object.fromEntries(Object.entries(current).filter(([name]) => !names.has(name.toLowerCase()))), ...named };

@@ -1,5 +1,5 @@
 // Renders a job's dependency graph as indented trees: first its upstream jobs, then its dependents.
-// (G1) The nearest jobs are shown first, and among siblings, those that may need attention. Omitted jobs are counted in place.
+// (G1) The nearest jobs come first, and siblings that may need attention precede the others. A count replaces omitted jobs.
 // (G2) A job reachable by several paths is shown in full once, and only by name after that.
 
 import type { JobGraph } from "../../client/index.ts";

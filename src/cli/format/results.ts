@@ -27,7 +27,7 @@ export function showDone(value: object, options: GlobalOptions, { out, io }: Con
   if ("managed_by" in value) io.stderr.write(`note: ${plain(managedNote(value))}\n`);
 }
 
-/** The API calls a deleted job "cancelled", which would read as if only a run had been stopped. */
+/** Prints "deleted" instead of the API's status "cancelled", which would suggest that only a run was stopped. */
 export function showDeleted(value: object, options: GlobalOptions, context: Context): void {
   showDone(options.json ? value : { ...value, status: "deleted" }, options, context);
 }

@@ -9,7 +9,7 @@ export type ShowTime = (instant: string | null | undefined, piped?: string) => s
 type Env = Readonly<Record<string, string | undefined>>;
 type LocalTime = { readonly weekday: string; readonly day: string; readonly time: string; readonly zone: string };
 
-/** Each locale only knows the abbreviations that are common in its country: PST, CET, AEST, IST. */
+/** Several locales are tried, because each knows only its own region's time zone abbreviations: PST, CET, AEST, IST. */
 const LOCALES = ["en-US", "en-GB", "en-AU", "en-IN"];
 const formats = new Map<string, Intl.DateTimeFormat>();
 
@@ -48,7 +48,7 @@ function localTime(instant: string, zone: string | undefined): LocalTime | undef
   }
 }
 
-/** Falls back on the system's zone, because TZ can also hold a POSIX rule or a path. */
+/** Uses the zone named by TZ. Falls back on the system's zone, because TZ may hold a POSIX rule or a path instead of a name. */
 function ownTime(instant: string, env: Env): LocalTime | undefined {
   return localTime(instant, env["TZ"]) ?? localTime(instant, undefined);
 }
@@ -68,7 +68,7 @@ export function instantOfShown(text: string, env: Env): string | undefined {
   const [, day = "", time = ""] = /^(\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d) \S+$/.exec(text) ?? [];
   const localMs = asUtc({ day, time });
   if (Number.isNaN(localMs)) return undefined;
-  // Near a DST transition, either offset could be the right one.
+  // Try the UTC offsets of the day before and the day after, because near a DST transition either could be right.
   const candidates = [localMs - DAY_MS, localMs + DAY_MS].flatMap((nearMs) => {
     const near = ownTime(new Date(nearMs).toISOString(), env);
     return near === undefined ? [] : new Date(localMs - (asUtc(near) - nearMs)).toISOString();

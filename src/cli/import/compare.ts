@@ -62,6 +62,6 @@ export function replacementFor(name: keyof NewJob, wanted: NewJob, existing: Job
 function withNulls(wanted: unknown, current: unknown): unknown {
   if (!isObject(wanted) || !isObject(current)) return wanted ?? null;
   const names = Object.keys({ ...current, ...wanted }).filter((name) => name in wanted || !kindNames.has(name));
-  // At deeper levels, the server merges only an alert's `match`.
+  // Recurse only into an alert's `match`, the one nested object that the server merges.
   return Object.fromEntries(names.map((name) => [name, withNulls(wanted[name], name === "match" ? current[name] : undefined)]));
 }

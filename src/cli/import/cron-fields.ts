@@ -28,7 +28,7 @@ export function ascending(values: readonly number[]): number[] {
   return [...new Set(values)].sort((a, b) => a - b);
 }
 
-/** Formats values like "0,10,20-23". Without a star or step, Pawl treats minutes and hours as fixed times of day. */
+/** Formats values like "0,10,20-23". Avoids stars and steps, so that Pawl treats the minutes and hours as fixed times of day. */
 export function cronListOf(values: readonly number[], nameOf: (value: number) => string = String): string {
   const runs: number[][] = [];
   for (const value of ascending(values)) {
@@ -54,7 +54,7 @@ export function isAffectedByDst(hours: readonly number[], timezone: string): boo
   return false;
 }
 
-/** A schedule has only one window, so the years must be consecutive. */
+/** Converts years to `start_at` and `end_at`. The years must be consecutive, because a schedule has only one such range. */
 export function windowOf(years: readonly number[], timezone: string): YearWindow {
   const all = ascending(years);
   const [first = 0, last = 0] = [all[0], all.at(-1)];

@@ -35,7 +35,7 @@ export function hashIn(id: string): string | undefined {
   return /-[0-9a-f]{6}(?:-\d{1,4})?$/.exec(id)?.[0];
 }
 
-/** The id that earlier releases derived from the same command, if `id` was derived from it. */
+/** Returns the id that earlier releases derived from `command`, or undefined if `id` wasn't derived from `command`. */
 export function formerIdOf(id: string, command: string): string | undefined {
   const end = hashIn(id);
   if (end === undefined) return undefined;

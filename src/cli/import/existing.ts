@@ -12,7 +12,7 @@ import { differences, replacementFor, normalizeJob } from "./compare.ts";
 export type OnExisting = "refuse" | "update" | "keep";
 export type Settled = "unchanged" | "updated" | "kept";
 
-/** Returns each line's outcome, or its error if the conflict remains. */
+/** Returns each line's outcome, or an error for a line that still conflicts with an existing job. */
 export async function settle(
   lines: readonly RefusedLine[],
   onExisting: OnExisting,
@@ -50,7 +50,7 @@ export async function mapWithExisting<Line extends { readonly text: string }, Re
     });
   };
   await forEachLimited(batchLines(lines, nowMs, duplicates), limits.findRequestsAtOnce, visitBatch);
-  for (const each of duplicates) await visitBatch([each]); // In order, so the last one wins (E2).
+  for (const each of duplicates) await visitBatch([each]); // In order, so the last line wins (E2).
   return results;
 }
 

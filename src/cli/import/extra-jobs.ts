@@ -1,5 +1,5 @@
-// Reports jobs that are in the cluster but not in the file, since --update leaves them running. Imports don't mark their jobs, so this
-// guesses by namespace, and for a crontab or timer also by prefix, type and placement.
+// Reports jobs that are in the cluster but not in the file, since --update leaves them running. Imported jobs aren't marked, so the file's
+// former jobs are guessed by namespace, and for a crontab or timer also by prefix, type and placement.
 
 import { typeable } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";
@@ -15,11 +15,11 @@ const CRONTAB_ID = /-[0-9a-f]{6}(?:-\d+)?$/;
 const alive: ReadonlySet<string> = new Set(["scheduled", "waiting", "paused", "queued", "running"]);
 
 export class JobsOfFile {
-  /** Use this instead of the original source. It records job ids as they stream past. */
+  /** A wrapper to read instead of the original source. It records job ids as they stream past. */
   readonly source: Source;
   private readonly ids = new Set<string>();
   private readonly namespaces = new Set<string>();
-  /** False if a job has no id, or there are too many to keep. */
+  /** Whether `ids` is complete. False if a job has no id, or there are too many ids to keep. */
   private isKnown = true;
 
   constructor(source: Source) {

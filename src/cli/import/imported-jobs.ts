@@ -8,7 +8,7 @@ export type SourceLine = { readonly line: number; readonly text: string };
 
 export type ImportedJob = SourceLine & {
   readonly job: NewJob;
-  /** True if the line has no time zone, so it got the one from `--tz` or this machine. */
+  /** True if the line names no time zone, so the job uses `--tz` or this machine's zone. */
   readonly hasDefaultZone?: boolean;
 };
 export type RefusedEntry = SourceLine & { readonly reason: string };

@@ -5,7 +5,7 @@ import { limits } from "../../limits.ts";
 
 const NEWLINE = 0x0a;
 
-/** A line too long to be a job may pass through unchanged. */
+/** Applies `change` to each line. A line that is too long to be a job may pass through unchanged. */
 export async function* withEachLine(
   pieces: AsyncIterable<Uint8Array>,
   change: (line: string) => string,

@@ -5,7 +5,7 @@ import type { Client } from "../../client/index.ts";
 import type { ImportedFile, ImportedJob, RefusedEntry } from "./imported-jobs.ts";
 import { nodeIn, tagsOf, type ImportPlace } from "./placement.ts";
 
-/** Reuses legacy ids. Rejects a line already imported from another machine, because an update would move the job off it. */
+/** Reuses legacy ids. Rejects a line already imported from another machine, since an update would move that machine's job. */
 export async function matchedWithCluster(imported: ImportedFile, client: Client): Promise<ImportedFile> {
   const idsOf = ({ job, line }: ImportedJob): string[] => [job.job_id ?? "", ...(imported.formerIdsAt?.(line) ?? [])];
   const existing = await ifPermitted(client.jobs.find(imported.jobs.flatMap(idsOf).filter((id) => /^[\w.:-]{1,128}$/.test(id))));
@@ -31,7 +31,7 @@ export async function matchedWithCluster(imported: ImportedFile, client: Client)
 export async function placeNotes(place: ImportPlace | undefined, jobs: readonly ImportedJob[], client: Client): Promise<string[]> {
   const inFile = jobs.filter(({ job }) => job.placement?.mode !== "any").map(({ job }) => tagsOf(job));
   const given = place?.tags ?? [];
-  // Jobs that name their own nodes ignore the flags.
+  // The placement flags may go unused, because jobs that name their own nodes ignore them.
   const isGivenUsed = jobs.length === 0 || jobs.some(({ job }) => given.every((tag) => tagsOf(job).includes(tag)));
   const places = [isGivenUsed ? given : [], ...inFile].filter((tags) => tags.length > 0);
   const nodes = places.length === 0 ? undefined : await ifPermitted(client.nodes.list());

@@ -61,7 +61,7 @@ export function recursWithOverlap(job: Fields): boolean {
   return job["overlap"] === "allow" && (isRecurring || job["depends_on"] !== undefined);
 }
 
-/** Unlike in cron, runs pile up while their node is down (H9). Every-node copies miss those runs instead (H26c). */
+/** Warns that, unlike in cron, runs pile up while their node is down (H9). Every-node jobs miss those runs instead (H26c). */
 export function pileUpNotes(jobs: readonly Fields[]): string[] {
   const count = jobs.filter((job) => recursWithOverlap(job) && tagsOf(job).length > 0 && !runsOnEveryNode(job)).length;
   if (count === 0) return [];

@@ -61,7 +61,7 @@ export class ImportTally {
     this.submitted += step.submitted;
     for (const each of [...errors, ...settled]) {
       if (typeof each === "string") this.settled[each]++;
-      // The line is an export of a finished job, so it isn't created again.
+      // The line describes a job that had finished when it was exported, so the job isn't created again.
       else if (each.code === "unprocessable" && each.field === "status") this.ended++;
       else this.refuse({ ...each, ...this.originOf(each) });
     }
@@ -91,7 +91,6 @@ export class ImportTally {
     this.say(summary, { submitted, refused }, Object.fromEntries(others), flags, context);
   }
 
-  /** Prints the result of a dry run. */
   tellTrial(summary: string, jobs: readonly object[], flags: GlobalOptions, context: Context): void {
     this.say(`${summary === "" ? "no jobs" : summary}; nothing was changed`, { refused: this.refused }, { jobs }, flags, context);
   }

@@ -24,7 +24,7 @@ export function jobAsUser<Job extends Fields>(job: Job, user: string): Job {
   const variables = Object.entries(recordIn(env));
   const kept = variables.filter(([name]) => !DROPPED.test(name));
   const exports = variables.filter(([name]) => DROPPED.test(name)).map(([name, value]) => `export ${name}=${typeable([String(value)])}`);
-  // Like cron, continue without a home directory, since many system users have none.
+  // Like cron, carry on if the home directory is missing, as it is for many system users.
   const change = cwd === "~" ? "cd 2>/dev/null" : `cd ${typeable([typeof cwd === "string" ? cwd : "/"])} || exit`;
   const work = typeof command === "string" ? command : typeable(["exec", ...(Array.isArray(words) ? words.map(String) : [])]);
   const argv = [...SUDO, ...userFlags(user), "/bin/sh", "-c", `${[...exports, change].join("; ")}\n${work}`];
@@ -32,7 +32,7 @@ export function jobAsUser<Job extends Fields>(job: Job, user: string): Job {
   return { ...job, payload };
 }
 
-/** FreeBSD writes user:group/class, and systemd takes a numeric id. */
+/** Converts a user to sudo flags. Also accepts FreeBSD's user:group/class and systemd's numeric ids. */
 function userFlags(named: string): string[] {
   const [user = "", group] = named.replace(/\/.*/, "").split(":");
   return ["-u", /^\d+$/.test(user) ? `#${user}` : user, ...(group === undefined ? [] : ["-g", group])];

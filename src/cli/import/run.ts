@@ -156,7 +156,7 @@ function progressText(tally: ImportTally, source: Source): Words {
   };
 }
 
-/** Adds the progress so far, and the command that resumes the import, to the error. */
+/** Extends the error message with the progress so far and the command that resumes the import. */
 function withResumeHint(error: unknown, file: string, flags: ImportFlags, { cursor, submitted, refused }: ImportTally): unknown {
   if (!(error instanceof PawlError)) return error;
   const own = [...(flags.key ? ["--key", flags.key] : []), ...(flags.update ? ["--update"] : []), ...(flags.keep ? ["--keep"] : [])];

@@ -35,8 +35,8 @@ export type Source =
   | { readonly brought: ImportedFile; readonly isCrontab: boolean; readonly isEmpty?: boolean };
 
 /**
- * With `isOneNode`, Dkron jobs without a node count run on one node. `labels` applies to every job, `namespace` to jobs that have none, and
- * `overlap` to jobs that allow overlapping runs.
+ * With `isOneNode`, Dkron jobs without a node count run on one node. `labels` applies to every job, `namespace` to jobs without a
+ * namespace, and `overlap` to jobs that allow overlapping runs.
  */
 export type SourceOptions = CrontabOptions & {
   readonly isOneNode?: boolean;
@@ -99,7 +99,7 @@ function applyJobOptions<Job extends Fields>(job: Job, { labels, namespace, over
     ...(labels !== undefined && isObject(own) && { labels: { ...own, ...labels } }),
     ...(namespace !== undefined && { namespace: job["namespace"] ?? namespace }),
     ...(overlap !== undefined && recursWithOverlap(job) && { overlap }),
-    // An alert that isn't retried would be lost while its receiver is down.
+    // Alerts are exempt from at-most-once: without retries, a message would be lost if its receiver were down.
     ...(isAtMostOnce && !job["alert"] && { delivery: "at_most_once" }),
   };
 }
@@ -222,7 +222,7 @@ async function* readChunks(file: string): AsyncGenerator<Uint8Array, void, undef
   }
 }
 
-/** Returns undefined unless this is a regular file, which can be read twice. */
+/** Returns the size of a regular file, or undefined for anything else, such as a pipe, which can't be read twice. */
 function sizeOf(file: string): number | undefined {
   const found = statSync(file, { throwIfNoEntry: false });
   return found?.isFile() === true ? found.size : undefined;

@@ -96,7 +96,6 @@ function addressOf({ id, host }: MachineAddress): MachineAddress {
   return { id, host };
 }
 
-/** Returns the file contents, keyed by file name. */
 export function settingsFiles(plan: ClusterPlan, machine: PlannedMachine): ReadonlyMap<string, string> {
   const url = plan.emailUrl === undefined ? "" : `PAWL_EMAIL_URL='${new URL(plan.emailUrl).href.replaceAll("'", "%27")}'\n`;
   const secrets = extraSettings(plan, machine, true).map(([path, value]) => `${variableOf(path)}='${String(value)}'\n`);

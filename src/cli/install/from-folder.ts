@@ -33,7 +33,7 @@ export type MachineFolder = {
 export type FolderPlan = {
   readonly steps: readonly InstallStep[];
   readonly left: readonly string[];
-  /** "restart" if the files that the service reads at startup have changed. Undefined if it is running and up to date. */
+  /** "restart" if files that the service reads at startup have changed. Undefined if the service is running and up to date. */
   readonly start: "start" | "restart" | undefined;
   readonly hasNewCertificates: boolean;
   /** Whether the service has never started here. */
@@ -66,7 +66,7 @@ export function readFolder(path: string, nowMs: number): MachineFolder {
         .split("\n")
         .filter((line) => URL.canParse(line))
     : [];
-  // Validate the settings as a node would, although the data directory and the jobs user don't exist yet.
+  // Validate the settings as a node would, although the data directory and the account for shell jobs don't exist yet.
   const dataDir = mkdtempSync(join(tmpdir(), "pawl-install-"));
   try {
     symlinkSync(path, join(dataDir, "tls"));
@@ -120,7 +120,7 @@ export async function planCertificates(kind: ManagerKind, folder: MachineFolder,
   await checkMachineMatches(folder, machine, false);
   const left: string[] = [];
   const steps = certificateSteps(folder, machine, left);
-  // An expired certificate may have prevented the service from starting.
+  // Start the service if it is down, since an expired certificate may have kept it from starting.
   const start = machine.ask(managers[kind].isRunning) === undefined ? "start" : undefined;
   return { steps, left, start, hasNewCertificates: steps.length > 0, isFirst: false, finish: () => undefined };
 }

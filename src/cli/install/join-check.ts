@@ -63,7 +63,7 @@ export function listedServers({ config: { node, cluster } }: MachineFolder): rea
   return cluster.members.filter(({ id }) => id !== node.id).map(({ api }) => `https://${api}`);
 }
 
-/** Returns the URL of a peer that has seen this node running. If there is one, the node must not vote with an empty data directory. */
+/** Returns the URL of a peer that has seen this node running. A node that has run before must not vote with an empty disk. */
 export async function findWitness(folder: MachineFolder): Promise<string | undefined> {
   const {
     config: { node },

@@ -87,7 +87,7 @@ export class Machine {
     const at = this.at(path);
     wrapFileErrors(path, "removed", () => {
       const stats = fs.lstatSync(at, { throwIfNoEntry: false });
-      // A mount point can only be emptied.
+      // A mount point can't be removed, so remove its contents instead.
       const isMounted = stats?.isDirectory() === true && stats.dev !== fs.statSync(dirname(at)).dev;
       const all = isMounted ? fs.readdirSync(at).map((name) => join(at, name)) : [at];
       for (const each of all) fs.rmSync(each, { recursive: true, force: true });
@@ -107,7 +107,7 @@ export class Machine {
     return wrapFileErrors(path, "read", () => fs.readFileSync(this.at(path)).equals(fs.readFileSync(this.program.argv[0] as string)));
   }
 
-  /** Avoids copyFile, which preserves the owner: the user who uploaded the program could then change what root runs. */
+  /** Avoids copyFile, which preserves the owner and so would let the user who uploaded the program change what root runs. */
   copyProgram(path: string): void {
     const source = this.program.argv[0] as string;
     const self = { uid: process.geteuid?.() ?? 0, gid: process.getegid?.() ?? 0 };

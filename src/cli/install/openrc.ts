@@ -1,4 +1,4 @@
-// The OpenRC init script for a node or worker. docs/install/pawl.initd shows the node version.
+// The OpenRC init script for a node or worker. docs/install/pawl.initd shows the script for a node.
 
 import { places, type ServiceFile, type ServiceSetup } from "./service.ts";
 
@@ -11,12 +11,12 @@ export function openrcForm(program: ServiceSetup): ServiceFile {
   };
 }
 
-/** Only needed for the single executable; bin/pawl sets this itself. */
+/** Only the single executable needs these lines, because bin/pawl sets MALLOC_ARENA_MAX itself. */
 const ARENAS = `# Stop glibc from holding on to unused memory.
 export MALLOC_ARENA_MAX=2
 `;
 
-/** Falls back to root, because not every OpenRC build can grant capabilities. */
+/** Runs the service as root if it needs extra privileges, because not every OpenRC build can grant capabilities. */
 function userLines({ jobsUser, worker }: ServiceSetup, role: string): string {
   if (jobsUser === undefined && worker?.socketGroup === undefined) return `: "\${command_user:=${places.user}:${places.user}}"`;
   const purpose = jobsUser === undefined ? "use the Docker or Podman socket" : `start shell jobs as ${jobsUser}`;

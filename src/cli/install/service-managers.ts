@@ -14,7 +14,7 @@ type Manager = {
   readonly restart: Argv;
   readonly stop: Argv;
   readonly disable: readonly Argv[];
-  /** Run after the service file has been removed. */
+  /** Commands to run after the service file has been removed. */
   readonly forget: readonly Argv[];
   /** Prints the end of the node's log. */
   readonly log: Argv;

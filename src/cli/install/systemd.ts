@@ -1,4 +1,4 @@
-// The systemd unit for a node or worker. docs/install/pawl.service shows the node version.
+// The systemd unit for a node or worker. docs/install/pawl.service shows the unit for a node.
 
 import { places, type ServiceFile, type ServiceSetup, type WorkerSetup } from "./service.ts";
 
@@ -11,7 +11,7 @@ export function systemdForm(program: ServiceSetup): ServiceFile {
   };
 }
 
-/** Only needed for the single executable; bin/pawl sets this itself. */
+/** Only the single executable needs these lines, because bin/pawl sets MALLOC_ARENA_MAX itself. */
 const ARENAS = `# Stop glibc from holding on to unused memory.
 Environment=MALLOC_ARENA_MAX=2
 `;
@@ -45,7 +45,7 @@ SystemCallErrorNumber=EPERM
 UMask=0077
 `;
 
-/** No sandbox here: it would confine the jobs too, and a process that can switch users could escape it anyway. */
+/** Omits systemd's sandbox, which would confine the jobs too. A process that can switch users could escape it anyway. */
 function shellJobLines(user: string, role: string): string {
   return `# Shell jobs run as ${user}, with that user's permissions, as in cron. They can't read the ${role}'s token, keys or data.
 # Pawl needs these capabilities to start and stop them. The jobs inherit none of them.

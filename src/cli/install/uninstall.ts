@@ -1,4 +1,4 @@
-// Plans what `pawl uninstall` removes. The shell jobs' user and its files are always kept, because they hold job results.
+// Plans what `pawl uninstall` removes. The account that runs shell jobs is always kept, because its files hold job results.
 
 import { limits } from "../../limits.ts";
 import { places } from "./service.ts";
@@ -8,7 +8,7 @@ import { commandStep, installedRole, type InstallStep } from "./plan.ts";
 
 const PAWL_PATHS = ["/etc/pawl", places.data, "/var/log/pawl", `${places.unit}.d`, "/etc/conf.d/pawl"];
 
-/** `purge` also removes the settings, keys, data, node user and executable. `kept` lists the paths that remain. */
+/** `purge` also removes the settings, keys, data, executable and the node's user account. `kept` lists the paths that remain. */
 export function planUninstall(
   machine: Machine,
   purge: boolean,

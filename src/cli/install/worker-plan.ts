@@ -1,6 +1,6 @@
-// Plans `pawl worker install`. R1 and R2 in from-folder.ts apply here too, except that the options are always replaced.
-// (K1) The service is stopped before its files change. Its runs keep the grace period they started with, and an interrupted install leaves
-//      a stopped service for the next install to start.
+// Plans `pawl worker install`. R1 and R2 in from-folder.ts apply here too, except that the options file is always replaced.
+// (K1) The service is stopped before its files change. That way, runs in progress keep their original grace period, and an interrupted
+//      install leaves the service stopped, so the next install starts it.
 
 import { statSync } from "node:fs";
 import { dirname } from "node:path";
@@ -88,7 +88,7 @@ function findSocketGroup(socket: string, kind: ManagerKind, machine: Machine): n
   throw new PawlError("config", `--container: the service can't use ${socket}. ${how}`);
 }
 
-/** A service runs in a different working directory and can't read home folders. */
+/** Makes the path absolute, since the service has another working directory. Rejects paths it can't use, like home folders. */
 function resolvePluginPath(module: string, machine: Machine): string {
   if (!/^[./]/.test(module)) return module;
   const path = pathFrom(".", module);

@@ -9,7 +9,7 @@ export type PrometheusRule = {
   readonly expr: string;
   readonly for: string;
   readonly summary: string;
-  /** What to do first. */
+  /** The first thing that an operator should do when the alert fires. */
   readonly description: string;
 };
 
@@ -40,7 +40,7 @@ export const prometheusRules: readonly PrometheusRule[] = [
     description: "Start the node. If it is running, read the error on the Targets page of Prometheus: its token may have expired.",
   },
   {
-    // Stays quiet while PawlNodeDown accounts for every missing member.
+    // Doesn't fire if PawlNodeDown already covers every missing member.
     alert: "PawlMemberOutOfSync",
     severity: "warning",
     for: "10m",

@@ -9,7 +9,7 @@ import { refusalText } from "../format/error-messages.ts";
 import { plain } from "../output.ts";
 
 export type BackfillPeriod = Parameters<Client["jobs"]["backfill"]>[1];
-/** `done` is null if the backfill finished, but the cluster had dropped its record before it was read. */
+/** `done` is null if the backfill finished, but its operation record expired before the CLI could read it. */
 export type BackfillResult = { readonly done: number | null; readonly beganAt?: string; readonly error?: string };
 export type Backfiller = (id: string, period: BackfillPeriod, idempotencyKey?: string) => Promise<BackfillResult>;
 

@@ -32,7 +32,7 @@ export function healthOf({ cluster, alerts, hasNoMajority, nowMs }: HealthInput)
   return { class: sorted[0]?.class ?? "ok", problems: sorted };
 }
 
-/** For a failed status request. An outage is critical; any other error leaves the cluster's health unknown. */
+/** Returns the health to report when the status request fails: critical for an outage, and unknown for any other error. */
 export function healthWithout(error: PawlError): ClusterHealth {
   const isOutage = error.code === "unavailable" || error.code === "no_quorum" || error.code === "timeout";
   const problem = isOutage ? ({ class: "critical", code: "no_answer" } as const) : ({ class: "unknown", code: "check_failed" } as const);

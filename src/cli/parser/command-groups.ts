@@ -43,7 +43,7 @@ const groups: readonly Group[] = [
 
 export const commandNames: readonly string[] = [...groups.flatMap(({ names }) => names), "help", "_complete"];
 
-/** Loads the group of the command `name`, or all groups if there is none: help and "did you mean" need them all. */
+/** Loads the group that contains the command `name`. If no group does, loads them all, for help and "did you mean". */
 export async function addCommands(program: Command, context: Context, name: string): Promise<void> {
   if (["-V", "--version"].includes(name)) return;
   const named = groups.filter(({ names }) => names.includes(name));

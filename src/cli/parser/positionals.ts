@@ -29,16 +29,16 @@ export function parseJobCommand(words: readonly string[], argv: readonly string[
   throw usageError(`${quoted}: give the URL with --url`, suggestion);
 }
 
-/** Returns NAME from `pawl job add NAME ...`, but only if the work is specified elsewhere. Otherwise it may be the command. */
+/** Returns NAME from `pawl job add NAME ...` if flags or `--` specify what to run. Otherwise the word may be the command. */
 export function parseJobName(words: readonly string[], argv: readonly string[], hasWork: boolean): string | undefined {
   const trailing = argv.includes("--") ? argv.length - argv.indexOf("--") - 1 : 0;
   return words.length === trailing + 1 && (hasWork || trailing > 0) ? leadingName(argv) : undefined;
 }
 
-/** The first word is only a name if an option follows it. In `pawl job add echo -- rm x`, it's part of the command. */
+/** The first word is the job's name only if an option follows it. In `pawl job add echo -- rm x`, "echo" isn't a name. */
 function leadingName(argv: readonly string[]): string | undefined {
   let at = 2;
-  // Options that were typed before `job add` have been moved here.
+  // Skip global options, which end up after `job add` even if they were typed before it.
   while (/^--(?:json|server|token-file|ca-file|namespace)\b/.test(argv[at] ?? "")) at += /^--json|=/.test(argv[at] ?? "") ? 1 : 2;
   const [name = "", next = ""] = argv.slice(at);
   return argv[1] === "add" && /^\w[\w.:-]*$/.test(name) && /^--./.test(next) ? name : undefined;

@@ -13,7 +13,7 @@ import { everythingOptions, formatOptions, hints, nouns, options, phrases, verbs
 type Words = readonly string[];
 
 export type TypedLine = {
-  /** Starts with the command, if there is one. */
+  /** The words of the command line, starting with the Pawl command if there is one. */
   readonly words: Words;
   /** The global options that were typed before the command or in the middle of it. */
   readonly globals: Words;
@@ -24,7 +24,7 @@ export type TypedLine = {
 
 const globalsWithValue: Words = ["--server", "--token-file", "--ca-file", "-n", "--namespace", ...formatOptions];
 const READING_VERBS: Words = ["get", "describe", "show"];
-/** In `pawl logs audit`, "audit" is a job name, not the command group. */
+/** Verbs that take a job name. In `pawl logs audit`, "audit" is a job, not the `audit` command group. */
 const JOB_VERBS: Words = ["logs", "log", "run", "trigger", "why", "history", "pause", "resume"];
 const COMMAND_WORDS = 2;
 
@@ -80,7 +80,7 @@ export function subcommand(group: Command, word: string): Command | undefined {
   return [word, ...(hasSynonyms ? (verbs.get(word) ?? []) : [])].map(named).find((found) => found !== undefined);
 }
 
-/** `pawl backup FILE` has a subcommand too, but any other word after it is a file. */
+/** True if the command takes only subcommands. `pawl backup` isn't a group, because it also takes a file argument. */
 function isGroup(command: Command): boolean {
   return command.parent !== null && command.commands.length > 0 && command.registeredArguments.length === 0;
 }
@@ -99,7 +99,7 @@ export function reworded(root: Command, line: TypedLine): { readonly command: Co
   return { command, argv };
 }
 
-/** Guards against habits from other tools, where `delete jobs --namespace a` is an error and `run -- date` runs a command. */
+/** Rejects two habits from other tools: `delete jobs --namespace a`, which deletes nothing in those tools, and `run -- date`. */
 function checkUnnamed(command: Command, argv: Words, literal: Words): void {
   const path = commandPath(command);
   if (path === "job trigger" && literal.length > 1) {
@@ -166,7 +166,7 @@ function findOption(command: Command | null, flag: string): Option | undefined {
   return command.options.find(({ long, short }) => flag === long || flag === short) ?? findOption(command.parent, flag);
 }
 
-/** `literal` starts with the `--`, if there is one. */
+/** The returned `literal` holds `--` and everything after it, or is empty if there is no `--`. */
 function rewriteOptions(command: Command, typed: Words): { readonly words: Words; readonly operands: Words; readonly literal: Words } {
   const words: string[] = [];
   const operands: string[] = [];
@@ -195,7 +195,7 @@ function rewriteOptions(command: Command, typed: Words): { readonly words: Words
   return { words, operands, literal: typed.slice(at) };
 }
 
-/** In `pawl job add ls -l`, the -l belongs to the job's command. */
+/** Rejects an option that belongs to the job's command, like -l in `pawl job add ls -l`, and suggests using `--`. */
 function checkCommandOption(command: Command, flag: string, operands: Words, previous: string | undefined): void {
   const place = command.registeredArguments.findIndex((each) => each.name() === "command");
   if (place < 0 || operands.length <= place || previous !== operands.at(-1) || flag === "-h") return;
@@ -203,7 +203,7 @@ function checkCommandOption(command: Command, flag: string, operands: Words, pre
   throw new PawlError("invalid", `the command and its options go after --: pawl ${commandPath(command)} ${example} -- COMMAND`);
 }
 
-/** In a command that has --all, an option like --namespace selects jobs to change, so it must be spelled out. */
+/** Commands with --all accept no option synonyms, because their options, like --namespace, select which jobs to change. */
 function synonymOf(command: Command, flag: string): Option | undefined {
   if (findOption(command, "--all") !== undefined) return undefined;
   return options

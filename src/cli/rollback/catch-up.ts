@@ -13,7 +13,7 @@ const STILL_BEHIND =
 const TOO_SLOW = "its runs are too slow to catch up, so the ones that it skipped meanwhile stay skipped; see `pawl job history`";
 const SKIPPED_IN_CHAIN = "it was busy when an upstream job finished, and skipped that run; see `pawl job history`";
 
-/** `jobs` are the jobs whose gap has been filled. */
+/** `jobs` are those for which gap-filler.ts has already added the runs that were due between the pause and the restore. */
 export async function catchUp(jobs: readonly ListedJob[], adder: RunAdder, takeover: Takeover): Promise<void> {
   const { client, context, report } = takeover;
   const { system } = context.io;
@@ -31,7 +31,7 @@ export async function catchUp(jobs: readonly ListedJob[], adder: RunAdder, takeo
     await forEachLimited([...behind], limits.backfillJobsAtOnce, async (job) => {
       const history = await historyOf(job, takeover);
       if (!history.some(({ waiting_for: cause }) => cause?.reason === "placement")) hadNodeAtMs.set(job, waitedMs);
-      // A worker that has just been started needs a moment to join.
+      // Wait a while before reporting the job as stuck, because a newly started worker needs a moment to join.
       const isStuck = waitedMs - (hadNodeAtMs.get(job) ?? 0) > limits.takeoverWaitMaxMs;
       if (isStuck) report(job.job_id, STILL_BEHIND);
       if (isStuck || !(await fillDisplaced(job, history, adder, takeover))) behind.delete(job);
@@ -47,7 +47,7 @@ async function historyOf({ job_id: id }: ListedJob, { client }: Takeover): Promi
   return history;
 }
 
-/** Returns whether the job is still behind. A new backfill counts as behind, because it can displace more runs. */
+/** Backfills runs skipped during catch-up. True if the job is still behind, or a new backfill may cause more skips. */
 async function fillDisplaced(job: ListedJob, history: readonly Execution[], adder: RunAdder, takeover: Takeover): Promise<boolean> {
   const { client, report } = takeover;
   const { job_id: id, max_concurrent: runsAtOnce } = job;
@@ -68,7 +68,7 @@ async function fillDisplaced(job: ListedJob, history: readonly Execution[], adde
   return isBehind;
 }
 
-/** Pawl can't backfill a chained job, so this only lists skipped runs. With `overlap: queue`, runs merge and leave no record. */
+/** Reports the skipped runs of chained jobs, which can't be backfilled. Runs merged by `overlap: queue` leave nothing to report. */
 async function reportChains(chained: readonly ListedJob[], { client, report }: Takeover): Promise<void> {
   await forEachLimited(chained, limits.backfillJobsAtOnce, async ({ job_id: id }) => {
     for await (const { reason } of client.executions.list({ job_id: id, status: "skipped" })) {

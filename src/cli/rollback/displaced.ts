@@ -12,7 +12,7 @@ export type DisplacedRuns = {
 
 const LATE_MS = 1_000;
 
-/** Returns undefined while a late run is unfinished, as it may displace more runs. `maxConcurrent` is the job's concurrency limit. */
+/** Returns undefined while a catch-up run is unfinished, since that run may cause more scheduled runs to be skipped. */
 export function findDisplaced(history: readonly Execution[], maxConcurrent: number): DisplacedRuns | undefined {
   const late = [...history.filter(({ kind }) => kind === "backfill"), ...overdueRuns(history)];
   if (late.some(({ status }) => status === "queued" || status === "running")) return undefined;
@@ -27,12 +27,12 @@ export function findDisplaced(history: readonly Execution[], maxConcurrent: numb
   return { periods, isTooSlow: periods.length > 0 && busyMs / ran.length / maxConcurrent >= meanIntervalMs(history) };
 }
 
-/** A run from the backup that was cancelled or lost still has its start time from before the restore. */
+/** Checks the status rather than the start time, because a cancelled or lost run may have started before the restore. */
 function hasRun({ status }: Execution): boolean {
   return status === "running" || status === "completed" || status === "failed";
 }
 
-/** The regular runs that were waiting when the job first started after the restore, excluding retries. */
+/** Returns the scheduled runs that were already waiting when the job first ran after the restore. Retries don't count. */
 function overdueRuns(history: readonly Execution[]): Execution[] {
   const regular = history.filter(({ kind }) => kind === undefined);
   const [firstStart] = regular
@@ -46,7 +46,7 @@ function overdueRuns(history: readonly Execution[]): Execution[] {
   });
 }
 
-/** Returns the job's average interval. Every scheduled time is covered by exactly one regular record. */
+/** Returns the job's average interval. Uses only the records of scheduled runs, which cover each due time exactly once. */
 function meanIntervalMs(history: readonly Execution[]): number {
   let [firstMs, lastMs, count] = [Infinity, -Infinity, 0];
   for (const { kind, scheduled_at: from, range_to: to = from, range_count: times = 1 } of history) {

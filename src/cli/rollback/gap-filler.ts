@@ -1,4 +1,4 @@
-// Adds the runs that fell between a pause and the restored cluster's start.
+// Adds the runs that were due between the old cluster's pause and the restored cluster's start.
 
 import { forEachLimited } from "../../base/concurrency.ts";
 import type { ListedJob } from "../../client/index.ts";
@@ -25,7 +25,7 @@ export class GapFiller {
     this.report = takeover.report;
   }
 
-  /** Returns the jobs that were processed. A job's gap is only known once its schedule has advanced past the pause. */
+  /** Adds each job's missing runs, which are known only once its schedule has advanced past the pause. Returns the jobs handled. */
   async fillAll(pending: ReadonlyMap<string, PendingWork>): Promise<ListedJob[]> {
     const {
       adder,
@@ -82,7 +82,7 @@ export class GapFiller {
     this.report(id, `it was moved from ${at} to ${from} after the backup; add it again`);
   }
 
-  /** Returns the range of unknown and missed runs before the job's first run since the restore. Times outside it have run. */
+  /** Returns the period to backfill: the missed and unknown runs between `from` and the job's first run after the restore. */
   private async gapOf(id: string, from: string): Promise<(RunPeriod & { readonly isBackfilled: boolean }) | undefined> {
     const bounds: string[] = [];
     const backfilled: string[] = [];

@@ -7,7 +7,7 @@ import { asOfMs, signedOut } from "./api.ts";
 import type { Cluster, Halt, Live } from "./types.ts";
 import { isMajority } from "../overview/health.ts";
 
-/** The node sends a frame every second. */
+/** The connection counts as lost after this long without a frame. The node sends one every second. */
 const SILENT_MS = 3_500;
 const RETRY_MIN_MS = 400;
 const RETRY_MAX_MS = 5_000;
@@ -98,7 +98,7 @@ function updateStatus(leaderId: string | null, paused: Halt | null, hasMajority:
     ledMs = heardMs;
     asOfMs.value = undefined;
   }
-  // A page that opens during an election has never seen a leader.
+  // A page opened during an election has never seen a leader, so time the election from the node's first response.
   const isElection = heardMs - (hasMajority ? Math.max(ledMs, firstHeardMs) : ledMs) < ELECTION_MS;
   leaderStatus.value = { leaderId: leaderId ?? (isElection ? ELECTING : null), paused, hasMajority };
 }
@@ -135,7 +135,7 @@ function tick(): void {
   nowMs.value = Date.now();
   if (listening === undefined) return;
   if (nowMs.value - heardMs > SILENT_MS) lostSinceMs.value ??= heardMs;
-  // A stream may outlast its session.
+  // Close the stream on logout, since it can outlast the session.
   if (signedOut.value) attempt?.stop.abort();
   if (attempt !== undefined && nowMs.value - Math.max(heardMs, attempt.sinceMs) > DEAD_MS) attempt.stop.abort();
 }

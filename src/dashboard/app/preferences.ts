@@ -24,7 +24,7 @@ export function writeStored(name: string, value: string): void {
   }
 }
 
-/** Earlier versions stored their default, UTC, under "pawl.zone", so only "job" counts as a choice there. */
+/** Falls back to the old key "pawl.zone", but ignores UTC there: earlier versions stored it even if the user chose nothing. */
 const storedZone = readStored("pawl.times") ?? (readStored("pawl.zone") === "job" ? "job" : "local");
 export const zoneChoice = signal<ZoneChoice>(storedZone === "UTC" || storedZone === "job" ? storedZone : "local");
 const browserZone = Intl.DateTimeFormat().resolvedOptions().timeZone;

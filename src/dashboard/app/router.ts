@@ -24,7 +24,7 @@ function syncRoute(): void {
 /** Intercepts internal links, so they navigate without a page load. */
 export function startRouter(): void {
   watchDrafts();
-  // Back can't be prevented, so restore the form's URL if the user chooses to stay.
+  // The Back button can't be blocked, so restore the form's URL if the user chooses to stay.
   addEventListener("popstate", () => {
     if (currentUrl() === renderedUrl) syncRoute();
     else confirmLeaving(syncRoute, { stay: () => history.pushState(null, "", renderedUrl) });
@@ -42,7 +42,7 @@ export function startRouter(): void {
   syncRoute();
 }
 
-/** Asks first if a form on this page has unsaved input. */
+/** Navigates to `address`. If a form on this page has unsaved input, the user must confirm first. */
 export function navigate(address: string): void {
   if (address === renderedUrl) navigateAfterSave(address);
   else confirmLeaving(() => navigateAfterSave(address));

@@ -1,4 +1,4 @@
-// The current user and their permissions. A one-time code arrives in the URL fragment, and is removed before anything else runs.
+// The current user and their permissions. A one-time login code in the URL fragment is removed before anything else runs.
 
 import { computed, signal } from "@preact/signals";
 import { Problem, fetchApi, signedOut, errorMessage } from "./api.ts";
@@ -82,7 +82,7 @@ export async function signIn(credentials: SignInRequest): Promise<void> {
       failure = undefined;
     }
   }
-  // A user who opens an already used link may still be logged in.
+  // Check for a session even if a login link was rejected, since the user may still be logged in from its first use.
   if (failure === undefined || ("code" in credentials && !("password" in credentials))) await whoAmI();
   const needsLogin = me.value === undefined || signedOut.value || invitation.value !== undefined;
   if (failure !== undefined && needsLogin) loginError.value = failure;

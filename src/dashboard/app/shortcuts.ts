@@ -1,4 +1,4 @@
-// Maps key presses to shortcuts. Plain keys only navigate and changes need Alt, so typing in the wrong window does no harm.
+// Maps key presses to shortcuts. Any shortcut that changes data needs Alt, so typing in the wrong window does no harm.
 
 export type KeyPress = Readonly<Record<"key" | "code", string> & Record<"ctrlKey" | "metaKey" | "altKey" | "shiftKey", boolean>>;
 export type Shortcut = { readonly kind: "find" | "act" | "single" | "escape"; readonly key: string };
@@ -11,7 +11,7 @@ function letterOf({ key, code }: KeyPress): string {
 export function shortcutOf(press: KeyPress): Shortcut | undefined {
   const { key, ctrlKey, metaKey, altKey, shiftKey } = press;
   const letter = letterOf(press);
-  // Ctrl+Alt is AltGr, which types characters.
+  // Ignore Ctrl+Alt, because it acts as AltGr, which is used to type characters.
   if (ctrlKey || metaKey) return letter === "k" && !altKey && !shiftKey ? { kind: "find", key: letter } : undefined;
   if (altKey) return letter === "" || shiftKey ? undefined : { kind: "act", key: letter };
   if (key === "Escape") return { kind: "escape", key };

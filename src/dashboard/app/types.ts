@@ -11,7 +11,7 @@ export type RecentRun = NonNullable<ListedJob["recent"]>[number];
 export type Execution = Static<typeof answers.execution>;
 export type Cluster = Static<typeof answers.cluster>;
 export type Queue = Static<typeof answers.queue>;
-/** Who stopped new starts, when and why. */
+/** A pause: who stopped new runs from starting, when and why. */
 export type Halt = NonNullable<Queue["paused"]>;
 export type WorkerNode = Static<typeof answers.nodes>[number];
 export type Activity = Static<typeof answers.activity>;
@@ -45,7 +45,7 @@ export type Live = {
   readonly retrying: number;
   readonly due_waiting: number;
   readonly late_p99_ms: number | null;
-  /** Older nodes omit these three fields. `no_node` is also absent if every due job has a node. */
+  /** Older nodes omit this field and the next two. `no_node` is also absent if every due job has a node that can run it. */
   readonly unheld_late_p99_ms?: number | null;
   readonly waiting_by_reason?: Readonly<Record<string, number>> | null;
   readonly no_node?: { readonly count: number; readonly jobs: readonly { readonly job_id: string; readonly text: string }[] };

@@ -40,7 +40,7 @@ export function confirmLeaving(leave: () => void, { within = document.getElement
   render(h(Discard, { answer }), box);
 }
 
-/** Avoids JSX, because Node loads this file through the router. */
+/** The confirmation dialog. It avoids JSX because Node.js, which can't parse JSX, also loads this file through the router. */
 function Discard({ answer }: { readonly answer: (isLeaving: boolean) => void }): ComponentChildren {
   const dialog = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => dialog.current?.showModal(), []);

@@ -14,7 +14,7 @@ export function parseRoute(address: string): PageRoute {
   };
 }
 
-/** A hand-typed URL may contain a stray %. */
+/** Decodes part of a URL without throwing, since a hand-typed URL may contain a stray %. */
 function safeDecode(part: string): string {
   try {
     return decodeURIComponent(part);

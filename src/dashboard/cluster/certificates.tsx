@@ -7,7 +7,7 @@ import { Time } from "../ui/timestamp.tsx";
 export function ExpiringCertificates({ cluster }: { readonly cluster: Cluster | undefined }) {
   const { members = [] } = cluster ?? {};
   const expiring = members.flatMap(({ id, certificate }) => (certificate?.expires_soon === true ? [{ id, ...certificate }] : []));
-  // One command renews every node's certificate.
+  // Show the command only once, since it renews every node's certificate.
   const [first] = expiring;
   if (first === undefined) return null;
   return (

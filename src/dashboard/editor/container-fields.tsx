@@ -78,7 +78,7 @@ export function Container({ fields, change }: ContainerProps) {
 
 type CommandProps = { readonly words: readonly string[]; readonly set: (words: readonly string[]) => void };
 
-/** The form splits the line into arguments itself, because no shell is involved. */
+/** A command line field. It splits the text into arguments itself, because the container runs them without a shell. */
 function Command({ words, set, isEntrypoint = false }: CommandProps & { readonly isEntrypoint?: boolean }) {
   const formatted = typeable(words);
   const [text, setText] = useFieldText(formatted, String, (typed) => {

@@ -89,7 +89,7 @@ export function isJobId(text: string): boolean {
   return /^(?!\.{1,2}$)[\w.:-]{1,128}$/.test(text);
 }
 
-/** Alerts always send a body, even if their payload doesn't define one. */
+/** Returns the HTTP method, by default POST if there is a body. Alerts always have a body, even if the payload defines none. */
 export function methodOf({ payload, alert }: { readonly payload?: unknown; readonly alert?: unknown }): string {
   const hasBody = alert !== undefined || (isObject(payload) && (payload["body"] ?? undefined) !== undefined);
   return textIn(payload, "method").toUpperCase() || (hasBody ? "POST" : "GET");

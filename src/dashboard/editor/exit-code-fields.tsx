@@ -1,4 +1,4 @@
-// The form field for a job's exit codes or HTTP statuses, and the rows that display these rules and the output retention.
+// The form field for a job's rules on exit codes or HTTP statuses. Also displays those rules and how long output is kept.
 
 import { codeFields } from "../../definition/codes.ts";
 import { textIn, type Fields } from "./draft.ts";
@@ -17,7 +17,7 @@ export function Codes({ fields, change }: { readonly fields: Fields; readonly ch
   return <Text label={labels[name]} field={name} hint={example} value={textIn(fields, name)} set={set} />;
 }
 
-/** Returns a patch that removes the code rules that don't apply to this job type. */
+/** Returns a patch that removes any exit code or HTTP status rules that don't apply to this job type. */
 export function clearInvalidCodes(jobType: string): Fields {
   return Object.fromEntries(codeFields.filter(({ jobTypes }) => !jobTypes.includes(jobType)).map(({ name }) => [name, undefined]));
 }

@@ -35,7 +35,7 @@ const SHOWN = 5;
 const AROUND_MS = 86_400_000;
 const DEBOUNCE_MS = 200;
 
-/** `job` is the job id, which determines cron's H and the jitter offset. `hasWords` adds a description in English. */
+/** `job` is the job id, which determines the jitter offset and the value of H in cron. `hasWords` adds an English description. */
 type NextTimesProps = {
   readonly schedule: Schedule;
   readonly job: string | undefined;
@@ -55,10 +55,10 @@ export function NextTimes(props: NextTimesProps) {
 function Preview({ schedule, job, hasWords = false, mark }: NextTimesProps) {
   const key = JSON.stringify([schedule, job]);
   const named = schedule.timezone ?? schedule.any_of?.find(({ timezone }) => timezone !== undefined)?.timezone ?? "UTC";
-  // The previous times stay visible while the user types a zone, and formatting with a partial zone name would throw.
+  // Fall back to UTC while a zone name is half typed, because formatting the times still on screen would throw.
   const zone = isZone(named) ? named : "UTC";
   const [times, setTimes] = useState<Times>();
-  // Refetch once the first time has passed.
+  // Refetch once the earliest previewed run time has passed.
   const isPast = times?.next[0] !== undefined && Date.parse(times.next[0]) < nowMs.value;
   useEffect(() => {
     return abortableAfter(DEBOUNCE_MS, (signal) => {

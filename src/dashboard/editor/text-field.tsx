@@ -145,7 +145,7 @@ export function Text({ value, set, hint, list, type = "text", odd, isHidden = fa
     onInput: (event: { readonly currentTarget: { readonly value: string } }) => set(event.currentTarget.value),
   } as const;
   const check = ({ currentTarget: it }: { readonly currentTarget: HTMLInputElement }): void => setPartial(it.validity?.badInput);
-  // Enter submits the form without leaving the field.
+  // Validate on Enter too, because it submits the form without a blur event.
   const checks = {
     onBlur: check,
     onKeyDown: (event: KeyboardEvent & Parameters<typeof check>[0]): void => void (event.key === "Enter" && check(event)),

@@ -83,7 +83,7 @@ function zoneWords({ timezone }: Schedule): string {
   return timezone === undefined || timezone === "UTC" ? "" : `, ${timezone.replace(/^.*\//, "").replaceAll("_", " ")}`;
 }
 
-/** Returns undefined if older versions parse the expression differently, since job lists don't show which rules apply. */
+/** Describes a cron expression. Undefined if older versions parse it differently, as job lists don't say which parser applies. */
 export function cronSummary(expression: string): string | undefined {
   try {
     const [fields, legacy] = [parseFields(expression), firstReading(expression)];

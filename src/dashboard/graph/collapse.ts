@@ -28,7 +28,7 @@ export function collapseJobs(graph: Graph, ranks: ReadonlyMap<string, number>, s
     rows.set(rank, [...(rows.get(rank) ?? []), id]);
   }
   return [...rows].flatMap(([rank, ids]) => {
-    // All jobs beyond either edge of the window share one box.
+    // Jobs before the visible ranks share one box, and jobs after them share another.
     const isFar = (rank === 0 && first > 0) || (rank === end - first && end < last);
     const groupKey = (id: string): string => `${failing.has(id)} ${sides.get(id)} ${signature(id)}`;
     const groups = isFar ? [ids] : ids.length <= size.abreast ? ids.map((id) => [id]) : groupSimilar(ids, groupKey, failing);
@@ -60,7 +60,7 @@ function edgeSignatures(graph: Graph): (id: string) => string {
       .join(" ");
 }
 
-/** Small groups of failed jobs stay expanded, so each is shown by name. */
+/** Groups jobs by `groupKey`. Small groups of failed jobs stay expanded, so that each job is shown by name. */
 function groupSimilar(
   ids: readonly string[],
   groupKey: (id: string) => string,

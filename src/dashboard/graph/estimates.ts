@@ -13,7 +13,7 @@ export type JobTime = {
   readonly isRunning: boolean;
   readonly usual: TypicalDuration | undefined;
 };
-/** `isUnderWay` means this job or an upstream one is running. `overdue` names one that is taking longer than usual. */
+/** `isUnderWay` means this job or an upstream job is running. `overdue` is the id of such a job that is slower than usual. */
 export type Estimate = { readonly id: string; readonly atMs: number; readonly isUnderWay: boolean; readonly overdue: string | undefined };
 type Jobs = ReadonlyMap<string, ChainJob>;
 
@@ -32,12 +32,12 @@ export function slowestOf(times: readonly JobTime[]): JobTime | undefined {
   return times.toSorted((a, b) => weight(b) - weight(a))[0];
 }
 
-/** The graph and the jobs are fetched separately, so they are inconsistent if a run started or ended in between. */
+/** Whether the graph and the jobs agree on what is running. They are fetched separately, so a run can start or end in between. */
 export function isConsistent({ nodes }: Graph, jobs: Jobs): boolean {
   return nodes.every(({ job_id: id, running }) => (jobs.get(id)?.recent?.some(isOpen) ?? running > 0) === running > 0);
 }
 
-/** Estimates the last finish among `id` and its downstream jobs, ignoring jobs that only run on failure. */
+/** Estimates when job `id` and all its downstream jobs will have finished, ignoring jobs that only run on failure. */
 export function estimateOf(graph: Graph, id: string, jobs: Jobs, nowMs: number): Estimate | undefined {
   // A truncated graph may omit a job that others are waiting for.
   if (graph.more > 0) return undefined;

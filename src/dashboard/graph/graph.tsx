@@ -76,7 +76,7 @@ function GraphSvg({ picture, graph, of, choose }: GraphSvgProps) {
   const open = new Map<string, { isOpen: boolean; on: string }>();
   for (const { from, to: end, met, on } of graph.edges) {
     const key = `${holders.get(from)} ${holders.get(end)}`;
-    // An edge also reads as unmet after it has triggered a run, so it is only pending if its target is waiting.
+    // `met` goes back to false once an edge has triggered a run, so also check that the downstream job is waiting.
     const isPending = !met && ["blocked", "waiting"].includes(of.get(end)?.state ?? "");
     open.set(key, { isOpen: isPending || open.get(key)?.isOpen === true, on });
   }

@@ -22,7 +22,7 @@ export function lastRun(job: Pick<ListedJob, "status" | "detail" | "running" | "
     return { state: completed === total && total > 0 ? "completed" : otherwise, word: `${completed} of ${total}` };
   }
   if (job.detail !== undefined) return { state: job.detail };
-  // Waiting for upstream jobs is normal, so it is only shown if the job has never run or is blocked.
+  // Show "Waiting" only if the job is held up, since an ordinary wait for upstream jobs is normal.
   if (job.waiting_for !== undefined && isHeldUp(job) && job.recent?.some(({ status }) => status === "running") !== true)
     return { state: "queued", word: "Waiting" };
   if (job.running > 0) return { state: "running" };

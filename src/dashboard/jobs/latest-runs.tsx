@@ -1,4 +1,4 @@
-// A job's latest runs, with one shown in detail. That run stays pinned as newer ones arrive, unless the user starts one.
+// A job's latest runs, with one shown in detail. A newer run only replaces the detailed one if the user started it.
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";

@@ -16,7 +16,6 @@ const RUNS = 24;
 export const SELECT_MAX = 10_000;
 export const SEARCH_MAX_CHARS = 256;
 const POLL_MS = 10_000;
-/** The debounce delay for search input. */
 export const DEBOUNCE_MS = 120;
 
 type PagingOptions = {

@@ -41,7 +41,7 @@ export function describeAuthor({ by, apply }: Revision): string {
   return `pawl apply --name ${apply.name}${about === "" ? "" : ` (${about})`}`;
 }
 
-/** A run uses the definition from when it became due. Backfilled runs are due in the past, so use their start time instead. */
+/** Returns when a run's definition was chosen: its due time, or its start time for a backfill, which is due in the past. */
 function timeOf({ kind, scheduled_at: due, start_time: start }: Execution): string {
   return kind === "backfill" ? (start ?? due) : due;
 }
@@ -55,7 +55,7 @@ export function timelineEntries(revisions: readonly Revision[], runs: readonly E
   const left = [...revisions];
   const lines: TimelineEntry[] = [];
   for (const run of runs.toSorted((a, b) => timeOf(b).localeCompare(timeOf(a)))) {
-    // A one-off job's due time can be earlier than its creation.
+    // Never place a run before the "created" entry, even though a one-off job's due time can precede its creation.
     while (left[0] !== undefined && left[0].action !== "created" && (left[0].at ?? "") >= timeOf(run)) {
       lines.push({ revision: left.shift() as Revision });
     }
@@ -72,23 +72,23 @@ export function lastDecisiveRun(runs: readonly Execution[]): Execution | undefin
   return runs.find((run) => !isOpen(run) && (isBad(run) || run.status === "completed"));
 }
 
-/** Returns the risky changes since the last good run started, oldest first. Empty if some of those revisions were dropped. */
+/** Returns the risky changes since the run `good` started, oldest first. Empty if the history no longer reaches back that far. */
 export function changesSince(revisions: readonly Revision[], good: Execution): Revision[] {
   const since = revisions.filter(({ at }) => at === null || at > (good.start_time ?? good.scheduled_at));
   if (since.some(({ at, truncated }) => truncated === true && at !== null)) return [];
   return since.filter(({ changes }) => changes.some(({ field }) => !HARMLESS.test(field))).toReversed();
 }
 
-/** Finds the newest decisive run among those that a query selects. */
+/** Finds the newest run that matches the query and has the status completed, failed or unknown. */
 export type FindRun = (query: Readonly<Record<string, string>>) => Promise<Execution | undefined>;
 
-/** Returns the changes that may have broken the job, oldest first. Empty unless the failures began right after the first one. */
+/** Returns the changes that may have broken the job, oldest first. Empty if it was already failing before the earliest change. */
 export async function suspectChanges(revisions: readonly Revision[], newest: Execution, find: FindRun): Promise<Revision[]> {
   const good = newest.status === "failed" ? await find({ status: "completed" }) : undefined;
   const changes = good === undefined ? [] : changesSince(revisions, good);
   const at = changes[0]?.at;
   if (typeof at !== "string" || newest.scheduled_at <= at) return [];
-  // A run that was due at the exact time of the change still used the old definition.
+  // Add 1 ms to include a run due at the exact time of the change, since that run still used the old definition.
   const before = await find({ to: new Date(Date.parse(at) + 1).toISOString() });
   return before?.execution_id === good?.execution_id ? changes : [];
 }

@@ -26,7 +26,7 @@ export async function findUnhandled(signal: AbortSignal, maxAgeS: number): Promi
   return found.sort((a, b) => order.indexOf(a.job_id) - order.indexOf(b.job_id));
 }
 
-/** The fallback for clusters that have an older member, and so no dead letters. */
+/** Finds failing jobs by status. Used while any member runs an older version, when dead letters aren't available. */
 export async function findFailing(signal: AbortSignal, maxAgeS: number): Promise<readonly ListedJob[]> {
   const found = await Promise.all(["unknown", "failed"].map((status) => jobsWithStatus(status, signal, maxAgeS)));
   const endedMs = ({ end_time: end }: ListedJob): number => (end === null ? Date.now() : Date.parse(end));

@@ -1,4 +1,4 @@
-// Warns about jobs that a calendar has left with no future runs, which would otherwise go unnoticed.
+// Warns about jobs whose calendar excludes all their future runs, since nobody would notice otherwise.
 
 import { to } from "../app/router.ts";
 import type { ListedCalendar } from "../app/types.ts";

@@ -21,7 +21,7 @@ type Base = { readonly was: Fields; readonly etag: string | undefined; readonly 
 
 const EMPTY: Fields = { job_type: "http", schedule: { cron: "0 * * * *", timezone: localZone }, payload: { method: "GET", url: "" } };
 const needsWrite = { permission: "jobs:write" } as const;
-/** Editing a command needs its own permission, because it grants all the access of the system user that runs it. */
+/** Editing a command needs its own permission, because a command can do anything that the OS user running it can. */
 const needsShell = { permission: "shell:write" } as const;
 const COMMAND_FIELDS = ["job_type", "payload"];
 

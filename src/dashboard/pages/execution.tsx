@@ -107,7 +107,7 @@ function Buttons({ run, again }: { readonly run: Run; readonly again: () => void
   const { body: job } = useQuery<Job>(`/jobs/${encodeURIComponent(run.job_id)}`, 0);
   const shared = { spaces: job?.namespace, ids: [run.job_id], after: () => openStartedRun(run) };
   const trigger = (run.inputs && job && runWith(job, run.inputs)) ?? jobActions.trigger;
-  // Disabled until the job has loaded, or it would run with its default inputs.
+  // Disable rerunning until the job has loaded. Otherwise the new run would get the default inputs instead of this run's.
   const unready = run.inputs !== undefined && job === undefined ? "Its job hasn't loaded" : undefined;
   // Pins the redrive to this execution, so the server rejects it if the job has run since.
   const { redrive } = deadLetterActions(new Map([[run.job_id, { execution_id: run.execution_id, status: "unknown" }]]));

@@ -43,7 +43,7 @@ export function Failures() {
     errors.again();
     result.again();
   };
-  // Only bulk actions refresh the rows. After a single action they stay put, so the user can work down the list.
+  // Only bulk actions refresh the list. After an action on one job the rows stay put, so the user can work through them.
   const refreshAll = (): void => {
     changed();
     again();

@@ -35,7 +35,7 @@ import type { Alert, Cluster, DeadErrors, Execution, Forecast, ListedCalendar, L
 import { heldBack, latenessMs } from "../overview/health.ts";
 import { count, duration } from "../format/humanize.ts";
 
-/** Shorter runs are left off the chart, because they would keep shifting the layout. */
+/** Runs shorter than this are left off the chart, because they would keep shifting the layout. */
 const LONG_MS = 30_000;
 const FAILING_POLL_MS = 10_000;
 const CLUSTER_POLL_MS = 60_000;
@@ -336,7 +336,7 @@ function Upcoming({ forecast }: { readonly forecast: Forecast | undefined }) {
     forecast,
   );
   const untilMs = Date.parse(steps[SOON - 1]?.at ?? steps.at(-1)?.at ?? new Date(minuteMs).toISOString()) + 60_000;
-  // The API only names jobs for the busiest minutes in a range, so query a short range to get names for the next few.
+  // The API only names the jobs in a range's busiest minutes, so query a short range to get the names of the jobs due soon.
   const soon = useQuery<Forecast>(steps.length === 0 ? undefined : `/forecast?to=${new Date(untilMs).toISOString()}`, 0, true);
   const named = new Map([...(forecast?.busiest ?? []), ...(soon.body?.busiest ?? [])].map((each) => [each.at, each.jobs]));
   const near = steps.slice(0, SOON);

@@ -9,7 +9,7 @@ const LINE_MAX_CHARS = 200;
 /** ANSI escape sequences, control characters and bidirectional marks. */
 const UNPRINTABLE = /\p{Cc}\[[\d;?]*[A-Za-z]|[\p{Cc}\p{Bidi_Control}]/gu;
 
-/** Defaults to the last attempt that has output. Prefers stderr, where programs report errors. */
+/** Returns an attempt's last output line, preferring stderr, where errors go. Uses the latest attempt with output by default. */
 export function lastLineOf(pieces: readonly OutputPiece[], attempt = Math.max(...pieces.map((piece) => piece.attempt))): string {
   const [error, other] = ["stderr", "stdout"].map((stream) => {
     const text = pieces.flatMap((piece) => (piece.attempt === attempt && piece.stream === stream ? piece.text : [])).join("");

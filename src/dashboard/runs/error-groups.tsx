@@ -15,9 +15,9 @@ const NAMED_MAX = 3;
 const GROUPS_MAX = 4;
 const LETTER_EVERY_MS = 30_000;
 
-/** Jobs with the same exit code may have failed for different reasons, so in a group each line names its job. */
+/** Shows one job's last output line. If the group has several jobs, the job is named, as one exit code can have many causes. */
 function Example({ id, isAlone }: { readonly id: string; readonly isAlone: boolean }): ComponentChildren {
-  // An id sorts before all longer ids with that prefix, so one result is enough.
+  // One result is enough for this prefix search, because an exact id match sorts first.
   const letter = useQuery<DeadLetter[]>(`/dead-letters?prefix=${encodeURIComponent(id)}&limit=1`, LETTER_EVERY_MS).body?.[0];
   if (letter?.job_id !== id) return null;
   const lead = (

@@ -8,20 +8,20 @@ import { me, rights } from "../app/session.ts";
 
 const CACHE_MAX = 200;
 const cache = new Map<string, string>();
-/** Each request waits for the one before it in its lane. */
+/** Two request queues. Each one sends a single request at a time. */
 const lanes: Promise<unknown>[] = [Promise.resolve(), Promise.resolve()];
 
 type LastLineProps = {
   /** The id of a finished execution. */
   readonly id: string | null | undefined;
   readonly error: string | null | undefined;
-  /** The number of its last attempt, if known. */
+  /** The number of the execution's last attempt, if known. */
   readonly attempt?: number;
   /** A prefix that is only rendered if there is a line to show. */
   readonly lead?: ComponentChildren;
 };
 
-/** Only exit codes need context. Other errors are self-explanatory, and an HTTP response's last line is rarely useful. */
+/** Whether to add the last output line. Only exit codes need it: other errors are clear, and an HTTP body's end rarely helps. */
 export function wantsLine(error: string | null | undefined): boolean {
   return /^exit code \d+$/.test(error ?? "") && rights.value.mayAnywhere("logs:read");
 }

@@ -58,7 +58,7 @@ function useOutput(id: string): Output {
         stream.close();
         setOutput((previous) => ({ ...previous, isWhole: true }));
       });
-      // EventSource reconnects after a dropped connection, but not after an HTTP error.
+      // Reopen the stream after an HTTP error, since EventSource only reconnects by itself after a dropped connection.
       stream.addEventListener("error", () => {
         if (stream.readyState === EventSource.CLOSED) timer = setTimeout(open, RETRY_MS);
       });

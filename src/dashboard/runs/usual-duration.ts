@@ -8,12 +8,12 @@ export type TypicalDuration = { readonly ms: number; readonly slowMs: number };
 
 /** The number of recent runs to sample. */
 export const USUAL_RUNS = 24;
-/** Smaller differences are noise, such as a process that was slow to start. */
+/** A run must exceed its usual time by this much to count as slow. Anything less is noise, such as a slow process start. */
 export const SLOWER_BY_MS = 1_000;
 const RUNS_FOR_MEDIAN = 3;
 const RUNS_FOR_SLOW = 5;
 
-/** The median of the completed runs other than `except`. Quartiles measure their spread, so a few outliers change nothing. */
+/** The median duration of the completed runs, excluding run `except`. The slow threshold uses quartiles, to resist outliers. */
 export function typicalDuration(runs: readonly TimedRun[] = [], except?: string | null): TypicalDuration | undefined {
   const times = runs.flatMap(({ execution_id: id, status, took_ms: ms }) => (status === "completed" && id !== except ? (ms ?? []) : []));
   if (times.length < RUNS_FOR_MEDIAN) return undefined;

@@ -8,7 +8,7 @@ type DataTableProps = {
   readonly names: readonly string[];
   /** The names of the numeric columns, which are right-aligned. */
   readonly numbers?: readonly string[];
-  /** Set one of these to the name of the sorted column. */
+  /** Set either `ascending` or `descending` to the name of the sorted column. */
   readonly ascending?: string;
   readonly descending?: string;
   /** Adds a final column for buttons, with a header for screen readers only. */

@@ -29,7 +29,7 @@ export function FormDialog({ title, children, error, command, label, isReady, su
     event.preventDefault();
     confirmLeaving(() => dialog.current?.close(), { within: dialog.current });
   };
-  // Browsers ignore a prevented cancel on the second Escape in a row, so the key is handled too.
+  // Handle the Escape key directly too: on a second press in a row, browsers close the dialog even if `cancel` is prevented.
   const escape = (event: KeyboardEvent): void => {
     if (event.key === "Escape" && !event.isComposing) cancel(event);
   };

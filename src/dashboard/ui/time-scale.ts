@@ -29,7 +29,7 @@ export function scaleOf(name: SpanName, nowMs: number): Scale {
   return { fromMs, toMs: fromMs + ms, stepMs, tickMs, steps: ms / stepMs };
 }
 
-/** `up` (past) and `coming` are bar heights above the axis. `bad` (failed) and `odd` (unknown or missed) are drawn below it. */
+/** Bar heights. Above the axis: `up` (past runs) and `coming`. Below it: `bad` (failed) and `odd` (unknown or missed). */
 export type Step = { readonly up: number; readonly bad: number; readonly odd: number; readonly coming: number };
 
 function emptySteps({ steps }: Scale): { up: number; bad: number; odd: number; coming: number }[] {

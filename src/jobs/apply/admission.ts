@@ -58,7 +58,7 @@ export function runsMost(state: State, slot: number, { isStrict, spec }: ShardCl
   return spec.overlap === "skip" && (state.jobs.liveCount[job] as number) > 1 && state.version > 1 && wouldOverlap(state, job, slot);
 }
 
-/** Whether this scheduled run would overlap another scheduled run. Only triggered runs may overlap them. */
+/** Whether this scheduled run would overlap another scheduled run of the job. Overlapping a triggered run is allowed. */
 function wouldOverlap(state: State, job: number, slot: number): boolean {
   const { live, jobs } = state;
   if (live.originOf(slot) !== SCHEDULED) return false;

@@ -18,12 +18,12 @@ function dueFromNow(state: State, job: number): number {
   return dueAfterEnd(rule, Math.max(state.clockMs, state.jobs.lastAtMs[job] as number)) ?? 0;
 }
 
-/** Whether the job only lacks a due time because it is running. */
+/** Whether the job is waiting for its current run to end before it gets a due time. */
 export function awaitsEnd(state: State, job: number): boolean {
   return state.afterEndSchedules > 0 && state.jobs.liveCount[job] !== 0 && dueFromNow(state, job) !== 0;
 }
 
-/** Starts the interval, unless the job has a due time or other live executions. `ending` counts those that end now. */
+/** Starts the interval, unless the job has a due time or other live executions. `ending` is 1 if an execution is ending now. */
 export function startInterval(state: State, job: number, ending: 0 | 1): void {
   const { jobs } = state;
   if (state.afterEndSchedules === 0 || jobs.liveCount[job] !== ending || jobs.dueAtMs[job] !== 0) return;

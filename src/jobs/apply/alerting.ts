@@ -9,7 +9,7 @@ import type { Trouble } from "../tables/settings.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { setAnew } from "../unsure.ts";
 
-/** Applies the leader's overdue report, but only if it starts where the previous one ended (H1). */
+/** Applies the leader's report of overdue runs, but only if its time range starts where the previous report's ended (H1). */
 export function applyNotice(state: State, body: ByteReader): void {
   const job = body.u32();
   const fromMs = body.f64();

@@ -44,7 +44,7 @@ function isRepeated(state: State, inner: Uint8Array): boolean {
 
 export type StoredSecret = { readonly revision: number; readonly atMs: number; readonly by: string; readonly sealed: string };
 
-/** The sender may not know yet that the cluster key was rotated. A ciphertext's key id is a prefix of the key's fingerprint. */
+/** Whether a ciphertext's key id is a prefix of the current key's fingerprint. Its sender may have missed a key rotation. */
 function usesCurrentKey({ settings }: State, ciphertext: string): boolean {
   const text = settings.get(settingNames.key);
   if (text === "" || ciphertext === "") return true;

@@ -43,7 +43,7 @@ export function noteBoot(state: State, node: NodeRow, before: NodeOffer | undefi
   for (const parent of everyNode.sortedParents()) {
     const copy = everyNode.parents.get(parent)?.isAtBoot === true ? everyNode.copyOn(parent, node.id) : 0;
     if (copy === 0 || !jobs.enabled(copy) || jobs.dueAtMs[copy] !== 0 || !selectsNode(state.classOf(parent).spec, node)) continue;
-    // A member reports its boot shortly after it gets a session. Skip jobs created in between, as the node was already up.
+    // Skip jobs created after the member got its session but before it reported the boot, since the node was already up by then.
     if (everyNode.copies.get(copy)?.backAtMs === 0) continue;
     makeDue(state, copy, Math.max(clockMs, (jobs.lastAtMs[copy] as number) + 1));
   }
@@ -102,7 +102,7 @@ function scheduleCopy(state: State, copy: number, dueMs: number): void {
   const { everyNode, jobs } = state;
   if (notAnInstant(dueMs) !== undefined || (dueMs !== 0 && dueMs <= (jobs.lastAtMs[copy] as number))) return;
   everyNode.changeCopy(copy, { undatedSinceMs: 0 });
-  // If the interval counts from the end of a run, keep any later time that a finished run has set. A live run will set its own.
+  // For an `after_end` interval, keep a later due time set by a finished run. A live run will set the due time when it ends.
   makeDue(state, copy, isUsedUp(state, copy) ? 0 : Math.max(dueMs, jobs.dueAtMs[copy] as number));
   holdInterval(state, copy);
   leaveIfDone(state, copy);

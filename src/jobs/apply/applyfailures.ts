@@ -71,7 +71,7 @@ export function redrive(state: State, jobId: string, requested: number, index: n
   return { kind: "done", status: "redriven", jobId, sequence, index };
 }
 
-/** Refuses stray dead letters from state version 3: those of parents, and of copies whose parent was deleted or converted. */
+/** Refuses to redrive stray dead letters left by state version 3: a parent's, or a copy's whose parent was deleted or converted. */
 function everyNodeProblem(state: State, jobId: string, ended: Ended | undefined): Reply | undefined {
   if (state.version < 4) return undefined;
   const aside = "set the dead letter aside instead";

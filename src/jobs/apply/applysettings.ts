@@ -43,7 +43,7 @@ export function applyGrow(state: State, body: ByteReader, index: number): Reply 
   return { kind: "done", status: "changed", jobId: undefined, sequence: undefined, index };
 }
 
-/** Remembers job types, so that such jobs are accepted even while no node that runs them is connected. */
+/** Remembers job types, so that jobs of these types are accepted even while no node that runs them is connected. */
 export function noteTypes({ settings }: State, types: readonly string[]): void {
   const known = knownTypes(settings);
   const added = types.filter((type) => !known.includes(type)).slice(0, Math.max(0, limits.jobTypesMax - known.length));

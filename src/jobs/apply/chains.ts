@@ -29,7 +29,7 @@ export function chainOf(state: State, job: number): Chain | undefined {
 /** A run of the root job can't both succeed and fail. */
 const CONTRADICTION = (1 << countingEnds.indexOf("success")) | (1 << countingEnds.indexOf("failure"));
 
-/** An upstream job that has ended has no root job, because its outcome matches any run. */
+/** Builds a job's chain. An upstream job that has already ended contributes no root, because its outcome matches any run. */
 export function newChain(state: State, edges: readonly Edge[]): Chain {
   const roots = new Set(edges.map(({ upstream }) => (upstream === 0 ? "" : rootKey(state, upstream))));
   const asks = edges.reduce((bits, { upstream, on }) => bits | (chainOf(state, upstream)?.asks || 1 << on), 0);

@@ -29,7 +29,7 @@ function backfillProblem({ operations, jobs }: State, rows: readonly number[]): 
   return refused("conflict", `every_node can't change while operation ${Math.min(...running)} backfills the job; wait, or cancel it`);
 }
 
-/** A deleted copy's attempt keeps running, and the job's overlap policy wouldn't see it. */
+/** Refuses to unset `every_node` while too many copies run: their attempts would continue, unseen by the job's overlap policy. */
 function runningProblem(state: State, parent: number, spec: ClassSpec): Reply | undefined {
   const running = state.everyNode.copiesOf(parent).reduce((sum, copy) => sum + runningOf(state, copy), 0);
   if (running < ownMax(spec)) return undefined;

@@ -11,7 +11,6 @@ import { isAhead, NEXT_RUN, type SkipRow } from "../tables/skips.ts";
 /** Converts a parent's due times to those of its copies. */
 export class CopyTimes {
   readonly jitterMs: number;
-  /** The parent's own jitter delay. */
   readonly ownDelayMs: number;
   private readonly state: State;
 
@@ -62,7 +61,7 @@ export function inheritSkips(state: State, parent: number, copy: number): void {
   skips.set(copy, inherited);
 }
 
-/** The skips that can still take effect (for a parent, on any node). */
+/** Returns the skips that can still take effect. A parent's skip is included as long as it could affect any copy. */
 export function upcomingSkips(state: State, job: number): SkipRow[] {
   const passedMs = state.everyNode.isParent(job) ? new CopyTimes(state, job).passedMs : state.clockMs;
   return state.skips.of(job).filter(({ atMs }) => isAhead(atMs, passedMs));
@@ -94,7 +93,7 @@ export function isPending({ everyNode, skips }: State, parent: number, { askedAt
 export function dropPassedOfParent(state: State, job: number): void {
   const { everyNode, jobs, skips } = state;
   const parent = skips.rows.size === 0 ? undefined : everyNode.copies.get(job)?.parent;
-  // A node that joins late still gets a copy of a one-shot job, and must skip it too.
+  // Keep a one-shot job's skip, because a node that joins later still gets a copy and must skip the run too.
   if (parent === undefined || !skips.has(parent) || jobs.has(job, jobFlags.oneShot)) return;
   if ((skips.of(parent)[0] as SkipRow).atMs > state.clockMs) return;
   const { passedMs } = new CopyTimes(state, parent);

@@ -63,7 +63,7 @@ function newestOf(ends: readonly End[], end: End, isGood: boolean | undefined, i
   return isGood === undefined || isReleased ? ends : noEnds;
 }
 
-/** A numbered outcome replaces an unnumbered one, unless the unnumbered one has already released the join (F1). */
+/** Adds an outcome to a join. Outcomes with a known root run replace those without, unless the join is already released (F1). */
 function endsOfJoin({ links }: State, ends: readonly End[], end: End, isReleased: boolean): readonly End[] {
   const numbered = ends.filter(({ to }) => to !== 0);
   if (end.to === 0) return numbered.length === 0 ? [end] : ends;
@@ -77,8 +77,8 @@ function awaitsRedrive({ jobs, version }: State, { upstream, on, ends }: Edge): 
 }
 
 /**
- * The span of a triggered or redriven run. `repeated` is the redriven run, or else the job's newest. A root job starts a new span unless
- * its schedule is over, because dependents that only needed it to finish won't run again.
+ * Returns the span of a triggered or redriven run. `repeated` is the redriven run, or else the job's newest run. A root job normally starts
+ * a new span. Once its schedule is over it reuses the span of `repeated`, as dependents that only needed it to finish won't rerun.
  */
 export function spansByHand(state: State, job: number, repeated: number, isRedrive: boolean): readonly [DueSpan] | undefined {
   const chain = chainOf(state, job);
@@ -87,7 +87,7 @@ export function spansByHand(state: State, job: number, repeated: number, isRedri
   return state.version > 2 && repeated !== 0 && isOver(state, job) ? [spanOf(state, job, repeated)] : undefined;
 }
 
-/** Builds a new job's edge to an upstream job that has already finished. For `isRedrivable`, see F2. */
+/** Builds a new job's edge to a finished upstream job. With `isRedrivable`, an unmet edge waits for a redrive (F2). */
 export function edgeAfter(upstream: number, on: number, [ordinal, ending]: EndRef, isRedrivable: boolean): Edge {
   if (ordinal !== 0 && satisfies(on, ending)) return { upstream: 0, on, ends: [{ ordinal, ending, ...unnumbered }] };
   return { upstream: isRedrivable ? upstream : 0, on, ends: noEnds };

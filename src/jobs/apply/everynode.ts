@@ -84,7 +84,7 @@ export class Copier {
     if (skipOfNext !== undefined) passSkipOn(state, job, NEXT_RUN, skipOfNext);
   }
 
-  /** If the copy doesn't fit, the leader retries once there is capacity. Until then, the node counts as absent. */
+  /** Adds a node's copy. If there is no capacity for it, the node counts as absent until the leader retries successfully. */
   addCopy(state: State, parent: number, node: string, backAtMs = 0): void {
     const { everyNode, clockMs } = state;
     const row = everyNode.parents.get(parent) as ParentRow;
@@ -94,7 +94,7 @@ export class Copier {
     const { runsMax = Number.POSITIVE_INFINITY } = splitText(fields.scheduleText);
     if (runCount >= runsMax) return everyNode.changeParent(parent, { ended: [...row.ended, [node, "completed"]] });
     if (copyProblem(state, parent, node) !== undefined) return noteWaiting(state, parent, node);
-    // An earlier copy that has ended still holds the id.
+    // Free the id first, since an earlier copy that has ended may still hold it.
     applyToCopy(state, this.own.applyCancel, { kind: "cancel", key: undefined, ref: noJob, jobId, cancelRunning: false });
     const reply = applyToCopy(state, this.own.applyCreate, { kind: "create", key: undefined, nextDueMs: 0, ...fields });
     if (reply.kind !== "done") return;
@@ -122,7 +122,7 @@ export class Copier {
     if (reschedule && !paused) everyNode.changeCopy(copy, { undatedSinceMs: undatedFromNow(state, parent) });
     const ref = refOfJob(state, copy);
     const reply = applyToCopy(state, this.own.applyUpdate, { kind: "update", key: undefined, ref, nextDueMs: 0, reschedule, ...fields });
-    // If the new policies didn't fit, drop the copy rather than let it run with the old ones.
+    // If there was no capacity for the new policies, drop the copy rather than let it run with the old ones.
     if (reply.kind === "done") return;
     const dueMs = jobs.dueAtMs[copy] as number;
     if (state.version > 3 && dueMs !== 0 && dueMs <= state.clockMs) {
@@ -150,7 +150,7 @@ export class Copier {
     everyNode.removeParent(job);
   }
 
-  /** Also deletes finished copies. They have left the table, but a redrive could bring them back, or may already have. */
+  /** Deletes a parent's finished copies, so that a redrive can't bring them back. Includes any that were already redriven. */
   dropFinished(state: State, parentId: string, cancelRunning: boolean): void {
     for (const node of state.version < 4 ? [] : state.nodes.rows) {
       const jobId = copyId(parentId, node.id);
@@ -189,7 +189,7 @@ export class Copier {
   resumeCopies(state: State, parent: number): void {
     const { everyNode } = state;
     clearSchedule(state, parent);
-    // Nothing was due during the pause.
+    // Clear the record of nodes waiting for a copy, since nothing was due during the pause.
     if (everyNode.parents.get(parent)?.waiting !== undefined) everyNode.changeParent(parent, { waiting: undefined });
     for (const copy of everyNode.copiesOf(parent)) {
       if (!state.jobs.has(copy, jobFlags.paused)) continue;
@@ -244,7 +244,7 @@ function undatedFromNow({ everyNode, clockMs }: State, parent: number): number {
   return everyNode.parents.get(parent)?.isAtBoot === true ? 0 : clockMs;
 }
 
-/** Excludes copies that were paused individually. */
+/** Returns the copies to run when their parent is triggered. Excludes copies that were paused individually. */
 export function copiesToTrigger({ everyNode, jobs }: State, parent: number): number[] {
   return everyNode.copiesOf(parent).filter((copy) => jobs.has(parent, jobFlags.paused) || !jobs.has(copy, jobFlags.paused));
 }

@@ -108,7 +108,7 @@ function edgeToEnded(state: State, jobId: string, on: number): Edge {
   const isRedrivable = findDeadLetter(state, jobId) !== undefined;
   const edge = edgeAfter(0, on, lastEnd(state, jobId, ordinal, lastEndingOf(ended)), false);
   if (edge.ends.length > 0 || !isRedrivable) return edge;
-  // The new job, its batch or another upstream job may have used up the capacity since `tieProblem`. If so, don't wait.
+  // Check again, as other jobs may have used up the capacity since `tieProblem` ran. If so, don't wait for a redrive.
   if (reviveProblem(state, ended) !== undefined) return edge;
   edge.upstream = revive(state, ended);
   state.jobs.mark(edge.upstream, jobFlags.held, true);

@@ -38,7 +38,7 @@ function noteDelivered({ alerts, record, clockMs }: State, job: number, news: Ne
   const sinceMs = news.events[0]?.atMs ?? clockMs;
   const waitedMs = Math.max(0, clockMs - sinceMs);
   alerts.late++;
-  // Don't let a message that merely queued behind a late one overwrite the longer delay.
+  // Keep the longer delay on record if this message was only late because it queued behind another late message.
   if (alert.late !== undefined && alert.late.atMs >= sinceMs && alert.late.waitedMs >= waitedMs) return;
   alerts.set(job, { ...alert, late: { atMs: clockMs, waitedMs, error } });
 }

@@ -59,7 +59,7 @@ export function noteUnrun(state: State, job: number, leaving: Definition | undef
 
 function recordDeadLetter(state: State, job: number, jobId: string, wasDead: boolean): void {
   const { jobs, record } = state;
-  // This run predates the switch to `every_node`. A parent has no later run that would clear its dead letter.
+  // Record no dead letter for a run from before the switch to `every_node`: a parent has no later run that would clear it.
   if (state.version > 3 && state.everyNode.isParent(job)) return;
   const before = wasDead ? findDeadLetter(state, jobId) : undefined;
   const { sequence, ordinal, ending, note: error, jobType, attempts, scheduledAtMs, endAtMs: endedAtMs } = record;
@@ -77,7 +77,7 @@ function tell(state: State, job: number, event: AlertEvent, definition: Definiti
   const { jobId } = definition;
   const subject = { jobId, spec: specOf(definition) };
   const { sequence, scheduledAtMs, attempts, note } = record;
-  // A run that recovers may have a warning, which is an event of its own.
+  // Leave the run's warning, if any, out of a "recovered" event, because warnings are reported as separate events.
   const text = event === "recovered" ? "" : note;
   const id = sequence === 0 ? {} : { executionId: executionId(state.idSpace, sequence), attempts };
   const { owner } = subject.spec;

@@ -1,4 +1,4 @@
-// Applies skips to planned due times. A skip may have been added or undone since planning, so this overrides the plan (H27).
+// Applies skips to planned due times. The current skips override the plan, since they may have changed after planning (H27).
 
 import type { PlanCursor } from "../items.ts";
 import { skipNote } from "../onerun.ts";
@@ -13,7 +13,7 @@ export function takeSkip({ skips }: State, job: number, dueMs: number): string |
   return skipNote(skip);
 }
 
-/** Whether a planned range contains a skip. If so, it is stale, and the leader replans it in pieces. */
+/** Whether a planned range of due times contains a skip. If so, the plan is stale, and the leader replans the range in pieces. */
 export function coversSkip({ skips }: State, { job, atMs, toMs }: PlanCursor): boolean {
   return toMs > atMs && skips.of(job).some((skip) => skip.atMs === NEXT_RUN || (skip.atMs >= atMs && skip.atMs <= toMs));
 }

@@ -60,7 +60,7 @@ export type ParsedPhrase = {
   calendar?: { readonly name: string; readonly on_holiday: "skip" | "next" | "previous" };
 };
 
-/** Times of day are read last, because "every night" can come after them. */
+/** Times of day stay as text until all clauses are parsed, because a later "every night" affects their meaning. */
 type ClauseFields = ParsedPhrase & { timeTexts?: readonly string[]; windowTexts?: readonly string[]; isNight?: true };
 type Clause = readonly [pattern: string, read: (...groups: string[]) => ClauseFields];
 
@@ -122,7 +122,7 @@ function dayOfYear(date: string, month: string): ParsedPhrase {
   return { daysOfYear: [[day, number]] };
 }
 
-/** "From June to August" is a range, but "from June" is a start. */
+/** Rejects "from" without a range: "from June to August" is clear, but "from June" could be a start date. */
 function checkRange(word: string | undefined, list: string): void {
   if (word?.trim().toLowerCase() !== "from" || itemsOf(list).every((item) => new RegExp(TO, "i").test(item))) return;
   throw phraseError(`"from ${list}" can mean different things. Give the first day, like "starting 2027-06-01", or a range with "to"`);
@@ -139,7 +139,7 @@ const bounds: readonly Clause[] = [
   ],
   [`(?:until|ending(?: on)?) ${MOMENT}`, (...parts) => ({ end: moment(...parts) })],
   [`always the same time later, (${DURATION}) at most`, (max) => ({ jitterMs: durationMs(max) })],
-  // Only these words may follow, because others could make it a rate, as in "3 times daily".
+  // "3 times" is a run limit only at the end or before these words. Elsewhere it could be a rate, as in "3 times daily".
   [`(\\d{1,10}) times(?=$|,? (?:until|ending|starting|beginning|from ${DATE}|(?:in )?${ZONE}))`, (count) => ({ runsMax: Number(count) })],
   ["once (?:an?|per) (day|week|month|year)", (unit) => ({ period: unit.toLowerCase() as "day" })],
   ["once (?:an?|per) (hour|minute)", (unit) => ({ everyMs: durationMs(unit) })],
@@ -242,7 +242,7 @@ const grammar = [...bounds, ...oneOff, ...days, ...times, ...zones].map(([patter
   return { pattern: new RegExp(`(?:${pattern})${END}`, "iy"), read };
 });
 
-/** Fields that several clauses can add to, and those that they can repeat. */
+/** Later clauses can add values to an ADDED field, and can set a REPEATED field again. */
 const ADDED: ReadonlySet<string> = new Set(["dates", "weekdays", "months", "daysOfYear"]);
 const REPEATED: ReadonlySet<string> = new Set(["repeats", "join"]);
 
@@ -256,7 +256,7 @@ export function parseClauses(text: string): ParsedPhrase {
     for (const [name, value] of Object.entries(read)) {
       // In "every Monday and every Friday", "and" only lists weekdays.
       if (value === "either" && !("dates" in stated || "daysOfYear" in stated)) continue;
-      // "Mondays in May and Fridays in June" isn't both days in both months, and "2nd last weekday" isn't two dates.
+      // Merge only clauses that form one list. Merging would misread "Mondays in May and Fridays in June" or "2nd last weekday".
       const isListed = ADDED.has(name) && lastAdded === name && (/(?:,|&|\band)$/i.test(before) || !mayNarrow(name, stated[name], value));
       if (name in stated && !isListed && !REPEATED.has(name)) {
         const clause = JSON.stringify(text.slice(at, at + length));
@@ -323,7 +323,7 @@ function clauseAt(text: string, at: number): { readonly length: number; readonly
   const rest = text.slice(at);
   const filler = /^(?:[ ,]+|and )/i.exec(rest)?.[0];
   if (filler !== undefined) return { length: filler.length, read: {} };
-  // People who write EST usually mean New York, which has DST. Some zone names are also everyday words.
+  // Don't treat these as zones: people who write EST usually mean New York, which has DST, and "wake" is an everyday word.
   const isNoZone = /\b(?:est|mst|hst)\b|^(?:wake|midway|center)$/i.test(rest) || HOLIDAYS.test(rest) || /\band $/i.test(text.slice(0, at));
   const zone = isNoZone ? undefined : zoneNamed(rest.replace(/^in /i, "").replace(/ time$/i, ""));
   if (zone !== undefined) return { length: rest.length, read: { zone } };

@@ -125,7 +125,7 @@ export function secondsOfDay(texts: readonly string[], isRange: boolean, isNight
       before !== undefined && (hasAmPm(before) || (isRange && (isLoose(before) || before.startsWith("0"))))
         ? (seconds[at - 1] as number)
         : 0;
-    // After "10pm", "2:00" is the next morning. After "9am" or "6pm", an earlier time may lack its pm.
+    // Reject a time that may be missing its pm, like "2:00" after "9am". After "10pm", "2:00" is clearly the next morning.
     if (own < last && own + NOON_S > last && !(isNight && isRange)) throw ambiguousTime(text);
     return own;
   });

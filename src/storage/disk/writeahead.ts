@@ -64,7 +64,7 @@ export class WriteAheadReader {
     this.bytes = bytes;
   }
 
-  /** If the file is damaged, the value is missing or wrong. The caller checks for both. */
+  /** Returns undefined or a wrong value if the file is damaged. The caller checks for both. */
   get(key: string): Uint8Array | undefined {
     if (!this.ahead.has(key)) this.ahead = this.readSpanOf(key);
     const value = this.ahead.get(key);

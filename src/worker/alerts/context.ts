@@ -22,7 +22,7 @@ export type AlertFindings = {
   readonly timeZone?: string | undefined;
 };
 
-/** `ageMs` counts from the first event. */
+/** `ageMs` is the time since the alert's first event. */
 export type Late = { readonly ageMs: number; readonly attempt: number };
 
 export type Briefing = News & AlertFindings & { readonly late?: Late | undefined };
@@ -56,8 +56,8 @@ export function withoutFindings(news: News): AlertFindings {
 type SendTiming = { readonly nowMs: number; readonly dueAtMs: number; readonly everyMs: number; readonly attempt: number };
 
 /**
- * Waiting for the alert's interval doesn't make a message late. A redriven message, or one that takes over undelivered events, can be
- * on time itself while its events are old.
+ * Returns how late a message is, or undefined if it only waited for the alert's interval. Uses the age of the events, because a message
+ * that is redriven or inherits undelivered events can be sent promptly and still carry old news.
  */
 export function latenessOf({ events }: News, { nowMs, dueAtMs, everyMs, attempt }: SendTiming): Late | undefined {
   const firstAtMs = Math.min(dueAtMs, ...events.map(({ atMs }) => atMs));

@@ -7,7 +7,7 @@ import { truncate } from "./message.ts";
 
 type Part = { readonly stream: OutputStream; readonly text: string };
 
-/** The order between streams isn't kept. Errors come last, so they survive when a short message drops lines from the top. */
+/** The order in which streams are shown. stderr is last, so that it survives when a short message drops lines from the top. */
 const ORDER: readonly OutputStream[] = ["stdout", "response", "log", "stderr"];
 
 /** Matches what follows ESC in a terminal control sequence, an OSC command (such as a link) or a character set switch. */
@@ -15,7 +15,7 @@ const ESCAPES = /(?:\[[0-?]*[ -/]*[@-~]|\][^\p{Cc}]*\p{Cc}?|\\|\([A-Z0-9])/uy;
 const INVISIBLE = /[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu;
 const ESC = "\u001b";
 
-/** The streams share the lines equally, and one that needs fewer leaves the rest to the others. */
+/** Joins the last lines of each stream. The streams share the line limit equally, and any unused share goes to the others. */
 export function tailOf(parts: readonly Part[]): string {
   const streams = ORDER.map((stream) => lastLines(parts.flatMap((part) => (part.stream === stream ? [part.text] : [])).join("")));
   while (streams.reduce((sum, lines) => sum + lines.length, 0) > limits.alertOutputLines) {

@@ -33,7 +33,7 @@ function isProblem({ event }: StoredNewsEvent): boolean {
   return event !== "recovered";
 }
 
-/** Execution ids start with the cluster's id space, which keeps the staging cluster from resolving production's incidents. */
+/** Prefixes the key with the cluster's part of the execution id, so that one cluster can't resolve another's incidents. */
 function dedupKey(subject: string, executionId: string): string {
   const prefix = `pawl/${executionId.split("-", 1).join()}/`;
   return prefix + (Buffer.byteLength(prefix + subject) > KEY_MAX_CHARS ? digest(subject) : subject);

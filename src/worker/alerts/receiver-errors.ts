@@ -9,7 +9,7 @@ import { serviceOf } from "./webhook.ts";
 
 /** Teams connectors report errors with status 200. */
 const TEAMS_REFUSAL = /Microsoft Teams endpoint returned HTTP error|^Webhook message delivery failed/;
-/** Shorter parts of a URL or header are words like "hooks" or "Bearer". */
+/** The minimum length for part of a URL or header to count as a secret. Shorter parts are words like "hooks" or "Bearer". */
 const SECRET_MIN_CHARS = 8;
 
 export class BodyReason {
@@ -21,7 +21,7 @@ export class BodyReason {
     this.bytes += chunk.length;
   }
 
-  /** `outcome` is based on the HTTP status alone. */
+  /** Refines `outcome`, which reflects only the HTTP status, using the response body. */
   explain(outcome: RunOutcome, request: HttpRequest, { payload, news }: RunContext): RunOutcome {
     const { body } = payload as { readonly body?: { readonly routing_key?: unknown } | null };
     const service = serviceOf(body);
@@ -29,7 +29,7 @@ export class BodyReason {
     const fields = jsonIn(text);
     const isRefused = (service === "teams" && TEAMS_REFUSAL.test(text)) || (service === "slack" && fields?.["ok"] === false);
     if (outcome.ok && !isRefused) return outcome;
-    // An unknown receiver may echo the request in its response.
+    // Don't quote an unknown receiver's response if the alert included run output, because the response may echo it.
     const mayShowOutput = service === undefined && news?.runs?.some(({ output = "" }) => output !== "") === true;
     const reason = mayShowOutput || text.startsWith("<") ? "" : (fields && reasonIn(fields)) || text;
     const quoted = JSON.stringify(truncate(plain(withoutSecrets(reason, request, body?.routing_key)), limits.alertReasonMaxChars));
@@ -46,7 +46,7 @@ function jsonIn(text: string): Readonly<Record<string, unknown>> | undefined {
   }
 }
 
-/** Discord has `message`, PagerDuty adds `errors`, Slack's API has `error`, and a Teams workflow nests both under `error`. */
+/** Discord uses `message`, PagerDuty also `errors`, Slack `error`, and Teams workflows `error.code` and `error.message`. */
 function reasonIn({ error, message, errors }: Readonly<Record<string, unknown>>): string {
   const nested = { ...(typeof error === "object" ? error : {}) } as Readonly<Record<string, unknown>>;
   return [error, nested["code"], nested["message"], message, errors]

@@ -47,7 +47,7 @@ export function alertPayload(payload: unknown, news: Briefing, executionId: stri
   };
 }
 
-/** Without wait=true, Discord returns 204 even for a message that it then drops. With it, success is 200. */
+/** Adds wait=true to a Discord URL. Without it, Discord returns 204 even for a message that it drops; with it, success is 200. */
 function urlFor(url: string, body: unknown, expected: unknown): string {
   if (!isDiscordUrl(url)) return url;
   const waits = serviceOf(body) === "discord" && expected === undefined && !/[?&]wait=|#/.test(url);

@@ -56,7 +56,7 @@ function padding(size: number): number {
   return (BLOCK - (size % BLOCK)) % BLOCK;
 }
 
-/** Returns undefined if the archive is empty. It may be truncated after the first file. */
+/** Returns the archive's first file, or undefined if there is none. The rest of the archive may be cut off. */
 export function firstFileIn(archive: Buffer): ArchivedFile | undefined {
   let longSize: string | undefined;
   for (let at = 0; at + BLOCK <= archive.length;) {

@@ -15,7 +15,7 @@ export type ContainerSettings = {
   readonly mounts: readonly string[];
 };
 
-/** Also removes containers left by this node's previous process. Returns an error message if the engine is unreachable. */
+/** Connects to the engine and removes this node's leftover containers. Returns an error message if the engine is unreachable. */
 export async function openEngine(
   { socket = usualSocket(), mounts }: ContainerSettings,
   dataDir: string,

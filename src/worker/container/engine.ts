@@ -58,7 +58,7 @@ export class Engine {
 
   private async oldestMinor(signal: AbortSignal): Promise<number> {
     const text = await readText((await this.send("/version", { signal })).body);
-    // A proxy in front of the socket may reject this path with a body that isn't JSON.
+    // Use a regex instead of JSON.parse, because a proxy in front of the socket may send an error that isn't JSON.
     return minorOf(/"MinAPIVersion"\s*:\s*"([^"]*)"/.exec(text)?.[1]);
   }
 

@@ -29,7 +29,7 @@ export function reasonOf(error: unknown): string {
 /** Like `reasonOf`, but for a pull, the only step that involves a registry. */
 export function pullReasonOf(error: unknown): string {
   const message = error instanceof EngineError ? error.message : "";
-  // "permission denied" on its own comes from this machine's kernel.
+  // Exclude "permission denied", which comes from this machine's kernel rather than the registry.
   if (/(?<!permission )denied|unauthorized|authentication required/i.test(message)) {
     return "image not found, or its registry requires different credentials in payload.registry";
   }

@@ -1,6 +1,6 @@
 // Labels containers with their owner, and removes orphaned containers (H6h). The engine is shared, so only definite orphans are removed:
-// - containers with this data directory's id, before its one process has started any;
-// - containers whose creating process was visible from here and has exited.
+// - containers labeled with this data directory's id, if this process hasn't started any yet;
+// - containers created by a process that is known to have exited.
 
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, readlinkSync, statSync, writeFileSync } from "node:fs";
@@ -41,7 +41,7 @@ export function labelsOf({ id, maker }: Owner, { jobId, executionId }: Pick<RunC
   return { [OWNER]: id, [MAKER]: maker, [JOB]: jobId, [EXECUTION]: executionId };
 }
 
-/** Empty if the process has ended, and undefined if the system can't tell. */
+/** Returns a string that identifies the process, "" if it has exited, or undefined if the OS can't tell. */
 export function processIdentity(pid: number): string | undefined {
   try {
     return process.platform === "linux" ? makerFromProc(pid) : makerFromPs(pid);
@@ -63,7 +63,7 @@ function makerFromPs(pid: number): string | undefined {
   if (status === null || stderr !== "") return undefined;
   const [state = "", ...startedAt] = stdout.trim().split(/\s+/);
   if (state === "" || state.startsWith("Z")) return "";
-  // A Mac's host name changes with its network, so it is only the fallback.
+  // Prefer the boot session id to the host name, because a Mac's host name changes with its network.
   bootSession ??= spawnSync("sysctl", ["-n", "kern.bootsessionuuid"], options).stdout?.trim() || hostname();
   return [bootSession, process.platform, pid, ...startedAt].join(" ");
 }

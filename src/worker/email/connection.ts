@@ -9,7 +9,7 @@ import { NameResolver } from "../http/dns.ts";
 
 type ConnectCallback = (error: Error | null, opened?: { readonly connection: Socket }) => void;
 
-/** Node's default of 250 ms gives up on a distant server's first address too early. */
+/** How long to try each of the server's addresses. Node's default of 250 ms is too short for a distant server. */
 const ADDRESS_TIMEOUT_MS = limits.emailConnectTimeoutMs / 4;
 
 /** Errors use Nodemailer's codes so that failures.ts recognizes them. */

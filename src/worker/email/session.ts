@@ -5,7 +5,7 @@ import { domainToASCII } from "node:url";
 import { isLoopback } from "../../base/address.ts";
 import type { MailAddress } from "../../base/mailaddress.ts";
 
-/** Google's relay and many other servers refuse a greeting without a real domain, and a container's host name has none. */
+/** Picks the host name, or the sender's domain if the host has no real one. Many servers refuse a greeting without a domain. */
 export function greetingName(hostname: string, from: MailAddress): string | undefined {
   const names = [hostname, from.address.split("@").at(-1) ?? ""].map((name) => domainToASCII(name));
   return names.find((name) => name.includes(".") && isIP(name) === 0 && !/^localhost\.|\.local(?:domain)?$/.test(name));

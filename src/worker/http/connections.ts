@@ -19,7 +19,7 @@ export class KeptConnection {
   readonly client: Client;
   /** The latest socket, which may have closed. */
   private socket: Socket | undefined;
-  /** The socket that the current request found open, and how much had been read from it by then. */
+  /** The already open socket that the current request reused, and how many bytes had been read from it before the request. */
   private reused: Socket | undefined;
   private readBytes = 0;
 
@@ -116,7 +116,7 @@ export class KeptConnections {
     pool.all.add(connection);
     client.on("drain", () => this.release(pool, connection));
     client.on("disconnect", () => {
-      // If a request is still unsent, undici reconnects.
+      // Keep the connection if a request is still unsent, because undici will reconnect.
       if (client.stats.size === 0) this.discard(pool.origin, connection);
     });
     if (this.isClosed) void client.destroy(unneeded);

@@ -84,7 +84,7 @@ export class Exchange implements Dispatcher.DispatchHandler {
     if (error instanceof PawlError && error.cause !== undefined) {
       logger.warn({ jobId, executionId, reason: messageOf(error.cause) }, "a request was refused");
     }
-    // A status that the job doesn't retry is final even if the body is cut off.
+    // If the job doesn't retry this HTTP status, the failure stays final even when the body is cut off.
     const hasGivenUp = !this.outcome.ok && this.outcome.isFinal === true;
     this.end(hasGivenUp ? this.outcome : failedWith(failureText(error, request.url)), false);
   }

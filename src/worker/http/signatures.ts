@@ -1,5 +1,5 @@
-// Signs requests according to Standard Webhooks, version 1. That doesn't cover the fencing token, so the token is signed separately with
-// the prefix "fence:". Execution ids contain no colon, so neither signature can pass for the other.
+// Signs requests according to Standard Webhooks, version 1. The standard signature omits the fencing token, so the token is signed
+// separately with the prefix "fence:". Execution ids contain no colon, so neither signature can pass for the other.
 
 import { createHmac } from "node:crypto";
 import type { RunContext } from "../executor.ts";

@@ -4,7 +4,7 @@
 import tls from "node:tls";
 import { buildConnector } from "undici";
 
-/** TLS options for sockets that have already been checked and have keep-alive probes set. */
+/** Options for starting TLS on an open socket. The socket has already been checked, and already has keep-alive probes set. */
 const common = { allowH2: false, timeout: 0, keepAlive: false } as const;
 
 /** Errors that mean the issuer isn't trusted. More CAs wouldn't fix any other certificate error. */

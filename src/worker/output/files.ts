@@ -47,7 +47,7 @@ export class OutputFiles {
   private readonly options: OutputFilesOptions;
   private readonly segments: OutputSegments;
   private readonly plain: WriteBuffer = { out: new ByteWriter(), dataBytes: 0 };
-  /** Keyed by expiry time. */
+  /** Write buffers for output that expires, keyed by expiry time. */
   private readonly timed = new Map<number, WriteBuffer>();
   private waitingBytes = 0;
   private writing: Promise<void> | undefined;
@@ -77,7 +77,7 @@ export class OutputFiles {
     return this.segments.bytes;
   }
 
-  /** From now until `stop`, expired files are deleted even if nothing is written. */
+  /** Starts deleting expired files on a timer, so that they are removed even while no output is being written. */
   start(): void {
     this.isStarted = true;
     this.watchExpiry();
@@ -113,7 +113,7 @@ export class OutputFiles {
     return waiting;
   }
 
-  /** Calls `take` with each of an execution's frames, in order. Rejects with "overloaded" if the queue is full (F4). */
+  /** Calls `onFrame` with each of an execution's frames, in order. Rejects with "overloaded" if the read queue is full (F4). */
   read(executionId: string, onFrame: (frame: StoredOutputFrame, untilMs: number) => void): Promise<void> {
     if (this.readers >= limits.outputReadersMax) return Promise.reject(tooManyReaders());
     this.readers++;
@@ -184,7 +184,7 @@ export class OutputFiles {
     }
   }
 
-  /** Timers use monotonic time, so long waits are capped in order to recheck the wall clock. */
+  /** Sets a timer for the next expiry. The delay is capped, because timers don't follow changes to the wall clock. */
   private watchExpiry(): void {
     const atMs = this.isStarted ? this.segments.nextExpiryMs : undefined;
     if (atMs === this.expiry?.atMs) return;
@@ -199,7 +199,7 @@ export class OutputFiles {
     this.expiry = { atMs, timer };
   }
 
-  /** Leaves the last of the disk space for essential writes (F3). */
+  /** Returns false if the disk is nearly full, so that output leaves the remaining space for essential writes (F3). */
   private async hasRoom(): Promise<boolean> {
     const { system, folder, freeSpace = freeSpaceOf } = this.options;
     const nowMs = system.monotonicMs();
@@ -241,7 +241,6 @@ export function openOutputFiles(options: OutputFilesOptions): OutputFiles | unde
   }
 }
 
-/** Fills in the checksum of every frame. */
 function addChecksums(bytes: Uint8Array): Uint8Array {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   for (let at = 0; at < bytes.length;) {

@@ -21,7 +21,7 @@ export class ProgressSaver {
     this.context = context;
   }
 
-  /** If `read` throws, this logs a warning and the attempt continues. */
+  /** Saves the text that `read` returns as a checkpoint. A failure only logs a warning, and the attempt continues. */
   take(read: () => WrittenText): void {
     try {
       const written = read();

@@ -1,4 +1,4 @@
-// Serializes an execution's result as size-limited JSON. If it can't be stored, the run still succeeds, with a warning.
+// Serializes an execution's result as size-limited JSON. If the result can't be stored, the run still succeeds, with a warning.
 
 import { omissionWarning } from "../../jobs/warnings.ts";
 import { limits } from "../../limits.ts";

@@ -1,6 +1,6 @@
 // Tracks a node's output segments and decides which to write and evict, without doing I/O. Jobs with `keep_output` use timed segments,
-// named after their expiry, and all others use plain ones. When space runs out, the oldest plain segment is evicted, unless timed segments
-// take up more than half of the space.
+// named after their expiry, and other jobs use plain segments. When space runs out, the oldest plain segment is evicted. If timed segments
+// take up more than half of the space, the one that expires first is evicted instead.
 
 import { SECOND_MS } from "../../base/duration.ts";
 import { limits } from "../../limits.ts";
@@ -14,7 +14,7 @@ export function segmentName({ number, untilMs }: OutputSegment): string {
   return `${String(number).padStart(8, "0")}${untilMs === 0 ? "" : `-until-${untilMs}`}.out`;
 }
 
-/** Returns undefined if the file isn't a segment. An existing timed segment may end in a torn frame, so it is closed. */
+/** Returns undefined if the file isn't a segment. Timed segments are marked as closed, because they may end in a torn frame. */
 export function parseSegmentName(name: string, sizeOf: (name: string) => number): OutputSegment | undefined {
   const [, number, until] = NAME.exec(name) ?? [];
   if (number === undefined) return undefined;
@@ -63,7 +63,7 @@ export class OutputSegments {
     return this.timed[0]?.untilMs;
   }
 
-  /** Preserves the order of an execution's frames, since they are all plain or all timed, and later ones expire later. */
+  /** Lists unexpired segments. An execution's frames stay in order: all are plain or all timed, and newer frames expire later. */
   readable(nowMs: number): readonly OutputSegment[] {
     return [...this.plain, ...this.timed.filter(({ untilMs }) => untilMs > nowMs)];
   }

@@ -1,5 +1,5 @@
-// Messages about HTTP workers' calls, passed between a member's main thread (api/workers/) and its core (cluster/httpworkers.ts). Tokens
-// are counters here, not the decimal strings that workers see.
+// Messages about HTTP workers' calls, passed between a member's main thread (api/workers/) and its core (cluster/httpworkers.ts). Fencing
+// tokens are numeric counters here, not the decimal strings that workers see.
 
 import type { AttachFields } from "../../jobs/attach.ts";
 import type { StartBatch } from "../types.ts";
@@ -15,7 +15,7 @@ export type CallResult = {
   readonly outcome: (typeof callOutcomes)[number];
   /** JSON-encoded. */
   readonly result?: string | undefined;
-  /** The warning for a result that is too large, in case its job keeps results. */
+  /** A warning that the result was omitted for being too large. It applies only if the job keeps results. */
   readonly omission?: string | undefined;
   readonly warning?: string | undefined;
   readonly error?: string | undefined;
@@ -40,11 +40,11 @@ export type CallMessage =
   | { readonly kind: "call"; readonly id: number; readonly call: TakeCall }
   /** The caller has disconnected, so its call no longer counts as a heartbeat. */
   | { readonly kind: "hang_up"; readonly id: number }
-  /** Asks which of these attempts are the worker's, before their output and checkpoints are stored. */
+  /** Asks which of these attempts belong to the worker. Sent before storing their output and checkpoints. */
   | { readonly kind: "describe"; readonly id: number; readonly worker: CallingWorker; readonly tokens: readonly number[] }
   /** A member has received a heartbeat for this attempt. */
   | { readonly kind: "alive"; readonly token: number }
-  /** Sent a few times a second while a call is open: the core keeps no timer for calls. */
+  /** Sent a few times a second while a call is open, because the core has no timer of its own for calls. */
   | { readonly kind: "tick" };
 
 export type OwnAttempt = {

@@ -46,7 +46,6 @@ export interface MemberConnectionListener {
   received(data: Uint8Array): void;
   /** The member has processed everything sent before the last ping. */
   answered?(): void;
-  /** The worker was permanently rejected. */
   failed(error: PawlError): void;
   warn(text: string): void;
 }
@@ -73,10 +72,10 @@ export class MemberConnection {
     this.next = Math.floor(options.system.random() * options.servers.length);
   }
 
-  /** Records the cluster's members. An address without a scheme gets that of the first configured server. */
+  /** Records the members' addresses. An address without a URL scheme uses the scheme of the first configured server. */
   learn(servers: readonly string[]): void {
     const { protocol } = new URL(this.options.servers[0] as string);
-    // A member that has just started may send an empty list.
+    // Ignore an empty list, which a member may send just after it starts.
     if (servers.length > 0) this.told = servers.map((server) => (server.includes("://") ? server : `${protocol}//${server}`));
     this.delayMs = limits.workerReconnectMinMs;
     this.warned.clear();

@@ -1,5 +1,5 @@
-// A small companion process that kills a worker's leftover commands and containers when the worker dies (H6h). Members do this at their
-// next start, but a worker may never start here again. It waits on a pipe, which the OS closes when the worker exits.
+// A small companion process that kills a dead worker's leftover commands and containers (H6h). Members clean up at their next start, but a
+// worker may never restart on this machine. The guardian waits on a pipe, which the OS closes when the worker exits.
 
 import { rmSync } from "node:fs";
 import { join } from "node:path";
@@ -19,7 +19,7 @@ process.stdin.resume().once("end", () => void cleanUp().finally(() => process.ex
 
 async function cleanUp(): Promise<void> {
   killLeftovers(new Journal(join(folder, "shell")), processTable(), realSystem);
-  // There is nowhere to report an error, and the next worker on this machine removes orphaned containers too.
+  // Ignore errors: there is nowhere to report them, and the next worker on this machine also removes orphaned containers.
   if (socket !== "") await removeContainersOf(folder, socket, realSystem).catch(() => undefined);
   try {
     removeResults(join(folder, "pipes"));

@@ -1,12 +1,12 @@
-// Hands back, without using up an attempt, a run that this worker's settings don't allow but other nodes' might. In case no node allows it,
-// attempts eventually count again, and the run fails with an error that names the worker's option.
+// If this worker's settings forbid a run, hands the run back without using up an attempt, since another node may allow it. Hand-backs are
+// limited in case no node does: past the limit, attempts fail with an error that names the worker option to change.
 
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import { failedWith, type Executor, type RunContext, type RunOutcome } from "../executor.ts";
 
-/** Errors raised before any work is done, each with the worker's name for the setting. Anchored so a target can't fake one. */
+/** Pre-run errors caused by a setting, each reworded to name the worker option. Anchored so a target cannot fake a match. */
 const REMEDIES: readonly (readonly [onMember: RegExp, onWorker: string])[] = [
   [
     /^((?:HTTP jobs may not reach \S+|\S+ has an address that HTTP jobs may not reach): [\w, ]+) http\.allow_addresses/,

@@ -9,12 +9,12 @@ import type { ResultBatch, StartBatch, StopBatch } from "../types.ts";
 
 /** Sent by a worker when it attaches. `held` lists its running attempts and those with uncommitted results. */
 export type WorkerHello = Omit<AttachFields, "connection" | "replaces"> & {
-  /** The cluster that the worker was last attached to, which `held` refers to. */
+  /** The cluster that the worker was last attached to. The attempts in `held` belong to that cluster. */
   readonly cluster?: string | undefined;
 };
 
 export type AttachRefusal = {
-  /** "conflict" means another worker has this name, and the work assigned to it. */
+  /** "conflict" means that another worker now owns this name, along with the work assigned to the name. */
   readonly code: "conflict" | "capacity" | "upgrade_pending" | "overloaded" | "invalid";
   readonly text: string;
 };
@@ -53,7 +53,7 @@ export type WorkerFrame =
   | OutputFrame
   /** Saves a checkpoint. The response is "saved" with the same id. */
   | ({ readonly kind: "save"; readonly id: number; readonly executionId: string; readonly token: number } & SavedProgress)
-  /** Requests run details for an alert, returned in "findings". A member that doesn't support this would reject the worker. */
+  /** Requests run details for an alert; the reply is "findings". A member without this feature rejects a worker that sends it. */
   | { readonly kind: "investigate"; readonly id: number; readonly executionId: string; readonly withinMs: number }
   /** The worker process is exiting. */
   | { readonly kind: "bye" };
@@ -64,7 +64,7 @@ export type OutputFrame = {
   readonly attempt: number;
   readonly stream: OutputStream;
   readonly data: Uint8Array;
-  /** The job's `keep_output`. Only members on state version 3 have such jobs and can decode a frame with this field. */
+  /** The job's `keep_output`. Members before state version 3 can't decode this field, but they have no jobs that set it. */
   readonly keepMs?: number;
 };
 

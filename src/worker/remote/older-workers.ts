@@ -1,6 +1,6 @@
-// Keeps jobs away from older workers that would silently ignore some of their fields and, say, retry what must not be retried. The member
+// Keeps a job away from older workers that would silently ignore some of its fields and, say, retry what must not be retried. The member
 // hands the start back without using up an attempt, so the run goes to another node or waits for the upgrade. Workers send their version in
-// a header, because released members reject a hello with unknown fields.
+// a header, because older members reject a hello with unknown fields.
 
 import { ByteWriter } from "../../base/bytes.ts";
 import { resultOutcome } from "../../jobs/items.ts";
@@ -9,7 +9,7 @@ import { limits } from "../../limits.ts";
 import { detailsOf } from "../startdetails.ts";
 import type { ResultBatch, StartBatch } from "../types.ts";
 
-/** The highest state version that the worker's build understands. Released workers don't send it. */
+/** This header carries the highest state version that the worker's build understands. Older workers don't send it. */
 export const STATE_VERSION_HEADER = "pawl-state-version";
 const FIELDS_VERSION = 3;
 
@@ -43,7 +43,7 @@ export function siftForOlder(batch: StartBatch, worker: string, wallMs: number):
   return { starts: subBatch(batch, taken), givenBack };
 }
 
-/** Names the feature of a start that an older worker doesn't support, if any. */
+/** Returns the name of a feature that start `i` needs and older workers lack, or undefined if there is none. */
 function unsupportedFeature({ details, sequences, typeNames, types }: StartBatch, i: number): string | undefined {
   const { codes, keepOutputMs, inputs, payload, news } = detailsOf(details, i, sequences[i] as number) ?? {};
   const type = typeNames[types[i] as number];

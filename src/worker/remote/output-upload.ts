@@ -16,7 +16,7 @@ export class OutputUploader {
   private readonly send: (outputs: readonly OutputFrame[], wantsAck: boolean) => void;
   private readonly store = new OutputStore();
   private readonly waiting = new Map<number, PendingOutput>();
-  /** A batch is in flight until `left()` is called. */
+  /** True from when a batch is sent until `left()` reports that it was acknowledged. */
   private isBusy = false;
 
   constructor(system: Pick<System, "soon">, send: (outputs: readonly OutputFrame[], wantsAck: boolean) => void) {

@@ -1,6 +1,6 @@
-// The wire format between a worker and its member: a kind byte, then JSON, or binary for high-volume frames.
+// The wire format between a worker and its member: one byte for the frame's kind, then JSON (or binary for high-volume frames).
 // (R1) A malformed frame is rejected entirely, since neither end trusts the other.
-// (R2) Starts are split into frames small enough not to hold up a lease for long on a slow link.
+// (R2) A batch of starts is split into small frames, so that it can't delay a lease renewal for long on a slow link.
 
 import { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import { PawlError } from "../../base/errors.ts";

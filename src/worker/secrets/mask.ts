@@ -4,7 +4,7 @@
 
 import type { OutputSink, OutputStream } from "../executor.ts";
 
-/** A prefix this short reveals nothing useful about a secret. */
+/** The longest prefix of a secret that may stay unmasked. So few characters reveal nothing useful. */
 const SHOWN_MAX_CHARS = 3;
 
 type Needle = { readonly text: string; readonly mask: string };
@@ -28,7 +28,7 @@ export class Mask {
     return utf8(shown + this.end(held));
   }
 
-  /** Splits the text into a masked part and a suffix to hold back (M1). It is scanned only once per needle. */
+  /** Splits the text into a masked part and a suffix to hold back (M1). The text is scanned only once per needle. */
   cut(text: string): { readonly shown: string; readonly held: string } {
     const offsets = this.needles.map((needle) => text.indexOf(needle.text));
     let shown = "";

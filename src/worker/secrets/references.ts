@@ -3,7 +3,7 @@
 import { limits } from "../../limits.ts";
 import { unprocessable } from "../payload.ts";
 
-/** Returns a secret's value. Throws PawlError("unprocessable") with its name if it is unavailable. */
+/** Returns a secret's value. If the secret is unavailable, throws a PawlError("unprocessable") that names it. */
 export type SecretOf = (name: string) => string;
 
 /** A stand-in for validating a payload without reading its secrets. */
@@ -44,7 +44,7 @@ const SECRET_FIELDS: Readonly<Record<string, readonly string[]>> = {
   container: ["env", "registry"],
 };
 
-/** For other job types, the handler decides what `$secret` means. */
+/** Whether Pawl resolves secret references for this job type. If not, the job's handler decides what `$secret` means. */
 export function supportsSecrets(jobType: string): boolean {
   return Object.hasOwn(SECRET_FIELDS, jobType);
 }

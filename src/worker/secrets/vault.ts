@@ -11,7 +11,7 @@ export const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 const FORMAT_VERSION = "1";
 
-/** `id` is a prefix of the key's fingerprint in the state. The state machine rejects secrets with any other id. */
+/** `id` is a prefix of the key's fingerprint, which the state records. The state machine rejects secrets with another key id. */
 type Key = { readonly id: string; readonly bytes: Uint8Array };
 
 export class Vault {

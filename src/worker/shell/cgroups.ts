@@ -15,7 +15,7 @@ const table = processTable("linux");
 const PROBE_TIMEOUT_MS = 2_000;
 
 export class Cgroups {
-  /** Named after this process's PID and start time, so it stays unique even if the PID is reused. */
+  /** The parent of the commands' cgroups. Its name has this process's PID and start time, so it is unique despite PID reuse. */
   private readonly folder: string;
   private made = 0;
 
@@ -75,7 +75,7 @@ export function cpuMsOf(group: string): number | undefined {
   return usec === undefined ? undefined : Math.round(Number(usec) / 1_000);
 }
 
-/** Also removes nested cgroups that the command created. A cgroup that still has a process stays. */
+/** Removes a cgroup and any that the command nested inside it. A cgroup that still contains a process is left in place. */
 export function removeCgroup(group: string): void {
   if (!OWN.test(group)) return;
   try {

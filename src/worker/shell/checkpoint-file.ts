@@ -1,4 +1,4 @@
-// The $PAWL_CHECKPOINT file, where a command saves its progress and finds the previous attempt's.
+// The $PAWL_CHECKPOINT file, where a command saves its progress and reads what the previous attempt saved.
 
 import fs from "node:fs";
 import { limits } from "../../limits.ts";

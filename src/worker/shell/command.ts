@@ -17,7 +17,7 @@ export type ShellCommand = {
   readonly stdin: string | undefined;
 };
 
-/** `home` is the home directory of the user the command will run as. Defaults to this process's user. */
+/** `home` is the home directory of the user the command will run as. It defaults to the home of this process's user. */
 export function parseCommand(payload: unknown, secretOf: SecretOf = uncheckedSecret, home?: string): ShellCommand {
   const { argv, command, env = {}, cwd = os.tmpdir(), stdin } = payloadFields(payload, "shell");
   if ((argv === undefined) === (command === undefined)) throw unprocessable("payload.argv", "set either argv or command");
@@ -58,7 +58,7 @@ export function refusePlaces(payload: unknown): void {
   }
 }
 
-/** Expands "~" to the job's home directory, or else to that of this process's user, as under cron. */
+/** Expands a leading "~" to `home`. If `home` is undefined, uses the home directory of this process's user, as cron would. */
 function expandHome(cwd: string, home: string | undefined): string {
   return /^~(?:\/|$)/.test(cwd) ? `${home ?? processUser().homedir}${cwd.slice(1)}` : cwd;
 }

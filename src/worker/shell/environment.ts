@@ -1,5 +1,5 @@
 // Builds a command's environment from cron's defaults, the job's variables and the PAWL_* variables.
-// (V1) Only PATH and TZ are inherited from this process, and only TZ if the command runs as another user.
+// (V1) A command inherits only PATH and TZ from this process. If it runs as another user, it inherits only TZ.
 
 import fs from "node:fs";
 import os from "node:os";
@@ -56,7 +56,7 @@ function alertVariables({ news, executionId }: RunContext): Environment {
   return { PAWL_TEXT: text, PAWL_DETAILS: details, PAWL_TITLE: title, PAWL_SEVERITY: severity, PAWL_EVENTS: events };
 }
 
-/** A container may run under a uid that has no passwd entry. */
+/** Returns this process's user. Falls back to the uid and $HOME, because in a container the uid may have no passwd entry. */
 export function processUser(): Pick<os.UserInfo<string>, "username" | "homedir"> {
   try {
     return os.userInfo();

@@ -1,5 +1,6 @@
-// Kills every process that a run started, even if it was detached or reparented.
-// (E1) A run has ended when its cgroup was used and is empty or, without one, when a complete scan finds none of its processes.
+// Kills every process that a run started, including detached and reparented processes.
+// (E1) A run that used a cgroup has ended when the cgroup is empty. Any other run has ended when a complete scan finds none of its
+//      processes.
 // - A process is signalled only right after a scan has shown that it belongs to the run.
 // - Runs share scans. Each scan is followed by a pause ten times its duration, up to a cap.
 
@@ -14,7 +15,7 @@ type PendingKill = { readonly untilMs: number; readonly resolve: (hasEnded: bool
 
 const PAUSE_FACTOR = 10;
 const PAUSE_MAX_MS = 50;
-/** How long the kernel takes to kill a process. A busy machine takes longer. */
+/** The minimum delay before scanning again: about the time the kernel needs to kill a process on a machine that isn't busy. */
 const RESCAN_MS = 1;
 
 export class Endings {

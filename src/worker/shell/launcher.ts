@@ -1,5 +1,5 @@
-// Builds the wrapper shell that waits for the go-ahead and then execs a command. For another user, the shell changes directory itself, so
-// that user's permissions apply.
+// Builds the wrapper shell that waits for this process's go-ahead and then execs a command. If the command runs as another user, the
+// wrapper changes to the working directory itself, so that the user's own permissions are checked.
 
 import fs from "node:fs";
 import type { SpawnOptions } from "node:child_process";
@@ -21,7 +21,7 @@ export function launcherFor({ argv, cwd }: ShellCommand, cgroup: string | undefi
   return { argv: ["-c", OTHER_USER_LAUNCHER, "sh", cwd, ...argv], options: { cwd: "/", uid: account.uid, gid: account.gid } };
 }
 
-/** Another user's process can't join its cgroup itself. If this fails, descendants are found by session, parent or environment. */
+/** Moves another user's process into its cgroup, which it can't join itself. On failure, process-tree.ts finds its children. */
 export function enterCgroup(pid: number, cgroup: string | undefined, account: Account | undefined): boolean {
   if (account === undefined || cgroup === undefined) return false;
   try {

@@ -1,6 +1,6 @@
-// Enforces commands' memory limits by polling their cgroups. The kernel's limit would need a cgroup tree with no other processes in it, not
-// even this one.
-// (M1) Shared memory counts once. Measuring that (PSS) is slow, so it is done only when the RSS total exceeds the limit.
+// Enforces commands' memory limits by polling their cgroups. Having the kernel enforce them would require a cgroup tree that contains no
+// other processes, not even Pawl's own.
+// (M1) Shared memory is counted once, using PSS. Reading PSS is slow, so it is read only when the RSS total exceeds the limit.
 // - All commands share one timer. A poll stops after a few milliseconds, and the next resumes where it left off.
 
 import path from "node:path";
@@ -62,7 +62,7 @@ export class MemoryWatch {
   }
 }
 
-/** Results up to `maxKib` may count shared memory more than once. */
+/** Returns a cgroup's memory usage. A value within `maxKib` may be an overestimate that counts shared memory more than once. */
 function usedKib(group: string, maxKib: number): number {
   const pids = readProcFile(procsFile(group))
     .split("\n")

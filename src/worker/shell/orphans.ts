@@ -1,6 +1,6 @@
 // Kills the commands that this node's previous process left running, according to its journal (H6h).
-// (L1) A recorded session is killed only if its leader has the recorded start time or, if the leader is gone, a member has the recorded ids
-//      in its environment. A PID reused by an unrelated process is left alone.
+// (L1) A recorded OS session is killed only if the session leader has the recorded start time. If the leader is gone, a process in the
+//      session must have the recorded ids in its environment. An unrelated process that reused the PID is left alone.
 
 import path from "node:path";
 import type { System } from "../../system.ts";
@@ -37,7 +37,7 @@ export function killLeftovers(journal: Journal, table: ProcessTable, system: Sys
   return { killed: idsOf(false), living: idsOf(true) };
 }
 
-/** Checks a journal record against the live processes (L1). `members` are those now in the session with the recorded id. */
+/** Checks a journal record against the live processes (L1). `members` lists the PIDs that are now in the recorded session. */
 function runOf(record: CommandRecord, members: readonly number[], table: ProcessTable): Endable {
   const { group, executionId, startedAt } = record;
   const tokens = members
@@ -48,6 +48,6 @@ function runOf(record: CommandRecord, members: readonly number[], table: Process
   const token = record.token === "" ? (tokens[0] ?? "") : record.token;
   const first = table.read(group);
   const isOurs = first === undefined ? tokens.includes(token) : first.startedAt === startedAt;
-  // The cgroup is killed separately. Processes may have escaped it, so it can't prove that the run has ended.
+  // Omit the cgroup, which is killed separately. Processes may have escaped, so an empty cgroup doesn't prove that the run ended.
   return { session: isOurs ? group : undefined, startedAt, executionId, token, cgroup: undefined };
 }

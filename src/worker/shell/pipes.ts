@@ -20,7 +20,7 @@ const INITIAL_PIPES = 16;
 const PIPE_MODE = "622";
 const INPUT_MODE = 0o644;
 const OTHERS_MODE = 0o1730;
-/** A file with the path of the results folder, if that is separate. */
+/** The name of a file that records where the results folder is, when results aren't kept in the pipes folder. */
 const RESULTS = "results";
 
 export class Pipes {
@@ -34,7 +34,7 @@ export class Pipes {
   /** `folder` must be private to this node, and is wiped first. `account` is set if commands run as another user. */
   constructor(folder: string, account?: Account, platform: NodeJS.Platform = process.platform) {
     this.folder = folder;
-    // On macOS, kqueue doesn't report that a named pipe's last writer has closed it, so every command would wait out the grace period.
+    // Avoid named pipes on macOS: kqueue doesn't report when their last writer closes, so every command would wait out the grace period.
     this.areRefused = platform === "darwin";
     fs.rmSync(folder, { recursive: true, force: true });
     fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
@@ -99,7 +99,7 @@ export function removeResults(folder: string): void {
   if (fs.existsSync(note)) fs.rmSync(fs.readFileSync(note, "utf8"), { recursive: true, force: true });
 }
 
-/** systemd's runtime directory, if jobs can traverse it. An unlistable folder in /tmp would make a job's `find /tmp` fail. */
+/** systemd's runtime directory, if jobs can enter it. Preferred to /tmp, where an unlistable folder breaks a job's `find`. */
 export function runtimeFolder(): string | undefined {
   const folder = process.env["RUNTIME_DIRECTORY"];
   const stats = folder ? fs.statSync(folder, { throwIfNoEntry: false }) : undefined;

@@ -1,9 +1,9 @@
 // Works out which processes belong to which run of a command.
 // (F1) A process belongs to a run if it is in the run's session or its parent belongs to the run. Orphans are reparented to this node or
-//      one of its ancestors, and identified by their environment. Only a cgroup can catch a process that escapes all three.
-// (F2) Once a process belongs to a run, it always does. Unrelated processes are skipped for a second, too short for PID reuse.
-// (F3) A process that exits mid-scan may leave an unlisted child, so the scan repeats, up to a limit since unrelated processes exit all the
-//      time. A process in the middle of exec can't be identified, which makes the scan incomplete.
+//      one of its ancestors, and identified by their environment. Only a cgroup can catch a process that evades all three checks.
+// (F2) Once a process belongs to a run, it always does. An unrelated PID is skipped for a second, too short a time for it to be reused.
+// (F3) A process that exits mid-scan may leave an unlisted child, so the scan repeats. Repeats are limited, since unrelated processes exit
+//      all the time. A process in the middle of exec can't be identified, which makes the scan incomplete.
 
 import type { System } from "../../system.ts";
 import type { Process, ProcessTable } from "./processes.ts";
@@ -17,10 +17,10 @@ export type Run = {
   readonly token: string;
 };
 
-/** The minimum interval between full rescans. It grows so that they take at most a tenth of the time. */
+/** The minimum interval between full rescans. The actual interval grows so that rescans take at most a tenth of the time. */
 const RESCAN_MS = 1_000;
 const RESCAN_FACTOR = 10;
-/** After this long, an unidentified process must be hidden from this user or have cleared its environment. */
+/** How long to keep trying to identify a process. After that, its environment is assumed to be cleared or hidden from us. */
 const IDENTIFY_TIMEOUT_MS = 250;
 const PASSES_MAX = 4;
 
@@ -43,7 +43,7 @@ export class Families {
   private hasOneEnded = false;
   private isOneUntold = false;
 
-  /** `sought` is where to look for orphans. An earlier node's orphans went to its ancestors, which could be any process. */
+  /** `sought` is where to look for orphans. Use "everywhere" for an earlier node's orphans, which any process may have adopted. */
   constructor(table: ProcessTable, system: System, sought: "here" | "everywhere" = "here") {
     this.table = table;
     this.system = system;
@@ -130,7 +130,7 @@ export class Families {
     return typeof ids === "object" ? this.byIds.get(runKey(ids)) : ids;
   }
 
-  /** A session leader with a different start time is an unrelated process that reused the PID. */
+  /** Finds the run that owns a process's session. A session leader with the wrong start time reused the PID, so it has no run. */
   private sessionOf(pid: number, { session, startedAt }: Process): Run | undefined {
     const run = this.bySession.get(session);
     if (run === undefined || pid !== session || startedAt === run.startedAt) return run;

@@ -61,7 +61,7 @@ const procTable: ProcessTable = {
   },
   idsOf(pid) {
     const environ = (): string => readProcFile(`/proc/${pid}/environ`);
-    // During exec, a process has neither an environment nor arguments.
+    // If the environment is empty, check the arguments too: a process in the middle of exec has neither.
     const text = environ() || (readProcFile(`/proc/${pid}/cmdline`) && `\0${environ()}`);
     if (text === "") return Number(statOf(pid)?.[field.flags]) & PF_KTHREAD ? undefined : "untold";
     const executionId = valueIn(`\0${text}`, EXECUTION);

@@ -1,4 +1,4 @@
-// A rolling upgrade from an older build (`--from DIR`). Nodes are killed and restarted one by one, and the second is rolled back for a
+// A rolling upgrade from an older build (`--from DIR`). Nodes are killed and restarted one by one, and the second node is rolled back for a
 // while, as a cautious operator might do.
 
 import { root } from "../../support/processes.ts";

@@ -1,4 +1,4 @@
-// Shared by the tests of other schedulers' formats.
+// Helpers for the tests that import other schedulers' formats.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

@@ -1,5 +1,5 @@
-// The builds that recorded calls run against. A released commit uses one process per command. The current code runs commands in-process,
-// which is a hundred times faster.
+// The builds of Pawl that the compatibility calls run against. A released build spawns a process per command. The current code runs
+// commands in-process, which is a hundred times faster.
 
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -25,7 +25,7 @@ export async function releasedBuild(folder: string): Promise<Build> {
   };
 }
 
-/** For long scripts: the release's own commands run in this process. Its node is still a process of its own. */
+/** Returns a released build whose CLI runs in this process, to speed up long scripts. Its node is a separate process. */
 export async function releasedBuildInProcess(folder: string): Promise<Build> {
   const url = pathToFileURL(join(folder, "dist", "cli", "program.js")).href;
   const { run: program } = (await import(url)) as { run: NonNullable<RunOptions["program"]> };

@@ -132,7 +132,7 @@ async function callRows(world: World, rows: readonly Row[]): Promise<void> {
   }
 }
 
-/** Returns "" for output that isn't JSON, because human-readable text may change. */
+/** Parses JSON output. Returns "" for any other output, because human-readable text may change between releases. */
 function jsonIn(text: string): unknown {
   try {
     return JSON.parse(text);

@@ -1,4 +1,4 @@
-// A program written for the first release that embeds a node, with every option, a handler and a plugin. Never change its code.
+// A program that embeds a node using every option, a handler and a plugin. It was written for the first release, so never change it.
 
 import type { Client, ClientOptions, EmbeddedNode, EmbedOptions, ErrorCode, Handler, HandlerContext, Outcome, Plugin } from "pawl";
 

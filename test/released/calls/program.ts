@@ -1,5 +1,5 @@
-// A program written for the first release that uses every client function, option and type. It must still compile with the current types
-// and run against a current node, so never change its code.
+// A program that uses every client function, option and type of the first release. It must still compile with the current types and run
+// against a current node, so never change its code.
 
 import type {
   CancelledExecution,
@@ -195,7 +195,7 @@ async function* paused(): AsyncGenerator<Uint8Array> {
   yield Buffer.from('{"status":"paused","job_id":"x"}');
 }
 
-/** Uses a custom transport, to record the requests it receives and how its responses and errors are handled. */
+/** Records the requests that the client sends to a custom transport, and how the client handles responses and errors. */
 async function callByItself({ createClient, TransportError: Failure }: Package, keep: Keep): Promise<void> {
   const sent: TransportRequest[] = [];
   const transport: Transport = {

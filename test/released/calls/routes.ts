@@ -10,7 +10,7 @@ type Row = {
   readonly as?: string;
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>> | undefined;
-  /** Wait for the latest run of these jobs to end first. */
+  /** Jobs whose latest run must end before this call is made. */
   readonly after?: readonly string[];
 };
 
@@ -159,7 +159,7 @@ const others: readonly Row[] = [
   { call: "DELETE /api/v1/nodes" },
 ];
 
-/** Response headers whose values programs rely on. For those in `presenceHeaders`, only their presence is recorded. */
+/** Response headers whose values are recorded, because programs rely on them. `presenceHeaders` need only be present. */
 const valueHeaders = ["content-type", "link", "allow"];
 const presenceHeaders = ["pawl-applied-index", "pawl-staleness-ms", "retry-after", "www-authenticate"];
 
@@ -183,7 +183,7 @@ export async function callRoutes(world: World): Promise<void> {
   await callEvents(world);
 }
 
-/** Ignores the contents of a backup and the order of the job list. */
+/** Returns the body in a form that can be compared, ignoring a backup's contents and the order of the job list. */
 function comparableBody(call: string, body: unknown): unknown {
   if (call.endsWith("/backup")) return typeof body;
   if (call !== `GET ${jobs}`) return body;

@@ -7,7 +7,7 @@ import { TOKEN, until } from "../../support/processes.ts";
 import { DatedNode } from "../dated.ts";
 import { normalize } from "./normal.ts";
 
-/** A Saturday. By the node's clock, all calls happen within half an hour of this time. */
+/** The fake time at which the node starts, on a Saturday. All calls happen within the next half hour. */
 export const calledAtMs = Date.parse("2026-11-21T09:30:00Z");
 const SPAN_MS = 30 * 60_000;
 const ENDED_MAX_MS = 30_000;

@@ -12,7 +12,7 @@ import { folderOf, recorded, versions, type Version } from "../versions.ts";
 import { namedCalls, playCommands, type Answers, type NamedCall } from "./play.ts";
 import { commandIn, commandsOf } from "./released.ts";
 
-/** Leaves out the calls that need a command or a flag of a later release. */
+/** Returns the calls that this release supports, leaving out those that need a newer command or flag. */
 function callsOf(version: Version): readonly NamedCall[] {
   const own = commandsOf(version);
   const all = new Map(versions.flatMap((each) => [...commandsOf(each)]));

@@ -2,10 +2,10 @@
 
 import { recorded, type Version } from "../versions.ts";
 
-/** Version 1's commands are all in calls/commands.ts. */
+/** The first version that has a commands.json. Version 1's commands are covered by calls/commands.ts instead. */
 export const FIRST_RECORDED = 2;
 
-/** Flags by command, such as "job add". */
+/** Maps each of a release's commands, such as "job add", to its flags. */
 export function commandsOf(version: Version): ReadonlyMap<string, readonly string[]> {
   const answers = Object.entries(recorded(version, "answers") as Readonly<Record<string, object>>);
   return new Map(

@@ -1,17 +1,17 @@
-// Every command as a script calls it: in the ordinary case, and with empty input, a missing name or nothing to do.
-// A release is recorded with the calls whose command and flags it has. Add calls freely, but don't change one that is recorded.
+// Calls every command as a script would: in the ordinary case, and with empty input, a missing name or nothing to do. Each release's
+// recording includes only the calls that it supports. Add calls freely, but never change a recorded call.
 
 export type Call = {
   /** The arguments after `pawl`, with single quotes for grouping. `{saved}` comes from `save`; see also `World.filled()`. */
   readonly line: string;
   readonly input?: string;
-  /** Waits until this job's newest run has ended. Put it on a command that every release has. */
+  /** A job whose latest run must end before this call. Set this only on commands that every release has. */
   readonly after?: string;
-  /** The field of the output that later calls need. */
+  /** The output field to save. Later calls refer to its value as `{saved}`. */
   readonly save?: string;
-  /** `text`: called without --json, and the text is compared. `code`: the output depends on the machine or on timing. */
+  /** "text" omits --json and compares the text. "code" compares only the exit code, for output that varies between runs. */
   readonly compare?: "text" | "code";
-  /** Runs without a server or token, so the CLI must discover them in this home folder (see play.ts). */
+  /** The home folder in which the CLI must discover the server and token, instead of being given them (see play.ts). */
   readonly home?: "nothing" | "dev" | "dev-and-node" | "two-nodes" | "login" | "init";
 };
 
@@ -134,7 +134,7 @@ const cluster: readonly Row[] = [
   { line: "completion bash", compare: "code" }, "completion tcsh", { line: "licenses", compare: "code" },
   `start ${CONFIG} --check`, "worker --join {api} --slots none",
   { line: "worker --join {api} --name idle --exit-when-idle 1s", compare: "code" },
-  // These would change the machine or start a cluster, so only their refusals are recorded.
+  // These commands would change the machine or start a cluster, so they are only called with invalid arguments.
   "uninstall --no-such-flag", "worker install --no-such-flag", "worker check --only nothing -- true",
 ];
 

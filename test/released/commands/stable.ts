@@ -6,9 +6,9 @@ const UNSTABLE: ReadonlySet<string> = new Set([
   "operation_id", "id", "token", "link", "number", "hash", "previous", "head", "memory_mb", "peak_memory_mb",
   "text", "next_step", "notes", "runs", "where", "schedule_text",
 ]);
-/** Lists that may grow. */
+/** List fields that are compared as sets, so that later releases may add items. */
 const SETS: ReadonlySet<string> = new Set(["may", "may_everywhere"]);
-/** Matches times that are an hour or whole days after a call. Calls happen between 09:30 and 10:00. */
+/** Matches timestamps that lie one hour, or a whole number of days, after a call. Calls happen between 09:30 and 10:00. */
 const AFTER_CALL = /^\d{4}-\d\d-\d\dT(?:09|10):[345]/;
 
 /** Parses JSON, or NDJSON as an array. Returns undefined for any other text. */

@@ -12,7 +12,7 @@ const YEAR_MS = 365 * 24 * HOUR_MS;
 const RETENTION_DAYS = 400;
 /** The range of uptime between two power cuts. */
 const ON_MS = [4_000, 16_000] as const;
-/** The clock's error after a boot, in ms, for each kind of clock. */
+/** For each kind of clock, a function that returns how far off it is after a boot, in ms. */
 const clocks = {
   "of a battery": () => 0,
   "from 1970": (trueMs: number) => -trueMs,

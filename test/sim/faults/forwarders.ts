@@ -1,5 +1,5 @@
-// Faults in a port forwarder, proxy or firewall, which drops connections and fails new ones while the nodes stay up. Refusals in both
-// directions are false evidence that a node has exited.
+// Simulates a faulty port forwarder, proxy or firewall that drops connections and rejects new ones while the nodes stay up. When it refuses
+// connections in both directions, a live node appears to have exited.
 
 import type { SimNode } from "../node.ts";
 import type { DialFailure } from "../sockets.ts";

@@ -18,7 +18,7 @@ const SYSTEMD = "/usr/lib/systemd/systemd";
 const PATH = "/usr/local/bin:/usr/sbin:/usr/bin";
 const BOOT = join(import.meta.dirname, "boot.sh");
 const ENTER = `--all env -i -C /root HOME=/root PATH=${PATH}`;
-/** Copies to a machine's home folder, `scp [-FLAGS] FILE... MACHINE:`, or fetches a program, `scp MACHINE:PATH FILE`. */
+/** A stub for scp. `scp [-FLAGS] FILE... MACHINE:` copies to a home folder; `scp MACHINE:PATH FILE` fetches a program. */
 const SCP = `case $1 in -*) shift;; esac
 case $1 in *:*) ssh "\${1%%:*}" cat "\${1#*:}" > "$2" && chmod +x "$2"; exit;; esac
 for target; do :; done
@@ -47,7 +47,7 @@ export class Lan {
   private mailbox = (): string => "";
   private network = 0;
 
-  /** `machines`: addresses in 10.0.0.0/24, by name. The mail server is mail.example.com:587. */
+  /** Starts the machines, and a mail server at mail.example.com:587. `machines` maps names to addresses in 10.0.0.0/24. */
   async start(machines: Readonly<Record<string, string>>): Promise<void> {
     const { cert, private: key } = await generate([{ name: "commonName", value: "mail.example.com" }], {
       keyType: "ec",
@@ -93,7 +93,7 @@ export class Lan {
     writeFileSync(this.path(machine, `/usr/local/bin/${name}`), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   }
 
-  /** Runs a line in a shell of the machine, in root's home. */
+  /** Runs a shell command on the machine, in root's home folder. */
   type(machine: string, line: string): Promise<LanOutput> {
     const argv = ["-t", String(this.pids.get(machine)), ...ENTER.split(" "), "sh", "-c", `exec 2>&1 </dev/null; ${line}`];
     return new Promise((resolve) => {
@@ -157,7 +157,7 @@ function ip(pid: number, ...commands: readonly string[]): void {
   execFileSync("nsenter", ["-t", String(pid), "--net", "ip", "-batch", "-"], { input: commands.join("\n"), env: { PATH } });
 }
 
-/** Undefined for a process that has ended. */
+/** Returns a process's network namespace, or undefined if the process has ended. */
 function networkOf(pid: string): string | undefined {
   try {
     return readlinkSync(`/proc/${pid}/ns/net`);

@@ -1,4 +1,5 @@
-// The test network's mail server, which also keeps its namespace alive. Prints each email as a JSON line, and exits when stdin closes.
+// The test network's mail server. Its process also keeps the network namespace alive. It prints each email as a JSON line, and exits when
+// stdin closes.
 
 import { text } from "node:stream/consumers";
 import { SMTPServer } from "smtp-server";

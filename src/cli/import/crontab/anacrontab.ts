@@ -1,5 +1,5 @@
-// Reads an anacrontab. Its lines have a period in days but no time of day, so each job gets the time at which anacron starts it on a
-// machine that is always on. The default misfire policy then does anacron's other job: it catches up once after an outage.
+// Reads an anacrontab. Its lines have a period in days but no time of day, so each job gets the time at which anacron would start it on a
+// machine that is always on. Like anacron, the default misfire policy catches up once after an outage.
 
 import { formatDuration } from "../../../base/time.ts";
 import type { NewJob } from "../../../client/index.ts";
@@ -14,10 +14,10 @@ import { idOfName } from "../derive-ids.ts";
 /** When anacron starts, in minutes after midnight, and the longest random delay. */
 type AnacronStart = { readonly startMinutes: number; readonly randomMinutes: number };
 
-/** Debian's timer first starts anacron at 07:30. Where START_HOURS_RANGE exists, cron.hourly starts it at one minute past. */
+/** Debian first starts anacron at 07:30. With START_HOURS_RANGE, cron.hourly starts it one minute into the range instead. */
 const USUAL_START_MINUTES = 7 * 60 + 30;
 const DAY_MINUTES = 24 * 60;
-/** Periods count from a fixed day, so the result doesn't depend on when a file is imported. */
+/** Periods are measured from this fixed day, so the result doesn't depend on when a file is imported. */
 const FIRST_DAY = "2024-01-01";
 const days: ReadonlyMap<string, string> = new Map([
   ["1", "* * *"],

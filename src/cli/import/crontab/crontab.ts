@@ -149,7 +149,7 @@ class Reader {
     this.jobs.push({ ...origin, job, hasDefaultZone });
   }
 
-  /** Schedule kinds that earlier releases didn't support are part of the hash, so they can't take an existing job's id. */
+  /** Derives the id. For schedule kinds that older releases rejected, the kind is hashed too, to avoid clashing with existing ids. */
   private idOf(time: readonly string[], user: string, written: string): string {
     const { run, input } = withInput(written);
     const kind = /^@(?:reboot$|every |(?=\d))/i.exec(time[0] ?? "")?.[0].toLowerCase() ?? (time.length > 5 ? "more fields" : "");

@@ -59,7 +59,7 @@ export function withoutOptions(text: string): { readonly command: string; readon
   return { command: text.slice(options.length), isSingle: options.includes("s") };
 }
 
-/** As in cron, text after the first unescaped % is stdin, later ones are newlines, and \% is a literal percent sign. */
+/** Splits off stdin as cron does: it starts after the first unescaped %. Each later % is a newline, and \% is a literal %. */
 export function withInput(command: string): CronCommand {
   const parts = [""];
   for (let at = 0; at < command.length; at++) {

@@ -8,7 +8,7 @@ import { scheduleInWords } from "../../../schedule/words.ts";
 import { cronListOf, isAffectedByDst, reasonIn, stepped, unreadable, windowOf, zoneField } from "../cron-fields.ts";
 import type { Fields } from "../unknown-values.ts";
 
-/** The meaning of the extra field in a six-field line. A seven-field line has both. */
+/** The meaning of the extra field in a six-field line. A seven-field line has both seconds and years. */
 export type SixthField = "seconds" | "years";
 
 export type CronTimeOptions = {
@@ -46,7 +46,7 @@ export function cronScheduleOf(time: readonly string[], { timezone, sixth, seed,
   const clock = sixth === undefined ? undefined : dstAffectedTimes(exact.slice(-5), timezone);
   const isRobfig = sixth === "seconds" && time.length < 7;
   if (clock !== undefined && !isRobfig) note(OWN_DST_RULES);
-  // robfig/cron runs at every instant whose local time matches.
+  // Match robfig/cron, which drops a time that DST skips and runs twice at a time that DST repeats.
   const dst = isRobfig && clock?.elapsed === false ? { dst: { gap: "skip", overlap: "both" } } : {};
   return { cron: exact.join(" "), ...zoneField(timezone), ...dst, ...window };
 }
@@ -61,7 +61,7 @@ export function wrapsAround(time: readonly string[]): boolean {
 function partsOf(time: readonly string[], sixth: SixthField | undefined): { readonly fields: readonly string[]; readonly year: string } {
   const hasYear = time.length === 7 || (time.length === 6 && sixth === "years");
   const fields = hasYear ? time.slice(0, -1) : time;
-  // Quartz counts weekdays from 1. Add a seconds field, because the API rejects ambiguous weekdays only with six fields.
+  // Quartz numbers weekdays from 1, not 0. Add a seconds field, because the API checks for this ambiguity only with six fields.
   const isQuartzLike = time.length === 6 && hasYear && fields.includes("?");
   return { fields: isQuartzLike ? ["0", ...fields] : fields, year: hasYear ? (time.at(-1) ?? "*") : "*" };
 }
@@ -110,8 +110,8 @@ function resolveRandom(fields: readonly string[], seed: string): string[] {
 }
 
 /**
- * Cron treats a time as fixed unless its minute or hour starts with a star. A fixed time runs after an hour that DST skips, and once in a
- * repeated hour. Pawl doesn't treat steps as fixed, so they are expanded to lists where that matters.
+ * Expands steps to lists where DST matters, so that Pawl treats the times as fixed. Cron does so unless the minute or hour starts with a
+ * star. A fixed time runs late if DST skips it, and only once if DST repeats it.
  */
 function asFixedTimes(fields: readonly string[], timezone: string): readonly string[] {
   const [minute = "", hour = "", ...days] = fields;
@@ -131,7 +131,7 @@ function dstAffectedTimes([minute, hour]: readonly string[], timezone: string): 
   }
 }
 
-/** Six-field tools match either day field unless one is exactly "*". Pawl checks only for a leading "*", so expand it to a range. */
+/** Expands a day field's leading "*" to a range, so a match on either day field is enough, as in six-field cron tools. */
 function withEitherDay(fields: readonly string[]): readonly string[] {
   const [date = "", month = "", weekday = ""] = fields.slice(-3);
   if ([date, weekday].some((field) => /^(?:[*?]|\*\/1)$/.test(field))) return fields;

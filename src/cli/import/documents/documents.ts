@@ -64,7 +64,7 @@ function valuesIn(text: string, name: string): Values {
         try {
           return { line, value: plainValue(node.toJS(document, { maxAliasCount: ALIASES_MAX })) };
         } catch (error) {
-          // Bad merges and excess aliases only surface here. Unresolved aliases were already reported by the check.
+          // Bad merges and excess aliases only surface here. Skip unresolved aliases, which `check` has already reported.
           const why = /alias count/.test(messageOf(error)) ? TOO_MANY_ALIASES : messageOf(error);
           if (check.problems.size === 0 || !why.startsWith("Unresolved alias")) check.refuse(node.range?.[0] ?? 0, why);
           return [];
@@ -81,7 +81,7 @@ function itemsOf({ contents }: Document): readonly Node[] {
   const kind = wrapper?.get("kind");
   const isList = kind === "List" || kind === "CronJobList";
   const items = isList ? wrapper?.get("items") : (wrapper?.get("Rules") ?? wrapper?.get("Schedules") ?? contents);
-  // The Kubernetes API names the kind once, on the list.
+  // The Kubernetes API sets `kind` only on the list, so add it to each item.
   for (const item of kind === "CronJobList" && isSeq(items) ? items.items.filter(isMap) : []) {
     item.set("kind", "CronJob");
     item.set("apiVersion", "batch/v1");
@@ -90,7 +90,7 @@ function itemsOf({ contents }: Document): readonly Node[] {
   return contents === null || (isScalar(contents) && contents.value === null) ? [] : [contents as Node];
 }
 
-/** Converts bigints back to numbers. Integers are parsed as bigints so the check can detect lost precision. */
+/** Converts bigints back to numbers. Integers are parsed as bigints so that yaml-check.ts can detect lost precision. */
 function plainValue(value: unknown): unknown {
   if (typeof value === "bigint") return Number(value);
   if (Array.isArray(value)) return value.map(plainValue);

@@ -44,7 +44,7 @@ export class JsonValues {
     // Use an index, because iterating over bytes is ten times slower.
     for (let at = 0; at < piece.length; at++) {
       const byte = piece[at] as number;
-      // Fast path for most bytes, which large lists depend on.
+      // Most bytes take this fast path, which keeps large imports quick.
       if (isInside && plainBytes[byte] === 1) {
         out[length++] = byte;
         continue;

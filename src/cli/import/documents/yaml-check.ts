@@ -5,7 +5,7 @@ import type { Alias, Document, LineCounter, Node, Pair, Scalar, YAMLError } from
 import { limits } from "../../../limits.ts";
 import { FREE_FIELDS, scalarIssue, notFinite } from "./yaml-scalars.ts";
 
-/** `height` is undefined while the anchor's own value is being read. */
+/** `height` is the nesting depth of the anchored value. It is undefined while that value is still being read. */
 type Anchor = { height: number | undefined; isUsed: boolean; readonly offset: number; readonly mayBeText: boolean };
 
 const JSON_TAG = /^tag:yaml\.org,2002:(?:str|int|float|bool|null|map|seq|merge)$/;
@@ -101,7 +101,7 @@ export class YamlCheck {
     return height;
   }
 
-  /** Undefined for a merge key, which may repeat, and for an alias. */
+  /** Returns the key's name, or undefined for an alias or a merge key (<<). Merge keys are allowed to repeat. */
   private nameOf(key: Node, depth: number): string | undefined {
     if (isScalar(key) && key.type === "PLAIN" && key.source !== "<<") key.value = key.source;
     if (isMap(key) || isSeq(key)) {

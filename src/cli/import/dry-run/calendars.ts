@@ -21,7 +21,7 @@ export class ClusterCalendars {
     this.nowMs = nowMs;
   }
 
-  /** Returns the lines whose calendar doesn't exist, or leaves the job with no future runs. */
+  /** Returns the lines whose calendar either doesn't exist or excludes all of the job's future runs. */
   async refused(lines: readonly Line[]): Promise<RefusedLine[]> {
     const refused: RefusedLine[] = [];
     for (const line of lines) {

@@ -1,4 +1,4 @@
-// Jobs that have no times to show in a dry run: chains, alerts, and jobs that run at boot or after their last run ended.
+// Dry-run support for jobs without fixed times: chained jobs, alerts, at-boot jobs, and jobs timed from their last run's end.
 
 import { isObject } from "../../../base/values.ts";
 import type { Client, RefusedLine } from "../../../client/index.ts";

@@ -30,7 +30,7 @@ export const YEARS_AHEAD = 10;
 const MOMENT = /^(\d{4})(\d\d)(\d\d)(?:T(\d\d)(\d\d)(\d\d)(Z?))?$/i;
 const DURATION = /^\+?P(?:(\d+)W)?(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+)S)?)?$/i;
 
-/** `timezone` is used for whole days that are written in UTC. Without it, the file must name its zone. */
+/** `timezone` applies to all-day events that are written in UTC. If it is omitted, the file must name its own zone. */
 export function daysOffIn(text: string, nowMs: number, timezone?: string): FoundDays {
   const thisYear = new Date(nowMs).getUTCFullYear();
   const horizon = { from: Date.UTC(thisYear - 1, 0, 1) / DAY_MS, to: Date.UTC(thisYear + YEARS_AHEAD, 11, 31) / DAY_MS };
@@ -131,7 +131,7 @@ function firstDaysOf(
   const zone = start.isUtc ? whole.zone : IANAZone.isValidZone(tzid) ? tzid : fileZone;
   const dayOf = ({ ms, isUtc }: Moment): number => {
     const isLocal = !isUtc || zone === undefined || (start.isDate && ms % DAY_MS === 0);
-    // Occurrences keep the first one's UTC time, so after a DST change they can start an hour before midnight.
+    // Add an hour: occurrences all have the same UTC time, so after a DST change they can start an hour before local midnight.
     return Math.floor((isLocal ? ms : localOf(ms, zone) + (start.isUtc ? HOUR_MS : 0)) / DAY_MS);
   };
   const daysOf = (properties: readonly CalendarProperty[]): number[] =>

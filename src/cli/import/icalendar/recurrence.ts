@@ -1,4 +1,4 @@
-// Expands an iCalendar recurrence rule (RFC 5545, 3.3.10) into days, such as the fourth Thursday in November. Days count from 1970-01-01.
+// Expands an iCalendar recurrence rule (RFC 5545, 3.3.10), like "the fourth Thursday in November", into days since 1970-01-01.
 
 import { DAY_MS } from "../../../base/duration.ts";
 import type { PawlError } from "../../../base/errors.ts";
@@ -6,7 +6,7 @@ import type { PawlError } from "../../../base/errors.ts";
 export type RecurrenceBounds = {
   /** The day of DTSTART. */
   readonly first: number;
-  /** Earlier days may be left out. */
+  /** The first day of interest. The result may omit earlier days. */
   readonly from: number;
   readonly to: number;
   /** Returns the last day that an UNTIL value allows, or undefined if it isn't a valid date. */
@@ -129,7 +129,7 @@ function matches(day: number, { frequency, months, dates, yearDays, weekdays }: 
   );
 }
 
-/** Position 1 is the first of the span, and -1 the last. */
+/** Whether `at` is at one of these positions in the span, where 1 is the first and -1 is the last. */
 function isAmong(at: number, [begin, end]: Span, positions: readonly number[]): boolean {
   return positions.includes(at - begin + 1) || positions.includes(at - end);
 }

@@ -8,7 +8,7 @@ import { refuseEntry, safeName } from "./translation.ts";
 
 /** Flag values by name. Falsy values are omitted, and true means a flag without an argument. */
 export type AddFlags = Readonly<Record<string, string | boolean | undefined>>;
-/** Instants, or local times in the schedule's zone. */
+/** Each bound is either an absolute timestamp or a local time in the schedule's zone. */
 export type TimeWindow = { readonly start?: string | undefined; readonly end?: string | undefined };
 
 export function refuseWithAdvice(why: string, name: string, flags: AddFlags): never {

@@ -19,7 +19,7 @@ const READ = [
 /** Fields that Dkron computes or records itself. */
 const DERIVED = ["id", "success_count", "error_count", "last_success", "last_error", "dependent_jobs", "status", "next"];
 const BOUNDS = ["starts_at", "expires_at", "ephemeral"];
-/** The run time for @manually jobs, since every job needs one. Unlike a paused schedule, resuming the job won't start it. */
+/** The run time for @manually jobs, since every job needs one. A paused schedule wouldn't do: resuming would start the job. */
 const NEVER = "9999-01-01T00:00:00Z";
 const HTTP_TIMEOUT_SECONDS = 30;
 // oxfmt-ignore
@@ -115,7 +115,7 @@ function withHash(time: string, name: string): string {
     .join(" ");
 }
 
-/** A job runs on every node that has all its tags. A count, as in "web:1", limits that, and the lowest count wins. */
+/** Dkron runs a job on every node that has all the job's tags. A count, as in "web:1", caps the nodes; the lowest count wins. */
 function placeOf(wanted: Fields, { isOneNode }: TranslationOptions, note: AddNote): Fields {
   const pairs = Object.keys(wanted).map((name) => {
     const [, value = "", count = "Infinity"] = /^(.*?)(?::(\d+))?$/s.exec(textIn(wanted, name) ?? "") ?? [];
@@ -205,7 +205,7 @@ function requestOf(config: Fields, note: AddNote): Fields {
       headers: unlessEmpty(Object.fromEntries(pairs)),
       expected_status: unlessEmpty(codes),
     }),
-    // A redirect still fails, because the request didn't reach its target.
+    // Without expectCode, accept any status except a redirect, which means that the request didn't reach its target.
     status_codes: codes.length === 0 ? "200-299=ok 400-599=ok" : undefined,
     timeout: timeoutOf(textIn(config, "timeout") || String(HTTP_TIMEOUT_SECONDS)),
   };

@@ -6,10 +6,10 @@ import { refuseEntry, type AddNote } from "./translation.ts";
 
 export type GoDialect = {
   readonly tool: string;
-  /** What five fields mean, if the tool accepts them. */
+  /** How the tool reads a five-field expression. Unset if it doesn't accept five fields. */
   readonly five?: "minutes first" | "seconds first";
   readonly hasSeconds: boolean;
-  /** Version 1 of the library treats a day field like `*\/2` as cron does: both day fields must match. In version 3, one is enough. */
+  /** The robfig/cron version. With a day field like `*\/2`, version 1 needs both day fields to match, and version 3 only one. */
   readonly library: 1 | 3;
 };
 
@@ -53,7 +53,7 @@ export function inGoZone(schedule: Schedule, timezone: string | undefined, tool:
   const zone = schedule.timezone ?? timezone;
   if (zone === undefined) note(`${tool} uses its server's time zone here, which is assumed to be UTC; use --tz to change it`);
   if (zone === undefined || /^(?:Etc\/)?UTC$/.test(zone)) return { cron: schedule.cron };
-  // The library follows the clock: a skipped time doesn't run, and a repeated one runs twice.
+  // robfig/cron follows the local clock: a time that DST skips doesn't run, and a time that DST repeats runs twice.
   return { cron: schedule.cron, timezone: zone, dst: { gap: "skip", overlap: "both" } };
 }
 
@@ -75,7 +75,7 @@ function expressionOf(written: readonly string[], { tool, five, hasSeconds, libr
   const fields = items.map((own, at) => {
     const range = RANGES[at] as Range;
     if (at !== DATE && at !== WEEKDAY) return own.map((item) => withStep(item, range));
-    // Pawl requires both day fields to match only when one of them starts with a star.
+    // Put the star first, because Pawl requires both day fields to match only if one of them starts with a star.
     if (mustBothMatch) return [...own.filter(isStar), ...own.filter((item) => !isStar(item)).map((item) => withStep(item, range))];
     return own.map((item) => withStep(item.replace(/^\*/, `${range[0]}-${range[1]}`), range));
   });
@@ -85,7 +85,7 @@ function expressionOf(written: readonly string[], { tool, five, hasSeconds, libr
     .join(" ");
 }
 
-/** The library accepts a step that is larger than its range, and its open-ended weekdays stop at Saturday. */
+/** Rewrites a step for Pawl. robfig/cron allows a step larger than its range, and ends open weekday ranges at Saturday. */
 function withStep(item: string, [lowest, highest, names = ""]: Range): string {
   const [, first, last, step] = /^(\*|\w+)(?:-(\w+))?\/(\d+)$/.exec(item) ?? [];
   if (first === undefined) return item;

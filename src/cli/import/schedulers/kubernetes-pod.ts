@@ -9,7 +9,7 @@ type SecretReference = { readonly $secret: string };
 type Variables = ReadonlyMap<string, string | SecretReference>;
 
 // oxfmt-ignore
-/** Includes what Kubernetes adds to every pod by default. */
+/** The known pod fields, including those that Kubernetes adds to every pod by default. */
 const POD_FIELDS = [
   "containers", "volumes", "nodeSelector", "nodeName", "imagePullSecrets", "restartPolicy",
   "dnsPolicy", "schedulerName", "terminationGracePeriodSeconds",
@@ -24,7 +24,7 @@ const SUFFIXES: Readonly<Record<string, number>> = {
   "": 1, m: 1e-3, k: 1e3, M: 1e6, G: 1e9, T: 1e12, Ki: 2 ** 10, Mi: 2 ** 20, Gi: 2 ** 30, Ti: 2 ** 40,
 };
 
-/** Kubernetes reads YAML 1.1, which has more words for true. */
+/** Also accepts "y", "yes" and "on", which mean true in YAML 1.1, the version that Kubernetes reads. */
 export function isYamlTrue(value: unknown): boolean {
   return value === true || (typeof value === "string" && /^(?:true|y|yes|on)$/i.test(value));
 }
@@ -60,7 +60,7 @@ export function podOf(pod: Fields, note: AddNote): Fields {
   };
 }
 
-/** Every export has these fields, so only non-default values get a note. */
+/** Adds notes for pod settings that Pawl ignores. Default values get no note, because every export includes them. */
 function noteIgnored(pod: Fields, note: AddNote): void {
   const grace = textIn(pod, "terminationGracePeriodSeconds") ?? "30";
   const own = `a stopped run is killed after ${limits.killGraceMs / 1000} seconds`;
@@ -120,7 +120,7 @@ function registryOf(pod: Fields, note: AddNote): SecretReference | undefined {
   return { $secret: name };
 }
 
-/** Pawl uses one value as both limit and reservation. Using `requests` for it would kill runs that Kubernetes allowed. */
+/** Imports `limits`, not `requests`: Pawl's reservation is also a limit, so `requests` would kill runs that Kubernetes allowed. */
 function resourcesOf(resources: Fields, note: AddNote): Fields | undefined {
   const limited = recordIn(resources, "limits");
   const device = Object.keys(limited).find((name) => name.includes("/"));

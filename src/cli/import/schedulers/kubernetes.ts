@@ -58,7 +58,7 @@ export function cronJobOf(value: Fields, { serverZone }: TranslationOptions, not
   });
 }
 
-/** Without `completions`, `parallelism` is the number of pods. */
+/** Rejects a job unless it runs exactly one pod. The pod count is `completions` if set, or else `parallelism`. */
 function requireOnePod(job: Fields): void {
   const [completions, parallelism] = [textIn(job, "completions"), textIn(job, "parallelism")];
   if (parallelism === "0" || isYamlTrue(job["suspend"])) refuseEntry("its jobs start no pods (parallelism: 0, or suspend in jobTemplate)");

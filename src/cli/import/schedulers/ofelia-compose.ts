@@ -46,7 +46,7 @@ function pairsIn(value: unknown): Map<string, string> {
   return new Map(items.map((item) => [item.split("=", 1)[0] ?? "", item.replace(/^[^=]*=?/, "")]));
 }
 
-/** ofelia's image has the labels ofelia.service and ofelia.enabled built in. */
+/** Also checks the image name, because ofelia's image has the ofelia.service and ofelia.enabled labels built in. */
 function isOfelia({ fields, labels }: Service): boolean {
   return labels.get("ofelia.service") === "true" || /(?:^|\/)ofelia(?:[:@]|$)/.test(textIn(fields, "image") ?? "");
 }
@@ -82,7 +82,7 @@ function settingsOf(job: LabelledJob, service: Service, file: ComposeFile, { ver
   return settings;
 }
 
-/** Compose fills in $NAME and ${NAME} from an environment that the import doesn't have. $$ is a dollar sign. */
+/** Unescapes $$. Rejects $NAME and ${NAME}, because Compose fills them in from an environment that the import doesn't have. */
 function literal(text: string): string {
   return text.replace(/\$(\$|\{?[A-Za-z_]\w*\}?)/g, (whole) => (whole === "$$" ? "$" : refuseEntry(`it uses ${whole}; ${RESOLVED}`)));
 }

@@ -86,7 +86,7 @@ function docker(...words: readonly string[]): Fields {
   return { job_type: "shell", payload: { argv: ["docker", ...words] } };
 }
 
-/** ofelia runs commands as root, regardless of the image's default user. */
+/** The user defaults to root, because ofelia ignores the image's default user. */
 function processFlags(settings: OfeliaSettings): string[] {
   const user = `--user=${last(settings, "user") ?? "root"}`;
   return [user, ...(isOn(settings, "tty") ? ["--tty"] : []), ...flagsOf(settings, "environment", "--env")];
@@ -127,7 +127,7 @@ function requiredWords(settings: OfeliaSettings): string[] {
   return unlessEmpty(wordsOf(last(settings, "command") ?? "")) ?? refuseEntry("it has no command");
 }
 
-/** ofelia uses no shell. A quote only counts at the start of a word, and a word that starts with | < > or # takes the rest of the line. */
+/** Splits as ofelia does. Quotes count only at the start of a word, and a leading | < > or # makes the remainder one word. */
 function wordsOf(command: string): string[] {
   const words = command.matchAll(/(["'`])((?:\\.|(?!\1)[^\\])*)\1?|([|<>#].*)|((?:\\.|\S)+)/gs);
   return [...words].map(([, , quoted, rest, bare = ""]) => {

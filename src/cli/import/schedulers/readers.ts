@@ -25,14 +25,14 @@ export class OtherFormats {
     this.options = options;
   }
 
-  /** Returns false for YAML and JSON, which are read value by value. */
+  /** Reads an ofelia INI or Quartz XML file. Returns false for YAML and JSON, which go through `readValue` instead. */
   readWhole(): boolean {
     const read = isOfeliaIni(this.text) ? readOfeliaIni : isQuartzXml(this.text) ? readQuartzXml : undefined;
     read?.(this.text, this.options, this.translations);
     return read !== undefined;
   }
 
-  /** Returns false if the value isn't another scheduler's. */
+  /** Translates a value in another scheduler's format. Returns false if the format isn't recognized. */
   readValue(value: Fields, origin: SourceLine): boolean {
     const { translations, options, text, folder } = this;
     if ("job_type" in value) return false;

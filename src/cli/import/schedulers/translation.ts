@@ -1,4 +1,4 @@
-// Helpers for the scheduler readers. An entry is rejected if importing would change what runs, when or where. Other changes get a note.
+// Helpers for the scheduler readers. They reject an entry if its work, timing or placement would change, and note other changes.
 
 import { hash } from "node:crypto";
 import { isObject } from "../../../base/values.ts";
@@ -17,9 +17,9 @@ export type TranslationOptions = {
   readonly serverZone: string | undefined;
   /** Prefix for the ids of jobs whose names are unique only on one machine. */
   readonly prefix: string;
-  /** Dkron jobs whose tags have no count run on one node, not on all. */
+  /** If true, a Dkron job whose tags have no node count runs on one node instead of all matching nodes. */
   readonly isOneNode?: boolean | undefined;
-  /** Dkron's commands run as this user, unless they name one. */
+  /** The user that runs Dkron commands that don't name their own user. */
   readonly runAs?: string | undefined;
   readonly nowMs: number;
 };
@@ -75,7 +75,7 @@ export class Translations {
   }
 }
 
-/** Exports list every field, so an empty or zero value counts as absent. */
+/** Treats empty and zero values as unset, because other schedulers export every field, even unused ones. */
 export function isSet(value: unknown): boolean {
   if (Array.isArray(value)) return value.length > 0;
   return isObject(value) ? Object.keys(value).length > 0 : Boolean(value);

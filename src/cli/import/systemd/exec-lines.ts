@@ -123,7 +123,7 @@ export function parseUnitCommands(line: string, unit: SystemdUnit): UnitCommand[
       if (/[@|]/.test(prefixes)) throw unreadable(`the prefix ${/[@|]/.exec(prefixes)?.[0]} isn't supported`);
       if (program === "") throw unreadable("the program is missing");
       const hasVariables = !prefixes.includes(":");
-      // Both sh and systemd split a standalone $NAME on whitespace.
+      // Leave a standalone $NAME unquoted, so that sh splits its value on whitespace as systemd does.
       const wordOf = (word: string): Piece[] =>
         hasVariables && /^\$[A-Za-z_]\w*$/.test(word) ? [{ shell: word }] : parsePieces(word, unit, hasVariables);
       return { words: [parsePieces(program, unit, false), ...args.map(wordOf)], mayFail: prefixes.includes("-") };

@@ -133,8 +133,8 @@ function formatField(values: readonly number[], { lowest, highest }: Part): stri
 }
 
 /**
- * Builds cron's two day fields so that both must match. Cron only requires both if one field starts with `*`, which always includes Sunday
- * or the 1st. If neither day is wanted, the weekdays are restricted to weeks that don't contain the 1st.
+ * Builds cron's two day fields so that both must match. That requires one to start with `*`, which always includes Sunday or the 1st. If
+ * the event has neither, this adds the 1st, then cancels it out by limiting the weekdays to later weeks of the month.
  */
 function dayFields(days: readonly number[], isFromEnd: boolean, weekdays: readonly number[]): readonly [dates: string, weekdays: string] {
   const nameOf = (weekday: number): string => weekdayNames[weekday] ?? "";

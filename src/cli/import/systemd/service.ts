@@ -35,7 +35,7 @@ export class UnitReader {
     if (stray !== undefined) throw unreadable(`${unit.name}: expected Key=value, got ${JSON.stringify(stray.value.slice(0, 60))}`);
   }
 
-  /** Errors thrown by `read` are prefixed with the setting. */
+  /** Parses each value of a setting with `read`. Error messages are prefixed with the setting. */
   all<Value>(section: string, key: string, read: (text: string) => Value): Value[] {
     this.used.add(`${section}.${key}`);
     return unitValues(this.unit, section, key).map((text) => readSetting(key, text, read));
@@ -84,7 +84,7 @@ export function readSetting<Value>(key: string, text: string, read: (text: strin
   }
 }
 
-/** `before`: shell commands that run first. */
+/** `before` lists shell commands to run before the service's own commands. */
 export function serviceFieldsOf(service: UnitReader, before: readonly string[], note: (text: string) => void): Fields {
   const { unit } = service;
   const type = service.last("Service", "Type") ?? "simple";
@@ -113,7 +113,7 @@ export function serviceFieldsOf(service: UnitReader, before: readonly string[], 
   };
 }
 
-/** --run-as must not give a service more privileges than it had. */
+/** Throws if --run-as would give root to a service that didn't run as root. */
 export function checkRunAs(service: UnitReader, runAs: string, note: (text: string) => void): void {
   const { unit } = service;
   const valuesOf = (key: string): readonly string[] => service.all("Service", key, (text) => text);
@@ -133,7 +133,7 @@ function buildScript(setUp: readonly string[], steps: readonly UnitCommand[], cl
   const chainOf = (commands: readonly UnitCommand[]): string => commands.map(commandLineOf).join(" && ");
   const after = cleanUp.length === 0 ? [] : ["status=$?", `${chainOf(cleanUp)} && exit $status`];
   const script = [...setUp, chainOf(steps), ...after].join("; ");
-  // Unlike sh, systemd doesn't expand a * in the value of a variable.
+  // Turn off globbing with `set -f`, because systemd doesn't expand a * in the value of a variable.
   return / \$[A-Za-z_]/.test(chainOf([...steps, ...cleanUp])) ? `set -f; ${script}` : script;
 }
 
@@ -172,7 +172,7 @@ function workingDirectory(service: UnitReader): { readonly cwd: string; readonly
   return folders.at(-1) ?? { cwd: defaultCwd, change: [] };
 }
 
-/** A oneshot service is "starting" for as long as it runs. */
+/** Uses the start timeout for a oneshot service, because systemd considers it "starting" for as long as it runs. */
 function timeoutOf(service: UnitReader, type: string): Fields {
   const spanOf = (key: string): number | undefined => service.all("Service", key, timeSpanMs).at(-1);
   const [startMs, runMs] = [[spanOf("TimeoutSec"), spanOf("TimeoutStartSec")].findLast((ms) => ms !== undefined), spanOf("RuntimeMaxSec")];
@@ -180,7 +180,7 @@ function timeoutOf(service: UnitReader, type: string): Fields {
   return limitMs > 0 && limitMs < limits.timeoutMaxMs ? { timeout: formatDuration(limitMs) } : {};
 }
 
-/** If SuccessExitStatus includes a signal, the setting is reported as unused. */
+/** Converts SuccessExitStatus. Signals aren't supported, so if it lists one, the whole setting is reported as unused. */
 function exitCodesOf(service: UnitReader): Fields {
   const words = unitValues(service.unit, "Service", "SuccessExitStatus").flatMap((line) => line.split(/\s+/));
   const named = (word: string): number => (EXIT_NAMES.split(" ").includes(word) ? 64 + EXIT_NAMES.split(" ").indexOf(word) : Number.NaN);

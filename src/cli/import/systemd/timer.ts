@@ -1,5 +1,5 @@
-// Reads systemd timers with their services (systemd.timer(5)). A timer is one job, named after it. If it mixes triggers that one schedule
-// can't hold, it becomes several jobs that share a concurrency key, because systemd never runs a service twice at once.
+// Reads systemd timers with their services (systemd.timer(5)). Each timer becomes a job of the same name. If its triggers don't fit one
+// schedule, it becomes several jobs that share a concurrency key, because systemd never runs a service twice at once.
 
 import { formatDuration, parseDuration } from "../../../base/time.ts";
 import type { NewJob } from "../../../client/index.ts";
@@ -52,14 +52,14 @@ function convertTimer(units: TimerUnits, { timezone, prefix, place, runAs }: Cro
   const jobId = `${prefix}${idOfName(name)}`;
   const described = [service, timer].map((each) => each.last("Unit", "Description")).find((text) => text !== undefined) ?? "";
   const description = descriptionOf(described.replace(/%[%inNpI]/g, (specifier) => unitText(specifier, service.unit).literal ?? ""));
-  // Concurrency keys are cluster-wide, so if the job runs on every node, one node would block the others.
+  // Every-node jobs get no concurrency key, because keys are cluster-wide and one node would block the others.
   const isShared = triggers.length > 1 && place?.isEveryNode !== true;
   const jobs = triggers.map(({ suffix, fields, delayMs = 0, hasDefaultZone = false }, at) => {
     const wait = delayMs === 0 ? [] : [`sleep ${Math.ceil(delayMs / 1000)}`];
     const work = serviceFieldsOf(service, [...wait, ...timer.guards()], note);
     const isFirstOfKind = triggers.findIndex((each) => each.suffix === suffix) === at;
     const id = at === 0 ? jobId : `${jobId}-${isFirstOfKind ? suffix : at + 1}`;
-    // The delay doesn't count toward the service's timeout, and must not block the timer's other jobs.
+    // A delayed job gets a longer timeout to cover its sleep, and no concurrency key, so it can't block the timer's other jobs.
     const own = delayMs === 0 ? isShared && { concurrency_key: jobId } : { timeout: extendTimeout(String(work["timeout"]), delayMs) };
     return { job: { job_id: id, ...work, ...fields, ...own, ...description } as NewJob, hasDefaultZone };
   });
@@ -119,7 +119,7 @@ function finiteSpanMs(text: string): number {
   return spanMs;
 }
 
-/** Groups the events into one trigger per range of years, up to the limit of schedules per job. */
+/** Groups events with the same range of years into triggers. No trigger exceeds the limit on schedules per job. */
 function calendarTriggers(events: readonly OnCalendarEvent[], timer: UnitReader, note: Note): Trigger[] {
   const misfire = { policy: timer.flag("Timer", "Persistent") ? "fire_once" : "skip" };
   const groups: OnCalendarEvent[][] = [];
@@ -137,7 +137,7 @@ function calendarTriggers(events: readonly OnCalendarEvent[], timer: UnitReader,
   });
 }
 
-/** By default, if a timer fires while its service is running, systemd starts the service again as soon as it exits. */
+/** Defaults to "queue", because if a timer fires while its service is running, systemd reruns the service once it exits. */
 function overlapOf(timer: UnitReader): string {
   return timer.flag("Timer", "DeferReactivation") ? "skip" : "queue";
 }
