@@ -37,7 +37,7 @@ export async function bareRowsUs(dataDir: string, replicas: number, jobs: number
     for (const worker of workers) worker.postMessage("write");
     await Promise.all(workers.map((worker) => once(worker, "exit")));
     const { user, system } = process.cpuUsage(before);
-    // The last rows may not have been in a checkpoint yet.
+    // Divide by the number of rows actually found, because the node may have stopped before it checkpointed the last rows.
     return (user + system) / Math.min(jobs, Math.max(1, ...rows));
   } finally {
     rmSync(folder, { recursive: true, force: true });

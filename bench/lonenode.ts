@@ -89,7 +89,7 @@ export class LoneNode {
     this.send(count, batch, false);
   }
 
-  /** After a disk timeout the outcome is unknown, so the batch is resent. Jobs that already exist are then rejected. */
+  /** Submits a batch, and resends it after a disk timeout. Resending is safe, because jobs that already exist are rejected. */
   private send(count: number, batch: Uint8Array<ArrayBuffer>, isRetry: boolean): void {
     const change: Change = { kind: "create_many", batch };
     this.assembled.replica.submit(change, undefined, batch.length, (outcome) => {

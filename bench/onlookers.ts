@@ -25,7 +25,7 @@ const HOUR_MS = 3_600_000;
 const STEP_MS = 300_000;
 const SETTLE_SHARE = 0.1;
 
-/** Pages round their time ranges to whole steps, so concurrent viewers send identical queries. */
+/** Returns the time `hours` from now, rounded to a step as the dashboard does, so that viewers send identical queries. */
 function instant(hours: number): string {
   return encodeURIComponent(new Date(Math.floor(Date.now() / STEP_MS) * STEP_MS + hours * HOUR_MS).toISOString());
 }

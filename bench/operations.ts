@@ -10,7 +10,7 @@ import { fill } from "./filled.ts";
 import { percentiles, scrape } from "./scrape.ts";
 import { caughtUp } from "./ticking.ts";
 
-/** Any run later than this is a one-shot that came due while paused. */
+/** A run that starts more than this many seconds late is assumed to be a one-shot that came due while paused. */
 const CAUGHT_UP_S = 1;
 const LATENESS = "pawl_start_lateness_seconds";
 const POLL_MS = 250;
@@ -63,7 +63,7 @@ async function addOthers(cluster: BenchCluster, node: BenchNode, count: number):
   };
   let response = await send();
   let text = await response.text();
-  // A new cluster accepts queues only once it knows that every node runs the latest version.
+  // Retry, because a new cluster refuses to create queues until it knows that every node runs the latest version.
   for (; text.includes("upgrade_pending"); await wait(POLL_MS)) {
     response = await send();
     text = await response.text();

@@ -10,7 +10,7 @@ export type Size = { readonly memoryMib: number; readonly cores: number };
 
 type Group = {
   readonly folder: string;
-  /** File and value, in the order in which they must be written. */
+  /** The cgroup's limit files and their values, in the order in which they must be written. */
   readonly bounds: readonly (readonly [file: string, value: string | number])[];
 };
 

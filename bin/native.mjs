@@ -11,7 +11,7 @@ import { parseArgs } from "node:util";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 const folder = join(root, "src", "base", "native");
-// A later `npm install` can prune the first of these. Node-API is stable, so the system's headers do as well.
+// Look for Node's headers in system folders too, since `npm install` may prune the local copy. Node-API is stable, so any will do.
 const prefixes = [join(root, "node_modules", "node", "node_modules", `node-linux-${process.arch}`), "/usr/local", "/usr"];
 const includes = prefixes.flatMap((prefix) => ["-I", join(prefix, "include", "node")]);
 const { here: isHere, out = folder } = parseArgs({ options: { here: { type: "boolean" }, out: { type: "string" } } }).values;

@@ -23,7 +23,7 @@ export const parts = {
 
 /** `npm test` runs these, plus every file that isn't in any part. */
 const quick = ["process/failover.", "dashboard/pages.", ...under("sim", "failover crowd linear causes"), "python/generated."];
-/** Slowest first. The remaining folders share one process. */
+/** Test folders that each get their own process, slowest first. All other folders share one process. */
 const largeFolders = ["api", "cluster", "storage", "cli", "schedule", "jobs", "planner", "worker", "net", "raft", "dashboard"];
 
 const rankIn = (prefixes, file) => prefixes.findIndex((prefix) => file.startsWith(prefix));
@@ -42,7 +42,7 @@ function eachAlone(files, prefixes) {
   return ordered.map((file) => ({ name: file.replace(".test.ts", ""), files: [file] }));
 }
 
-/** The files of a group share a process, because starting one costs more than most unit tests do. */
+/** Groups the files of `npm test`. Each group shares a process, because starting a process takes longer than most unit tests. */
 export function quickGroups() {
   const { units = [], others = [] } = Object.groupBy(allFiles().filter(isQuick), (file) => (partOf(file) ? "others" : "units"));
   const byFolder = Object.groupBy(units, (file) => largeFolders.find((folder) => file.startsWith(`${folder}/`)) ?? "other folders");
@@ -50,7 +50,10 @@ export function quickGroups() {
   return [...folders.slice(0, 3), ...eachAlone(others, quick), ...folders.slice(3)];
 }
 
-/** Files from `npm test` run again only if they have a full-size mode. Property tests then run in the simulator part. */
+/**
+ * Returns a part's test files. A file that `npm test` already runs is included only if it has a full-size mode. Files that belong to no
+ * part, such as property tests, go in the simulator part.
+ */
 export function partGroups(part) {
   const files = allFiles().filter((file) => (partOf(file) ?? "simulator") === part && (!isQuick(file) || hasSizes(file)));
   return eachAlone(files, [...parts[part], ""]);

@@ -8,7 +8,7 @@ import { endAfter } from "./deadline.mjs";
 import { partGroups, parts, quickGroups } from "./testfiles.mjs";
 import { summarize } from "./testsummary.mjs";
 
-/** Most tests of real processes spend much of their time waiting. */
+/** How many test processes run at once. Overlapping them helps, because tests of real nodes spend much of their time waiting. */
 const CONCURRENCY = 3;
 const MUTANT_SAMPLE = "12";
 const root = join(import.meta.dirname, "..");

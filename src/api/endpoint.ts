@@ -1,5 +1,5 @@
-// The fields that begin a route: its address, who may call it, and whether it changes replicated state.
-// A route accepts no query parameters unless it sets `query` after these.
+// Builds a route's basic fields: its address, who may call it, and whether it changes replicated state. They allow no query parameters, so
+// a route that takes any must override `query`.
 
 import type { Method, Reach, Route } from "./registry.ts";
 import { noQuery } from "./schemas.ts";
@@ -12,7 +12,7 @@ export function reads(method: Method, path: string, permission: Route["permissio
   return { method, path, permission, reach, query: noQuery, change: false };
 }
 
-/** The audit record is written with the change's own log entry, unless the route sets another `audit`. */
+/** Basic fields of a route that changes state. By default, the change's own log entry also writes the audit record. */
 export function changes(method: Method, path: string, permission: Route["permission"], reach: Reach): Changing {
   return { method, path, permission, reach, query: noQuery, change: true, audit: "command" };
 }

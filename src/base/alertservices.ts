@@ -3,7 +3,7 @@
 // version fills in.
 
 export const serviceBodies = {
-  /** For an incoming webhook. Only plain_text shows <, > and & literally. The title never contains them. */
+  /** For a Slack incoming webhook. The text needs plain_text to show <, > and & literally. The title has no such characters. */
   slack: () => ({ text: "{{title}}", blocks: [{ type: "section", text: { type: "plain_text", text: "{{text}}", emoji: false } }] }),
 
   /** For a workflow triggered by "When a Teams webhook request is received". A TextRun doesn't interpret Markdown. */
@@ -46,7 +46,7 @@ export function isDiscordUrl(url: string): boolean {
   return DISCORD.test(url);
 }
 
-/** Upgrades the URL to API v10. Unversioned URLs mean v6, and before v8, Retry-After is in milliseconds. */
+/** Upgrades URLs older than API v8 to v10, because those versions give Retry-After in milliseconds. No version means v6. */
 export function withDiscordVersion(url: string): string {
   return url.replace(DISCORD, (whole, api: string, version = "6") => (Number(version) < 8 ? `${api}v10/` : whole));
 }

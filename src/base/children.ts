@@ -1,6 +1,6 @@
-// Owns: what child processes inherit. LevelDB opens its files without close-on-exec, at any moment, and Node passes on whatever is open.
-// On Linux, native/children.c stops that for every child, whoever starts it. On macOS, Node does, unless the user changes.
-// The same addon returns freed memory to the system.
+// Keeps child processes from inheriting open files. LevelDB can open a file at any moment without close-on-exec, and Node would pass it on.
+// On Linux, the addon native/children.c prevents this for every child, whoever starts it. On macOS, Node prevents it unless the child runs
+// as another user. The addon also returns freed memory to the system.
 
 import { fileURLToPath } from "node:url";
 import { messageOf } from "./errors.ts";
@@ -28,13 +28,13 @@ export function withholdDescriptors(): void {
   }
 }
 
-/** Ambient and inheritable capabilities survive a change of user, and a command with CAP_SETUID could become root. */
+/** Withholds ambient and inheritable capabilities from children. They survive a change of user, and CAP_SETUID can gain root. */
 export function withholdCapabilities(): void {
   withholdDescriptors();
   addon?.withholdCapabilities();
 }
 
-/** glibc keeps freed pages until it is asked to return them. That runs on another thread, but can briefly delay allocations. */
+/** Asks glibc to return the freed pages that it would otherwise keep. Runs on another thread, but can briefly delay allocations. */
 export async function giveBackFreed(): Promise<void> {
   withholdDescriptors();
   await addon?.trimMemory();

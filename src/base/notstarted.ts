@@ -7,7 +7,7 @@ export function notStartedError(attempt: number): string {
   return `attempt ${attempt} didn't start, because its node's disk was full`;
 }
 
-/** A run keeps only its last error, so this is known only for a run with one attempt. */
+/** True if a full disk kept the run's only attempt from starting. Retried runs can't be judged: only the last error is kept. */
 export function wasNeverStarted({ attempt, losses, error }: RunCounts): boolean {
   return attempt === 1 && losses === 1 && error === notStartedError(1);
 }

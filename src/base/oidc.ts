@@ -7,7 +7,7 @@ export type CompanySettings = {
   readonly clientSecret: string | undefined;
   /** A separate client for the device flow, for providers that don't allow it with a web client. */
   readonly deviceClient?: Pick<CompanySettings, "clientId" | "clientSecret"> | undefined;
-  /** Has no trailing slash. */
+  /** The dashboard's base URL, without a trailing slash. */
   readonly dashboardUrl: string;
   readonly sessionMaxMs: number;
   readonly groupsClaim: string;

@@ -7,7 +7,7 @@ import type { Io } from "./output.ts";
 const EDITS_MAX = 2;
 
 export function warnOfMisspelledVariables(command: Command, { env, stderr }: Io): void {
-  // With --json, scripts parse stderr.
+  // Print no warnings with --json, because scripts then parse stderr.
   if (command.optsWithGlobals()["json"] === true) return;
   const known = variablesOf(command);
   for (const [variable, value] of Object.entries(env)) {

@@ -22,8 +22,8 @@ export type ItemError = { code: ErrorCode; message: string; outcome?: Outcome };
 
 /**
  * For a job that is replaced or removed, `after` lists its upstream jobs, `is_follower` says whether it still waits for them, and
- * `followers` counts the jobs that wait for it. A change to `every_node` has `followers` too, because they have to go first.
- * Summed over a plan, `frees` and `needs` tell whether it fits.
+ * `followers` counts the jobs that wait for it. A change to `every_node` also reports `followers`, since those jobs must go first. Add up
+ * `frees` and `needs` over a plan to see whether it fits within the job limits.
  */
 export type PlannedItem = Override<
   NonNullable<Static<typeof schemas.planResponse>["results"][number]["plan"]>,
@@ -37,7 +37,7 @@ export type Room = NonNullable<PlannedItem["needs"]>["room"];
 /** `at` is the item's index in the request. Unchanged items are omitted. */
 export type PlanResult = { at: number; plan?: PlannedItem; error?: ItemError };
 
-/** A replacement is one step with `replace` and `atomic`, or two: one with `replace`, which deletes the job, and one without. */
+/** To replace a job, send one step with `replace` and `atomic`, or delete it with `replace` and recreate it in a second step. */
 export type ApplyStepItem = Readonly<Input<Static<typeof schemas.stepsBody>["items"][number]>>;
 
 export type ApplyCalls = {

@@ -3,7 +3,7 @@
 import type * as answers from "../api/answers.ts";
 import type { Shape } from "./derive.ts";
 
-/** `reason`: why the node has no copy. */
+/** One node's copy of the job. If the node has no copy, `reason` says why. */
 export type JobCopy = NonNullable<JobCopies["nodes"]>[number];
 
 /** `text` is a summary, like "9 of 10, web7 failed". List responses omit `nodes`. */

@@ -11,10 +11,10 @@ type ReadonlyArrays<T> = T extends readonly (infer Item)[]
 /** Like `Static`, but with read-only arrays. */
 export type Shape<Schema extends TSchema> = ReadonlyArrays<Static<Schema>>;
 
-/** Replaces the fields whose released type differs from the schema's. */
+/** Replaces fields of `T`, for cases where the client's published type differs from the schema. */
 export type Override<T, Fields> = Omit<T, keyof Fields> & Fields;
 
-/** Makes the fields optional that an older server leaves out. */
+/** Makes the named fields optional, because older servers omit them. */
 export type AddedLater<T, Names extends keyof T> = Omit<T, Names> & Partial<Pick<T, Names>>;
 
 /** Lets a caller pass `undefined` for an optional field. */

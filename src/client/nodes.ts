@@ -15,7 +15,7 @@ type Deps = {
 
 /** "draining": the node gets no new runs. "leaving": it is finishing its runs before it exits. */
 export type NodeState = Node["state"];
-/** `draining`: who drained it. `offered`: its capacity, null until reported. `reserved`: in use. Older servers omit all three. */
+/** Older servers omit `draining` (who drained the node), `offered` (capacity; null until reported) and `reserved` (in use). */
 export type Node = AddedLater<Static<typeof answers.nodes>[number], "draining" | "offered" | "reserved" | "kind" | "types" | "version">;
 
 /** `ahead` is the look-ahead period, up to PT1H. */

@@ -10,7 +10,7 @@ export type Schedule = ScheduleRule & {
   /** Plain English, like "weekdays at 9:30". Request only: responses contain the equivalent structured schedule. */
   when?: string;
   at?: string;
-  /** With `every`: the interval counts from the end of each run. */
+  /** If set, the `every` interval is measured from the end of each run. */
   after_end?: boolean;
   /** Runs on each node once per boot. Implies `every_node`. */
   at_boot?: boolean;
@@ -23,7 +23,7 @@ export type Schedule = ScheduleRule & {
   jitter?: string;
   /** The job ends after this many scheduled executions. */
   max_executions?: number;
-  /** Runs on the calendar's days off are skipped, or moved to the next or previous working day. */
+  /** A run that falls on one of the calendar's days off is skipped, or moved to the next or previous working day. */
   calendar?: { name: string; on_holiday?: "skip" | "next" | "previous" };
 };
 

@@ -104,8 +104,8 @@ export class Assignments {
   }
 
   /**
-   * Returns the attempts after `newest`. There must be no gaps, since a worker that has a token is assumed to have all earlier ones. The
-   * batch therefore stops at an attempt that must not start, until the log has revoked it.
+   * Returns the attempts with tokens above `newest`. There must be no gaps, since a worker that has a token is assumed to have all earlier
+   * ones. So an attempt that must not start holds back the later ones until a log entry revokes it.
    */
   handOut(newest: number, limit: number, clocks: CallClocks, recordOf: RecordOf): StartBatch | undefined {
     const { state } = this;
@@ -156,7 +156,7 @@ export class Assignments {
     return true;
   }
 
-  /** An older leader drops any result batch that contains `warned` or `gaveUp`. */
+  /** Whether the leader may be an older version, which would drop any result batch that contains `warned` or `gaveUp`. */
   private get mayHaveOlderLeader(): boolean {
     return this.state.version < 3;
   }

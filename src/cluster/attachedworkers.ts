@@ -106,7 +106,7 @@ export class AttachedWorkers {
 
   private attach(connection: number, told: WorkerHello): void {
     const state = this.behind()?.replica.state;
-    // A worker that gets no response tries another member.
+    // If this node isn't ready, don't respond. The worker will then try another member.
     if (state === undefined || (state.clusterId === "" && told.cluster !== undefined)) return;
     // Discard attempts that belong to another cluster (G5).
     const hello = told.cluster === undefined || told.cluster === state.clusterId ? told : { ...told, newest: 0, held: [] };
@@ -231,7 +231,7 @@ export class AttachedWorkers {
     }
   }
 
-  // Watcher callbacks. Apply calls them at every step, so they must be cheap when there are no workers.
+  // The state machine calls these watcher callbacks at every step, so they must be cheap when there are no workers.
 
   started(slot: number, session: number): void {
     this.http?.started(slot, session);
@@ -257,7 +257,7 @@ export class AttachedWorkers {
     one.session.sessionOpened(node, incarnation, session);
     if (!one.isWelcome) this.post({ kind: "welcome", connection: one.connection, clusterId: this.behind()?.replica.state.clusterId ?? "" });
     one.isWelcome = true;
-    // Request the first lease now if the worker's last heartbeat is recent enough. Otherwise its next heartbeat will.
+    // Request the first lease now if the worker's last heartbeat is recent enough. Otherwise wait for its next heartbeat.
     const atMs = [...one.beats.values()].at(-1);
     const nowMs = this.system.monotonicMs();
     if (atMs === undefined || nowMs - one.heardAtMs > limits.workerSilenceMs) return;

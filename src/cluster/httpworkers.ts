@@ -49,7 +49,7 @@ class Caller {
   newest = 0;
   /** When the leader was first told that the worker is leaving. */
   leavingSinceMs: number | undefined;
-  /** The cancellations last sent to the worker. These alone don't end a long poll immediately. */
+  /** The cancellations last sent to the worker. Unlike new cancellations, they don't end a long poll immediately. */
   told: ReadonlySet<number> = new Set();
   reconcile: Extract<LeaderMessage, { kind: "reconcile" }> | undefined;
 
@@ -115,7 +115,7 @@ export class HttpWorkers {
     const highest = Math.max(request.newest, ...request.running, ...request.results.map(({ token }) => token));
     const call = { ...request, id, highest, arrivedAtMs: nowMs, session: 0 };
     const [oldest] = caller.calls;
-    // The oldest is the one most likely to have been abandoned.
+    // If the worker has too many open calls, reject the oldest, which is the most likely to have been abandoned.
     if (oldest !== undefined && caller.calls.size >= limits.takeCallsPerWorkerMax) {
       this.answer(oldest, rejection("overloaded", `a worker can have at most ${limits.takeCallsPerWorkerMax} open calls per member`));
     }
@@ -243,7 +243,7 @@ export class HttpWorkers {
 
   private attach(caller: Caller, call: OpenCall, row: NodeRow | undefined, nowMs: number): CallVerdict | undefined {
     const { about } = caller;
-    // This instance has run attempts before, so it predates the one that now holds the name.
+    // The calling process has run attempts before, so it is older than the process that now holds the worker's name.
     if (call.highest > 0 && row?.worker !== undefined && row.session !== 0) {
       return rejection("conflict", `another process has taken over the name ${about.node}; stop this one`);
     }
@@ -270,14 +270,14 @@ export class HttpWorkers {
     return true;
   }
 
-  /** A dead process's name is released after a few seconds, so a name conflict waits that long before failing the call. */
+  /** Fails the calls that have no session. On a name conflict it waits a few seconds first, in case the name's owner has died. */
   private refuse(caller: Caller, { code, text }: Refused): void {
     const nowMs = this.system.monotonicMs();
     for (const call of caller.calls) {
       if (call.session !== 0 || (code === "conflict" && nowMs - call.arrivedAtMs < limits.takeNameWaitMs)) continue;
       this.answer(call, rejection(code, text));
     }
-    // End the other instance's open calls, since a call can outlive its machine. A live process will call again.
+    // End the open calls of the process that holds the name, since its machine may be dead. If alive, it will call again.
     for (const [other, call] of this.open.values()) {
       const isRival = code === "conflict" && other !== caller && other.about.node === caller.about.node && call.session !== 0;
       if (!isRival || call.results.length > 0 || nowMs - call.arrivedAtMs < limits.workerBeatMs) continue;
@@ -317,7 +317,7 @@ export class HttpWorkers {
   entryApplied(): void {
     if (this.watching.size === 0) return;
     for (const caller of [...this.watching]) {
-      // Starts keep accumulating here even after the worker has moved to another member.
+      // Prune finished attempts, because assignments keep accumulating here even after the worker has moved to another member.
       if (caller.calls.size === 0 && (caller.assignments?.count ?? 0) > 2 * caller.about.slots) caller.assignments?.prune();
       this.look(caller);
     }

@@ -39,7 +39,7 @@ async function baseStats(query: QueryOf<"cluster">, core: Core, leader: Leader):
     slots: totalSlots(state),
     queued,
     retrying,
-    // If the leader is unreachable, at least the queued runs are known to be waiting.
+    // Never report fewer than the queued runs, which are known to be waiting even if the leader is unreachable.
     dueWaiting: Math.max(queued, Math.round(due)),
     jobs,
     failing,
@@ -67,7 +67,7 @@ export async function answerFor(
   if (response.kind !== "nodes") return response;
   const hasWorkers = state.nodes.rows.some(({ session, worker }) => session !== 0 && worker !== undefined);
   const { leaving = [] } = (hasWorkers ? await leader.forTeams() : undefined) ?? {};
-  // The state keeps a removed member's row, because the history refers to it.
+  // Hide removed members. The state keeps their rows only because the history refers to them.
   const present = response.nodes.filter(({ nodeId, kind, state: now }) => now !== "down" || kind === "worker" || isMember(nodeId));
   const nodes = present.map((node): NodeView => {
     const version = node.version ?? versionOf(node.nodeId);

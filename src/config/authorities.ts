@@ -7,7 +7,7 @@ import { textOfFile } from "../base/textfile.ts";
 
 const BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----[^]*?-----END \1-----/g;
 
-/** Also accepts a single DER certificate, as Windows exports them. Throws a "config" error that describes an invalid file. */
+/** Accepts PEM, or a single DER certificate as exported by Windows. Throws a "config" error if the file is invalid. */
 export function readAuthorities(file: string): string {
   const bytes = readBytes(file);
   const binary = bytes[0] === 0x30 ? tryParseCertificate(bytes) : undefined;

@@ -53,7 +53,7 @@ function modeOf(path: string): number | undefined {
   try {
     return statSync(path).mode;
   } catch {
-    // This includes a folder that has become inaccessible, which must not crash a running node.
+    // Ignore every error, so that a folder that has become inaccessible can't crash a running node.
     return undefined;
   }
 }
@@ -63,7 +63,7 @@ function isWeak(file: string): boolean {
     const token = readAdminToken(file);
     return token.length * Math.log2(new Set(token).size) < limits.tokenStrongBits;
   } catch (error) {
-    if (error instanceof PawlError) return false; // Missing, or rejected elsewhere.
+    if (error instanceof PawlError) return false; // A missing or invalid token is handled elsewhere.
     throw error;
   }
 }

@@ -53,7 +53,7 @@ export type ItemRow = {
   readonly namespace: string;
   /** The stored form of what was last applied. */
   readonly text: string;
-  /** Jobs only. A job with the same id but another uid isn't managed by this row. 0 midway through a two-step replacement. */
+  /** The managed job's uid, which tells it apart from other jobs with that id. It is 0 midway through a two-step replacement. */
   readonly uid?: number | undefined;
   readonly mark?: JobMark | undefined;
   /** Set during a two-step replacement if the old job was paused. */
@@ -143,5 +143,5 @@ export type ManagedAnswer =
       readonly cursor: string | undefined;
     }
   | { readonly kind: "managed_room"; readonly cluster: ClusterHeadroom; readonly classes: readonly ClassHeadroom[] }
-  /** May cover only the first items of the query, but always at least one. */
+  /** The response may cover only the first few items of the query, but always covers at least one. */
   | { readonly kind: "managed_items"; readonly looks: readonly ItemLookup[] };

@@ -23,7 +23,7 @@ export type SkipOrder =
   | { readonly refusal: string; readonly field?: string };
 
 export type SkipView = {
-  /** Absent for an interval that counts from the end, while the next due time isn't known. */
+  /** Undefined while the next due time is unknown, which happens if the interval is measured from the end of a run. */
   readonly atMs: number | undefined;
   readonly by: string;
   readonly reason: string;

@@ -19,7 +19,7 @@ export type Turn = {
   /** Absent if no user requested the change. */
   readonly by?: string | undefined;
   readonly apply?: AppliedBy | undefined;
-  /** The revision that this change created, until that revision is pruned. */
+  /** The revision that this change created. Cleared when that revision is pruned. */
   readonly revision?: number | undefined;
   /** Turns this revision back into the previous one. Absent if their fields are identical. */
   readonly undo?: Undo | undefined;
@@ -85,7 +85,7 @@ function pruneRevisions(past: ChangeHistory): ChangeHistory {
   return pruneRevisions({ ...past, turns, oldest: { revision, atMs, did, by, apply } });
 }
 
-/** Edits don't count, so they never evict a pause. An evicted change has already lost its revision, as the limits are equal. */
+/** Evicts the oldest change, ignoring edits so they can't push out a pause. Its revision is already pruned: both limits match. */
 function pruneChanges(past: ChangeHistory): ChangeHistory {
   const [first, ...others] = past.turns.filter(({ did }) => did !== "edit");
   if (first === undefined || others.length < limits.turnsKeptMax) return past;

@@ -1,13 +1,13 @@
 // Span arithmetic for matching up the runs in a chain (docs/chains.md). Each run covers a span of the root job's runs, identified by
 // sequence number. A join runs for a number once every upstream job has an unused outcome that covers it.
 
-/** The root job's runs that a run covers. The run belongs to `to`, and catches up on those since `from`. */
+/** A range of the root job's runs. A dependent's run belongs to root run `to`, and catches up on the root runs since `from`. */
 export type DueSpan = { readonly from: number; readonly to: number };
 
 /** A run's outcome: its history ordinal and ending (about.ts). Ordinal 0 only signals that no more outcomes will follow. */
 export type End = DueSpan & { readonly ordinal: number; readonly ending: number };
 
-/** For runs whose origin is unknown, such as those from before version 3. They match each other, and no numbered run. */
+/** The span for runs of unknown origin, such as those from before state version 3. Such runs match only each other. */
 export const unnumbered: DueSpan = { from: 0, to: 0 };
 
 /** A class, so that the constant doesn't share its object shape with real data (docs/decisions/0030). */

@@ -37,7 +37,7 @@ export function omissionIn(warning: string): string | undefined {
   return /(?:^|; )(?:result omitted|the result was left out): (.+)/.exec(warning)?.[1];
 }
 
-/** The omission comes first, because long warnings are truncated. */
+/** Joins a run's warnings. The "result omitted" warning comes first, so that it survives if the text is truncated. */
 export function joinedWarnings(omission: string | undefined, own: string | undefined): string | undefined {
   return omission === undefined || own === undefined ? (omission ?? own) : `${omission}; ${own}`;
 }

@@ -14,7 +14,7 @@ export const accessLimits = {
   userCodeMs: 60 * MINUTE_MS,
   tokenDefaultMs: 365 * DAY_MS,
   tokenMaxMs: 3_650 * DAY_MS,
-  /** Logouts remembered per user until those sessions expire. One more ends all of the user's sessions. */
+  /** How many logged-out, unexpired sessions are remembered per user. Exceeding this ends all of the user's sessions. */
   endedLoginsMax: 16,
 
   /** OIDC: the default `session_max`, and the time allowed to finish a login at the provider. */
@@ -50,7 +50,7 @@ export const accessLimits = {
   passwordsWaitingMax: 8,
   /** How long a queued password check may wait for idle CPU time. Longer than a full queue takes when the CPU is free. */
   passwordPatienceMs: 3_000,
-  /** Failed logins allowed before backoff, per name and address and per address overall, and how long they are remembered. */
+  /** Failed logins allowed before backoff, per (name, address) pair and per address, and how long failures are remembered. */
   wrongPerNameMax: 5,
   wrongPerAddressMax: 50,
   wrongForgottenMs: 15 * MINUTE_MS,

@@ -40,7 +40,7 @@ export const answerLimits = {
   searchesKeptMax: 64,
   searchPartsKeptMax: 4_096,
   searchMaxChars: 256,
-  /** How many ranges of 256 archived jobs get text filters. Every search has to read the jobs beyond that. */
+  /** How many ranges of 256 archived jobs get text filters. Jobs in any further ranges must be read on every search. */
   searchRangesMax: 20_000,
   /** Bytes of definitions read per search step, and bytes of archived jobs that a list reads at once. */
   searchStepBytes: 16_384,

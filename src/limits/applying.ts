@@ -3,7 +3,7 @@
 const KIB = 1024;
 
 export const applyLimits = {
-  /** Set names are never deleted, so that an old commit is still refused after everything was pruned. */
+  /** The number of set names. They are never deleted, so that an old commit is refused even after all its items were pruned. */
   applyNamesMax: 100_000,
   /** Items and namespaces per set. */
   applyItemsMax: 1_000_000,

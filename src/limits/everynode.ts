@@ -1,7 +1,7 @@
 // Limits for every-node jobs.
 
 export const everyNodeLimits = {
-  /** These bound the work in one log entry: an update rewrites all of a job's copies, and a new node gets all of its own at once. */
+  /** These bound one log entry's work: an update rewrites all of a job's copies, and a new node gets all its copies at once. */
   everyNodeJobsMax: 1_000,
   copiesPerJobMax: 1_000,
   copiesMax: 10_000,

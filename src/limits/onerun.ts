@@ -5,7 +5,7 @@ export const oneRunLimits = {
   inputNameMaxChars: 63,
   inputValueMaxChars: 1_024,
   skipsPerJobMax: 32,
-  /** Every node keeps these jobs' skips in memory, and the leader scans them ten times a second. */
+  /** How many jobs may have skips. Every node keeps the skips in memory, and the leader scans them ten times a second. */
   jobsWithSkipsMax: 10_000,
   skipReasonMaxChars: 200,
   /** How many skipped runs one plan records ahead of their turn in the queue. */

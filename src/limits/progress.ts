@@ -3,11 +3,11 @@
 export const progressLimits = {
   /** The size of a checkpoint's JSON, which goes into the log and every node's buffer of changes. */
   progressMaxBytes: 4_096,
-  /** More frequent saves are coalesced, and the newest wins. */
+  /** The minimum interval between checkpoint saves. More frequent saves are coalesced, and the newest wins. */
   progressEveryMs: 1_000,
   /** How many executions' last save times a node tracks for throttling. */
   progressThrottledMax: 10_000,
-  /** A briefly busy node can take this long to notice a heartbeat. */
+  /** The shortest allowed heartbeat timeout, because a briefly busy node can take this long to notice a heartbeat. */
   heartbeatTimeoutMinMs: 1_000,
 
   /** The size of an output segment file, and of the output buffered for the disk. */

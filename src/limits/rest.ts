@@ -13,7 +13,7 @@ export const restLimits = {
   restingShare: 0.97,
   /** The whole process must also have used less than this fraction of one CPU. */
   restingProcessBusyShare: 0.1,
-  /** An idle thread collects garbage only if its heap is below the first size and has at least the second to spare. */
+  /** An idle thread collects garbage only if its heap is below this size and has at least `restingHeapSpareBytes` to spare. */
   restingHeapMaxBytes: 64 * MIB,
   restingHeapSpareBytes: 16 * MIB,
   /** How much the process must grow before releasing memory again is worthwhile. */

@@ -3,7 +3,7 @@
 export const secretLimits = {
   /** How often a node that lacks the cluster's key asks for it again. */
   clusterKeyLookMs: 500,
-  /** Counts the current key and its predecessors. */
+  /** How many cluster keys are kept, including the current key. */
   clusterKeysKept: 16,
   secretMinBytes: 8,
   secretMaxBytes: 8_192,

@@ -45,12 +45,12 @@ export const workerLimits = {
   takeGivenBackMs: 1_000,
   /** A run whose node was lost this many times is suspected of crashing it. */
   suspectAfterLosses: 3,
-  /** Longer than a lease, so that a member that stops because its disk is full gets no further attempt. */
+  /** The retry delay for a run declined over a full disk. It outlasts a lease, so a member that stops won't get the run again. */
   fullDiskGivenBackMs: 30_000,
   fullDiskGivenBackMax: 3,
   /** Workers hand back a run that their settings forbid up to this attempt number (about four minutes). Later attempts count. */
   unfitGivenBackMax: 100,
   unfitGivenBackMs: 100,
-  /** Handlers that ignored their abort signal and never returned. At this many, the process stops starting runs. */
+  /** The process stops starting runs once this many handlers have ignored their abort signal and never returned. */
   hungHandlersMax: 100_000,
 } as const;

@@ -64,7 +64,7 @@ export function checkCertificates(directory: string, tls: TlsMaterial, holder: C
   return { file, expiresAtMs, warning: warningOf(first.file, expiresAtMs, leaf, certFile, nowMs) };
 }
 
-/** The TLS library has its own requirements, such as a minimum key size. */
+/** Checks that the TLS library accepts the files, since it has requirements of its own, such as a minimum key size. */
 function checkUsable(tls: TlsMaterial, certFile: string): void {
   try {
     createSecureContext(tls);

@@ -23,7 +23,7 @@ type OpenConnection = {
 export type Connections = {
   /** Call this for every authenticated request. */
   readonly known: (peer: Peer) => void;
-  /** Marks a worker's connection. Returns false at the worker limit, in which case it still counts as a client's (N3). */
+  /** Marks a connection as a worker's. At the worker limit, returns false and keeps counting it as a client connection (N3). */
   readonly attached: (peer: Peer) => boolean;
 };
 

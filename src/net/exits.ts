@@ -24,7 +24,7 @@ type DialError = Error & { readonly code?: string; readonly address?: string; re
 
 export class ExitWatch {
   private readonly parts: ExitParts;
-  /** Recently probed peers. A flapping link falls back to the usual backoff. */
+  /** Peers that were probed recently. They aren't probed again, so a flapping link falls back to the usual backoff. */
   private readonly probed = new Set<string>();
 
   constructor(parts: ExitParts) {

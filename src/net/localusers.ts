@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 export type PortPair = { readonly localPort?: number | undefined; readonly remotePort?: number | undefined };
 
 const TABLES = ["/proc/net/tcp", "/proc/net/tcp6"];
-/** In any other state, a socket may be orphaned, and the table then reports user 0. */
+/** Only established sockets are used. A socket in any other state may be orphaned, and /proc then lists root as its owner. */
 const ESTABLISHED = "01";
 const column = { local: 1, remote: 2, state: 3, user: 7 } as const;
 

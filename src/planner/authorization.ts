@@ -31,7 +31,7 @@ export function judge(state: State, change: Plannable, isKnown: () => boolean): 
   const { by } = change;
   if (by === undefined) return undefined;
   const { number, principal } = by;
-  // A checkpoint is logged without its actor, so the state machine couldn't restrict it to a replay.
+  // Never treat a checkpoint as a repeat: it is logged without its actor, so the state machine couldn't limit it to a replay.
   const isRepeated = number !== 0 && change.kind !== "save" && isKnown();
   const rights = number === 0 || isRepeated ? everything : state.principals.rightsOf(number);
   if (rights === undefined) throw new PawlError("unauthorized", "this token is unknown, expired or revoked");
@@ -192,7 +192,7 @@ class Authorizer {
     if (schedule?.kind === "alert") this.need("jobs:read", schedule.match.namespace ?? "*");
   }
 
-  /** Each job is authorized later, in its step. This only fails fast for a caller who couldn't change any of them. */
+  /** Fails fast if the caller couldn't change any of the selected jobs. Each job is authorized later, in its own step. */
   private ofOperation({ action, select, isDry }: Extract<Plannable, { kind: "operate" }>): AuditTold {
     const [, permission] = jobActions[action] as readonly [string, Permission];
     const { namespace } = select;
@@ -202,7 +202,7 @@ class Authorizer {
     return { book: "work", action: `jobs.${action}${isDry === true ? ".dry_run" : ""}`, target: selectionText(select), ...where };
   }
 
-  /** An operation can be cancelled by whoever started it, or by anyone who could have. */
+  /** An operation can be cancelled by whoever started it, or by anyone with permission to start it. */
   private ofEnd(number: number): AuditTold {
     const told = { book: "work", action: "operation.cancel", target: String(number) } as const;
     const operation = this.state.operations.rows.get(number);

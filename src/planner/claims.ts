@@ -55,7 +55,7 @@ export class Claims {
     for (const node of this.pools.suited(line.needs)) this.seat(claim, want, node);
   }
 
-  /** The wait counts from the last start of a similar run, so that a backlog doesn't lock out other work. */
+  /** Creates a claim after a long wait. The wait restarts whenever a similar run starts, so a backlog can't lock out other work. */
   private newClaim(line: Line, want: ClaimTarget): RunClaim | undefined {
     if (this.nowMs - (want === "key" ? line : line.flow).startedAtMs < limits.claimAfterMs) return undefined;
     const sinceMs = this.heads.waitingSinceMs(line);
@@ -64,7 +64,7 @@ export class Claims {
     return (line.claim = new RunClaim(line, this.heads.head(line), sinceMs));
   }
 
-  /** Whether the line's first run has been overtaken. Turning it into a queued execution would reset that count. */
+  /** Whether the line's first run has been overtaken. Turning that run into a queued execution would reset its overtake count. */
   isOvertaken({ claim }: Line): boolean {
     return claim !== undefined && (claim.isActive || claim.overtakes > 0) && this.stands(claim);
   }
@@ -81,7 +81,7 @@ export class Claims {
     return this.isUsed && this.holdsBack(line, sinceMs, "node", node);
   }
 
-  /** Called when the last candidate passed to `obstacle` starts. */
+  /** Records the start of the run that `obstacle` checked most recently. */
   started(line: Line): void {
     line.startedAtMs = line.flow.startedAtMs = this.nowMs;
     if (!this.isUsed) return;

@@ -1,4 +1,4 @@
-// Proposes timeouts for attempts that are past their deadline and grace period, which their nodes should have ended (H7).
+// Proposes timeouts for attempts whose nodes failed to end them within the grace period after their deadline (H7).
 
 import { ResultWriter, resultOutcome } from "../jobs/items.ts";
 import { lane, type State } from "../jobs/state.ts";

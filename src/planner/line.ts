@@ -105,7 +105,7 @@ export class Flow {
 export type FlowGroup = {
   readonly ready: Heap<Flow>;
   readonly due: Heap<Flow>;
-  /** If the last start came from `ready`, when it began waiting, so that an older due job goes next. Otherwise 0. */
+  /** When the last started run began waiting, or 0 if it didn't come from `ready`. A job that was due earlier goes next. */
   readySinceMs: number;
 };
 

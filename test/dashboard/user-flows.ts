@@ -14,7 +14,7 @@ export async function signIn(page: Page): Promise<void> {
   await page.sees(/this isn't the admin token/);
   await page.write("Admin token", TOKEN);
   await page.press("Log in");
-  await page.sees(/[Nn]eeds you/);
+  await page.sees(/[Nn]eeds you|Nothing is scheduled yet/);
 }
 
 type Failures = { readonly failed: string; readonly refused: string };

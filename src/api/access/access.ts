@@ -99,7 +99,7 @@ class RequestGuard {
     if ((site !== undefined || origin !== undefined) && (caller.isBrowser || isChange)) {
       refuseCrossSite({ site: [site].flat()[0], origin, host: request.host });
     }
-    // The leader rechecks permissions but not logouts, and a node that was offline may have missed a logout.
+    // A node that is behind may have missed a logout, so it must catch up first. The leader rechecks only permissions.
     if (isChange && caller.login !== undefined) this.callers.needCaughtUp();
     this.rates.take(caller);
     const owner = this.callers.people.of(caller.number)?.owner;

@@ -19,7 +19,7 @@ import { Signers } from "./signers.ts";
 
 export type Requester = {
   readonly name: string;
-  /** 0 for the admin. */
+  /** The number that identifies the user or token, or 0 for the admin. */
   readonly number: number;
   /** How the caller authenticated, such as "token ci" or "login". Absent for the admin token. */
   readonly via?: string | undefined;
@@ -62,7 +62,7 @@ export class Callers {
     this.people = new PrincipalCache(options.backend);
     const { backend, hasTls, system, tokens } = options;
     const signersOf = (keys: () => readonly string[]): Signers => new Signers(() => keys().map((key) => key + backend.loginState().epoch));
-    // A cluster that was just created has no key yet.
+    // Fall back on the admin tokens for signing, because a cluster that was just created has no cluster key yet.
     this.signers = signersOf(() => [...backend.clusterKeys().slice(0, 1), ...tokens()]);
     const logins = new Logins(this.signers, system);
     this.adminSigners = signersOf(tokens);
@@ -100,13 +100,13 @@ export class Callers {
     return this.adminPositionOf(token) >= 0;
   }
 
-  /** Starts a browser session that has the credential's identity and can't outlive it. Returns undefined if it is invalid. */
+  /** Starts a browser session with the credential's identity, expiring no later. Returns undefined for an invalid credential. */
   sessionFrom(credential: Credential): NamedSession | undefined {
     const caller = this.find(credential);
     if (caller === undefined) return undefined;
     const { name, number, login, expiresAtMs } = caller;
     const holder = this.people.of(number)?.row ?? { number, ...adminLogoutsIn(this.options.backend.loginState()) };
-    // A browser can only share its existing session. Otherwise it could renew the session forever.
+    // Reuse the browser's current login instead of starting a new one. Otherwise a browser could renew its session forever.
     if (caller.isBrowser) return { name, ...this.sessions.begin(holder, login) };
     const keyId = login?.keyId ?? this.adminSigners.all()[this.adminPositionOf(bearerOf(credential.authorization) ?? "")]?.keyId;
     return { name, ...this.sessions.begin(holder, { parentId: login?.id, keyId, expiresAtMs }) };

@@ -46,7 +46,7 @@ export function parseTokenId(text: string): string | undefined {
   return sum !== undefined && sum === encodeChecksum(body) ? id : undefined;
 }
 
-/** The hash includes the login epoch (jobs/loginstate.ts), because a backup may contain codes that have since been used. */
+/** Makes a reset code. Its hash includes the login epoch (jobs/loginstate.ts), so restoring a backup can't revive used codes. */
 export function newCode(epoch: string): { readonly code: string; readonly hash: string } {
   const code = randomBase62(CODE_CHARS);
   return { code, hash: hashSecret(code + epoch) };

@@ -20,7 +20,7 @@ export class BackOff {
     this.system = system;
   }
 
-  /** Counts an attempt and returns its success callback. Throws during backoff. Codes can't be guessed, so they have no `name`. */
+  /** Counts a login attempt, or throws during backoff. Returns a callback for success. Unguessable codes need no `name`. */
   begin(name: string | undefined, address: string): () => void {
     const from = networkOf(address);
     const nameKey = name === undefined ? undefined : `${from} ${name}`;

@@ -80,7 +80,7 @@ export class LogIn {
   private async byCode(code: string, password: string | undefined, origin: ChangeOrigin, address: string): Promise<Principal> {
     const onSuccess = this.begin(undefined, address);
     if (!isCode(code)) return this.wrong("code", address, FAILURE_MESSAGES.link);
-    // The code may have just been created on another node.
+    // Catch up before the lookup, because the code may have just been created on another node.
     await awaitFresh(this.parts.rows.backend);
     const row = this.withCode(code);
     if (row === undefined) return this.wrong("code", address);

@@ -1,4 +1,5 @@
-// Picks new jobs' default namespace, and authorizes a batch line by line, as the core would reject it whole. The core checks single jobs.
+// Picks the default namespace for new jobs, and authorizes each line of a batch, because the core would reject the whole batch for one
+// forbidden line. Single jobs are authorized by the core.
 
 import { PawlError } from "../../base/errors.ts";
 import { runsPrograms, type Permission } from "../../jobs/access.ts";
@@ -33,7 +34,7 @@ export function scoped<Spec extends Pick<JobPatch, "schedule">>(spec: Spec, name
   return { ...spec, schedule: { ...schedule, match: { ...schedule.match, namespace } } };
 }
 
-/** A team's file may omit its alert's namespace filter. If an admin applied it, the team would get alerts about everyone's jobs. */
+/** Throws if an alert would lose the filter for its own namespace. An admin's apply could otherwise widen it to all teams. */
 export function checkNotWidened(own: string, covered: string | undefined, wanted: string | undefined): void {
   if (covered !== own || wanted !== undefined) return;
   const field = "alert.match.namespace";

@@ -30,7 +30,7 @@ export class Passwords {
   private readonly workers = new Map<HashPriority, Worker>();
   private readonly waiting = new Map<number, PendingHash>();
   private lastId = 0;
-  /** Requests promoted for lack of idle CPU time. Each stays here until the idle-priority thread gets to it. */
+  /** Requests moved to higher priority after waiting too long. Each stays here until the idle-priority thread reaches it. */
   private readonly starved = new Set<number>();
   private readonly system: Pick<System, "after">;
 

@@ -20,7 +20,6 @@ export function grantsOf({ row, owner }: Pick<KnownPrincipal, "row" | "owner">):
 }
 
 export class PrincipalCache {
-  /** Incremented whenever a user or token changes. */
   changes = 0;
   private rows = new Map<number, Principal>();
   private byId = new Map<string, Principal>();

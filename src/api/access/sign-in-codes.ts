@@ -1,4 +1,4 @@
-// Short-lived, single-use codes for `pawl dashboard`. Each stands in for its creator's credential on this node, and is revoked with it.
+// Short-lived, single-use codes for `pawl dashboard`. A code works only on this node, and only while its creator's credential is valid.
 
 import { randomBytes } from "node:crypto";
 import { limits } from "../../limits.ts";

@@ -141,7 +141,7 @@ function decideJob(input: ItemCase, wanted: WantedItem, spec: JobSpec): ItemDeci
   return { plan, namespace: spec.namespace, changes: paused ? [...toggle, ...update] : [...update, ...toggle], row: "write" };
 }
 
-/** The default namespace depends on the caller. Without this check, an admin's apply would move a team's jobs out of its namespace. */
+/** Rejects an implicit namespace change. The default varies by caller, so an admin's apply could otherwise move a team's jobs. */
 function checkNamespace({ definition }: ApplyItem, { namespace }: JobSpec, wanted: JobSpec): void {
   if (namespace === wanted.namespace || (definition as FieldValues)["namespace"] !== undefined) return;
   const hint = `write \`namespace: ${namespace}\` to keep it there, or \`namespace: ${wanted.namespace}\` to move it`;

@@ -25,7 +25,7 @@ function pluralize(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }
 
-/** Lists what a replacement loses and keeps. It always mentions runs, because one may start after planning. */
+/** Lists what is lost and kept when a job is replaced. Always mentions active runs, because a run may start after planning. */
 export function lossesOf(current: JobSpec, wanted: JobSpec, { arranged }: ManagedJobState): Pick<PlannedItem, "loses" | "keeps"> {
   if (arranged === undefined) return {};
   const { skipCount, ownSkipsCopyCount, isMuted, runCount, hasDeadLetter, pausedCopyCount } = arranged;
@@ -62,7 +62,7 @@ export function freedBy(current: JobSpec, { arranged }: ManagedJobState): Pick<P
   return arranged === undefined ? {} : { frees: capacityUse(current, arranged.rowCount) };
 }
 
-/** If the job eventually finishes, its copies can take turns using a single row. */
+/** Counts the rows for a job and its per-node copies. If the job eventually finishes, its copies can take turns in one row. */
 export function rowsNeeded(spec: JobSpec, copies: number): number {
   const ends = spec.schedule.kind === "at" || runsMaxOf(spec) !== undefined;
   return 1 + (spec.class.everyNode === true ? Math.max(1, ends ? 1 : copies) : 0);

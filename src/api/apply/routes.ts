@@ -150,7 +150,7 @@ function hiddenError({ kind }: ApplyItem): PawlError {
 
 /** Only the first read must be linearizable, because later reads on this node are at least as fresh. */
 async function lookUpItems({ backend, caller, set }: ApplyContext, readable: readonly ReadItem<ApplyItem>[]): Promise<ItemLookup[]> {
-  // A matching definition doesn't prove that a job is still paused, because bulk resume doesn't rewrite definitions.
+  // Don't match on the definition text if the job should be paused, because a bulk resume leaves that text unchanged.
   const items = readable.map(({ item: { kind, name, replace }, wanted }) => {
     return { kind, id: name, text: replace === true || wanted === undefined || wanted.paused === true ? "" : wanted.text };
   });

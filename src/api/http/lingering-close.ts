@@ -24,6 +24,6 @@ export function linger(request: object, system: System): void {
   request.once("end", done).on("data", () => {
     if (socket.bytesRead > maxBytes) socket.destroy();
   });
-  // Node removes a body's listeners unless reading has started.
+  // Start reading now, because Node removes the listeners of a request body that isn't being read.
   request.resume().read(0);
 }

@@ -9,7 +9,7 @@ import type { System } from "../../system.ts";
 
 export type Session = { readonly expiresAtMs: number; readonly cookie: string };
 
-/** Adds Secure if the origin is https, which is the only clue behind a TLS-terminating proxy. The cookie's name is unchanged. */
+/** Marks the cookie Secure, without renaming it, if the origin is https. Behind a TLS proxy, that is the only sign of TLS. */
 export function securedFor(origin: string | undefined, cookie: string): string {
   return origin?.startsWith("https://") === true && !cookie.endsWith("; Secure") ? `${cookie}; Secure` : cookie;
 }

@@ -29,7 +29,7 @@ export async function serveStartup(
     server.once("error", () => resolve());
     server.listen({ ...listen, exclusive: true }, () => resolve());
   });
-  // Accepted requests still get a response, and idle connections time out.
+  // Don't wait for connections to close: accepted requests still get a response, and idle connections time out.
   return { close: () => void server.close() };
 }
 

@@ -8,7 +8,7 @@ type ResourcesBody = NonNullable<WholeChange["resources"]>;
 
 const names = ["cpu", "memory_mb"] as const;
 
-/** Merges a container payload's numeric limits into `resources`, and throws if they conflict. Undefined if it sets none. */
+/** Merges a container payload's limits into `resources`, throwing on conflict. Returns undefined if the payload has none. */
 export function containerNeeds(jobType: string, payload: unknown, resources: ResourcesBody = {}): ResourcesBody | undefined {
   if (jobType !== "container") return undefined;
   const fromPayload = payloadResources(payload);

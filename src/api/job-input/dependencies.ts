@@ -52,7 +52,7 @@ function presentAlert({ on, overdueMs, match: { jobId, namespace, labels }, ever
   return { on: [...on], ...after, match, at_most_every: formatDuration(everyMs) };
 }
 
-/** Rejects any change to `depends_on`, which rules out dependency cycles. */
+/** Rejects any change to `depends_on`. Keeping that field fixed makes dependency cycles impossible. */
 export function checkUnchanged(upstreams: DependsOnBody | null, current: WhenSpec | undefined): void {
   const canonical = (each: AfterSpec): string =>
     each.upstreams

@@ -26,7 +26,7 @@ type AlertPart = NonNullable<JobChangeBody["alert"]>;
 /** Fills in omitted fields from the job. Without a job, they get the same defaults as a new job. */
 export function mergedChange(change: JobChangeBody, job: Mergeable | undefined): WholeChange {
   const { schedule, ...rest } = change;
-  // GET shows a one-off job with a null schedule and a schedule_time, so that combination must keep the time.
+  // A null schedule clears the time only if schedule_time is absent, because GET returns both fields for a one-off job.
   const unscheduled = schedule === null && rest.schedule_time === undefined ? { schedule_time: null } : {};
   const objects = Object.entries(completed(change, job ?? {})).filter(([name, part]) => name !== "schedule" || part !== null);
   const whole = objects.map(([name, part]) => [name, name === "alert" && part === null ? null : withoutNulls(part ?? {})]);
@@ -65,7 +65,7 @@ function mergeSchedule(part: SchedulePart, current: ScheduleBody): SchedulePart 
   }
   // A time zone inside the cron expression replaces the job's.
   const zone = part.cron && hasZone(part.cron) ? { timezone: null } : {};
-  // Every fixed interval has an anchor. Clear it automatically when switching to after_end.
+  // When switching to after_end, clear the anchor that is left over from the fixed interval.
   const anchor = part.after_end === true && "anchor" in current ? { anchor: null } : {};
   return { ...current, ...zone, ...anchor, ...part, ...(part.dst ? { dst: { ...current.dst, ...part.dst } } : {}) };
 }

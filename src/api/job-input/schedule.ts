@@ -67,7 +67,7 @@ function parseAnyOf(body: ScheduleBody, rules: readonly RuleBody[], idHash: numb
   });
 }
 
-/** An interval without an anchor is first due at its start. */
+/** If an interval has no anchor, anchors it at `start_at`, so that its first run is due then. */
 function withAnchor(rule: RuleBody, { start_at: start, after_end: isAfterEnd }: ScheduleBody): RuleBody {
   if (start === undefined || rule.every === undefined || rule.anchor !== undefined || isAfterEnd === true) return rule;
   const startMs = instantInZone(start, "schedule.start_at", rule.timezone);
@@ -187,7 +187,7 @@ function instantOrAdvice(text: string, field: string): number {
   }
 }
 
-/** 05/01/2026 could mean January or May, so show both. */
+/** Suggests valid ways to write a date. 05/01/2026 could be in January or May, so both readings are shown. */
 function examplesFor(text: string): string[] {
   const [, first = "", separator, second = "", year, hour = "9", minute = "00"] = YEAR_LAST.exec(text) ?? [];
   const [a, b, hours] = [first, second, hour].map((part) => part.padStart(2, "0"));

@@ -8,7 +8,7 @@ const NAME_MAX_CHARS = 63;
 
 /** Tries an exact claim name before a dotted path, because some providers use URLs as names. */
 function claimAt(claims: Claims, path: string): unknown {
-  // Some providers let users enter any address, so an unverified one could be someone else's.
+  // Ignore an unverified email address. Some providers let users enter any address, so it could be someone else's.
   if (path === "email" && String(claims["email_verified"]) === "false") return undefined;
   if (Object.hasOwn(claims, path)) return claims[path];
   let value: unknown = claims;

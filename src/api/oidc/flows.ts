@@ -26,7 +26,7 @@ type Begin = Call<Static<typeof forms.begin>, unknown>;
 type Finish = Call<Static<typeof forms.finish>, unknown>;
 
 const DEVICE_INTERVAL_SECONDS = 5;
-/** A path on this site. Browsers read "//" and "/\" as the start of another host, and drop tabs and line breaks first. */
+/** Matches a local path. Rejects a leading "//" or "/\" (another host), and tabs and line breaks, which browsers strip. */
 const OWN_PATH = /^\/(?![/\\])[!-~]*$/;
 
 const random = (): string => randomBytes(32).toString("base64url");
@@ -79,7 +79,7 @@ export class Flows {
     const { sessions } = this.parts.callers;
     this.admit(call);
     const pending = await this.counted(call, async () => this.pendingOf(call));
-    // The code works only once, so check for a quorum before redeeming it. That leaves it usable for a retry.
+    // Check for a quorum before redeeming the single-use code, so that the code can still be retried if there is no quorum.
     await awaitFresh(rows.backend);
     const person = await this.counted(call, () => {
       if (pending.flow === "device") return this.provider.pollDevice(pending.deviceCode, pending.verifier);

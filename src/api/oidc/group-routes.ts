@@ -1,4 +1,5 @@
-// Routes that map OIDC groups to grants. Namespace admins see only their namespaces' grants, and can't change a group that has others.
+// Routes that map OIDC groups to grants. A namespace admin sees only the grants in their namespaces, and can't change a group that also has
+// grants elsewhere.
 
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
@@ -68,7 +69,7 @@ export function groupRoutes(rows: PrincipalRows): readonly Route[] {
   ];
 }
 
-/** The leader checks this too, but its error could reveal a grant that the caller may not see. */
+/** Throws unless the caller may give all of the group's grants. The leader's own check could name a hidden grant in its error. */
 function checkChangeable(row: Principal, { name, rights }: Requester): void {
   if (row.grants.every((grant) => rights.mayGrant(grant))) return;
   throw new PawlError("forbidden", `the group ${groupOfRow(row)} has grants that ${name} can't give; ask an admin of all namespaces`);

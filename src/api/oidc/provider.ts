@@ -108,7 +108,7 @@ export class Provider {
     };
   }
 
-  /** Unauthenticated callers can start a step, so both concurrency and duration are limited. */
+  /** Runs one step of a login with the provider. Concurrency and duration are limited, because callers aren't authenticated. */
   private async step<T>(client: OidcClient, run: (config: oidc.Configuration) => Promise<T>): Promise<T> {
     if (this.running >= limits.companyStepsMax) throw new PawlError("overloaded", "too many company logins are in progress; try again");
     this.running++;
@@ -131,7 +131,7 @@ export class Provider {
       const takesPost = server.token_endpoint_auth_methods_supported?.includes("client_secret_post") === true;
       return (takesPost ? oidc.ClientSecretPost : oidc.ClientSecretBasic)(clientSecret)(server, ...rest);
     };
-    // The settings allow http: on loopback only.
+    // Allowing insecure requests is safe here, because the settings accept an http: issuer only on loopback.
     const execute = [oidc.enableNonRepudiationChecks, ...(url.protocol === "http:" ? [oidc.allowInsecureRequests] : [])];
     const metadata = { [oidc.clockTolerance]: limits.companyClockSkewMs / 1_000 };
     return oidc

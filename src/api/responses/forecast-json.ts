@@ -84,7 +84,7 @@ const MINUTES = [2, 5, 10, 15, 30, 60, 120];
 
 type JitterAdvice = {
   readonly jitter: string;
-  /** Estimated runs left in that minute after adding the jitter. */
+  /** Estimated number of runs that would remain in the busy minute after adding the jitter. */
   readonly count: number;
   readonly commands: readonly string[];
 };

@@ -1,4 +1,4 @@
-// Rewords stored batch and operation errors. Only responses change, because members of different versions must store identical bytes.
+// Rewords stored batch and operation errors for responses. The stored text can't change, because all versions must store the same bytes.
 
 export const REWORDINGS: readonly (readonly [stored: RegExp, shown: string])[] = [
   [/^(depends_on: there is no job \S+); make it first$/, "$1; create it first"],

@@ -35,7 +35,7 @@ export function storedRevisions(job: JobView): StoredRevision[] {
   return [...revisions, { ...oldest, spec }];
 }
 
-/** An unlisted revision changed nothing, so it has the previous one's spec. `field` is the parameter to name in errors. */
+/** Returns a revision's spec. A revision missing from the history has its predecessor's spec. Errors name `field`. */
 export function specOfRevision(job: JobView, wanted: number, field: string): JobSpec {
   const revisions = storedRevisions(job);
   const found = wanted > job.revision ? undefined : revisions.find(({ revision }) => revision <= wanted);

@@ -105,7 +105,7 @@ async function creatorOf(backend: Backend, job: JobView): Promise<Pick<JobRevisi
 }
 
 async function batchCreatorOf(backend: Backend, { jobId, createdAtMs, spec }: JobView): Promise<string | null> {
-  // Pawl itself creates copies, for example when a node joins.
+  // A per-node copy has no creator to report, because Pawl itself creates copies, for example when a node joins.
   if (splitCopyId(jobId) !== undefined) return null;
   const request = { kind: "audit", book: "work", minuteOfMs: createdAtMs, limit: limits.pageMax } as const;
   const { items } = (await read(backend, "itself", request, "stale")).answer.page;
@@ -119,7 +119,7 @@ async function driftOf(backend: Backend, { jobId, managedBy: name }: JobView, se
   if (typeof item !== "object" || item.row === undefined || item.text === undefined) return { name, changes: [] };
   const applied = parseSpec(item.row.text);
   const drift = changesBetween(applied, parseSpec(item.text), seesPayload);
-  // A manual pause isn't reported as drift, because an explicit `paused: false` in the file isn't stored.
+  // Report a manual resume as drift, but not a manual pause, because an explicit `paused: false` in the file isn't stored.
   const isResumed = applied.paused && item.job?.isPaused === false && !item.job.hasEnded;
   return { name, ...drift, changes: isResumed ? [...drift.changes, { field: "paused", from: true, to: false }] : drift.changes };
 }

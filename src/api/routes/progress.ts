@@ -38,7 +38,7 @@ export function progressRoutes(backend: Backend, system: System): readonly Route
         }
         throttle.take(executionId, "an execution's checkpoint");
         const result = await changed(backend, { kind: "save", executionId, token, text }, call.origin);
-        // A checkpoint also counts as a heartbeat. Ignore a failure, since the next one makes up for it.
+        // A checkpoint also counts as a heartbeat. If this heartbeat is rejected, carry on, since the next heartbeat makes up for it.
         await sendHeartbeat(backend, await find(backend, executionId, "stale"), token).catch(ignoreRefusal);
         return result;
       },

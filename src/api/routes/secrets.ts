@@ -110,7 +110,7 @@ function presentSecret(backend: Backend, { namespace, name, revision, atMs, by, 
   return { name, namespace, revision, readable, updated_at: formatInstant(atMs), updated_by: by };
 }
 
-/** Throws if a secret is missing. Skipped for callers without write access, so they can't probe. The leader rejects them anyway. */
+/** Throws if a secret is missing. Callers without write access are left for the leader to reject, so they can't probe names. */
 export async function checkSecrets(
   backend: Backend,
   rights: Rights,

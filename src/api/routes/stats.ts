@@ -134,11 +134,11 @@ class StatsPoller {
   private readonly left: () => void;
   readonly readers = new Set<Readable>();
   private timer: Timer | undefined;
-  /** Sent to readers that join between polls. It is an SSE comment until the first frame arrives. */
+  /** The latest frame, sent to readers that join between polls. Until the first poll returns, it holds an SSE comment. */
   private newest = ": soon\n\n";
   private last: { readonly started: number; readonly atMs: number } | undefined;
 
-  /** `left` is called when the last reader disconnects. */
+  /** `onIdle` is called when the last reader disconnects. */
   constructor(backend: Backend, system: System, namespaces: readonly string[] | undefined, onIdle: () => void) {
     this.backend = backend;
     this.system = system;

@@ -129,14 +129,14 @@ function checkPayload(backend: Backend, { job_type, payload }: JobChangeBody, jo
 export async function firstAnswer(backend: Backend, origin: ChangeOrigin, refusal: unknown): Promise<Result> {
   if (origin.key === undefined) throw refusal;
   try {
-    // No job has an empty id, so this succeeds only if the key is already known.
+    // Look up the Idempotency-Key with a dummy update. No job has an empty id, so it succeeds only if the key was used before.
     return await changed(backend, { kind: "update", jobId: "", patch: {} }, origin);
   } catch (error) {
     throw isNotFound(error) ? refusal : error;
   }
 }
 
-/** Also accepts a bare revision, and the weak ETags that compressing proxies produce. */
+/** Matches an ETag, including the weak form that compressing proxies produce, or a bare revision number. */
 const TAG = /^(?:W\/)?"?(?:(\d{1,15})\.)?(\d{1,10})"?$/;
 
 export function parsePrecondition(header: string | undefined, bodyRevision: number | undefined): Condition | undefined {

@@ -92,7 +92,7 @@ function explainEnd(facts: Facts, atMs: number): Cause | undefined {
   if (atMs < overMs) return undefined;
   const next = `\`pawl job history ${jobId}\` shows its runs; to run it again, create it again`;
   const by = deleted?.by === undefined ? "" : ` by ${deleted.by}`;
-  // A one-off job is also "cancelled" if its run was. Only a real deletion appears in the change history.
+  // A one-off job shows "cancelled" whether it was deleted or its run was cancelled. Only a deletion is in the change history.
   const isRunCancelled = deleted === undefined && past !== undefined && schedule.kind === "at" && job.execution?.status === "cancelled";
   if (isRunCancelled) return explainRun(facts, job.execution, job.execution.scheduledAtMs);
   if (isDeleted) return { code: "deleted", text: `It was deleted at ${clock.at(overMs)}${by}.`, next };
@@ -184,7 +184,7 @@ function ownCauseNow(facts: Facts): Cause {
   return { code: "not_due", text: trouble ? `${trouble.text} ${text}` : text, next: trouble?.next ?? runNow(jobId), dueAtMs: nextDueAtMs };
 }
 
-/** Describes a failed, cancelled or unknown last run. Suggesting a trigger after one could repeat work. */
+/** Describes a last run that is failed, cancelled or unknown. Doesn't suggest a trigger, which could repeat that run's work. */
 function lastRunProblem({ status, executionId: id, jobId, error = "" }: ExecutionView): Pick<Cause, "text" | "next"> | undefined {
   if (status === "failed") return { text: `Its last run failed: ${error}.`, next: `\`pawl execution logs ${id}\` shows its output` };
   if (status !== "cancelled" && status !== "unknown") return undefined;
@@ -192,7 +192,7 @@ function lastRunProblem({ status, executionId: id, jobId, error = "" }: Executio
   return { text, next: id === "" ? `\`pawl job history ${jobId}\` shows why` : `\`pawl execution get ${id}\` shows its attempts` };
 }
 
-/** For a past due time without a record, although the job existed and isn't known to have been paused. */
+/** Explains a past due time that has no record, even though the job existed and isn't known to have been paused. */
 function explainUnrecorded({ job, clock, isCut = false }: Facts, { schedule, isKnown }: PastState, dueAtMs: number): Cause {
   const { jobId } = job;
   const history = `\`pawl job history ${jobId}\` shows what was recorded`;

@@ -21,7 +21,7 @@ export function fullHistory(job: JobView): ChangeHistory | undefined {
   const { byMany = [] } = job;
   const [first] = byMany;
   if (first === undefined) return own;
-  // Every version with bulk operations also records individual changes, so a job without a history had none.
+  // A job with no history was never changed individually, because every version with bulk operations records such changes.
   const { sinceMs, turns } = own ?? { sinceMs: first.atMs, turns: [] };
   const all = [...turns, ...byMany.filter(({ atMs }) => atMs >= sinceMs)].sort((a, b) => a.atMs - b.atMs);
   let paused = false;

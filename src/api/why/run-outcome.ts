@@ -131,7 +131,7 @@ function missedOrSkipped({ job, beside, clock }: Facts, run: ExecutionView): Exp
   return { code: "skipped", text, next: `\`pawl job graph ${id}\` shows the jobs it depends on` };
 }
 
-/** A run records only its last attempt's start time, so a retried run counts as started. */
+/** True if the run had started by `atMs`. Assumed true for a retried run, since only the last attempt's start is recorded. */
 export function hadStarted({ attempt, startAtMs }: ExecutionView, atMs: number): boolean {
   return startAtMs === undefined ? attempt > 0 : attempt > 1 || startAtMs <= atMs;
 }

@@ -36,7 +36,7 @@ export class TakeCalls {
   private readonly door: WorkerDoor;
   private readonly core: CallDoor;
   private readonly waiting = new Map<number, (verdict: CallVerdict) => void>();
-  /** Cached by token, least recently used first, because each new sink starts a new output part. */
+  /** Output sinks by fencing token, least recently used first. They are reused because each new sink starts a new output part. */
   private readonly sinks = new Map<number, OutputSink>();
   private lastId = 0;
   private openCount = 0;
@@ -98,7 +98,7 @@ export class TakeCalls {
     return request;
   }
 
-  /** Sends a message to the core, and throws if it is rejected. A token still unknown after catching up was never issued. */
+  /** Sends a message to the core, and throws if it is rejected. Catches up before concluding that a token was never issued. */
   private async ask(request: Request, message: CallMessage): Promise<CallVerdict> {
     let verdict = await this.send(request, message);
     if (verdict.kind === "ahead") {

@@ -74,7 +74,7 @@ function refuseAny(body: TakeBody, field: "types" | "tags", isWrong: (name: stri
   if (wrong !== undefined) throw new PawlError("invalid", `${field}: ${wrong.replaceAll(/\p{Cc}/gu, "?")} ${why}`, { field });
 }
 
-/** Defaults to the minimum. */
+/** Parses a duration and checks that it is in range. Returns `minMs` if `text` is undefined. */
 function durationWithin(text: string | undefined, field: string, minMs: number, maxMs: number): number {
   const valueMs = text === undefined ? minMs : parseDuration(text, field);
   if (valueMs >= minMs && valueMs <= maxMs) return valueMs;

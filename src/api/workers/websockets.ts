@@ -212,7 +212,6 @@ export class WorkerSockets {
     this.send(conn, { kind: "findings", id, findings: isAssigned ? await this.door.investigate(executionId, boundedMs) : undefined });
   }
 
-  /** Queues a heartbeat for the next batch (S4). */
   private beat(message: FromWorker): void {
     this.beats.set(message.connection, message);
     this.timer ??= this.system.after(limits.workerBeatsMs, () => this.leave());
@@ -269,7 +268,7 @@ export class WorkerSockets {
     }
   }
 
-  /** Prefetches member addresses, once per burst of connections. If the welcome waited for them, a start could overtake it. */
+  /** Prefetches member addresses once per burst of connections, so a welcome message isn't delayed until after a job's start. */
   private async learnServers(): Promise<void> {
     const nowMs = this.system.monotonicMs();
     if (nowMs - this.serversAtMs < limits.workerWelcomeMs) return;
@@ -289,7 +288,7 @@ export class WorkerSockets {
     for (const bytes of encodeMemberFrame(frame)) socket.send(bytes);
   }
 
-  /** Workers reconnect to other members and keep their running attempts. */
+  /** Closes all connections. The workers then reconnect to other members and keep their running attempts. */
   close(): void {
     this.isClosing = true;
     for (const { socket } of this.lines.values()) socket.close(code.leaving, "this node is stopping");

@@ -63,7 +63,7 @@ async function stopRepeats(backlog: Backlog, restoredAt: string, client: Client,
   for (const { operation_id: id, status, began_at: at } of await client.operations.list()) {
     if (status === "running" && at < restoredAt) await client.operations.cancel(id);
   }
-  // A run that is unfinished in the backup, but wasn't waiting at the pause, must have finished in between.
+  // If a run is unfinished in the backup but wasn't waiting when the old cluster was paused, it finished in between.
   const kept = new Set(backlog.waiting.map(({ execution_id: id }) => id));
   const isFinished = ({ execution_id: id, scheduled_at: at }: WaitingRun): boolean => !kept.has(id) && at < restoredAt;
   const interrupted = new Set((await waitingRuns(client)).filter(isFinished).map(({ job_id: id }) => id));
@@ -78,11 +78,11 @@ async function stopRepeats(backlog: Backlog, restoredAt: string, client: Client,
       report(id, text);
     } catch (error) {
       if (!isPerJobError(error)) throw error;
-      // Pausing a job first records its overdue runs, which may finish the job.
+      // Ignore the error if the job is no longer active: a pause first records overdue runs, which can finish the job.
       if (isActiveJob(await client.jobs.get(id))) throw error;
     }
   }
-  // Pausing a job can also queue runs.
+  // Pausing a job can queue new runs, so cancel those too.
   const isQueuedByPause = ({ execution_id: id, job_id: job }: WaitingRun): boolean => !kept.has(id) && paused.has(job.split("@")[0] ?? job);
   const finished = (await waitingRuns(client)).filter((run) => isFinished(run) || isQueuedByPause(run));
   await forEachLimited(finished, limits.backfillJobsAtOnce, async ({ execution_id: id }) => void (await client.executions.cancel(id)));
@@ -100,7 +100,7 @@ async function pendingByJob({ jobs, waiting }: Backlog, client: Client): Promise
   return pending;
 }
 
-/** A restore marks the waiting runs of at-most-once jobs as unknown. */
+/** Whether the restore marked this run as unknown, as it does with the waiting runs of at-most-once jobs. */
 async function isRestored({ execution_id: id }: WaitingRun, { executions }: Client): Promise<boolean> {
   try {
     const { status, reason } = await executions.get(id);

@@ -4,7 +4,7 @@ import { expect, type CaseHarness, type WorkerUnderTest } from "./harness.ts";
 
 export type WorkerCase = (harness: CaseHarness, worker: WorkerUnderTest) => Promise<void>;
 
-/** Longer than any case waits. */
+/** A payload that makes the job sleep for longer than any test case waits. */
 const LONG = { sleep_ms: 120_000 };
 /** A worker that exceeds this call rate is flooding the cluster. */
 const FLOOD = { calls: 60, withinMs: 3_000 };

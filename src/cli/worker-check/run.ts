@@ -20,7 +20,7 @@ type CaseVerdict = {
   readonly output?: string;
 };
 
-/** Keeps the default ports free for `pawl dev`. */
+/** Lets the system pick a port, so the default ports stay free for `pawl dev`. */
 const ANY_PORT = 0;
 
 export async function checkWorker(command: readonly string[], options: WorkerCheckOptions, context: Context): Promise<void> {

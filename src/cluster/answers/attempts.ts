@@ -17,7 +17,7 @@ const endings: Readonly<Partial<Record<StoredEvent["type"], AttemptView["status"
   "execution.unknown": "unknown",
 };
 
-/** Events carry log entry times. For the last attempt, use the times measured by its node instead, to match list responses. */
+/** Gives the last attempt the times that its node measured, as list responses do. Events only have log entry times. */
 function withRecordedTimes(attempt: AttemptView, { attempt: last, startAtMs, endAtMs }: ExecutionView): AttemptView {
   const isRecorded = attempt.attempt === last && attempt.status !== "retried" && attempt.status !== "running";
   return isRecorded && startAtMs !== undefined && endAtMs !== undefined ? { ...attempt, startAtMs, endAtMs } : attempt;

@@ -70,7 +70,7 @@ async function coveredTimes(
   let ordinal = jobs.history(job);
   await slices.whole(() => {
     const record = ordinal === 0 ? undefined : history.record(ordinal);
-    // A run can't end before it is due, so once a record ends before the range, it and all older records are out of range.
+    // Stop at the first run that ended before the range: it and all older runs must also have been due before the range.
     if (record === undefined || record.endAtMs < fromMs) return true;
     if (record.ending === COMPLETED) ran.add(record.scheduledAtMs);
     if (record.ending === SKIPPED && isSkipNote(record.note)) ran.add(record.scheduledAtMs);

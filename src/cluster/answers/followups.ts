@@ -46,7 +46,7 @@ export class FollowUps {
     return namespaces.reduce((sum, name) => sum + (counted.get(name) ?? 0), 0);
   }
 
-  /** Counts per namespace, so one scan serves every caller. */
+  /** Counts the dead letters per namespace, so that one scan serves every caller. */
   private async count(): Promise<TimedValue<ReadonlyMap<string, number>>> {
     const counts = new Map<string, number>();
     const read = this.slices.begin();

@@ -96,7 +96,7 @@ type ReplicaView = {
   readonly raft: { circle(): { readonly ids: ReadonlySet<string> } };
 };
 
-/** Returns the send function for `passBeat`. A worker's heartbeats are broadcast, since only its own member knows what it runs. */
+/** Returns the send function for `passBeat`. A heartbeat for a worker goes to all members, to reach the one it is attached to. */
 export function reaching(
   { transport, post }: { readonly transport: PeerTransport; post(message: CoreToFace): void },
   replica: ReplicaView | undefined,

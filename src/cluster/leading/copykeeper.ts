@@ -17,7 +17,7 @@ export class CopyKeeper {
   private changesSeen = -1;
   private foundNothing = false;
   private lookAtMs = 0;
-  /** The state's elapsed time only advances with entries, so the leader adds the local time since it last changed. */
+  /** The state's elapsed time, and when it last changed. Only entries advance it, so the leader adds the time since then. */
   private elapsed = { seenMs: -1, atMs: 0 };
 
   constructor(parts: KeeperParts, book: ScheduleBook, clock: Pick<TrustedClock, "read">) {
@@ -42,7 +42,7 @@ export class CopyKeeper {
     return order && { kind: "copies", text: JSON.stringify(order) };
   }
 
-  /** Until this is true, a copy may still get a due time in the past, so the leader can't assume nothing is due (clock.ts T4). */
+  /** Whether all copies are reconciled. Until then, the leader must assume that a copy may be overdue (clock.ts T4). */
   get isIdle(): boolean {
     const { everyNode } = this.parts.state;
     return everyNode.isEmpty || (this.foundNothing && everyNode.changes === this.changesSeen);
@@ -53,7 +53,7 @@ export class CopyKeeper {
     this.isSent = false;
   }
 
-  /** A member is gone once it is removed from the cluster, a worker once it has been away for a while. */
+  /** A member counts as gone once it is removed from the cluster. A worker counts as gone once it has been away for a while. */
   private goneAt(nowMs: number): (node: NodeRow) => boolean {
     const { raft, pace } = this.parts;
     const { voters, learners } = raft.membership().membership;

@@ -23,7 +23,7 @@ export class CertificateTerms {
     for (const id of this.linked) this.tell(id);
   }
 
-  /** Peers on state version 1 don't understand this message. */
+  /** Sends this node's certificate expiry to a peer that has connected, unless the peer is too old to understand the message. */
   up(id: string, stateVersion: number): void {
     if (stateVersion < 2) return;
     this.linked.add(id);

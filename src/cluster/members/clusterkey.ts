@@ -43,7 +43,7 @@ export type ClusterKeyParts = {
 
 type Done = (error?: PawlError) => void;
 type Offer = { readonly key: string; readonly from: string; readonly by: Set<string>; isOrdered: boolean; done?: Done };
-/** `forgotten` lists the fingerprints of unneeded old keys. They are named explicitly, since a new key may be in flight. */
+/** `forgotten` has the fingerprints of old keys to delete. Listing them protects a new key that is still being distributed. */
 type KeySetting = { readonly fingerprint: string; readonly forgotten?: readonly string[] };
 
 export function fingerprintOf(key: string): string {
@@ -152,7 +152,7 @@ export class ClusterKey {
   /** Sends the key to every member, then proposes it once all have stored it (K1, K2). */
   private offer(replica: ReplicaView, offer: Offer): void {
     const { key, from, by } = offer;
-    // Once proposed, the change may be our own, applied before its response arrived. Let the response decide.
+    // Only check for a conflict before proposing. Afterward, a changed key may be our own, so the proposal's response decides.
     if (!offer.isOrdered && replica.state.settings.get(settingNames.key) !== from) {
       this.offered = undefined;
       return offer.done?.(new PawlError("conflict", "someone else replaced the key in the meantime"));

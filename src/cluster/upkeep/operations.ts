@@ -124,7 +124,7 @@ export class OperationRunner {
     this.restsUntilMs = nowMs + this.lookedMs + pauseAfterMs(this.lookedMs);
   }
 
-  /** Operations can also end without a step, by being cancelled. */
+  /** Drops the `waits` entries of ended operations, including cancelled operations, which end without a final step. */
   private forgetEnded(): void {
     const { rows } = this.state.operations;
     for (const number of this.waits.keys()) if (rows.get(number)?.endedAtMs !== 0) this.waits.delete(number);
@@ -145,7 +145,7 @@ export class OperationRunner {
     const { command, jobs } = this.lot as PreparedStep;
     const action = command.kind === "step" ? this.state.operations.rows.get(command.number)?.action : undefined;
     const isResuming = command.kind === "step" && action === "resume";
-    // The leader's clock moved backward. Discard the step, or a due time in between would be skipped without a record.
+    // If the clock moved backward, discard the step. Otherwise a run due in the repeated period would be silently skipped.
     if (isResuming && clockMs < this.computedAtMs) {
       this.lot = undefined;
       return [];
@@ -227,7 +227,7 @@ export class OperationRunner {
     return { command: step, jobs, count };
   }
 
-  /** Returns whether the end was reached. */
+  /** Adds matching jobs to `partial`. Returns whether the scan reached its end. */
   private gather(partial: PartialStep, operation: OperationRow, rights: Rights, max: number, untilMs: number, clockMs: number): boolean {
     const { state } = this;
     const { runs, jobs } = partial;
@@ -302,7 +302,7 @@ export class OperationRunner {
   }
 }
 
-/** The pause is capped, because on a busy machine every step appears slow. */
+/** Returns how long to pause after a step. The pause is capped, because on a busy machine every step appears slow. */
 function pauseAfterMs(tookMs: number): number {
   return Math.min(limits.operationRestMaxMs, tookMs * limits.operationRestTimes);
 }
@@ -359,7 +359,7 @@ class JobSelector {
     return definition.uid <= index && this.hasLabels(definition);
   }
 
-  /** Copies are changed and counted with their selected parent, wherever they are in the table. */
+  /** Whether the job is a copy of a selected every-node job. Such copies are changed and counted together with their parent. */
   private goesWithParent(job: number): boolean {
     const parent = this.state.everyNode.copies.get(job)?.parent;
     if (parent === undefined) return false;

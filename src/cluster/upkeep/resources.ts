@@ -1,4 +1,4 @@
-// Publishes this node's capacity to the state, where each start is checked against it. Polling covers changes and leaderless periods.
+// Publishes this node's capacity to the state, which checks each start against it. Polls to catch changes and retry failed writes.
 
 import type { KeyUse } from "../../jobs/command.ts";
 import type { State } from "../../jobs/state.ts";

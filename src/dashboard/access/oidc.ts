@@ -10,7 +10,7 @@ const RETURN_PATH = "/login/company";
 const START = "#company";
 /** Storage key for the OIDC session's expiry time, by the node's clock. Cleared on logout. */
 const EXPIRES = "pawl.company";
-/** A session that ends more than this long before its expiry was ended deliberately, so it isn't renewed. */
+/** If a session ends earlier than its expiry by more than this margin, someone ended it deliberately, so it isn't renewed. */
 const CLOCK_SLACK_MS = 60_000;
 const BACK_MAX_CHARS = 512;
 

@@ -19,7 +19,7 @@ export type ActionResult = {
   /** The run that the action started, so the job's page can show it. */
   readonly started?: { readonly jobId: string; readonly executionId: string };
 };
-/** A secret that is only shown once, and other ways to use it. */
+/** A secret that is shown only once, along with ways to use it, such as a link or a command. */
 export type OneTimeSecret = {
   readonly name: string;
   readonly secret: string;

@@ -22,7 +22,7 @@ const BULK_WARNINGS: Readonly<Record<string, string>> = {
 };
 /** Up to this many jobs can be changed quickly with individual requests. */
 const INDIVIDUAL_MAX = 100;
-/** A dry run doesn't report which jobs are managed by `pawl apply`. */
+/** A general warning, because a dry run doesn't report which jobs are managed by `pawl apply`. */
 const MAYBE_MANAGED = "If pawl apply manages any that aren't shown, it may undo this for them.";
 
 export type SelectionState = { readonly picked: ReadonlySet<string>; readonly pick: Dispatch<StateUpdater<ReadonlySet<string>>> };

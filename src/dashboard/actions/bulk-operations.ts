@@ -130,7 +130,7 @@ export function visibleOperations(operations: readonly Operation[], nowMs: numbe
   });
 }
 
-/** Includes the start time, because ids restart if a new cluster is set up at the same URL. */
+/** Identifies an operation by id and start time, because ids are reused if a new cluster is set up at the same URL. */
 export function operationKey({ operation_id: id, began_at: at }: Operation): string {
   return `${id}@${at}`;
 }

@@ -1,4 +1,4 @@
-// Decides whether a confirmation requires typing a name or number. Only actions where a mistake is costly do.
+// Decides whether a confirmation requires typing a name or number. Typing is only required where a mistake is costly.
 
 /** Up to this many runs can be started with a simple confirmation. */
 const STARTS_MAX = 25;

@@ -35,7 +35,7 @@ let last = { name: "", atMs: 0 };
 /** Runs the action, or opens its dialog first. `after` is called once the action has run. */
 export function start(action: Action, ids: readonly string[], after: () => void = () => undefined): void {
   if (disabledReason(action) !== undefined || progress.value !== undefined || ids.length === 0) return;
-  // Opening a dialog twice does no harm.
+  // Dialogs need no double-click guard, because opening one twice does no harm.
   if (action.warning !== undefined || action.asks !== undefined) return void (pendingAction.value = { action, ids, after });
   const name = `${action.name} ${ids.join(" ")}`;
   if (name === last.name && Date.now() - last.atMs < DOUBLE_CLICK_MS) return;

@@ -79,7 +79,7 @@ type Paging<T> = FetchOptions & {
   readonly onProgress?: (items: readonly T[], next: string) => void;
 };
 
-/** Follows a list's cursor. A page may be short, or empty, before the end. `path` must have a query, and may depend on the page. */
+/** Fetches successive pages of a list; any page may be short or empty. `path` must include a query string. */
 export async function askPages<T>(path: string | ((page: number) => string), paging: Paging<T>): Promise<Omit<FetchResult<T[]>, "etag">> {
   const { most = Infinity, pagesMax = Infinity, isEnough, onProgress } = paging;
   const body: T[] = [];
@@ -156,7 +156,7 @@ export async function change<T>(
         isMaybeDone ||= !(error instanceof Problem) || error.isUnknown;
         const isTransient = !(error instanceof Problem) || error.isUnknown || TRANSIENT_CODES.has(error.code);
         const awaitsLeader = error instanceof Problem && ["no_quorum", "not_leader"].includes(error.code) && retries < ELECTION_RETRIES;
-        // If an earlier attempt may have succeeded, a transient error proves nothing, because the node didn't get to check the key.
+        // Retry a transient error if an earlier attempt may have succeeded: the node failed before checking the idempotency key.
         if (!(isMaybeDone && isTransient) && !awaitsLeader) {
           pendingKeys.delete(name);
           throw error;

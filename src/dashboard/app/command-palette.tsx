@@ -19,7 +19,7 @@ const UNLISTED: readonly Destination[] = [
   { name: "Wall", address: to(["wall"]) },
 ];
 
-/** Uses its own root because `render` is synchronous, so the field has focus before the next keystroke. */
+/** Renders the palette synchronously in its own root, so the search field has focus before the next keystroke. */
 export function openPalette(listed: readonly Destination[]): void {
   const root = document.body.appendChild(document.createElement("div"));
   const all = [...listed, ...UNLISTED.filter(({ address }) => !listed.some((page) => page.address === address))];
@@ -65,7 +65,7 @@ function Palette({ pages, close }: { readonly pages: readonly Hit[]; readonly cl
   const dialog = useRef<HTMLDialogElement>(null);
   const [typed, setTyped] = useState("");
   const [chosen, choose] = useState<string>();
-  // The user may press Enter before the results arrive.
+  // Remembers that Enter was pressed, in case the results haven't arrived yet.
   const [isEntered, setEntered] = useState(false);
   const results = useResults(typed.trim(), pages);
   const { hits, isStale, isDone } = results;
@@ -80,7 +80,7 @@ function Palette({ pages, close }: { readonly pages: readonly Hit[]; readonly cl
   useEffect(() => document.getElementById(`hit-${at}`)?.scrollIntoView({ block: "nearest" }), [at]);
   useEffect(() => {
     if (!isEntered || (isStale && chosen === undefined)) return;
-    // Preact may run an effect in the middle of the next render, where the palette must not be unmounted.
+    // Defer opening the result, which unmounts the palette, because Preact may run this effect in the middle of a render.
     if (hit !== undefined) queueMicrotask(() => open(hit));
     else if (isDone) setEntered(false);
   }, [isEntered, isStale, isDone, hit]);

@@ -74,7 +74,7 @@ function handleSingleKey(key: string): boolean {
   return false;
 }
 
-/** Both must move the focus before they return, or the next keystroke is lost. */
+/** Both callbacks must move the focus before they return, or the next keystroke is lost. */
 type Finders = { readonly findJob: () => void; readonly findAnything: () => void };
 
 function handle(event: KeyboardEvent, { findJob, findAnything }: Finders): boolean {

@@ -4,7 +4,7 @@
 import { limits } from "../../limits.ts";
 
 export class AttemptErrors {
-  // Two generations, so that eviction costs nothing per attempt.
+  // Errors are kept in two generations and evicted a generation at a time, so eviction costs nothing per attempt.
   private newer = new Map<number, string>();
   private older = new Map<number, string>();
 

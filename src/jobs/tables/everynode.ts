@@ -17,7 +17,7 @@ export type ParentRow = {
   readonly runCounts?: ByNode | undefined;
   /** With `max_executions`: how many runs the job had before it ran on every node. They count for each node. */
   readonly earlierRuns?: number | undefined;
-  /** A leader has found that no node, up or down, still lacks its copy. */
+  /** Set once a leader has confirmed that no node, whether up or down, still needs a copy. */
   readonly isOver?: true | undefined;
 };
 type ByNode = readonly (readonly [node: string, value: number])[];
@@ -36,7 +36,7 @@ export function withValueOn(list: ByNode | undefined, node: string, value: numbe
 export type CopyRow = {
   readonly parent: number;
   readonly node: string;
-  /** The leader has yet to compute the first due time after this instant; 0 once it has. */
+  /** If nonzero, the leader still has to compute the copy's first due time after this instant. */
   readonly undatedSinceMs: number;
   /** When the node last came up, or 0 if it was up before the copy existed. The misfire policy handles runs due up to then. */
   readonly backAtMs: number;

@@ -13,7 +13,7 @@ export class FirstSpaces {
   private readonly jobsMax: number;
   private readonly nowhere = new Space("", 0);
   private readonly spaces: Space[] = [this.nowhere];
-  /** Packs each job's index in `spaces` with its generation, or 0 if its class is right. Allocated on first use. */
+  /** For each job, its index in `spaces` packed with its generation, or 0 to use its class's namespace. Allocated on first use. */
   private places: Uint32Array | undefined;
 
   constructor(jobsMax: number) {
@@ -32,7 +32,7 @@ export class FirstSpaces {
     this.places ??= new Uint32Array(this.jobsMax + 1);
     let place = this.spaces.indexOf(space);
     if (place < 0) place = this.spaces.push(space) - 1;
-    // Beyond the packing limit, jobs fall back to their class's namespace.
+    // If the namespace's index is too large to pack, the job falls back to its class's namespace.
     if (place < GENERATIONS) this.places[job] = place * GENERATIONS + generation;
   }
 }

@@ -21,7 +21,7 @@ export class LinkTable {
   private readonly rows = new Map<number, FollowerRow>();
   private readonly followers = new Map<number, SortedNumbers>();
   readonly tellings = new Map<number, FanOut>();
-  /** Caches the spans of live executions that have dependents. Complete above `unnotedSequence`. Not replicated. */
+  /** Cached spans of live executions with dependents. Executions up to `unnotedSequence` may be missing. Not replicated. */
   readonly spans = new Map<number, DueSpan>();
   unnotedSequence = 0;
   count = 0;
@@ -96,7 +96,7 @@ export class LinkTable {
     this.cold.put(coldKeys.after(job), encodeFollower(this.rows.get(job) ?? unlinked));
   }
 
-  /** Consumes a released job's upstream outcomes. If no run results, the job's next run catches up on this one. */
+  /** Consumes a released job's upstream outcomes. If `isRun` is false, the job's next run also covers the skipped span. */
   use(job: number, isRun: boolean): ConsumedEnds {
     const follower = this.rows.get(job) ?? unlinked;
     const { edges, chain } = follower;

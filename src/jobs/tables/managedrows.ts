@@ -10,7 +10,7 @@ import type { State } from "../state.ts";
 import { jobFlags } from "./jobtable.ts";
 
 const SETS = "applied";
-/** A mark includes these flags, because they change without a new revision. */
+/** The flags that a JobMark records, because they can change without a new revision. */
 const MARKED = jobFlags.paused | jobFlags.held | jobFlags.deleted;
 
 const setKey = (set: string): string => `set/${set}`;
@@ -53,7 +53,7 @@ export function markOf({ jobs }: State, job: number, text: string): JobMark | un
   return [job, jobs.generation[job] as number, jobs.revision[job] as number, (jobs.flags[job] as number) & MARKED];
 }
 
-/** Generations wrap around, so the id is compared too. */
+/** Whether the job's row still matches its mark. Also compares the id's hash, because generation numbers wrap around. */
 export function isUntouched({ jobs }: State, jobId: string, [job, generation, revision, flags]: JobMark): boolean {
   return jobs.is(job, generation, revision) && ((jobs.flags[job] as number) & MARKED) === flags && jobs.idHash[job] === hashText(jobId);
 }
@@ -76,7 +76,7 @@ export function managerOf(state: State, jobId: string, uid: number): string | un
   return row?.uid === uid ? row.set : undefined;
 }
 
-/** Deleting a one-shot job after its due time is just cleanup, and must not make the next apply run it again. */
+/** Whether an ended job counts as done, so the next apply won't rerun it. That includes a one-shot deleted after its due time. */
 export function hasRunOut({ status, lastScheduledAtMs, endedAtMs }: Ended, specJson: Uint8Array): boolean {
   if (status !== "cancelled") return true;
   const {
@@ -85,7 +85,7 @@ export function hasRunOut({ status, lastScheduledAtMs, endedAtMs }: Ended, specJ
     paused,
   } = specFrom(specJson);
   if (schedule.kind !== "at") return false;
-  // A job that runs on every node is never due itself.
+  // Only the copies of an every-node job become due, so compare its scheduled time with the time it ended instead.
   return everyNode === true ? !paused && schedule.atMs <= endedAtMs : lastScheduledAtMs !== 0;
 }
 

@@ -4,7 +4,7 @@
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
 
-/** Used instead of a time to mean the job's next run, whenever that is. For intervals that count from the end of a run. */
+/** A placeholder time that means "the job's next run". Used when the interval is measured from the end of each run. */
 export const NEXT_RUN = 0;
 
 export type SkipRow = { readonly atMs: number; readonly by: string; readonly reason: string; readonly askedAtMs: number };

@@ -34,7 +34,7 @@ export function startAbout(state: State, slot: number, definition: Definition | 
   return JSON.stringify({ news, upstream: after && upstreamRuns(state, definition, after, recordOf), secrets, checkpoint, inputs });
 }
 
-/** A shorter definition names so few upstream jobs that their results are no larger than a payload or two. */
+/** A definition below this size names so few upstream jobs that their results add up to at most a payload or two. */
 const WIDE_SPEC_BYTES = 2_048;
 
 /** The size of a wide fan-in's start context, which can reach megabytes. Returns 0 for other jobs. */

@@ -58,7 +58,7 @@ export function withCopies(state: State, job: number, view: JobView, history?: R
   };
 }
 
-/** For an at-boot job or one of its copies, the workers that report no boot id. */
+/** For an at-boot job or one of its copies, lists the workers that report no boot id. */
 export function bootlessOf({ nodes }: State, { jobId, copies }: JobView): string[] {
   const ids = new Set(copies?.nodes?.map(({ nodeId }) => nodeId));
   const isOwn = ({ id }: NodeRow): boolean => ids.has(id) || jobId.endsWith(copyId("", id));

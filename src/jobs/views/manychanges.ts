@@ -19,7 +19,7 @@ export function turnsByMany({ operations, principals, clockMs }: State, job: num
     if (action !== "pause" && action !== "resume") continue;
     const rights = by.number === 0 ? everything : principals.rightsOf(by.number);
     if (!hasReached(operation, job, identity, rights) || rights?.may("jobs:write", identity.spec.namespace) === false) continue;
-    // The exact time is unknown, so assume the longest pause. Runs outside the real pause have their own records.
+    // We don't know when the operation reached this job, so assume the longest pause. Runs outside the real pause have records.
     const atMs = action === "pause" ? beganAtMs : endedAtMs || clockMs;
     turns.push({ atMs, did: action, by: by.principal, withOthers: operation.done > 1 });
   }
@@ -30,7 +30,7 @@ function hasReached(operation: OperationRow, job: number, { jobId, uid, spec }: 
   const { isDry, done, index, at, select, action } = operation;
   if (isDry === true || done === 0 || uid > index || job >= Number(at)) return false;
   const { status } = select;
-  // We can't tell whether these filters matched at the time (M1).
+  // Leave the operation out, because we can't tell whether these filters matched the job when the operation ran (M1).
   if (select.lastStatus !== undefined || select.due !== undefined) return false;
   if (status !== undefined && status !== (action === "pause" ? "scheduled" : "paused")) return false;
   return isSelected(operation, jobId, spec, rights);

@@ -23,7 +23,7 @@ export function queuesIn(
 function show({ name, settings, halt, ...all }: QueueRow, waits: Waits | undefined, running = all.running): QueueView {
   const own = waits && Object.hasOwn(waits.queues, name) ? waits.queues[name] : undefined;
   const waiting = waits && Math.round(own?.count ?? 0);
-  // An older leader reports no reasons, but with nothing waiting we know that there are none.
+  // A leader on an older version reports no wait reasons, but if nothing is waiting, we know that there are none.
   const waitsFor = waiting === 0 ? {} : own?.reasons;
   return { name, settings, halt, running, waiting, waitsFor, oldestDueAtMs: own?.oldestDueAtMs };
 }

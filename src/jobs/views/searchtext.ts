@@ -7,7 +7,7 @@ import type { Rights } from "../access.ts";
 import type { Definition } from "../definition.ts";
 import type { JobFilter } from "../views.ts";
 
-/** Before this state version, a search is one literal string. Lists do the same, so they show what an operation would change. */
+/** Before this state version, bulk operations match a search as one literal string. So do lists, to show the same jobs. */
 export const WORDS_VERSION = 4;
 
 /** One field per line, both folded and as written. A search can't contain a line break, so it never spans two fields. */
@@ -18,7 +18,7 @@ export type SearchedTexts = {
   readonly writtenPayload: string;
   readonly namespace: string;
 };
-/** A job matches if one field contains all the terms. There is at least one term, and only an empty search has an empty one. */
+/** A job matches if one field contains all the terms. `terms` is never empty, and contains "" only if the search is empty. */
 export type Search = { readonly terms: readonly string[]; readonly byWords: boolean };
 type SearchableFields = Partial<Pick<JobSpec, "description" | "owner" | "labels" | "payload" | "namespace">>;
 
@@ -45,7 +45,7 @@ function foldText(text: string): string {
 export function searchOf({ search = "", byWords = false }: JobFilter): Search {
   if (!byWords) return { terms: [foldCase(search)], byWords };
   const terms = Array.from(foldText(search).matchAll(TERM), ([word, quoted]) => quoted ?? word);
-  // A search for a space or a lone accent must not select every job.
+  // If no terms are left, as with a space or a lone accent, search for the raw text rather than select every job.
   return { terms: terms.length === 0 ? [search] : [...new Set(terms)], byWords };
 }
 

@@ -37,7 +37,7 @@ export class BusyMinutes {
     return busiest;
   }
 
-  /** A single job that runs every minute doesn't explain a peak, so it is only listed if there is no other. */
+  /** Lists the jobs due in a minute. A lone job that runs every minute explains no peak, so it is only listed as a fallback. */
   private async jobsAt(slices: Slices, atMs: number): Promise<BusyMinute["jobs"]> {
     const { largest, examples, steadyExample, fromMs } = this.forecast;
     const due: BusyMinute["jobs"][number][] = [];

@@ -11,7 +11,7 @@ const NONE = 0xffff_ffff;
 
 export class ChainHeads {
   private readonly state: State;
-  /** Indexed by job; 0 until resolved. */
+  /** The head of each job's chain, or 0 if it hasn't been looked up yet. */
   private heads: Uint32Array | undefined;
   /** The depth-first search stack. */
   private readonly open: { readonly job: number; edge: number; head: number }[] = [];

@@ -14,14 +14,14 @@ import { matchesDemand, needOf, type Wanted } from "../../../jobs/views/demand.t
 import { limits } from "../../../limits.ts";
 import { ChainHeads } from "./chainheads.ts";
 
-/** Kept small because steps are ten times slower just after startup. */
+/** Table rows scanned per step. Kept small because steps are ten times slower just after startup. */
 const STEP_ROWS = 256;
 /** Per-step limits: cron times computed, cron expressions started, and minutes updated for interval jobs. */
 const STEP_TIMES = 8;
 const STEP_CRONS = 2;
 const STEP_MINUTES = 256;
 const STEP_GROUPS = 128;
-/** Dependency edges followed per job in one step, and the cost of a dependent job in rows. */
+/** Dependency edges followed per job in one step, and how many rows of the step's budget a dependent job uses up. */
 const STEP_EDGES = 16;
 const FOLLOWER_ROWS = 8;
 const LARGEST = 256;
@@ -51,7 +51,7 @@ export class ForecastBuilder {
   private readonly classes: Uint8Array | undefined;
   private readonly fromMs: number;
   private readonly perMinute: Float64Array;
-  /** Runs per minute of jobs with sub-minute intervals, recorded at the minute when they are next due. */
+  /** The run rate (per minute) of jobs with sub-minute intervals, recorded at the minute when they are next due. */
   private readonly steady: Float64Array;
   /** Counts for jittered jobs, stored as deltas from one minute to the next. */
   private readonly spread: Float64Array;
@@ -158,7 +158,7 @@ export class ForecastBuilder {
     else phase.count++;
   }
 
-  /** Ignores schedules created after the forecast started. */
+  /** Adds a job to its schedule's group, unless the schedule was created after the forecast started. */
   private grouped(ref: number, job: number, dueMs: number, isFollower: boolean): void {
     const { counts, firstMs } = this;
     const count = counts[ref];
@@ -198,7 +198,7 @@ export class ForecastBuilder {
     this.intervals.delete(ref);
   }
 
-  /** Returns the offset in minutes, from the first run, of the next run after minute `sinceMinutes`. */
+  /** Returns the minute of the next run after `sinceMinutes`. Both are measured from the first run. */
   private later(sinceMinutes: number, everyMs: number): number {
     const times = Math.floor((sinceMinutes * MINUTE_MS) / everyMs) + 1;
     return Math.max(sinceMinutes + 1, Math.floor((times * everyMs) / MINUTE_MS));
@@ -280,7 +280,7 @@ export class ForecastBuilder {
     return true;
   }
 
-  /** The schedule may have been deleted since the table scan. */
+  /** Returns undefined if the schedule has been deleted since the table scan. */
   private scheduleOf(ref: number): SharedSchedule | undefined {
     const { schedules } = this.state;
     return schedules.text(ref) === "" ? undefined : schedules.value(ref);

@@ -127,7 +127,7 @@ export class Forecasts {
     return { forecast, busy, asOfMs, untilMs: nowMs + ttlMs };
   }
 
-  /** Rechecks the namespace, because the row may have been reused by another job. */
+  /** Returns the job's id if it is in `spaces`. This is rechecked because another job may have reused the row. */
   private nameIn(spaces: ReadonlySet<Space> | undefined, job: number): string | undefined {
     const { jobs } = this.state;
     return jobs.pool.has(job) && spaces?.has(this.state.spaceOf(job)) !== false ? this.nameOf(job) : undefined;

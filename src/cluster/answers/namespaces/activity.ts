@@ -57,7 +57,7 @@ export class NamespaceActivity {
     }
   }
 
-  /** Namespace numbers start at 1. */
+  /** Makes room for every namespace's counters, plus one unused slot, since namespace numbers start at 1. */
   private grow(): void {
     const needed = (this.spaces.size + 1) * this.codes.length;
     if (needed <= this.before.length) return;

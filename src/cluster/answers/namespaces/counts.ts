@@ -39,7 +39,7 @@ export class SpaceCounts {
     const found = await this.rested.newest();
     const { groups, hasFirstJobs } = this.state;
     const sum = emptyCount();
-    // Without legacy jobs, the job count is maintained incrementally and needs no scan.
+    // If there are no legacy (version 1) jobs, each namespace already keeps its own job count, so no scan is needed.
     if (!hasFirstJobs) for (const name of names) sum.jobs += groups.spaces.get(name)?.jobs ?? 0;
     for (const each of names.flatMap((name) => found.get(name) ?? [])) {
       for (const field of summedFields) sum[field] += each[field];

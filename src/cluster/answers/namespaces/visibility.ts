@@ -148,7 +148,7 @@ class VisibilityFilter {
     }
   }
 
-  /** Recounts the stopped jobs, so the number of hidden jobs isn't revealed. */
+  /** Filters and recounts the jobs that the calendar leaves without future runs, so the count doesn't reveal hidden jobs. */
   private calendarOf(calendar: CalendarView): CalendarView {
     const stopped = this.seen(calendar.stopped);
     return { ...calendar, stopped, stoppedCount: stopped.length };

@@ -49,7 +49,7 @@ export class EndedRange {
 
   /** The only ids that can match, in order; undefined if the whole range must be read. */
   candidates({ search, hashes, withPayloads, scope }: EndedQuery): readonly string[] | undefined {
-    // A job that contains "report" also contains "rep".
+    // Reuse the cached result of a broader search: every match for "report" is also a match for "rep".
     const cached = this.findings.find((each) => each.scope === scope && isWithin(search, each.search) && this.isRecent(each.writes));
     if (cached !== undefined) return this.withArrivals(cached.ids, cached.writes);
     if (this.learned === undefined || !this.isKnown) return undefined;
@@ -98,7 +98,7 @@ export class EndedRanges {
     (this.ranges[this.firstThat((upTo) => upTo >= jobId)] as EndedRange).wrote(jobId);
   }
 
-  /** The range of the ids that follow `after`, which must be less than LAST_ID. */
+  /** Returns the range that holds the ids just above `after`. `after` must be less than LAST_ID. */
   following(after: string): EndedRange {
     return this.ranges[this.firstThat((upTo) => upTo > after)] as EndedRange;
   }

@@ -18,7 +18,7 @@ const PREFIX = coldKeys.ended("");
 /** Receives a matching job. Returns true when the page is full. */
 type OnMatch = (ended: Ended) => boolean;
 
-/** Created lazily, so nodes that never search pay nothing. */
+/** Returns the search cache, creating it on first use so that nodes that never search pay nothing. */
 function rangesOf(state: State): EndedRanges {
   if (state.endedWatcher instanceof EndedRanges) return state.endedWatcher;
   return (state.endedWatcher = new EndedRanges());
@@ -96,7 +96,7 @@ export class EndedSearch {
   private async readWhole(read: Read, range: EndedRange): Promise<void> {
     const { after } = this;
     const { writes, isKnown, upTo } = range;
-    // Ids contain no spaces, so this bound ends right after `upTo`. The doubled limit avoids splitting a range that grew slightly.
+    // A space sorts before any id character, so `upTo` is the last id read. Doubling the limit keeps a slightly grown range whole.
     const bounds = { gt: PREFIX + after, lt: `${PREFIX}${upTo} `, limit: upTo === LAST_ID ? RANGE_ROWS : 2 * RANGE_ROWS };
     const bounded = { ...bounds, maxBytes: limits.listPageMaxBytes };
     const rows = await this.cold.page(bounded);

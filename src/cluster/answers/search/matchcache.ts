@@ -84,7 +84,7 @@ export class SearchMatches {
     return cached?.writes === this.parts.defined[part] ? cached : undefined;
   }
 
-  /** What a broader search found in a part: no other job before `upTo` can match (F3). */
+  /** Returns a broader search's matches in a table part. In the rows before `upTo`, only these jobs can match (F3). */
   candidatesIn(part: number): PartMatches | undefined {
     return this.broader === undefined ? undefined : this.in(part, this.broader);
   }

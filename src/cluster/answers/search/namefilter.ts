@@ -86,7 +86,7 @@ export class NameIndex extends PartFilters<Filter> {
   }
 }
 
-/** Payloads get a separate filter, so search timing reveals nothing about them to callers who can't read any. */
+/** Payloads get a separate filter, so a caller without access to them can't infer their contents from search times. */
 export type TextFilters = { readonly open: Filter; readonly payload: Filter };
 
 export class TextIndex extends PartFilters<TextFilters> {

@@ -1,11 +1,11 @@
-// A Bloom filter of the 1- to 3-grams in one job table part. It is halved while it stays sparse, and never rules out an added text.
+// A Bloom filter of the 1- to 3-grams in one part of the job table. Sparse filters are folded in half. There are no false negatives.
 
 import { requiredTexts, type Search } from "../../../jobs/views/searchtext.ts";
 import { limits } from "../../../limits.ts";
 
-/** Indexing a longer text would block the event loop, so its filter matches every search instead. */
+/** The longest text that is indexed. A longer one would block the event loop, so its filter matches every search instead. */
 const TEXT_MAX_CHARS = 16_384;
-/** Folding stops before more than 1/SPARSE of the bits are set. */
+/** A filter is only folded in half if at most 1/SPARSE of its bits would then be set. */
 const SPARSE = 8;
 const HASH_SHIFT = 16;
 

@@ -45,7 +45,8 @@ export class Demands {
 
   private async find(query: DemandQuery, leader: Leader): Promise<DemandView> {
     const needs = (await leader.now())?.needs;
-    if (needs === undefined) throw new PawlError("unavailable", "can't reach the leader to see what is waiting; try again"); // See D2.
+    // The waiting counts come from the leader (D2).
+    if (needs === undefined) throw new PawlError("unavailable", "can't reach the leader to see what is waiting; try again");
     const waiting = needs.reduce((sum, need) => sum + (matchesDemand(need, query) ? need.count : 0), 0);
     const runs = runStats(this.state.classes, query, limits.demandWithinMs);
     const coming = await this.coming(query, Math.max(runs.runTimeMs, limits.demandWithinMs));

@@ -23,7 +23,7 @@ export class HeldBack {
   private readonly slices: Slices;
   private readonly system: Pick<System, "wallMs">;
   private readonly stranded: CachedQuery<ReadonlyMap<string, Stranded>>;
-  /** When the cluster, or a queue, was last seen paused. The state doesn't record when a pause ended. */
+  /** When the cluster or a queue was last seen paused. Tracked here because the state doesn't record when a pause ended. */
   private readonly pausedAtMs = new WeakMap<QueueRow | State, number>();
 
   constructor(state: State, slices: Slices, system: Pick<System, "monotonicMs" | "wallMs">) {
@@ -75,7 +75,7 @@ export class HeldBack {
       allFreeFromMs = Math.max(allFreeFromMs, freeFromMs(queue));
     }
     const isFree = (job: number, dueMs: number): boolean => {
-      // A job that has ended may have been in any queue.
+      // The queue of an ended job is unknown, so require that no queue could have held it back.
       if (!state.jobs.pool.has(job)) return dueMs > allFreeFromMs;
       const { queue, key, spec } = state.classOf(job);
       return key === undefined && spec.overlap !== "queue" && dueMs > freeFromMs(queue);

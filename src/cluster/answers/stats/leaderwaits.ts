@@ -41,7 +41,7 @@ export class LeaderWaits {
     return this.asked.waits;
   }
 
-  /** Like `now`, but also cached on the leader (W2). */
+  /** Like `now`, but the result is cached even when this node is the leader (W2). */
   forTeams(): Promise<Waits | undefined> {
     const { system } = this.io;
     const beganMs = system.monotonicMs();

@@ -18,7 +18,7 @@ const RETENTION_MS = 8 * DAY_MS;
 const WIDTH = 2 + activityKinds.length;
 const STARTED = activityKinds.indexOf("started");
 const kindOfEnding = endings.map((ending) => activityKinds.indexOf(ending));
-/** No namespace has this number, so only callers who see everything get these counts. */
+/** Stands for an unknown namespace. Its counts are only shown to callers who can see all namespaces. */
 const NO_SPACE = 0;
 const STEP_RECORDS = 64;
 const STEP_LOOKUPS = 4;
@@ -40,7 +40,7 @@ export class PastActivity {
   private readonly parts: Deps;
   /** Every run that ended at or after this time has been counted. */
   private sinceMs = 0;
-  /** The time when the ring started counting. */
+  /** When the ring buffer in activity.ts started counting. */
   private readonly untilMs: number;
   /** Reading continues below this ordinal. Undefined when finished. */
   private below: number | undefined;
@@ -68,7 +68,7 @@ export class PastActivity {
 
   async addTo(view: ActivityView, { fromMs, toMs, stepMs, namespaces }: ActivityQuery): Promise<ActivityView> {
     const { state, slices, ring } = this.parts;
-    // The ring has already dropped its oldest minutes, so adding the past would leave a gap.
+    // If the ring buffer has dropped its oldest minutes, omit the counts from before startup, as a gap would follow them.
     if (view.sinceMs > ring.beganMs) return view;
     if (fromMs < this.sinceMs) await this.readOn();
     const sinceMs = Math.max(Math.min(Math.ceil(this.sinceMs / MINUTE_MS) * MINUTE_MS, this.untilMs), state.clockMs - RETENTION_MS);
@@ -159,7 +159,7 @@ export class PastActivity {
     return state.groups.spaces.get(namespaceOf(state, jobId) ?? "")?.number ?? NO_SPACE;
   }
 
-  /** `record` is the last of `records`. */
+  /** Counts `record`, which must be the last item in `records`, and removes it from that list. */
   private count(record: HistoryRow, space: number): void {
     this.records.pop();
     this.sinceMs = Math.min(this.sinceMs, record.endAtMs + 1);
