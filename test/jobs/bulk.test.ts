@@ -205,3 +205,14 @@ test("what is no batch is refused, wherever it is cut or changed", () => {
   for (let cut = 0; cut < batch.length; cut += 7) assert.throws(() => new Bulk(batch.subarray(0, cut)), PawlError);
   assert.throws(() => new Bulk(new Uint8Array([...batch, 0])), /has trailing data/u);
 });
+
+test("H2a: a batch that fills the gaps of deleted jobs gives each job its own definition", () => {
+  const machine = new Machine();
+  const first = named(4 * BLOCK_JOBS);
+  for (const { id, of } of first) machine.create(id, of, dueOf(of));
+  const deleted = first.filter(({ id }) => machine.job(id) % BLOCK_JOBS !== 5);
+  for (const { id } of deleted) machine.one({ kind: "cancel", key: undefined, ref: machine.ref(id), jobId: id, cancelRunning: false });
+  const second = named(3 * BLOCK_JOBS, first.length);
+  many(machine, second);
+  for (const { id } of second) assert.equal(definitionOf(machine.state, machine.job(id)).jobId, id);
+});

@@ -29,7 +29,14 @@ describe("simulation", () => {
     assert.ok(totals.sum("missed") > SEEDS, "too little came due while nobody was there to prove anything");
     assert.ok(totals.sum("joinRuns") > SEEDS, "too few runs of joins to prove anything");
     for (const what of ["installed snapshot", "wiped"]) assert.ok(totals.count(what) * 10 > SEEDS, `too few: ${what}`);
-    for (const what of ["worker killed", "worker cut off", "name taken"]) assert.ok(totals.count(what) > 0, `none: ${what}`);
+    // These faults are rare, and any change shifts what a seed draws. So seeds with workers go on until each has happened.
+    let missing = ["worker killed", "worker cut off", "name taken"].filter((what) => totals.count(what) === 0);
+    for (let seed = SEEDS + 1; missing.length > 0; seed++) {
+      assert.ok(seed <= 2 * SEEDS, `none: ${missing.join()}`);
+      const simulation = new Simulation({ seed, attached: 3, stormMs: STORM_MS });
+      await simulation.run().catch((error: unknown) => assert.fail(`seed ${seed} with three workers: ${String(error)}`));
+      missing = missing.filter((what) => !simulation.counts.has(what));
+    }
   });
 
   it("finds none in some days of one node on a small machine, whose power and clock come and go", async () => {
