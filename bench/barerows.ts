@@ -1,6 +1,6 @@
-// Measures the minimum cost of archiving: only its LevelDB operations. For each job, it reads and deletes a definition, then writes the row
-// that a real node archived. Each replica is a thread that uses the state store's options and checkpoint-sized synced batches. The reads
-// matter, because LevelDB compacts a file once a few hundred reads have missed in it.
+// Measures the minimum cost of archiving by running only its LevelDB operations: for each job, read and delete a definition, then write a
+// row copied from a real node's archive. Each replica is a thread that uses the state store's options and syncs checkpoint-sized batches.
+// The reads are included because LevelDB compacts a file once a few hundred reads have failed to find their key in it.
 
 import { ClassicLevel } from "classic-level";
 import { once } from "node:events";

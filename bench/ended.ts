@@ -1,7 +1,7 @@
-// Checks that a node's disk usage stays flat while large numbers of one-shots are created, run and expired.
-// (G1) The benchmark controls the clock, and a day lasts a few seconds. At the end of each day, with no jobs in progress, only the wall
-//      clock jumps forward. Per-second background work keeps its rate, so each finished job gets as much of it as in real time.
-// (G2) The clock outruns real time only while the node and disk keep up, because a node exits if a write appears to hang.
+// Checks that a node's disk usage stays flat while large numbers of one-off jobs are created, run and expired.
+// (G1) A simulated day lasts a few seconds: once its jobs have finished, the benchmark moves the wall clock to the next day. The monotonic
+//      clock doesn't jump, so the node does as much background work per finished job as it would in real time.
+// (G2) Simulated time runs fast only while the node and disk keep up. Otherwise a write would appear to hang, and the node would exit.
 
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,7 +1,7 @@
 // Measures how long a node's event loops are blocked. Benchmarks preload this file into the node.
 // (H1) Every millisecond, a timer checks how long its loop was busy since the last check. Much more than a millisecond means that the loop
-//      was blocked. Time spent waiting for a CPU is subtracted, because the machine isn't idle.
-// (H2) A few times a second, each thread appends its longer stalls to its own file, one `<end time> <milliseconds>` per line.
+//      was blocked. Time spent waiting for a CPU is subtracted, because other processes share the machine.
+// (H2) A few times a second, each thread appends its long stalls to its own file, one `<end time> <milliseconds>` per line.
 
 import { appendFileSync, mkdirSync, openSync, readFileSync, readSync } from "node:fs";
 import { join } from "node:path";

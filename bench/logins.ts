@@ -1,10 +1,10 @@
-// Measures whether password guessing delays jobs. Compares lateness under 200 failed logins a second with lateness under the same rate of
+// Measures whether password guessing delays jobs. Compares job lateness under two loads of 200 requests a second: failed logins, and
 // requests that are rejected for having no token.
-// (O1) The two loads alternate within one run, because the load on a shared machine varies.
-// (O2) Logins come from many addresses, like an attacker's. From a single address, nearly all would just be throttled.
-// (O3) The client shares the node's CPUs, so any 200 connections a second delay jobs. Sending the same rate in both phases isolates the
-//      cost of checking passwords. Lateness without any requests is also reported.
-// (O4) Measuring starts shortly after the first login, because the first password is hashed right away, as a real user's would be.
+// (O1) The two loads alternate within one run, because the speed of a shared machine varies.
+// (O2) Logins come from many addresses, as in a real attack. From a single address, nearly all would just be throttled.
+// (O3) The client shares the node's CPUs, so requests of any kind delay jobs. Sending both loads at the same rate isolates the cost of
+//      checking passwords. Lateness without any requests is also reported.
+// (O4) The first login is left out of the measurement, because the node treats it as a real user's and hashes its password right away.
 
 import { request } from "node:http";
 import { setTimeout as wait } from "node:timers/promises";

@@ -1,4 +1,4 @@
-// A target for http jobs that costs as little as possible, so that a benchmark measures the nodes. It runs in its own thread, keeps
+// A minimal server for http jobs to call, so that a benchmark measures the nodes and not their target. It runs in its own thread, keeps
 // connections open, counts requests and answers each with 200. It understands only what Pawl sends: HTTP/1.1 with a content-length.
 
 import { once } from "node:events";

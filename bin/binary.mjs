@@ -76,8 +76,8 @@ async function bootOf(noted) {
 }
 
 /**
- * Saves the V8 code cache periodically, because a thread may be terminated without warning. V8 accepts a cache only if its flags match, so
- * the first build ignores the flag changes in src/threads/v8settings.ts.
+ * Returns code that saves the V8 code cache periodically, because a thread may be terminated without warning. The code also disables the
+ * flag changes in src/threads/v8settings.ts, because V8 rejects a cache that was made with different flags.
  */
 const noting = (folder) => `(name, script) => {
   require("node:v8").setFlagsFromString = () => undefined;
@@ -204,8 +204,8 @@ for (const name of readdirSync(noted)) assets[`${name}.compiled`] = join(noted, 
 if (!existsSync(join(noted, "core.js"))) throw new Error("V8 noted nothing of what it compiled");
 const made = join(work, "made");
 await makeExecutable(made, { ...assets, ...(await bootOf("() => undefined")) });
-// Copy the file as an installer would. The kernel maps a file written in one piece in smaller chunks, which makes an idle node take 50%
-// more time. Then rename it, so a running executable is replaced rather than overwritten.
+// Copy the file as an installer would. The original was written in one piece, so the kernel maps it in smaller chunks, which costs an idle
+// node 50% more CPU time. Then rename the copy, so a running executable is replaced rather than overwritten.
 const copied = join(work, "copied");
 copyFileSync(made, copied);
 renameSync(copied, target);

@@ -1,5 +1,5 @@
 // Kills a test run that takes too long, and lists the processes still running. Node's own timeout covers a test but not its process, so a
-// file that blocks or leaks a server or child would silently hang the runner forever.
+// test file could otherwise hang the runner forever by blocking, or by leaving a server or child process running.
 import { spawnSync } from "node:child_process";
 
 const MINUTE_MS = 60_000;

@@ -1,7 +1,7 @@
-// Compiles src/base/native/children.c. The results are committed, so that installing Pawl needs no compiler.
-// `node bin/native.mjs` builds all three, with Debian 12's gcc, gcc-aarch64-linux-gnu and gcc-arm-linux-gnueabihf.
-// `node bin/native.mjs --here` builds one for this machine with `cc`, whatever its processor.
-// `--out FOLDER` writes the results there instead.
+// Compiles src/base/native/children.c. The binaries are committed, so that installing Pawl needs no compiler.
+// - `node bin/native.mjs` builds for all three architectures, with Debian 12's gcc, gcc-aarch64-linux-gnu and gcc-arm-linux-gnueabihf.
+// - `node bin/native.mjs --here` uses `cc` to build only for this machine, whatever its architecture.
+// - `--out FOLDER` writes the binaries to FOLDER.
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";

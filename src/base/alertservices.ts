@@ -1,6 +1,6 @@
-// Request bodies for the chat and paging services that alerts support. Stored alerts contain these bodies, and nodes recognize them when
-// sending (worker/alerts/webhook.ts), so changing one makes stored alerts lose their details. Use only placeholders that every released
-// version fills in.
+// Request body templates for the chat and paging services that alerts support. Each stored alert has a copy of its template, which nodes
+// must recognize in order to add details (worker/alerts/webhook.ts). Changing a template therefore makes existing alerts lose those
+// details. Use only placeholders that every released version fills in.
 
 export const serviceBodies = {
   /** For a Slack incoming webhook. The text needs plain_text to show <, > and & literally. The title has no such characters. */

@@ -1,9 +1,9 @@
-// A monotonic clock that includes time spent suspended. Linux's doesn't, so a leader could sleep for an hour without noticing.
-// (A1) The clock never goes backward. Sleep is counted from boot, so all threads agree to within a second, whenever they started. Otherwise
-//      one thread could see another's lease as long expired.
-// (A2) The two clocks are compared only if they were read close together, so a stopped process isn't mistaken for a sleeping machine.
-// (A3) The first call after a sleep detects it, because the wall clock, which is cheap to read, has jumped. Otherwise work could start on
-//      an expired lease.
+// A monotonic clock that counts time spent suspended. Linux's monotonic clock doesn't, so a leader could sleep without noticing.
+// (A1) The clock never goes backward. Sleep is counted from boot, so all threads agree to within a second, no matter when they started.
+//      Otherwise one thread could see another's lease as long expired.
+// (A2) Sleep is uptime minus monotonic time. The two must be read close together, or a stopped process would look like a sleeping machine.
+// (A3) Every call reads the wall clock, which is cheap, and checks for sleep if that clock has jumped. A sleep is therefore detected at
+//      once, before work can start on an expired lease.
 
 /** The smallest gap between the clocks that counts as sleep. Smaller gaps come from the uptime clock's low resolution. */
 const ASLEEP_MIN_MS = 1_000;

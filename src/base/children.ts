@@ -1,6 +1,6 @@
-// Keeps child processes from inheriting open files. LevelDB can open a file at any moment without close-on-exec, and Node would pass it on.
-// On Linux, the addon native/children.c prevents this for every child, whoever starts it. On macOS, Node prevents it unless the child runs
-// as another user. The addon also returns freed memory to the system.
+// Keeps child processes from inheriting open files. LevelDB can open a file at any moment without close-on-exec, which would leak it to
+// children. On Linux, the addon native/children.c prevents the leak, no matter what code starts the child. On macOS, Node prevents the leak
+// unless the child runs as another user. The addon also returns freed memory to the system.
 
 import { fileURLToPath } from "node:url";
 import { messageOf } from "./errors.ts";

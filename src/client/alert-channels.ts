@@ -1,5 +1,5 @@
-// Builds the job type and payload for each alert channel, in the format that the service documents. Placeholders like {{text}} are filled
-// in at delivery. Error text is untrusted, so it can't @-mention anyone and is shown verbatim where possible.
+// Builds the job type and payload for each alert channel, in the format that its service expects. Placeholders like {{text}} are filled in
+// at delivery. Error text is untrusted, so it is prevented from @-mentioning anyone, and is shown verbatim where possible.
 
 import { serviceBodies, withDiscordVersion } from "../base/alertservices.ts";
 import { PawlError } from "../base/errors.ts";

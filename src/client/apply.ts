@@ -22,8 +22,8 @@ export type ItemError = { code: ErrorCode; message: string; outcome?: Outcome };
 
 /**
  * For a job that is replaced or removed, `after` lists its upstream jobs, `is_follower` says whether it still waits for them, and
- * `followers` counts the jobs that wait for it. A change to `every_node` also reports `followers`, since those jobs must go first. Add up
- * `frees` and `needs` over a plan to see whether it fits within the job limits.
+ * `followers` counts its dependents. `followers` is also set when `every_node` changes, because an every-node job can't have dependents.
+ * Add up `frees` and `needs` over a plan to see whether the plan fits within the job limits.
  */
 export type PlannedItem = Override<
   NonNullable<Static<typeof schemas.planResponse>["results"][number]["plan"]>,

@@ -1,5 +1,5 @@
 // Extracts the definition from a job returned by the API, so the job can be recreated in this cluster or another.
-// (D1) Finished jobs, and one-off jobs that have started, have no definition: recreating them would run them twice.
+// (D1) No definition is returned for a finished job or a one-off job that has started, because recreating the job would run it again.
 
 import { usualQueue } from "../definition/spec.ts";
 import type { NewJob } from "./types.ts";

@@ -1,5 +1,5 @@
-// Tracks the attempts assigned to one HTTP worker session, and reports their results to the leader. The list is derived from the state, so
-// any member can rebuild it at any time, in the same order.
+// Tracks the attempts assigned to one HTTP worker session, and reports their results to the leader. The list of attempts is derived from
+// the replicated state, so any member can rebuild it at any time, in the same order.
 
 import { executionId } from "../base/token.ts";
 import { specFrom } from "../definition/stored.ts";
@@ -104,8 +104,8 @@ export class Assignments {
   }
 
   /**
-   * Returns the attempts with tokens above `newest`. There must be no gaps, since a worker that has a token is assumed to have all earlier
-   * ones. So an attempt that must not start holds back the later ones until a log entry revokes it.
+   * Returns the attempts whose tokens are above `newest`. None may be skipped, because a worker that has received a token is assumed to
+   * have all earlier ones. So if an attempt isn't allowed to start, the later attempts wait until a log entry revokes it.
    */
   handOut(newest: number, limit: number, clocks: CallClocks, recordOf: RecordOf): StartBatch | undefined {
     const { state } = this;
@@ -130,7 +130,7 @@ export class Assignments {
     return slots.length === 0 ? undefined : startBatch(state, slots, definitions, 0, recordOf);
   }
 
-  /** Reports attempts up to `newest` that timed out or missed a heartbeat. The local timer may start late, but never early. */
+  /** Reports timeouts and missed heartbeats for tokens up to `newest`. This member may detect them late, but never early. */
   enforceTimeouts(newest: number, clocks: CallClocks): void {
     const { nowMs } = clocks;
     for (const assigned of this.byToken.values()) {
@@ -145,7 +145,7 @@ export class Assignments {
     }
   }
 
-  /** Returns false once the attempt no longer needs a result. */
+  /** Reports an attempt's result to the leader. Returns false if the attempt no longer needs a result. */
   report(result: CallResult, clocks: CallClocks): boolean {
     const assigned = this.byToken.get(result.token);
     if (assigned === undefined) return false;

@@ -1,8 +1,8 @@
-// Runs a session for each worker attached to this node. Nothing here is persisted: a worker reports its running and finished attempts to
-// its next member. A connection has one session at a time, and starts reach the worker in token order.
-// (G2) Only a worker's own heartbeat renews its lease, counted from when it was sent. A stalled or partitioned member therefore can't keep
-//      a worker alive.
-// (G4) All worker messages to the leader in one event loop turn are sent as one batch, and so are the replies.
+// Runs a session for each worker attached to this node. Nothing is persisted, because a worker reports its running and finished attempts
+// whenever it connects to a member. A connection has one session at a time, and attempts are sent to the worker in token order.
+// (G2) Only a worker's own heartbeat renews its lease, and the lease is measured from when the worker sent that heartbeat. A stalled or
+//      partitioned member therefore can't keep a worker alive.
+// (G4) In each event loop turn, the workers' messages go to the leader as one batch. The replies are batched too.
 // (G5) Attempts that a worker ran for another cluster are ignored, since their tokens mean nothing here.
 
 import type { LeaderMessage, Refused, WorkerMessage } from "../dispatch/messages.ts";

@@ -1,7 +1,7 @@
 // Serves HTTP worker calls (docs/http-workers.md). The leader treats these workers like any other attached worker.
 // - A session belongs to a worker instance, not a member, so calls may go to any member, be repeated or arrive out of order.
-// - Only an open call renews the lease, and a call only succeeds under a lease that the leader has just confirmed (H6).
-// - Anything kept between calls is only a cache.
+// - A worker's lease is renewed only while it has a call open. A call succeeds only if the leader has just confirmed the lease (H6).
+// - Anything that this member keeps between calls is only a cache.
 
 import type { LeaderMessage, Refused, WorkerMessage } from "../dispatch/messages.ts";
 import type { State } from "../jobs/state.ts";
@@ -28,7 +28,7 @@ export type HttpWorkersIo = {
 type OpenCall = TakeCall & {
   readonly id: number;
   readonly arrivedAtMs: number;
-  /** The highest token anywhere in the request. */
+  /** The highest fencing token anywhere in the request. */
   readonly highest: number;
   /** The call's session, or 0 until it has one. */
   session: number;
@@ -42,10 +42,10 @@ class Caller {
   readonly calls = new Set<OpenCall>();
   assignments: Assignments | undefined;
   calledAtMs = NEVER;
-  /** Send times of the latest heartbeat or attach request, and of the latest heartbeat that the leader confirmed. */
+  /** When the latest heartbeat or attach request was sent, and when the latest confirmed heartbeat was sent. */
   sentAtMs = NEVER;
   leaseFromMs = NEVER;
-  /** The highest token that the worker has reported or been sent. */
+  /** The highest fencing token received from the worker or sent to it. */
   newest = 0;
   /** When the leader was first told that the worker is leaving. */
   leavingSinceMs: number | undefined;
@@ -183,7 +183,7 @@ export class HttpWorkers {
     const { session } = assignments;
     const items = assignments.takeReports();
     if (items !== undefined) this.io.toLeader(caller.about.node, { kind: "results", session, items });
-    // The worker may go silent once a call ends, so renew its lease now rather than let it run from an old heartbeat.
+    // When a call ends, renew the lease right away, because the worker may not call again for a while.
     const isUrgent = caller.calls.size < before || !hasLease(caller, clocks.nowMs);
     if (clocks.nowMs - caller.sentAtMs >= (isUrgent ? limits.workerBeatsMs : limits.workerBeatMs)) this.beat(caller, session, clocks);
     this.answerReconcile(caller, state);
@@ -199,7 +199,7 @@ export class HttpWorkers {
     this.io.toLeader(node, { kind: "beat", node, session, sentAtMs: nowMs, wallMs, leaving: leavingSinceMs !== undefined, newest });
   }
 
-  /** Returns undefined while the call has to wait. */
+  /** Decides the response to a call. Returns undefined if the call has to keep waiting. */
   private judge(caller: Caller, call: OpenCall, state: State, clocks: CallClocks): CallVerdict | undefined {
     const { nowMs } = clocks;
     if (call.highest > state.tokenCounter) return nowMs - call.arrivedAtMs < limits.takeBehindMs ? undefined : { kind: "ahead" };
@@ -229,13 +229,13 @@ export class HttpWorkers {
     if (!hasUpdates && clocks.nowMs - call.arrivedAtMs < waitMs) return undefined;
     if (call.running.length > 0) caller.told = new Set(cancel);
     caller.newest = Math.max(caller.newest, starts?.tokens.at(-1) ?? 0);
-    // Send a heartbeat now: the worker may go silent, and the leader revokes starts that look undelivered (dispatch/unconfirmed.ts).
+    // Confirm delivery with a heartbeat now. If the worker goes silent, the leader revokes unconfirmed starts (dispatch/unconfirmed.ts).
     if (starts !== undefined && caller.about.lostAfterMs > limits.leaseLeaderMs) caller.sentAtMs = NEVER;
     const notAfterMs = Math.floor(caller.leaseFromMs + limits.leaseNodeMs - call.arrivedAtMs);
     return { kind: "taken", starts: starts && { ...starts, notAfterMs }, cancel, mayLeave: false };
   }
 
-  /** Ends the session, after allowing time for starts that the leader planned before it knew the worker was leaving. */
+  /** Ends a leaving worker's session, after a short wait for any starts that the leader had already planned. */
   private leave({ about, leaseFromMs, leavingSinceMs = Number.POSITIVE_INFINITY }: Caller, session: number, nowMs: number): undefined {
     const isKnown = leaseFromMs >= leavingSinceMs && nowMs - leavingSinceMs >= limits.workerBeatsMs;
     if (isKnown) this.io.toLeader(about.node, { kind: "bye", session });
@@ -243,18 +243,18 @@ export class HttpWorkers {
 
   private attach(caller: Caller, call: OpenCall, row: NodeRow | undefined, nowMs: number): CallVerdict | undefined {
     const { about } = caller;
-    // The calling process has run attempts before, so it is older than the process that now holds the worker's name.
+    // Reject a caller that has run attempts before: it must be older than the process that now holds the worker's name.
     if (call.highest > 0 && row?.worker !== undefined && row.session !== 0) {
       return rejection("conflict", `another process has taken over the name ${about.node}; stop this one`);
     }
     if (nowMs - caller.sentAtMs < limits.workerBeatsMs) return undefined;
     caller.sentAtMs = nowMs;
-    // Safe to repeat: with the same connection and `known: 0`, the leader ignores this if the instance already has a session.
+    // Safe to resend: given the same connection and `known: 0`, the leader ignores the request once the instance has a session.
     this.io.toLeader(about.node, { kind: "attach", ...about, connection: about.birth, turn: 0, known: 0, newest: call.newest, held: [] });
     return undefined;
   }
 
-  /** Returns whether the message was for an HTTP worker. */
+  /** Handles a message from the leader. Returns false if it isn't for an HTTP worker. */
   fromLeader(worker: string, message: LeaderMessage | Refused): boolean {
     const caller =
       message.kind === "refused"
@@ -270,14 +270,14 @@ export class HttpWorkers {
     return true;
   }
 
-  /** Fails the calls that have no session. On a name conflict it waits a few seconds first, in case the name's owner has died. */
+  /** Fails the calls that have no session. On a name conflict, calls first wait a few seconds in case the name's holder has died. */
   private refuse(caller: Caller, { code, text }: Refused): void {
     const nowMs = this.system.monotonicMs();
     for (const call of caller.calls) {
       if (call.session !== 0 || (code === "conflict" && nowMs - call.arrivedAtMs < limits.takeNameWaitMs)) continue;
       this.answer(call, rejection(code, text));
     }
-    // End the open calls of the process that holds the name, since its machine may be dead. If alive, it will call again.
+    // Test whether the process that holds the name is alive by ending its open calls. A live process will call again.
     for (const [other, call] of this.open.values()) {
       const isRival = code === "conflict" && other !== caller && other.about.node === caller.about.node && call.session !== 0;
       if (!isRival || call.results.length > 0 || nowMs - call.arrivedAtMs < limits.workerBeatMs) continue;
@@ -285,7 +285,7 @@ export class HttpWorkers {
     }
   }
 
-  /** HTTP workers get their starts straight from the state, so none can be lost and all are reported as held. */
+  /** Tells the leader that the worker holds all its attempts. Its starts are read from the state, so they can't get lost. */
   private answerReconcile(caller: Caller, state: State): void {
     const { reconcile } = caller;
     if (reconcile === undefined || state.appliedIndex < reconcile.index) return;

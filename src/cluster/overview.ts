@@ -1,4 +1,4 @@
-// Cluster and queue statistics. Totals come from live counters, and per-namespace counts from a cached table scan and the leader.
+// Cluster and queue statistics. Totals come from live counters. Per-namespace counts come from the leader and from a cached table scan.
 
 import { eventCode } from "../jobs/tables/eventlog.ts";
 import type { Answer, FiguresView, NodeView, Page, Query, QueueView, Waits } from "../jobs/views.ts";
@@ -39,7 +39,7 @@ async function baseStats(query: QueryOf<"cluster">, core: Core, leader: Leader):
     slots: totalSlots(state),
     queued,
     retrying,
-    // Never report fewer than the queued runs, which are known to be waiting even if the leader is unreachable.
+    // `due` comes from the leader, which may be unreachable. Queued runs are known to be waiting, so report at least that many.
     dueWaiting: Math.max(queued, Math.round(due)),
     jobs,
     failing,
@@ -76,7 +76,7 @@ export async function answerFor(
   return { kind: "nodes", nodes };
 }
 
-/** Restricted callers see the queues that their jobs use, plus any queue named after one of their namespaces. */
+/** Lists queues. A caller limited to some namespaces sees the queues that its jobs use and those named after its namespaces. */
 export async function queuesFor(query: QueryOf<"queues">, core: Core, leader: Leader): Promise<Page<QueueView>> {
   const {
     replica: { state },

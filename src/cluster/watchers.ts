@@ -1,4 +1,4 @@
-// Fans out apply events to this node's session, its attached workers and, on the leader, the dispatcher.
+// Passes events from the state machine to this node's session and attached workers. On the leader, the dispatcher gets them too.
 
 import type { LeaderDesk } from "../dispatch/desk.ts";
 import type { Watcher } from "../jobs/state.ts";

@@ -1,5 +1,5 @@
 // Relays messages between workers and the leader, through the member that each worker is attached to.
-// (M1) Each turn's messages are batched per member, because hundreds of workers send heartbeats every second.
+// (M1) Messages sent to a member in the same event loop turn are batched, because hundreds of workers send heartbeats every second.
 
 import { ResultCounts, type LeaderDesk } from "../dispatch/desk.ts";
 import type { LeaderMessage, Refused } from "../dispatch/messages.ts";

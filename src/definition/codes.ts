@@ -1,5 +1,5 @@
-// Parses and evaluates `exit_codes` and `status_codes` rules, such as "75=retry 100=ok 3=give-up 1=warn". Jobs store the rules as typed, so
-// any text that was once accepted must keep its meaning.
+// Parses and evaluates `exit_codes` and `status_codes` rules, such as "75=retry 100=ok 3=give-up 1=warn". Jobs store the rules as the user
+// wrote them, so any text that was ever accepted must keep its meaning.
 
 import { PawlError } from "../base/errors.ts";
 import { nearest } from "../base/didyoumean.ts";
@@ -75,7 +75,7 @@ export function meaningOf({ ranges, other }: CodeRules, code: number, isSuccess:
   return ranges.find(({ from, to }) => from <= code && code <= to)?.meaning ?? (isSuccess ? "ok" : (other ?? "retry"));
 }
 
-/** Splits the text into rules. A comma after a meaning, like "ok", ends a rule. Any other comma separates a rule's codes. */
+/** Splits the text into rules. A comma ends a rule if it follows a word like "ok" or "retry". Other commas separate codes. */
 function splitRules(text: string, field: CodeField): readonly string[] {
   const spaced = text
     .toLowerCase()
@@ -133,7 +133,7 @@ function fieldError({ name }: CodeField, why: string): PawlError {
 
 type NamedCodes = { readonly [Name in CodeField["name"]]?: string | null | undefined };
 
-/** Checks the codes in a new job or a change. `jobType` is undefined if the job to change doesn't exist. */
+/** Validates the code rules in a create or update request. `jobType` is undefined if the job to update doesn't exist. */
 export function checkCodes(body: NamedCodes, jobType: string | undefined): void {
   if (!body.exit_codes && !body.status_codes) return;
   for (const field of codeFields) {

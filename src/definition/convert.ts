@@ -7,7 +7,7 @@ import { limits } from "../limits.ts";
 import { DEFAULT_QUEUE, keyIn, type JobSpec } from "./spec.ts";
 import { isOmitted, shownFields, type Field, type FieldValues, type ShownFields } from "./table.ts";
 
-/** Parses the `fields` present in `body` into `values`. Null resets a field to its default, or removes it if optional. */
+/** Parses each of `fields` that `body` has, and stores it in `values`. Null restores the default, or unsets an optional field. */
 export function parseFields<T extends object>(fields: readonly Field[], body: object, values: T): T {
   for (const field of fields) {
     const given = (body as FieldValues)[field.name];

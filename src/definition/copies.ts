@@ -1,10 +1,10 @@
-// Node tags, and the per-node copies of every-node jobs. Callers can't create ids that contain @, so a copy's id never collides.
+// Node tags, and the per-node copies of every-node jobs. A copy's id contains @, which callers can't use, so it never collides with theirs.
 
 import type { JobSpec } from "./spec.ts";
 
 const NODE_TAG = "node:";
 
-/** Returns the tag that identifies one node. Each node has its own such tag, without listing it in its settings. */
+/** Returns the tag that identifies a node. Every node gets this tag automatically, without listing it in its settings. */
 export function nodeTag(node: string): string {
   return NODE_TAG + node;
 }
@@ -26,7 +26,7 @@ export function splitCopyId(jobId: string): { readonly parentId: string; readonl
   return at < 0 ? undefined : { parentId: jobId.slice(0, at), node: jobId.slice(at + 1) };
 }
 
-/** Builds a node's copy from the parent's spec. It keeps `everyNode`, so a cheap class check can tell it from ordinary jobs. */
+/** Builds the spec of a per-node copy. The copy keeps `everyNode`, so its class alone shows that it isn't an ordinary job. */
 export function copySpec(parent: JobSpec, node: string, paused: boolean): JobSpec {
   return { ...parent, paused, class: { ...parent.class, placement: { tags: [nodeTag(node)], mode: "all" } } };
 }

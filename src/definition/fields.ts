@@ -1,6 +1,6 @@
 // The fields of a job, one row each. API schemas, types, parsing, the stored form, version checks, flags, dashboard lists and the manual's
-// table all derive from these rows (src/adding.md). api/parse.ts handles cross-field rules, `job_type`, `payload`, `schedule`, `depends_on`
-// and `alert`. Add new rows at the end of their table, because fields are stored in table order.
+// table all derive from these rows (src/adding.md). Cross-field rules, `job_type`, `payload`, `schedule`, `depends_on` and `alert` are
+// handled in api/parse.ts instead. Add new rows at the end of their table, because fields are stored in table order.
 
 import { limits } from "../limits.ts";
 import type { FieldRows } from "./row.ts";
@@ -121,7 +121,7 @@ export const policyRows = {
       },
     },
   },
-  /** Fails an attempt that is silent for this long. */
+  /** Fails an attempt that shows no sign of life for this long. */
   heartbeat_timeout: {
     key: "heartbeatMs", kind: "duration", minMs: limits.heartbeatTimeoutMinMs, optional: true, since: 2,
     flag: "--heartbeat-timeout <duration>", help: "fail an attempt that is silent for this long", see: "retries.md#resume-long-work",

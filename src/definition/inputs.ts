@@ -1,5 +1,5 @@
-// Validates a job's inputs and resolves their values for a run. A user who can only trigger the job still chooses the values, so values
-// must be one line of plain text, and names that control which code a program loads or where it connects are reserved.
+// Validates a job's inputs and resolves their values for a run. Anyone who may trigger the job can choose the values, so each value must be
+// one line of plain text. For the same reason, variable names that control what code a program loads or where it connects are reserved.
 
 import { limits } from "../limits.ts";
 
@@ -19,7 +19,7 @@ const RESERVED_NAMES = new Set(
   ).split(" "),
 );
 const RESERVED_PREFIX = /^(?:LD_|DYLD_|LC_|BASH_|MALLOC_|XDG_|PYTHON|PERL5|LUA_INIT|DOTNET_|GIT_(?:SSH|CONFIG|EXEC|ASKPASS|PROXY|DIR))/;
-/** Programs read these variables in both upper and lower case. */
+/** These names are reserved regardless of case, because programs read both the uppercase and lowercase variables. */
 const RESERVED_IN_ANY_CASE = /^(?:pawl_|npm_config_|openssl_|ssl_cert_|(?:https?|ftp|all|no)_proxy$)/i;
 
 /** Control characters, line and paragraph separators, and lone surrogates. */

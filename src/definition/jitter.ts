@@ -1,5 +1,5 @@
-// Derives a job's jitter delay from its id. It uses only integer arithmetic, so the state machine can compute it too. Stored due times
-// depend on this formula, so it must never change (H14).
+// Derives a job's jitter delay from its id. The formula uses only integer arithmetic, so it is safe to use in the state machine. It must
+// never change, because stored due times depend on it (H14).
 
 import { mix32 } from "../base/checksum.ts";
 import type { WhenSpec } from "./spec.ts";

@@ -6,7 +6,7 @@ type Forms = {
   boolean: [boolean, boolean];
   integer: [number, number];
   number: [number, number];
-  /** Requests use 5m or PT5M, responses always use ISO 8601, and the internal value is in milliseconds. */
+  /** Requests use a form like "5m" or "PT5M". Responses always use ISO 8601. The internal value is in milliseconds. */
   duration: [string, number];
   /** The internal value is in thousandths of a CPU. */
   processors: [number, number];
@@ -31,19 +31,19 @@ export type FieldRow = {
   readonly minMs?: number;
   /** Defaults to 30 days. */
   readonly maxMs?: number;
-  /** A field with this value (empty by default) isn't stored. Stored jobs depend on the value, so it must never change. */
+  /** The value that is left out when a job is stored (empty by default). Never change it, because stored jobs rely on it. */
   readonly omitted?: unknown;
-  /** The value used when a caller doesn't set the field. Defaults to `omitted`, but may change between releases. */
+  /** The value used when a caller doesn't set the field. Falls back to `omitted`. Unlike `omitted`, it may change in a release. */
   readonly default?: unknown;
   /** An empty value means that the field is unset, and responses leave it out. New fields must be optional. */
   readonly optional?: true;
   /** The field can only be set when the job is created. */
   readonly fixed?: true;
-  /** The state version that introduced the field. If `isNew` is set, only the values that it accepts need this version. */
+  /** The state version that the field requires. With `isNew`, it is required only for values where `isNew` returns true. */
   readonly since?: number;
   readonly isNew?: (value: unknown, namespace: string) => boolean;
   readonly flag?: string;
-  /** The value that the flag sets, if it takes no argument. */
+  /** For a flag that takes no argument, the value that it gives the field. */
   readonly sets?: string;
   readonly help?: string;
   /** For the manual: the default in words, and a page that explains the field. */

@@ -1,5 +1,5 @@
-// Serializes a JobSpec as JSON with defaults omitted, and builds the keys that intern equal schedules and policies. Every member must
-// produce identical bytes, so key order and omitted values must never change (test/definition/released.test.ts).
+// Serializes a JobSpec as JSON with defaults omitted, and builds the keys used to intern schedules and policies. Every member must produce
+// identical bytes, so the field order and the omitted defaults must never change (test/definition/released.test.ts).
 
 import { utf8Bytes, utf8Text } from "../base/bytes.ts";
 import { carriesPayload, countingEnds, isTimed } from "./spec.ts";
@@ -67,7 +67,7 @@ export function usualOverlap(schedule: Pick<WhenSpec, "kind">): ClassSpec["overl
 }
 
 type Overrides = { readonly kind: WhenSpec["kind"]; readonly of: Partial<ClassSpec> | undefined };
-/** Cached per class, because a bulk request can have a million jobs that share one. */
+/** Overrides are cached per class, because a bulk request can have a million jobs of the same class. */
 const overridesCache = new WeakMap<ClassSpec, Overrides>();
 
 function cachedOverrides(shared: ClassSpec, schedule: WhenSpec): Partial<ClassSpec> | undefined {
@@ -161,8 +161,8 @@ function ruleFrom(stored: StoredRule): RuleSpec {
 }
 
 /**
- * Returns the key used to intern equal schedules, or "" for a one-shot. It omits an interval's phase, which each job's due time holds. For
- * dependent jobs and alerts, the text isn't interned: it links them to their triggers (apply/dependencies.ts).
+ * Returns the key used to intern a schedule, or "" for a one-off job. An interval's phase is left out, as each job's due time implies it.
+ * Dependent jobs and alerts don't intern the key, but use it to link to their triggers (apply/dependencies.ts).
  */
 export function scheduleText(schedule: WhenSpec): string {
   if (schedule.kind === "at" || schedule.kind === "boot") return "";
@@ -175,7 +175,7 @@ export function scheduleText(schedule: WhenSpec): string {
   return runsMax === undefined ? shared : `${runsMax} runs ${shared}`;
 }
 
-/** Splits a schedule text into its interned part and its run limit prefix. The limit is counted per job. */
+/** Splits a schedule text into the interned part and the run limit ("5 runs "), which is separate because it applies per job. */
 export function splitText(scheduleText: string): { readonly shared: string; readonly runsMax: number | undefined } {
   const [before, runs] = /^(\d+) runs /.exec(scheduleText) ?? [];
   if (before === undefined) return { shared: scheduleText, runsMax: undefined };
@@ -199,7 +199,7 @@ const classKeys = [
 ];
 const blankClass = Object.fromEntries(classKeys.map((key) => [key, undefined]));
 
-/** The key that interns equal classes. */
+/** Returns the key used to intern a class. Equal classes have the same key. */
 export function classText(spec: ClassSpec): string {
   const { jobType, hasPayload, namespace } = spec;
   return JSON.stringify(inFixedOrder(policyFields, spec, { ...blankClass, jobType, hasPayload, namespace }));
@@ -218,5 +218,5 @@ export function untimedIn(scheduleText: string): AfterSpec | AlertSpec | undefin
   return /^\{"kind":"a(?:fter|lert)"/.test(scheduleText) ? (JSON.parse(scheduleText) as AfterSpec | AlertSpec) : undefined;
 }
 
-/** An interned schedule: either a bare interval or a complete schedule. */
+/** An interned schedule: either an interval without its anchor time, or a complete schedule of another kind. */
 export type SharedSchedule = Omit<EverySpec, "anchorMs"> | CronSpec | DaysSpec | AnySpec;

@@ -7,7 +7,7 @@ type AllRows = typeof policyRows & typeof propertyRows;
 export type NewFields = Inputs<AllRows>;
 export type ChangeableFields = Inputs<Changeable<AllRows>>;
 export type GroupFields = Inputs<{ [Name in keyof AllRows as AllRows[Name] extends { kind: "group" } ? Name : never]: AllRows[Name] }>;
-/** Leaves out `paused`, which the job's status already shows. */
+/** The fields in a response. `paused` is left out, because the job's status already shows it. */
 export type ShownFields = Shown<Omit<AllRows, "paused">>;
 
 /** Field values, keyed by either API name or internal key. */
@@ -15,7 +15,7 @@ export type FieldValues = Readonly<Record<string, unknown>>;
 
 export type Field = Omit<FieldRow, "parts"> & {
   readonly name: string;
-  /** Like "retry.jitter". */
+  /** The field's full name, such as "retry.jitter". */
   readonly path: string;
   readonly isPolicy: boolean;
   readonly parts: readonly Field[];
@@ -43,7 +43,7 @@ export const propertyFields: readonly Field[] = fieldsOf(propertyRows, false);
 export const allFields: readonly Field[] = [...policyFields, ...propertyFields];
 export const groupNames: readonly string[] = allFields.filter(({ kind }) => kind === "group").map(({ name }) => name);
 
-/** Preserves the field order that released requests and responses use. Newer fields go last. */
+/** Returns all fields, starting with `names`, so that requests and responses keep the field order of earlier releases. */
 function inOrder(names: string): readonly Field[] {
   const released = names.split(" ").flatMap((name) => allFields.filter((field) => field.name === name));
   return [...new Set([...released, ...allFields])];

@@ -1,5 +1,5 @@
-// Decides whether a standalone worker may attach under a name. Only one process can hold a name at a time (H6), so a second one is refused
-// until shortly after the first goes silent. A worker can never take a member's name.
+// Decides whether a standalone worker may attach under a name. Only one process can hold a name at a time (H6), so a second process is
+// refused until the first has been silent for a short time. A worker can never take a member's name.
 
 import type { AttachFields } from "../jobs/attach.ts";
 import type { State } from "../jobs/state.ts";
@@ -7,10 +7,10 @@ import { rulesOf } from "../jobs/versions.ts";
 import { limits } from "../limits.ts";
 import type { AttachRefusal } from "../worker/remote/messages.ts";
 
-/** `known` is this attachment's newest session, according to the log entries that the relaying member has applied. */
+/** `known` is the newest session for the worker's connection that the relaying member has seen in an applied entry. */
 export type AttachMessage = { readonly kind: "attach"; readonly known: number } & Omit<AttachFields, "replaces">;
 
-/** `silentMs` is the time since the session that holds the name was last heard from. */
+/** Returns why the worker can't attach, or undefined if it can. `silentMs` is how long the name's holder has been silent. */
 export function attachRefusal({ nodes, version }: State, { node, birth }: AttachMessage, silentMs: number): AttachRefusal | undefined {
   if (version === 1) {
     const text = "workers can't connect until a few seconds after every member is upgraded to the same newer version of Pawl";

@@ -1,4 +1,5 @@
-// Corrects an attempt's times, keeping its duration, if its node's clock was far behind. Small skews are left, as either clock may be off.
+// Corrects an attempt's start and end times if its node's clock was far behind the leader's, preserving the duration. Small differences
+// aren't corrected, because either clock could be wrong.
 
 import { limits } from "../limits.ts";
 

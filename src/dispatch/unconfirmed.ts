@@ -1,13 +1,13 @@
-// Finds starts that a silent worker may never have received, so that they needn't wait out its grace period (possibly an hour).
-// - Starts arrive in token order, and each heartbeat reports the newest one received.
+// Finds starts that a silent worker may never have received, so they can be retried before its grace period (possibly an hour) ends.
+// - A worker receives starts in token order, and each heartbeat confirms the newest token that it has received.
 // - An unconfirmed attempt may still have begun just as the worker was cut off. At-most-once jobs therefore wait until the worker returns
-//   or is declared lost. For other jobs, the worker stops its attempt when it returns.
+//   or is declared lost. Other jobs are retried, and the worker stops the old attempt when it reconnects.
 // - Workers that haven't sent this leader a heartbeat are ignored.
 
 import { rowsBySession } from "../jobs/tables/sessionrows.ts";
 import type { State } from "../jobs/state.ts";
 
-/** Returns slots in the live table. `newest` maps each session to the last token that its worker confirmed. */
+/** Returns the live-table slots of unconfirmed starts. `newest` maps each session to the last token that its worker confirmed. */
 export function unconfirmedStarts(state: State, newest: ReadonlyMap<number, number>): number[] {
   const { live } = state;
   const given = rowsBySession(live);

@@ -1,9 +1,9 @@
-// An execution's optional details. They share one cold row, which is written only when needed and kept as long as the history.
+// An execution's optional details. They are stored in one cold row, which is written only when needed and expires with the history.
 
 import { ByteWriter, utf8Text } from "../base/bytes.ts";
 import type { DueSpan } from "./spans.ts";
 
-/** A finished execution: its history ordinal, and an index into `endings`. `KEPT` is added to the index if a result was stored. */
+/** Refers to a finished execution by history position. `ending` is an index into `endings`, plus `KEPT` if a result was stored. */
 export type EndRef = readonly [ordinal: number, ending: number];
 export const KEPT = 8;
 
@@ -14,7 +14,7 @@ export type About = {
   readonly redriveOf?: number;
   /** The upstream runs, in the order that the job lists its dependencies. */
   readonly after?: readonly EndRef[];
-  /** Which runs of the chain's root job this run covers. It is a list so that the format can support several roots. */
+  /** The range of the root job's runs that this chained run belongs to. Stored as a list to allow for several roots. */
   readonly spans?: readonly [DueSpan];
   /** All inputs, including defaults. Present only if the trigger set at least one. */
   readonly inputs?: Readonly<Record<string, string>>;
@@ -24,7 +24,7 @@ export type About = {
   readonly aside?: Aside;
 };
 
-/** A live execution's saved progress. `text` is any JSON value, and `token` is the saving attempt's fencing counter. */
+/** A live execution's saved progress. `text` is any JSON value, and `token` is the fencing token of the attempt that saved it. */
 export type Checkpoint = { readonly token: number; readonly atMs: number } & SavedProgress;
 
 /** `serial` numbers an attempt's saves, so that a delayed save can't overwrite a later one. Since state version 3. */
@@ -37,12 +37,12 @@ export type Aside = { readonly atMs: number; readonly by: string; readonly reaso
 export type News = {
   readonly events: readonly StoredNewsEvent[];
   readonly more: number;
-  /** Parts of `more`: `repeats` were superseded by a listed event; `recoveries` are other recoveries. Since state version 4. */
+  /** Of the `more` unlisted events, how many are superseded (`repeats`) and how many others are recoveries. Since state version 4. */
   readonly counted?: { readonly repeats: number; readonly recoveries: number } | undefined;
   readonly undelivered?: Undelivered | undefined;
 };
 
-/** How many of a message's events an earlier message failed to deliver, and that message's last error. */
+/** How many events were carried over from an earlier message that couldn't be delivered, and that message's last error. */
 export type Undelivered = { readonly count: number; readonly error: string };
 
 export function countEvents({ events, more }: Pick<News, "events" | "more">): number {
@@ -60,7 +60,7 @@ export type StoredNewsEvent = {
   readonly executionId?: string | undefined;
   readonly scheduledAtMs?: number | undefined;
   readonly attempts?: number | undefined;
-  /** Marks a `failed` event whose outcome is unknown. Not inferred from `text`, which a job can set freely. Since state version 4. */
+  /** Set on a `failed` event if the run's outcome is unknown. A flag, because a job could fake `text`. Since state version 4. */
   readonly isUnknown?: boolean | undefined;
   /** The error or problem description, or "" if there is none. */
   readonly text: string;
@@ -80,7 +80,7 @@ export type UpstreamRun = {
 const scratch = new ByteWriter(1_024);
 const LENGTH_BYTES = 4;
 
-/** Encodes plain JSON. Every run in a chain writes one of these rows, so a shared writer avoids allocating a buffer each time. */
+/** Encodes the details as JSON. Reuses one writer to save allocations, because every run in a chain stores such a row. */
 export function encodeAbout(about: About): Uint8Array {
   scratch.string(JSON.stringify(about));
   return scratch.copy().subarray(LENGTH_BYTES);

@@ -1,5 +1,5 @@
 // Permissions, roles and grants. A grant is written "role@namespace" or "permission@namespace", with * for all namespaces.
-// (G1) Users can only grant permissions that they hold themselves in that namespace.
+// (G1) To grant a permission in a namespace, a user must hold that permission there.
 
 // oxfmt-ignore
 export const permissions = [
@@ -27,7 +27,7 @@ const operator: readonly Permission[] = [...submitter, "settings:write", "secret
 const admin: readonly Permission[] = [...operator, "access:admin", "audit:read"];
 
 export const roles = { viewer, submitter, operator, admin } as const;
-/** Permissions that only admin@* includes, not a namespace's admin role, because they give power over all namespaces. */
+/** These permissions affect all namespaces, so the admin role includes them only when it is granted as admin@*. */
 const globalAdminOnly: readonly Permission[] = ["cluster:admin", "shell:write", "worker:run"];
 
 /** Whether this job type runs programs on the node's machine, which requires shell:write. */
@@ -84,7 +84,7 @@ export class Rights {
     return (this.where(permission)?.size ?? 1) > 0;
   }
 
-  /** Requires access:admin and every permission being granted (G1). */
+  /** Whether the caller may give this grant, which requires holding access:admin and every permission in the grant (G1). */
   mayGrant(text: string): boolean {
     const grant = parseGrant(text);
     return grant !== undefined && [...grant.may, "access:admin" as const].every((permission) => this.may(permission, grant.namespace));

@@ -1,5 +1,5 @@
-// How long alert messages are retried. With the default retry policy, an alert uses the usual delays but retries for a day instead of
-// stopping after three attempts. This is derived, never stored, so it also applies to alerts that older versions created.
+// Decides how long alert messages are retried. With the default retry policy, an alert uses the usual delays but retries for a day instead
+// of stopping after three attempts. The extension is computed, not stored, so it also applies to alerts created by older versions.
 
 import { limits } from "../limits.ts";
 import { decodeAbout, type News } from "./about.ts";
@@ -32,13 +32,13 @@ export function messageOf({ cold }: State, sequence: number): News | undefined {
   return news?.events[0]?.event === "test" ? undefined : news;
 }
 
-/** Whether an alert's live execution is a real message rather than a test. A redrive can be either, so it needs a lookup. */
+/** Whether an alert's live execution is a real message, not a test. A redrive can be either, so its stored events are checked. */
 export function isMessage(state: State, slot: number): boolean {
   const origin = state.live.originOf(slot);
   return origin === SCHEDULED || (origin !== TRIGGER && messageOf(state, state.live.sequence[slot] as number) !== undefined);
 }
 
-/** Whether a message gets extended retries. It doesn't if its alert was edited, as the events are better sent in a new message. */
+/** Whether a message gets extended retries. Editing the alert ends them, since its events are then better sent in a new message. */
 function hasLongRetry(state: State, slot: number): boolean {
   const { live, jobs } = state;
   const job = live.job[slot] as number;
@@ -58,8 +58,8 @@ export function withPatience(state: State, slot: number, spec: ClassSpec): Class
 }
 
 /**
- * State version 2 gives up on a message after its third failure. To prevent that, the leader logs the failure as a requeue, which members
- * don't count as an attempt. Returns the retry policy for that case, and undefined otherwise.
+ * Returns the policy for retrying a message past its last attempt, or undefined if none applies. State version 2 gives up after three
+ * failures, so the leader logs the failure as a requeue instead, which members don't count as an attempt.
  */
 export function retryBeyondLast(state: State, slot: number): RetrySpec | undefined {
   if (state.version !== 2 || !hasLongRetry(state, slot)) return undefined;

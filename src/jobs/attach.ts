@@ -1,5 +1,5 @@
-// The commands that request a session, for a member that has started or a worker that attaches.
-// (T1) Each attachment has a unique number, which the relaying member uses to match the session to its worker.
+// The commands that request a session when a member starts or a worker attaches.
+// (T1) Each attachment has a unique number. The member that relays the request uses this number to match the new session to the worker.
 
 import type { ByteReader, ByteWriter } from "../base/bytes.ts";
 
@@ -19,7 +19,7 @@ export type WorkerOffer = {
   readonly types: readonly string[];
   readonly namespaces: readonly string[];
   readonly version: string;
-  /** The worker exits after being idle for a while, so other workers get work first. */
+  /** Whether the worker exits after being idle for a while. If so, other workers get work first. */
   readonly leavesIdle?: boolean | undefined;
   /** The machine's boot id. The worker sends it in an HTTP header, which older members ignore. */
   readonly bootId?: string | undefined;
@@ -31,12 +31,12 @@ export type AttachFields = {
   readonly node: string;
   /** Identifies this attachment (T1). */
   readonly connection: number;
-  /** `birth` identifies the worker process, and `turn` counts its attachments. */
+  /** `birth` identifies the worker process, and `turn` counts how many times that process has attached. */
   readonly birth: number;
   readonly turn: number;
   /** The worker's previous session as the leader saw it, or 0 if it had none. */
   readonly replaces: number;
-  /** The highest fencing token that the worker has received. Attempts assigned to it with higher tokens never started. */
+  /** The highest fencing token the worker has received. If one of its attempts has a higher token, that attempt never started. */
   readonly newest: number;
   readonly slots: number;
   /** How long the worker can be silent before its attempts are considered lost. */

@@ -14,10 +14,10 @@ export type AuditEvent = {
   readonly action: string;
   readonly target?: string | undefined;
   readonly namespace?: string | undefined;
-  /** For a summary record: the number of changes, and the target of the last one. */
+  /** If the record summarizes several changes, `count` is how many, and `until` is the target of the last change. */
   readonly count?: number | undefined;
   readonly until?: string | undefined;
-  /** What changed, before and after; never a secret. */
+  /** The old and new value of each changed field. Never contains a secret. */
   readonly change?: Readonly<Record<string, readonly [before: unknown, after: unknown]>> | undefined;
 };
 

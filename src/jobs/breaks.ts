@@ -1,5 +1,5 @@
-// Decides whether a job's overdue runs stay pending if it is changed while its queue or the cluster is paused, or a copy's node is down
-// (H9). The misfire policy applies later, once the delay is known. The state machine and the leader must decide alike.
+// Decides whether overdue runs stay pending when a job is changed during a break: a queue or cluster pause, or downtime of a copy's node
+// (H9). If so, the misfire policy applies later, once the delay is known. The state machine and the leader must reach the same decision.
 
 import { specFrom } from "../definition/stored.ts";
 import { specOf } from "./definition.ts";
@@ -8,7 +8,7 @@ import type { State } from "./state.ts";
 import { definitionOf } from "./tables/definitionrows.ts";
 import { jobFlags } from "./tables/jobtable.ts";
 
-/** The stored definition after an update. A trigger or a skip leaves it "unchanged". */
+/** A job's stored definition after a change, or "unchanged" if the change is a trigger or a skip. */
 export type SpecAfter = Uint8Array | "unchanged";
 
 /** Whether the job's queue or the cluster is paused. Always false for dependent jobs and alerts, which never miss runs. */
@@ -21,7 +21,7 @@ export function isNodeAway(state: State, job: number): boolean {
   return state.everyNode.copies.has(job) && readyNodeOf(state, job) === undefined;
 }
 
-/** Whether the job's overdue runs stay pending through the change. For a copy, `after` is the parent's definition. */
+/** Whether the job's overdue runs stay pending when the job is changed. For a copy, `after` is the parent's new definition. */
 export function waitsThrough(state: State, job: number, after: SpecAfter | undefined): boolean {
   const isAway = isNodeAway(state, job);
   if (after === undefined || state.version < 4 || !(isAway || isInPausedQueue(state, job))) return false;
@@ -31,7 +31,7 @@ export function waitsThrough(state: State, job: number, after: SpecAfter | undef
   if (before.class.everyNode !== spec.class.everyNode || JSON.stringify(before.schedule) !== JSON.stringify(spec.schedule)) return false;
   const node = copy && state.nodes.find(copy.node);
   if (copy !== undefined && (node === undefined || !selectsNode(spec.class, node))) return false;
-  // Unless its misfire policy is "skip", a one-off job runs however late it is, so its run can keep the old definition.
+  // A late one-off job still runs unless its misfire policy is "skip", so its run can be created now, with the old definition.
   const runsAnyway = before.schedule.kind === "at" && before.class.misfire.policy !== "skip";
   return isAway || (before.class.queue === spec.class.queue && !runsAnyway);
 }

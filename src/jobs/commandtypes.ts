@@ -5,10 +5,10 @@ import type { AttachFields, NodeUpFields } from "./attach.ts";
 import type { AuditEvent, Book } from "./auditrecord.ts";
 import type { StepFields } from "./operationitems.ts";
 
-/** An Idempotency-Key's scope and request body hash, both in hex. `nameScope` reaches the log only through keyForLog(). */
+/** An Idempotency-Key's scope and request body hash, both in hex. keyForLog() merges `nameScope` into `scope` for the log. */
 export type KeyUse = { readonly scope: string; readonly bodyHash: string; readonly nameScope?: string };
 
-/** The requester of a change. `number` is 0 for the admin token. `index` is the log index of the rights that were checked. */
+/** Who requested a change. `number` is 0 for the admin token. `index` is the version (log index) of the checked rights. */
 export type Actor = {
   readonly number: number;
   readonly index?: number | undefined;
@@ -22,7 +22,7 @@ export type Actor = {
 
 export type AuditTold = Omit<AuditEvent, "atMs" | "principal" | "via" | "from" | "node"> & { readonly book: Book };
 
-/** The row that a command was computed from. */
+/** Identifies the version of a job's row that a command was computed from. */
 export type JobRef = { readonly job: number; readonly generation: number; readonly revision: number };
 
 export type DefinitionFields = {
@@ -85,7 +85,7 @@ export type Command =
   /** `text` is JSON: the inputs of a trigger, or a SkipOrder (onerun.ts). */
   | { readonly kind: "triggerWith" | "skip"; readonly key: KeyUse | undefined; readonly ref: JobRef; readonly text: string }
   | { readonly kind: "cancelExecution"; readonly key: KeyUse | undefined; readonly sequence: number }
-  /** Sets a cluster-wide setting to the JSON in `text`, or deletes it if empty. `from`, if given, must match the old value. */
+  /** Sets a cluster-wide setting to the JSON in `text`. Empty `text` deletes it. If given, `from` must match the old value. */
   | {
       readonly kind: "put";
       readonly key: KeyUse | undefined;
@@ -93,7 +93,7 @@ export type Command =
       readonly text: string;
       readonly from?: string | undefined;
     }
-  /** Saves an attempt's checkpoint. `token` is the counter of the attempt's fencing token. */
+  /** Saves an attempt's checkpoint. `token` is the counter part of the attempt's fencing token. */
   | ({ readonly kind: "save"; readonly key: KeyUse | undefined; readonly sequence: number; readonly token: number } & SavedProgress)
   /** "redrive" reruns a job's dead letter, and "aside" dismisses it. `sequence` is the expected execution, or 0 for any. */
   | { readonly kind: "redrive"; readonly key: KeyUse | undefined; readonly jobId: string; readonly sequence: number }
@@ -110,7 +110,7 @@ export type Command =
   | { readonly kind: "as"; readonly actor: Actor; readonly event: AuditTold; readonly command: Command }
   /** For `pawl apply`. `text` is an ApplyBegin or ApplyStep as JSON, and `command` is the step's change to its item. */
   | { readonly kind: "manageBegin" | "manageStep"; readonly key: KeyUse | undefined; readonly text: string; readonly command?: Command }
-  /** Updates a user or token. `number` 0 creates one, and empty `text` deletes it. `from` is the old row's log index. */
+  /** Updates a user or token. Creates it if `number` is 0, or deletes it if `text` is empty. `from` is the old row's log index. */
   | {
       readonly kind: "principal";
       readonly key: KeyUse | undefined;
@@ -129,7 +129,7 @@ export type Command =
       readonly sealed: string;
       readonly from: string;
     }
-  /** Starts a bulk operation. `text` is its fields as JSON, and `times` holds a backfill's due times. */
+  /** Starts a bulk operation. `text` holds the operation's fields as JSON, and `times` holds a backfill's due times. */
   | { readonly kind: "begin"; readonly key: KeyUse | undefined; readonly text: string; readonly times: Uint8Array }
   | ({ readonly kind: "step" } & StepFields)
   /** Stops a bulk operation early. */
@@ -169,7 +169,7 @@ export type Command =
   | { readonly kind: "forget"; readonly keys: readonly string[] }
   /** An operator sets the clock back (H13). */
   | { readonly kind: "lowerClock"; readonly toMs: number }
-  /** After lowerClock, the recomputed due times of job numbers [from, next). `next` is 0 in the last batch. */
+  /** Sets recomputed due times after lowerClock, for the job numbers in [from, next). `next` is 0 in the last batch. */
   | ({ readonly kind: "redue" } & RedueFields)
   | { readonly kind: "plan"; readonly items: Uint8Array }
   | { readonly kind: "results"; readonly items: Uint8Array };

@@ -1,5 +1,5 @@
 // Maps OIDC groups to grants. A mapped group is a row in the principals table, so it is authorized, audited, backed up and sent to the API
-// like a user or token. Its row name contains a space, so it can't collide with theirs.
+// like a user or token. A group's row name contains a space, so it can't collide with the name of a user or token.
 
 const PREFIX = "group ";
 

@@ -20,11 +20,11 @@ import type { NodeRow } from "./tables/nodes.ts";
 export type CopiesOrder = {
   /** Each copy's first due time after `sinceMs`, or 0 if it has none. */
   readonly dated: readonly (JobRef & { readonly sinceMs: number; readonly dueMs: number })[];
-  /** Copies whose node is gone or no longer selected. Ignored if the node's session has changed since. */
+  /** Copies whose node is gone or no longer selected. A copy is kept if its node's session no longer matches `session`. */
   readonly dropped: readonly (JobRef & { readonly session: number; readonly missed?: MissedRuns | undefined })[];
-  /** Nodes that lack their copy of this parent. */
+  /** The copies to create, each given as a parent and the node that lacks a copy of it. */
   readonly added: readonly (JobRef & { readonly node: string })[];
-  /** `waiting`: nodes whose copy there is no capacity for. `ended`: parents that are done on all nodes. Since state version 4. */
+  /** `waiting` lists copies that can't be added for lack of capacity, and `ended` lists finished parents. Since state version 4. */
   readonly waiting?: readonly (JobRef & { readonly node: string })[];
   readonly ended?: readonly JobRef[];
 };
@@ -33,7 +33,7 @@ export type MissedRuns = { readonly fromMs: number; readonly toMs: number; reado
 /** The reason recorded for runs that a node missed before its copy was dropped. */
 export const NODE_GONE = "node_gone";
 
-/** Whether a node gets a copy. It must be able to run the job, and a worker is only selected by a matching placement tag. */
+/** Whether a node gets a copy. The node must be able to run the job. A standalone worker must also match a placement tag. */
 export function selectsNode(parent: ClassSpec, node: NodeRow): boolean {
   const { placement } = parent;
   return (
@@ -46,7 +46,7 @@ export function lacksCopy(state: State, parent: number, node: NodeRow): boolean 
   return everyNode.copyOn(parent, node.id) === 0 && selectsNode(state.classOf(parent).spec, node) && !everyNode.hasEndedOn(parent, node.id);
 }
 
-/** Returns "cancelled" for a one-shot copy that has started, so it neither counts as completed nor reruns if its node returns. */
+/** Returns "cancelled" if a one-shot copy has started, so that once dropped, it neither counts as completed nor runs again. */
 export function statusIfDropped({ jobs }: State, copy: number): string | undefined {
   return jobs.has(copy, jobFlags.oneShot) && jobs.lastAtMs[copy] !== 0 ? "cancelled" : undefined;
 }
@@ -55,7 +55,7 @@ export function refOfJob({ jobs }: State, job: number): JobRef {
   return { job, generation: jobs.generation[job] as number, revision: jobs.revision[job] as number };
 }
 
-/** The definition of a parent's copy for this node. It is paused like the parent, unless `paused` says otherwise. */
+/** Builds the definition of a parent's copy for `node`. The copy inherits the parent's paused state unless `paused` is given. */
 export function copyFields(state: State, parent: number, node: string, paused?: boolean): DefinitionFields & { readonly jobId: string } {
   const definition = definitionOf(state, parent);
   const spec = copySpec(specOf(definition), node, paused ?? state.jobs.has(parent, jobFlags.paused));
@@ -103,12 +103,12 @@ export function whyTooLargeToCopy(specSize: number): string | undefined {
   return `${most}; this one has ${specSize}`;
 }
 
-/** Searches a class's JSON. Quotes inside values are escaped, so no value can cause a false match. */
+/** Whether a class's JSON sets `everyNode`. A substring search is safe, because quotes inside string values are escaped. */
 export function runsOnEveryNode(text: string): boolean {
   return text.includes('"everyNode":true');
 }
 
-/** Refuses an every-node job if `count` more jobs, including its first copy, would exceed the namespace or cluster limit. */
+/** Refuses an every-node job if `count` more jobs would exceed the namespace or cluster limit. `count` includes the first copy. */
 export function firstCopyProblem(state: State, text: string, count: number): Reply | undefined {
   if (state.version < 4 || !runsOnEveryNode(text) || state.everyNode.isPassingOn) return undefined;
   const { namespace = "default" } = JSON.parse(text) as ClassSpec;
@@ -118,13 +118,13 @@ export function firstCopyProblem(state: State, text: string, count: number): Rep
   return state.jobs.pool.count + count > state.jobsMax ? refused("capacity", `${why}: the cluster may have ${state.jobsMax}`) : undefined;
 }
 
-/** Returns a copy's node if it has a session and isn't draining. */
+/** Returns a copy's node, provided that the node has a session and isn't draining. */
 export function readyNodeOf({ everyNode, nodes }: State, copy: number): NodeRow | undefined {
   const node = nodes.find(everyNode.copies.get(copy)?.node ?? "");
   return node !== undefined && node.session !== 0 && node.halt === undefined ? node : undefined;
 }
 
-/** Since when the job could be started. For a copy, node downtime counts as an outage (H9): Infinity until the node is back. */
+/** The time since which the job has been able to start (H9). A copy needs its node, so this is Infinity while the node is away. */
 export function servedOnNodeSince(state: State, job: number, sinceMs: number): number {
   const copy = state.everyNode.copies.get(job);
   if (copy === undefined) return sinceMs;

@@ -23,12 +23,12 @@ export type DeadLetterView = {
   readonly attempts: number;
   readonly scheduledAtMs: number;
   readonly endedAtMs: number;
-  /** The number of consecutive failures, and when the first one ended. */
+  /** The number of consecutive failures, and when the first of those failed runs ended. */
   readonly failures: number;
   readonly sinceMs: number;
 };
 
-/** Dead letters grouped by error text, ignoring ids and numbers other than HTTP statuses and exit codes. `jobs` is a sample. */
+/** Dead letters grouped by error text. Ids and numbers are ignored, except HTTP statuses and exit codes. `jobs` is a sample. */
 export type FailureView = { readonly error: string; readonly count: number; readonly newestAtMs: number; readonly jobs: readonly string[] };
 
 export type AlertView = {
@@ -58,12 +58,12 @@ export type SecretView = {
 };
 
 export type { CalendarFields };
-/** In a list, `dates` has only the next few dates. `days` is always the total. */
+/** When calendars are listed, `dates` holds only the next few dates. `days` is always the total number of dates. */
 export type CalendarView = CalendarRow & {
   readonly days: number;
   /** Whether the due times of the calendar's jobs are still being recomputed. */
   readonly isRefreshing: boolean;
-  /** The first few jobs whose due times are all excluded by the calendar. `stoppedCount` is how many are known in total. */
+  /** The first few jobs whose due times are all excluded by the calendar. `stoppedCount` is the total number found. */
   readonly stopped: readonly { readonly jobId: string }[];
   readonly stoppedCount: number;
 };

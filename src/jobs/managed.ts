@@ -17,7 +17,7 @@ export function sourceDigest(json: string): string {
   return digest(json).slice(0, SOURCE_CHARS);
 }
 
-/** A snapshot of a job's row after a step. While the row still matches, the job is unchanged and needn't be read from disk. */
+/** A snapshot of a job's row after an apply step. While the row matches, the job is unchanged and needn't be read from disk. */
 export type JobMark = readonly [job: number, generation: number, revision: number, flags: number];
 
 export type SourceCommit = {
@@ -35,14 +35,13 @@ export type SetRow = {
   readonly version: number;
   readonly atMs: number;
   readonly by: string;
-  /** The last commit that any apply specified. */
+  /** The most recent Git commit that was given when this set was applied. */
   readonly commit?: SourceCommit | undefined;
   /** True if the newest apply specified no commit, so its changes don't come from `commit`. */
   readonly isCommitInherited?: boolean | undefined;
   readonly counts: readonly (readonly [namespace: string, count: number])[];
 };
 
-/** The commit that a set's newest apply came from. */
 export function ownCommit({ commit, isCommitInherited }: SetRow): string | undefined {
   const id = isCommitInherited === true ? undefined : commit?.id;
   return id !== undefined && commit?.isDirty ? `${id}-dirty` : id;
@@ -51,14 +50,14 @@ export function ownCommit({ commit, isCommitInherited }: SetRow): string | undef
 export type ItemRow = {
   readonly set: string;
   readonly namespace: string;
-  /** The stored form of what was last applied. */
+  /** The item's definition as it was last applied, in stored form. */
   readonly text: string;
-  /** The managed job's uid, which tells it apart from other jobs with that id. It is 0 midway through a two-step replacement. */
+  /** The managed job's uid, which tells it apart from other jobs with the same id. It is 0 midway through a two-step replacement. */
   readonly uid?: number | undefined;
   readonly mark?: JobMark | undefined;
   /** Set during a two-step replacement if the old job was paused. */
   readonly wasPaused?: boolean | undefined;
-  /** The job's final stored form, if it has ended and retention has since removed it. */
+  /** The job's last stored definition. Set if the job has ended and was then removed by retention. */
   readonly ended?: string | undefined;
 };
 
@@ -73,7 +72,7 @@ export type ApplyStep = ManagedItem & {
   readonly namespace: string;
   /** Whether the step may take over an unmanaged item. */
   readonly adopts: boolean;
-  /** "keep" is for all but an item's last step, "reserve" starts a two-step replacement, and "renew" replaces in one step. */
+  /** What happens to the row. All but an item's last step "keep" it. To replace a job, use "renew" (one step) or "reserve" (two). */
   readonly row: "write" | "renew" | "reserve" | "keep" | "drop";
   readonly text: string;
   /** The sourceDigest() of the definition. */
@@ -82,10 +81,10 @@ export type ApplyStep = ManagedItem & {
 
 /** An item's current state in the cluster. */
 export type ManagedItemState = {
-  /** Changes whenever the definition does. Empty if there is nothing to delete. */
+  /** Changes whenever the item's definition changes. Empty if no item exists that could be deleted. */
   readonly fingerprint: string;
   readonly row: ItemRow | undefined;
-  /** The item's stored form, even if it has ended. Undefined if it doesn't exist. */
+  /** The item's stored definition, even for a job that has ended. Undefined if the item doesn't exist. */
   readonly text: string | undefined;
   /** Whether the existing item is the one that `row` manages. */
   readonly isManaged: boolean;
@@ -122,10 +121,10 @@ export type ClusterHeadroom = {
   readonly alerts: number;
   readonly dependencies: number;
 };
-/** For a class of jobs: its namespace's count and limit, and how many nodes would get a copy. */
+/** The job count and job limit of a class's namespace, and how many nodes would get a copy of a job in that class. */
 export type ClassHeadroom = { readonly jobs: number; readonly jobsMax: number | null; readonly copies: number };
 
-/** "same" means that the set manages the item and it matches the query. "hidden" means that the caller may not see it. */
+/** An item's state, or "same" if the set manages the item and it matches the query, or "hidden" if the caller may not see it. */
 export type ItemLookup = ManagedItemState | "same" | "hidden";
 
 export type ManagedQuestion =

@@ -28,11 +28,11 @@ export type ManyJobsChange =
   | ({ readonly kind: "backfill" } & BackfillParams)
   | { readonly kind: "end_operation"; readonly number: number };
 
-/** Asks which past due times a backfill would run. `isAll` includes those that already ran. */
+/** Asks which past due times a backfill would run. If `isAll` is set, due times that already ran are included. */
 export type DueTimesAsked = { readonly jobId: string; readonly fromMs: number; readonly toMs: number; readonly isAll: boolean };
 
 /** `times` is oldest first, capped at the backfill limit. `count` is the total, or a lower bound if `isMore` is set. */
 export type DueTimesView = { readonly uid: number; readonly times: readonly number[]; readonly count: number; readonly isMore: boolean };
 
-/** `left` counts the jobs still to scan, selected or not. For a backfill it counts due times, and for a redrive, dead letters. */
+/** `left` is how many jobs remain to be scanned, selected or not. A backfill counts due times; a redrive counts dead letters. */
 export type OperationView = OperationRow & { readonly left: number };

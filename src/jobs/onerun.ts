@@ -16,7 +16,7 @@ export type SkipChange = {
 
 export type TriggerChange = { readonly kind: "trigger"; readonly jobId: string; readonly inputs?: InputValues | undefined };
 
-/** A SkipChange as resolved by the leader. Refusals also go through the log, as the Idempotency-Key is checked first (H11). */
+/** A SkipChange as resolved by the leader. Even a refusal goes in the log, so the Idempotency-Key can be checked first (H11). */
 export type SkipOrder =
   | { readonly add: number; readonly by: string; readonly reason: string }
   | { readonly remove: number }
@@ -30,7 +30,7 @@ export type SkipView = {
   readonly askedAtMs: number;
 };
 
-/** Part of a job's view while it has skips. `nextRunAtMs` is its first due time that isn't skipped, if that is known. */
+/** Added to the view of a job that has skips. `nextRunAtMs` is the job's first due time that isn't skipped, if known. */
 export type Skipping = { readonly skips: readonly SkipView[]; readonly nextRunAtMs: number | undefined };
 
 const NOTE_PREFIX = "by ";
@@ -40,7 +40,7 @@ export function skipNote({ by, reason }: Pick<SkipView, "by" | "reason">): strin
   return `${NOTE_PREFIX}${by}${reason === "" ? "" : `: ${reason}`}`;
 }
 
-/** Only meaningful for records with the status "skipped". */
+/** Whether a history record's note describes a manual skip. Only meaningful for records with the status "skipped". */
 export function isSkipNote(note: string): boolean {
   return note.startsWith(NOTE_PREFIX);
 }

@@ -1,5 +1,5 @@
-// Encodes the jobs in one step of a bulk operation. Similar adjacent jobs are run-length encoded, so ten million jobs created together take
-// a few kilobytes of log. Redrives use job ids, because finished jobs have no job number.
+// Encodes the jobs in one step of a bulk operation. Similar adjacent jobs are run-length encoded, so ten million jobs that were created
+// together need only a few kilobytes in the log. A redrive lists job ids instead, because finished jobs have no job number.
 
 import { ByteReader, ByteWriter } from "../base/bytes.ts";
 

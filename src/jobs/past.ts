@@ -1,6 +1,6 @@
-// A job's recent changes and their authors: pauses and former schedules, which explain why it didn't run (H23), and since state version 3,
-// revisions with their undo data (undo.ts). They are stored inside the definition, which each change rewrites anyway, so they cost no extra
-// row or read and are deleted with the job. Only the newest changes are kept.
+// Records a job's most recent changes and who made them. Pauses and former schedules explain why the job didn't run (H23). Since state
+// version 3, revisions and their undo data (undo.ts) are recorded too. The records are stored inside the job's definition, which each
+// change rewrites anyway, so they need no extra row or read and are deleted with the job.
 
 import { utf8Bytes } from "../base/bytes.ts";
 import type { Definition } from "./definition.ts";
@@ -21,24 +21,23 @@ export type Turn = {
   readonly apply?: AppliedBy | undefined;
   /** The revision that this change created. Cleared when that revision is pruned. */
   readonly revision?: number | undefined;
-  /** Turns this revision back into the previous one. Absent if their fields are identical. */
+  /** The data that turns this revision back into the previous one. Absent if the two revisions have identical fields. */
   readonly undo?: Undo | undefined;
   /** The job's schedule before this change. */
   readonly schedule?: WhenSpec | undefined;
-  /** Set only for bulk operations, which write no definition. True if the operation changed other jobs too. */
+  /** Whether the same bulk operation changed other jobs too. Set only for bulk changes, which aren't stored in the definition. */
   readonly withOthers?: boolean | undefined;
 };
 /** `turns` holds every change since `sinceMs`, oldest first. */
 export type ChangeHistory = { readonly sinceMs: number; readonly turns: readonly Turn[]; readonly oldest?: OldestRevision | undefined };
-/** The revision left after undoing all recorded changes. Its time is unknown if it predates revision tracking. */
+/** The revision that results from undoing all recorded changes. `atMs` is absent if the revision predates revision tracking. */
 export type OldestRevision = Partial<Pick<Turn, "atMs" | "did" | "by" | "apply">> & { readonly revision: number };
 
-/** The change history fields of a job's view. */
 export type Remembered = {
   readonly createdAtMs: number;
   /** The JSON-encoded `ChangeHistory`. */
   readonly past?: string | undefined;
-  /** The exact stored spec, which the newest undo applies to. Set together with `past`. */
+  /** The spec exactly as stored, which is the starting point for undoing revisions. Set together with `past`. */
   readonly storedSpec?: string | undefined;
   /** The start of the retained history, if older records were dropped. Single-job queries only. */
   readonly keptFromMs?: number | undefined;
@@ -48,7 +47,7 @@ export type Remembered = {
 
 type HistorySource = Pick<Definition, "createdAtMs" | "past">;
 
-/** Returns undefined if the job's last change predates change tracking. `revision` is the definition's revision. */
+/** Parses a job's change history, or returns undefined if the job was last changed before changes were tracked. */
 export function readChanges({ createdAtMs, past }: HistorySource, revision: number): ChangeHistory | undefined {
   if (past !== undefined) return JSON.parse(past) as ChangeHistory;
   return revision === 1 ? { sinceMs: createdAtMs, turns: [] } : undefined;
@@ -72,7 +71,7 @@ export function pastWith(
   return JSON.stringify(pruneChanges(pruneRevisions(whole)));
 }
 
-/** Prunes old revisions, but keeps the newest undo whatever its size. Changes that explain due times outlive their revisions. */
+/** Prunes old revisions, but keeps the newest undo however large. Changes other than edits stay listed, to explain due times. */
 function pruneRevisions(past: ChangeHistory): ChangeHistory {
   const first = past.turns.findIndex(({ revision }) => revision !== undefined);
   if (first < 0) return past;
@@ -85,7 +84,10 @@ function pruneRevisions(past: ChangeHistory): ChangeHistory {
   return pruneRevisions({ ...past, turns, oldest: { revision, atMs, did, by, apply } });
 }
 
-/** Evicts the oldest change, ignoring edits so they can't push out a pause. Its revision is already pruned: both limits match. */
+/**
+ * Drops the oldest change if there are too many. Edits don't count, so they can't push out a pause. The dropped change's revision is
+ * already pruned, because revisions and changes have the same limit.
+ */
 function pruneChanges(past: ChangeHistory): ChangeHistory {
   const [first, ...others] = past.turns.filter(({ did }) => did !== "edit");
   if (first === undefined || others.length < limits.turnsKeptMax) return past;

@@ -1,7 +1,7 @@
 // Checks a job's due time after its calendar has changed.
-// (R1) Until it is recomputed, a due time later than the change is neither run nor recorded as missed. Earlier ones are unaffected.
-// (R2) If only the calendar keeps a job from ever running again, the job stays so that someone can fix it. A schedule with its own end
-//      finishes as usual.
+// (R1) A due time that falls after the change is neither run nor recorded as missed until it is recomputed. Earlier times are unaffected.
+// (R2) If a calendar excludes all of a job's future due times, the job is kept so that someone can fix the problem. However, a job whose
+//      schedule has an end time or has reached its run limit finishes as usual.
 
 import type { SharedSchedule } from "../definition/stored.ts";
 import type { CalendarUse } from "../definition/spec.ts";

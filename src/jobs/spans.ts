@@ -1,16 +1,16 @@
-// Span arithmetic for matching up the runs in a chain (docs/chains.md). Each run covers a span of the root job's runs, identified by
-// sequence number. A join runs for a number once every upstream job has an unused outcome that covers it.
+// Span arithmetic for matching up the runs in a chain (docs/chains.md). Each run covers a span: a range of the root job's runs, by sequence
+// number. A job with several upstream jobs (a join) is ready when they all have an unused outcome that covers the same root run.
 
-/** A range of the root job's runs. A dependent's run belongs to root run `to`, and catches up on the root runs since `from`. */
+/** A range of the root job's runs. A dependent job's run belongs to root run `to`, and also covers those back to `from`. */
 export type DueSpan = { readonly from: number; readonly to: number };
 
-/** A run's outcome: its history ordinal and ending (about.ts). Ordinal 0 only signals that no more outcomes will follow. */
+/** A run's outcome: its position in the history and how it ended (about.ts). An `ordinal` of 0 means "no more outcomes". */
 export type End = DueSpan & { readonly ordinal: number; readonly ending: number };
 
 /** The span for runs of unknown origin, such as those from before state version 3. Such runs match only each other. */
 export const unnumbered: DueSpan = { from: 0, to: 0 };
 
-/** A class, so that the constant doesn't share its object shape with real data (docs/decisions/0030). */
+/** This is a class so that `noEnd` doesn't share its V8 object shape with real outcomes (docs/decisions/0030). */
 class NoEnd {
   readonly ordinal = 0;
   readonly ending = 0;
@@ -35,7 +35,7 @@ export function withEnd(ends: readonly End[], end: End, hasRoom: boolean): reado
   return hasRoom || oldest === undefined || next === undefined ? all : [mergeEnds(oldest, next), ...rest];
 }
 
-/** The span from the oldest to the newest run, at or above `minRun`, that every list covers. Undefined if there is none. */
+/** The span from the oldest to the newest run that all lists cover, if any. Runs below `minRun` are ignored. */
 export function commonSpan(lists: readonly (readonly DueSpan[])[], minRun: number): DueSpan | undefined {
   const to = findCommonRun(lists, Number.POSITIVE_INFINITY, (spans, run) =>
     Math.min(run, spans.findLast(({ from }) => from <= run)?.to ?? -1),

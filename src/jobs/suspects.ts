@@ -1,4 +1,4 @@
-// A run whose node was lost several times may be causing the crashes. Such suspects are retried in isolation (decision 0093).
+// A run that has lost its node several times may be crashing those nodes. Such "suspects" are retried in isolation (decision 0093).
 
 import { limits } from "../limits.ts";
 import type { State } from "./state.ts";
@@ -7,7 +7,7 @@ export function isSuspect({ live }: State, slot: number): boolean {
   return live.lostNodes(slot) >= limits.suspectAfterLosses;
 }
 
-/** How many suspects a node may run at once: a quarter of its slots, divided by four again for each further loss. */
+/** How many suspects a node may run at once: a quarter of its slots, quartered again each time the run loses another node. */
 export function suspectsMax(slots: number, losses: number): number {
   return Math.max(1, slots >> (2 * (losses - limits.suspectAfterLosses + 1)));
 }

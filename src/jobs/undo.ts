@@ -3,7 +3,7 @@
 
 import { utf8Bytes, utf8Text } from "../base/bytes.ts";
 
-/** Old JSON = the first `head` characters of the new + `text` + its last `tail` characters. Empty JSON means an absent field. */
+/** The old JSON is `text` between the new JSON's first `head` and last `tail` characters. Empty JSON means an absent field. */
 type FieldUndo = readonly [key: string, head: number, tail: number, text: string];
 export type Undo = readonly FieldUndo[];
 

@@ -1,22 +1,23 @@
-// A warning is stored in a completed run's otherwise empty note, so the history format is unchanged and the run is still a success.
+// A run's warning is stored in its `note`, which completed runs don't otherwise use. This way the history format is unchanged, and the run
+// still counts as a success.
 
 import { endings } from "./history.ts";
 
 const COMPLETED = endings.indexOf("completed");
 
-/** In a mask of endings, this bit selects the completed runs that have a warning. It is stored in the history's summaries. */
+/** In a bit mask of run outcomes, this bit selects runs that completed with a warning. History summaries store this bit. */
 export const WARNED_BIT = 1 << 15;
 
 export function isWarned(ending: number, hasNote: boolean): boolean {
   return hasNote && ending === COMPLETED;
 }
 
-/** The bits that select this record in a mask of endings. */
+/** The bits that select this history record in a bit mask of run outcomes. */
 export function recordBits(ending: number, hasNote: boolean): number {
   return (1 << ending) | (isWarned(ending, hasNote) ? WARNED_BIT : 0);
 }
 
-/** The text of a result item with the outcome `warned`. A warning is one line. */
+/** Encodes the text of a result item whose outcome is `warned`: the warning on the first line, then the run's result. */
 export function warnedText(warning: string, result = ""): string {
   return `${warning}\n${result}`;
 }
@@ -27,12 +28,12 @@ export function splitWarned(text: string): { readonly warning: string; readonly 
   return { warning: line || "warning", result: text.slice(line.length + 1) };
 }
 
-/** The warning for a result that couldn't be kept. It is how dependent jobs learn that a result existed. */
+/** The warning for a result that couldn't be stored. Dependent jobs learn from this warning that a result existed. */
 export function omissionWarning(why: string): string {
   return `result omitted: ${why}`;
 }
 
-/** Why a run's result wasn't kept, if its warning says so. The Python package has its own wording. */
+/** Extracts from a warning the reason why the run's result wasn't stored. Also accepts the Python package's wording. */
 export function omissionIn(warning: string): string | undefined {
   return /(?:^|; )(?:result omitted|the result was left out): (.+)/.exec(warning)?.[1];
 }

@@ -5,7 +5,7 @@ import { DAY_MS, MINUTE_MS } from "../base/duration.ts";
 export const accessLimits = {
   /** How many `pawl dashboard` sign-in codes a node remembers. */
   signInCodesMax: 4_096,
-  /** Per principal and node. Each code writes an audit record, and a viewer must not be able to flood the audit log. */
+  /** Sign-in codes per principal on each node. Each code is audited, so this keeps a viewer from flooding the audit log. */
   signInCodesPerHourMax: 60,
   signInCodeMinutes: 10,
   /** The lifetimes of a CLI login, a browser login and a one-time password code. */
@@ -20,19 +20,19 @@ export const accessLimits = {
   /** OIDC: the default `session_max`, and the time allowed to finish a login at the provider. */
   companySessionDefaultMs: 60 * MINUTE_MS,
   companyPendingMs: 10 * MINUTE_MS,
-  /** Pending logins per browser, and the length of each return path. Together they must fit in a request's headers. */
+  /** Pending logins per browser, and the length of each login's return path. All their cookies must fit in a request's headers. */
   companyPendingCookiesMax: 8,
   companyBackMaxChars: 512,
-  /** The timeout for one login step's provider requests, the number of concurrent steps, and the size of a response. */
+  /** How long a login step may wait for the OIDC provider, how many steps may run at once, and the size of a provider's response. */
   companyProviderMs: 8_000,
   companyStepsMax: 64,
   companyAnswerMaxBytes: 1_048_576,
-  /** Login steps per address and node. Anyone can start one, and each makes two to four requests to the provider. */
+  /** Login steps per client address on each node. Anyone can start a step, and each makes two to four requests to the provider. */
   companyStepsPerSecond: 50,
-  /** OIDC logins create users automatically, so leave part of `principalsMax` for tokens and group mappings. */
+  /** Users created by OIDC logins. This is lower than `principalsMax`, to leave room for tokens and group mappings. */
   companyUsersMax: 9_000,
   companyClockSkewMs: MINUTE_MS,
-  /** Mapped groups per user. Unmapped groups don't count. */
+  /** OIDC groups per user. Only groups that are mapped to a role count. */
   companyGroupsMax: 200,
   groupNameMaxChars: 256,
 
@@ -40,7 +40,7 @@ export const accessLimits = {
   principalsMax: 10_000,
   grantsMax: 64,
   secretsMax: 10_000,
-  /** Individual audit records per principal, action and minute. The rest are summarized in one record. */
+  /** How many times per minute a principal's action is audited individually. Further repeats are summarized in one record. */
   auditWholePerMinute: 20,
   auditRecordsMax: 100_000,
 
@@ -48,7 +48,7 @@ export const accessLimits = {
   passwordMaxChars: 256,
   /** The queue length for password checks, each of which takes a few tenths of a second. */
   passwordsWaitingMax: 8,
-  /** How long a queued password check may wait for idle CPU time. Longer than a full queue takes when the CPU is free. */
+  /** How long a queued password check may wait for idle CPU time. On an idle CPU, even a full queue drains faster than this. */
   passwordPatienceMs: 3_000,
   /** Failed logins allowed before backoff, per (name, address) pair and per address, and how long failures are remembered. */
   wrongPerNameMax: 5,

@@ -1,12 +1,12 @@
 // Limits for queries and their caches.
 
 export const answerLimits = {
-  /** Activity rows of 32 bytes, one per namespace and minute. Enough for 23 busy namespaces for 8 days, or 1,000 for a few hours. */
+  /** Rows of activity counts, one per namespace and minute, at 32 bytes each. Fits 23 busy namespaces for 8 days. */
   spaceMinutesMax: 262_144,
   /** Budgets for rebuilding activity from history after a restart: total CPU time, and per-minute rows of 36 bytes each. */
   pastActivitySpendMs: 3_000,
   pastActivityRowsMax: 131_072,
-  /** The list of jobs that no node can run is cached for this multiple of the time it took to compute. */
+  /** The cache lifetime for the list of jobs that no node can run, as a multiple of the time needed to compute the list. */
   strandedRest: 200,
   /** Cached forecasts, one per set of namespaces, at 80 KiB each. */
   forecastsKeptMax: 256,
@@ -14,7 +14,7 @@ export const answerLimits = {
   emptyReadsMax: 10,
   /** Per-namespace counts are cached for this multiple of the time they took to compute. */
   countsRest: 50,
-  /** Worker demand: the cache lifetime, the cache size, and the target time for finishing all the work. */
+  /** Worker demand estimates: how long they are cached, how many are cached, and how soon the workers should finish all the work. */
   demandKeptMs: 5_000,
   demandsKeptMax: 256,
   demandWithinMs: 60_000,
@@ -36,16 +36,16 @@ export const answerLimits = {
   readSliceMs: 1.5,
   readSpendMs: 20,
   readsAtOnceMax: 1_024,
-  /** How many prefix, label or text searches are cached, and how many matching table parts they remember. */
+  /** How many prefix, label or text searches are cached, and for how many parts of the job table their matches are kept. */
   searchesKeptMax: 64,
   searchPartsKeptMax: 4_096,
   searchMaxChars: 256,
-  /** How many ranges of 256 archived jobs get text filters. Jobs in any further ranges must be read on every search. */
+  /** Archived jobs get text filters in ranges of 256, up to this many ranges. Jobs without a filter are read on every search. */
   searchRangesMax: 20_000,
-  /** Bytes of definitions read per search step, and bytes of archived jobs that a list reads at once. */
+  /** How many bytes of definitions one search step reads, and how many bytes of archived jobs a list query reads at once. */
   searchStepBytes: 16_384,
   listPageMaxBytes: 262_144,
-  /** The size of each of the two filters that text search builds per table part. Must be a power of two, up to 8 KiB. */
+  /** Text search builds two filters of up to this size for each part of the job table. Must be a power of two, up to 8 KiB. */
   searchFilterMaxBytes: 2_048,
   /** The idle timeout for a connection that was opened while the node was still loading. */
   doorSilentMs: 2_000,

@@ -3,7 +3,7 @@
 const KIB = 1024;
 
 export const applyLimits = {
-  /** The number of set names. They are never deleted, so that an old commit is refused even after all its items were pruned. */
+  /** How many set names can exist. Names are never deleted, so that a set still refuses old commits after all its items are pruned. */
   applyNamesMax: 100_000,
   /** Items and namespaces per set. */
   applyItemsMax: 1_000_000,
@@ -13,9 +13,9 @@ export const applyLimits = {
   applyRequestMaxChars: 256 * KIB,
   applyRequestsAtOnce: 4,
   applyPageMax: 2_000,
-  /** The total size of the definitions in one response from the core. The rest need another request. */
+  /** The total size of the definitions in one response from the core thread. Definitions that don't fit need another request. */
   applyAnswerMaxChars: 1024 * KIB,
-  /** A longer value appears in a plan as an excerpt. */
+  /** A plan shows only an excerpt of any value that is longer than this. */
   applyValueMaxChars: 600,
   applyPlansMax: 8,
   applyReplanMs: 500,

@@ -5,7 +5,7 @@ export const containerLimits = {
   containerProcessesMax: 1_024,
   containerMountsMax: 32,
   imageMaxChars: 512,
-  /** Docker's minimum. Nobody would ask for less on purpose. */
+  /** The smallest memory limit that Docker accepts. A lower value is almost certainly a mistake. */
   containerMemoryMinMib: 6,
 
   /** The timeout for detecting Docker or Podman at startup. */

@@ -6,7 +6,7 @@ export const followingLimits = {
   dependantsMax: 100_000,
   /** The cluster-wide total. Each dependency takes a few hundred bytes of memory on every node. */
   dependenciesMax: 2_000_000,
-  /** Unused outcomes that a join keeps per upstream job, and the total beyond one each. Replicas must agree, so never change these. */
+  /** Unused outcomes that a join keeps per dependency, and the cluster-wide cap on extras. Replicas must agree: never change these. */
   endsPerDependencyMax: 8,
   extraEndsMax: 1_000_000,
   /** Dependents notified per log entry, so a wide fan-out can't block the event loop. Replicas must agree, so never change this. */
@@ -22,7 +22,7 @@ export const followingLimits = {
   alertEveryDefaultMs: 300_000,
   alertEveryMinMs: 10_000,
   overdueMinMs: 1_000,
-  /** How often the leader checks for problems that the log doesn't show, and how long a member problem lasts before it is reported. */
+  /** How often the leader looks for problems that the log doesn't show, and how long a member's problem must last to be reported. */
   lookoutMs: 10_000,
   troubleMs: 60_000,
   /** The poll interval for the result of a test alert. */
@@ -30,15 +30,15 @@ export const followingLimits = {
   /** An alert's debounce period and its upper bound, so that a burst of events becomes one message. */
   alertQuietMs: 1_000,
   alertQuietMaxMs: 15_000,
-  /** With the default retry policy: how long a message is retried, how long a request may take, and how many messages may be live. */
+  /** For the default retry policy: how long a message is retried, the request timeout, and how many messages may be in progress. */
   alertPatienceMs: 86_400_000,
   alertRequestTimeoutMs: 60_000,
   alertMessagesMax: 8,
   /** The maximum delay before a failed message's events are resent, unless the alert's own interval is longer. */
   alertResendMaxMs: 300_000,
-  /** A message with no failed attempts is late after this long. Replicas must agree, so never change this or the four above. */
+  /** A message is late after this long, even if no attempt failed. Replicas must agree, so never change this or the four above. */
   alertLateMs: 60_000,
-  /** How long a late message is shown, and how many live messages of one alert are read to show what is stuck. */
+  /** How long an alert's status mentions a late message, and how many of its undelivered messages are read to build that status. */
   alertLateShownMs: 86_400_000,
   alertMessagesShownMax: 64,
 
@@ -61,9 +61,9 @@ export const followingLimits = {
   emailSubjectMaxChars: 900,
 
   resultMaxBytes: 4_096,
-  /** The size of the upstream data passed to a command. The OS limits the length of a single value. */
+  /** The size of the upstream data passed to a command. The OS limits the length of each environment variable. */
   upstreamTextMaxBytes: 98_304,
-  /** Many servers accept only 8 KiB of headers in total. */
+  /** The size of the upstream data passed in an HTTP header. Many servers accept only 8 KiB of headers in total. */
   upstreamHeaderMaxBytes: 4_096,
   redrivesMax: 1_000,
   redrivesAtOnce: 64,

@@ -19,14 +19,14 @@ export const linkLimits = {
   linkCloseMaxMs: 1_000,
   frameDepthMax: 16,
   frameItemsMax: 1_048_576,
-  /** How long to wait for members to vouch for an unknown node, and how long the verdict is cached (longer than its redial delay). */
+  /** How long to wait for members to vouch for an unknown node, and how long to cache the verdict (past that node's next redial). */
   vouchPatienceMs: 1_000,
   vouchCountsMs: 10_000,
 
   /** How long a new cluster waits for missing members, since some may start a little later. */
   foundersAwaitedMs: 3_000,
 
-  /** Throttles the warning, because a node with a bad certificate reconnects twice a second. */
+  /** The interval between warnings about failed handshakes. A node with a bad certificate would otherwise cause two per second. */
   handshakeWarningEveryMs: 60_000,
 
   /** The poll interval for replaced certificates, and how long the files may be inconsistent while they are being copied. */

@@ -5,19 +5,19 @@ const MIB = 1024 * KIB;
 
 export const listLimits = {
   bulkChunkLinesMax: 512,
-  /** Without an Idempotency-Key, chunks needn't be reproducible and can be larger. Each costs one log entry, whatever its size. */
+  /** Lines per chunk without an Idempotency-Key. Such chunks needn't be reproducible, so they are larger, which saves log entries. */
   bulkKeylessLinesMax: 1_024,
-  /** If the sender pauses this long, it gets responses for the buffered lines that would fill a regular, keyed chunk. */
+  /** If the client pauses this long, its buffered lines are submitted early, provided there are at least `bulkChunkLinesMax`. */
   bulkPauseMs: 50,
   bulkChunkMaxBytes: 256 * KIB,
   /** The factor by which a chunk can grow when stored, since a number like 1e20 is written out in full. */
   bulkChunkGrowthMax: 5,
-  /** Chunks in flight per request. The node-wide window is tuned by api/bulkwindow.ts. */
+  /** Chunks in flight per request, and the initial and maximum number per node. api/bulkwindow.ts tunes the per-node window. */
   bulkChunksInFlightMax: 8,
   bulkWindowFirst: 2,
   bulkWindowMax: 32,
   bulkWindowSpanMs: 10_000,
-  /** The target queueing delay for a chunk, across all nodes. The window grows below it and shrinks above it. */
+  /** The target queueing delay for a chunk, across all nodes. A shorter delay grows the window, and a longer delay shrinks it. */
   bulkWaitTargetMs: 20,
   bulkLinesMax: 102_400,
   bulkBodyMaxBytes: 64 * MIB,

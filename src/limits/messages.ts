@@ -5,10 +5,10 @@ export const messageLimits = {
   outputQuestionsOpenMax: 3,
   outputQuestionsWaitingMax: 1_024,
 
-  /** How long a message waits for the details of failed runs, and the extra time that a worker allows for its member to respond. */
+  /** How long an alert message waits for the details of failed runs, and the extra time if a worker must ask through a member. */
   alertFetchMs: 2_000,
   alertFetchRelayMs: 500,
-  /** Failed runs that get details in one message, and how much of their output. */
+  /** How many failed runs one message describes in detail, and how much of their output it quotes. */
   alertRunsMax: 3,
   alertOutputLines: 20,
   alertOutputLineMaxChars: 200,

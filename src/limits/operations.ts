@@ -3,14 +3,14 @@
 export const operationLimits = {
   /** Concurrent operations. Replicas must agree, so never change this, `operationsKeptMax` or `operationShownMs`. */
   operationsMax: 16,
-  /** One `pawl job backfill` uses at most half of `operationsMax`. */
+  /** How many jobs one `pawl job backfill` handles at once. This leaves half of `operationsMax` for other callers. */
   backfillJobsAtOnce: 8,
   /** How long a backfill waits for a free operation slot. */
   backfillWaitMaxMs: 3_600_000,
   backfillJobsMax: 100_000,
-  /** How long to wait for a resumed job to get past its pause. */
+  /** How long to wait for a resumed job's next run time to advance past the period when the job was paused. */
   takeoverWaitMaxMs: 10_000,
-  /** How long to wait for the last backfilled runs, to see which regular runs they displaced. */
+  /** How long to wait for a backfill's last runs to finish, in order to see which scheduled runs they displaced. */
   takeoverBackfillWaitMaxMs: 600_000,
   operationsKeptMax: 256,
   operationShownMs: 86_400_000,
@@ -18,7 +18,7 @@ export const operationLimits = {
   operationLabelsMax: 8,
   operationRateMax: 10_000_000,
 
-  /** Jobs per step, scaled to what each action costs every node. `countedPerStepMax` is for dry runs. */
+  /** Jobs per step. Actions that cost the nodes more work get smaller steps. `countedPerStepMax` is for dry runs. */
   pausedPerStepMax: 4_096,
   resumedPerStepMax: 1_024,
   triggeredPerStepMax: 128,
@@ -26,7 +26,7 @@ export const operationLimits = {
   countedPerStepMax: 262_144,
   /** The size of a step's encoded job list, in which adjacent jobs share one item. */
   stepMaxBytes: 65_536,
-  /** The leader's scan time per event loop turn, and its pause after each scan or step, as a multiple of the time spent. */
+  /** How long the leader scans per event loop turn. After each scan or step, it pauses for a multiple of the time spent. */
   operationSliceMs: 3,
   operationRestTimes: 8,
   operationRestMaxMs: 100,
@@ -37,14 +37,14 @@ export const operationLimits = {
   operationWaitMs: 100,
   /** How often an operation saves its progress while it finds no matching jobs. */
   operationQuietMs: 1_000,
-  /** Triggers and redrives wait while more than this fraction of the live table is in use. */
+  /** Bulk triggers and redrives wait while the table of live executions is more than this fraction full. */
   operationLiveShare: 0.5,
 
   /** The CLI's initial and regular poll intervals for progress. */
   operationPollMinMs: 50,
   operationPollMs: 500,
 
-  /** Due times per backfill, and where counting stops if there are too many. */
+  /** Due times per backfill, and how many are counted in order to report the size of a backfill that is too large. */
   backfillTimesMax: 10_000,
   backfillCountMax: 1_000_000,
 } as const;

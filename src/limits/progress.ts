@@ -1,11 +1,11 @@
 // Limits for checkpoints, heartbeats and output.
 
 export const progressLimits = {
-  /** The size of a checkpoint's JSON, which goes into the log and every node's buffer of changes. */
+  /** The size of a run's checkpoint as JSON. It is kept small because it is written to the log and buffered on every node. */
   progressMaxBytes: 4_096,
   /** The minimum interval between checkpoint saves. More frequent saves are coalesced, and the newest wins. */
   progressEveryMs: 1_000,
-  /** How many executions' last save times a node tracks for throttling. */
+  /** To throttle saves, a node remembers the last save time of up to this many executions. */
   progressThrottledMax: 10_000,
   /** The shortest allowed heartbeat timeout, because a briefly busy node can take this long to notice a heartbeat. */
   heartbeatTimeoutMinMs: 1_000,
@@ -21,6 +21,6 @@ export const progressLimits = {
   keepOutputMaxMs: 3_650 * 86_400_000,
   outputExpirySteps: 8,
   outputExpiryLookMs: 60_000,
-  /** If a worker's version is too old for a run, the run waits at least this long before it goes to the next node. */
+  /** If a worker's version is too old for a run, the run waits at least this long before it is offered to another node. */
   olderWorkerWaitMs: 1_000,
 } as const;

@@ -11,11 +11,11 @@ export const restLimits = {
   restingLookMs: 5_000,
   /** A thread counts as idle if it spent this fraction of the last interval waiting. */
   restingShare: 0.97,
-  /** The whole process must also have used less than this fraction of one CPU. */
+  /** A thread counts as idle only if the whole process also used less than this fraction of one CPU. */
   restingProcessBusyShare: 0.1,
   /** An idle thread collects garbage only if its heap is below this size and has at least `restingHeapSpareBytes` to spare. */
   restingHeapMaxBytes: 64 * MIB,
   restingHeapSpareBytes: 16 * MIB,
-  /** How much the process must grow before releasing memory again is worthwhile. */
+  /** How much the process's memory must grow after one release before another release is worthwhile. */
   restingProcessSpareBytes: 24 * MIB,
 } as const;

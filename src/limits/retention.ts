@@ -12,12 +12,12 @@ export const retentionLimits = {
   forgetKeysPerSecond: 8_000,
   agingBytesPerSecond: 16 * MIB,
 
-  /** Archiving of finished one-shots pauses while log entries have this many items or bytes, and for `archiveCalmMs` after. */
+  /** Archiving of finished one-off jobs pauses while log entries have this many items or bytes, and resumes `archiveCalmMs` later. */
   archiveBusyItems: 192,
   archiveBusyBytes: 32 * 1024,
   archiveCalmMs: 250,
   archiveDelayMaxMs: 60_000,
-  /** Backlogged jobs archived per log entry, and the cap on the entry's total. Larger batches would be cheaper, but would delay starts. */
+  /** Jobs archived per log entry: from the backlog, and in total. Larger batches would be cheaper, but would delay runs. */
   archiveJobs: 2_048,
   archiveJobsMax: 4_096,
 

@@ -9,16 +9,16 @@ export const scheduleLimits = {
   /** The largest allowed `max_executions`. */
   runsMax: 1_000_000_000,
 
-  /** Every node keeps all calendars in memory. A full one takes half a megabyte. */
+  /** Calendars are limited because every node keeps them all in memory. The largest possible calendar takes half a megabyte. */
   calendarsMax: 64,
   calendarDaysMax: 4_096,
   holidayNameMaxChars: 100,
-  /** After a calendar change, a due time this close may arrive before its refresh is applied. */
+  /** After a calendar change, a job due this soon is always refreshed, because it may fall due before the refresh is applied. */
   refreshSoonMs: 10_000,
   /** How many stopped jobs are tracked. A job is stopped if its calendar leaves it with no due times. */
   stoppedJobsNoted: 1_000,
   stoppedJobsShown: 20,
-  /** How long a calendar update waits for the refresh, so that it can report the stopped jobs. */
+  /** How long a calendar update waits for due times to be recomputed, so that it can report the jobs that have none left. */
   refreshToldMs: 3_000,
   /** Upcoming days off shown per calendar in a list. */
   holidaysShown: 10,

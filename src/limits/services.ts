@@ -6,9 +6,9 @@ export const serviceLimits = {
   systemdNotifyMs: 10_000,
   /** How long `pawl install` waits for a command, such as `systemctl start`. */
   installCommandMs: 300_000,
-  /** How long `pawl install --from` waits for a cluster whose machines are reachable. */
+  /** How long `pawl install --from` waits for the cluster to come up if its machines are reachable. */
   installWaitMs: 30_000,
-  /** How long the install waits if too few machines respond, since a firewall may be blocking only their API. */
+  /** How long the install waits if too few machines respond. They may still be up, behind a firewall that blocks only their API. */
   installAloneMs: 5_000,
   /** Extra time after a worker service's grace period, to kill and report its remaining runs. */
   workerStopMs: 25_000,

@@ -1,7 +1,7 @@
 // Limits for standalone workers.
 
 export const workerLimits = {
-  /** The heartbeat interval, and how long a worker can be silent before it gets no new work and its name can be taken. */
+  /** The heartbeat interval, and how long a worker may be silent before it gets no new work and another worker may take its name. */
   workerBeatMs: 1_000,
   workerSilenceMs: 3_000,
   /** Worker heartbeats are forwarded in batches at this interval. */
@@ -31,24 +31,24 @@ export const workerLimits = {
   takeWaitMaxMs: 30_000,
   takeBatchMax: 1_000,
   takeAnswerBytes: 4_194_304,
-  /** Open calls per member and per worker, and how often they are checked. */
+  /** Open calls from HTTP workers, per member and per worker, and how often those calls are checked. */
   takeCallsMax: 4_096,
   takeCallsPerWorkerMax: 16,
   takeTickMs: 100,
   /** How many workers a member remembers between their calls, and for how long. */
   takeCallersMax: 4_096,
   takeRememberedMs: 120_000,
-  /** How long a call waits for the worker's name to become free, and for the member to catch up with the worker's tokens. */
+  /** How long a call waits for the worker's name to become free, and for a lagging member to reach the worker's fencing tokens. */
   takeNameWaitMs: 6_000,
   takeBehindMs: 500,
-  /** The delay before retrying a declined or interrupted attempt, since the same worker may get it again. */
+  /** The retry delay for a declined or interrupted attempt. Without it, the same worker might get the run straight back. */
   takeGivenBackMs: 1_000,
-  /** A run whose node was lost this many times is suspected of crashing it. */
+  /** A run that has lost its node this many times is suspected of causing the crashes. */
   suspectAfterLosses: 3,
-  /** The retry delay for a run declined over a full disk. It outlasts a lease, so a member that stops won't get the run again. */
+  /** The retry delay for a run declined because of a full disk. If the member stops, its lease expires before the retry. */
   fullDiskGivenBackMs: 30_000,
   fullDiskGivenBackMax: 3,
-  /** Workers hand back a run that their settings forbid up to this attempt number (about four minutes). Later attempts count. */
+  /** Workers hand back runs that their settings forbid. After this many attempts (about four minutes), they fail the run instead. */
   unfitGivenBackMax: 100,
   unfitGivenBackMs: 100,
   /** The process stops starting runs once this many handlers have ignored their abort signal and never returned. */

@@ -1,5 +1,5 @@
-// Validates a node's certificate, key and CA before startup and names the file at fault, which a failed handshake couldn't do. A
-// certificate that isn't valid yet is only a warning, because a freshly booted machine's clock may be wrong.
+// Validates a node's certificate, key and CA before startup, because a failed handshake wouldn't show which file is at fault. A certificate
+// that isn't valid yet causes only a warning, because a freshly booted machine's clock may be wrong.
 
 import { X509Certificate, createPrivateKey } from "node:crypto";
 import { dirname, join } from "node:path";
@@ -12,7 +12,7 @@ import { certificateUri, serverUri } from "./identity.ts";
 import { unusedCertificateWarning } from "./unusedcertificates.ts";
 import { DAY_MS } from "../base/duration.ts";
 
-/** Points to the guide, because the right command depends on the file and on how the cluster was set up. */
+/** Errors point to the guide instead of giving a command, because the fix depends on the file and on the cluster's setup. */
 const GUIDE = "(see docs/certificates.md)";
 
 export type CertificateHolder = { readonly cluster: string; readonly node: string };
@@ -28,7 +28,7 @@ type Settings = {
   readonly node: { readonly id: string };
 };
 
-/** Returns undefined without TLS. Throws a PawlError("config") that names the file at fault. */
+/** Returns undefined if TLS is off. If a file is invalid, throws a PawlError("config") that names it. */
 export function certificateTerm({ tls, cluster, node }: Settings, nowMs: number): CertificateTerm | undefined {
   const directory = tls && dirname(tls.ca);
   const files = directory === undefined ? undefined : loadTls(directory);
@@ -51,7 +51,7 @@ export function checkCertificates(directory: string, tls: TlsMaterial, holder: C
     throw configError(certFile, `was not signed by the CA in ${caFile}`, "copy both from the same folder");
   }
   const terms = [{ file: certFile, certificate: leaf }, ...signers.map((certificate) => ({ file: caFile, certificate }))];
-  // The CA wins a tie: the certificates that it signed expire with it, so it must be renewed first.
+  // If the CA and a certificate that it signed expire at the same time, report the CA, because it must be renewed first.
   const first = terms.reduce((a, b) => (expiryOf(b.certificate) <= expiryOf(a.certificate) ? b : a));
   const expiresAtMs = expiryOf(first.certificate);
   if (expiresAtMs <= nowMs) {

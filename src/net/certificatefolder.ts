@@ -19,7 +19,7 @@ export function readCertFolder(folder: string): CertFolder {
   const keyFile = join(folder, "ca-key.pem");
   const key = readText(keyFile);
   const nodes = readdirSync(folder).filter((name) => existsSync(join(folder, name, "node.pem")));
-  // Most folders have ca.pem only in the per-node subfolders.
+  // Also look in the per-node subfolders, which usually hold the only copies of ca.pem.
   const files = [join(folder, "ca.pem"), ...nodes.map((name) => join(folder, name, "ca.pem"))].filter((file) => existsSync(file));
   const authority = files.flatMap((file) => parseCertificates(readText(file))).find((each) => belongsTo(each, key, keyFile));
   const refused = (why: string): PawlError => new PawlError("config", `${folder}: ${why}`);

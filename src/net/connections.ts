@@ -1,7 +1,7 @@
-// Limits the connections on the API and peer ports. Request timeouts are up to each server.
-// (N1) At the limit, the oldest unauthenticated connection is closed. If all are authenticated, the new one is closed.
-// (N2) One address can hold up to limits.silentPerAddressMax unauthenticated connections. New ones get a grace period, so that many clients
-//      starting at once don't look like a flood.
+// Limits the connections on the API and peer ports. Each server sets its own request timeouts.
+// (N1) At the limit, the oldest unauthenticated connection is closed. If all are authenticated, the incoming connection is closed.
+// (N2) One address can hold up to limits.silentPerAddressMax unauthenticated connections. A new connection gets a grace period to
+//      authenticate, so that many clients starting at once don't look like a flood.
 // (N3) Worker connections are counted separately, up to limits.workerConnectionsMax, so they never crowd out clients.
 
 import type { Socket } from "node:net";
@@ -23,7 +23,7 @@ type OpenConnection = {
 export type Connections = {
   /** Call this for every authenticated request. */
   readonly known: (peer: Peer) => void;
-  /** Marks a connection as a worker's. At the worker limit, returns false and keeps counting it as a client connection (N3). */
+  /** Marks a connection as a worker's. If the worker limit is reached, returns false, and the connection stays a client's (N3). */
   readonly attached: (peer: Peer) => boolean;
 };
 
@@ -31,7 +31,7 @@ export function boundConnections(server: Server, system: System, max: number = l
   /** Oldest first. */
   const open = new Map<string, OpenConnection>();
   const perAddress = new Map<string, number>();
-  // Allow one extra, or Node would drop the new connection before we could choose one to evict.
+  // Allow one connection over the limit, or Node would drop the new connection before we could evict an older one.
   server.maxConnections = max + 1;
   let workers = 0;
   const countWorkers = (delta: number): void => {
@@ -55,7 +55,7 @@ export function boundConnections(server: Server, system: System, max: number = l
     else perAddress.delete(address);
   };
 
-  /** Stops counting the connection immediately, because its close event comes later. */
+  /** Closes the connection and stops counting it immediately, without waiting for its close event. */
   const evict = ({ key, socket }: OpenConnection): void => {
     open.delete(key);
     socket.destroy();
@@ -96,9 +96,9 @@ export function boundConnections(server: Server, system: System, max: number = l
 }
 
 /**
- * Some Node versions (such as 22.21.0) set no upgrade callback on HTTP/2 servers that also accept HTTP/1.1, so any `Upgrade` request, even
- * an unauthenticated one, crashed the process. We upgrade only WebSockets, because some clients offer h2c on every request and expect an
- * ordinary response.
+ * Sets the server's upgrade callback. Some Node versions (such as 22.21.0) omit it on HTTP/2 servers that also accept HTTP/1.1, so any
+ * `Upgrade` request, even an unauthenticated one, would crash the process. The callback accepts only WebSocket upgrades, because some
+ * clients offer an h2c upgrade on every request and expect an ordinary response.
  */
 export function decideUpgrades(server: { listenerCount(event: "upgrade"): number }): void {
   const shouldUpgradeCallback = ({ headers }: { readonly headers: { readonly upgrade?: string } }): boolean =>

@@ -1,7 +1,7 @@
 // Detects that a peer's process has exited, so that an election can start early (H24).
-// (X1) The evidence is that no connection is left in either direction and the peer's last address refuses a new one. Timeouts, resets, TLS
-//      errors and missing routes prove nothing. A suspended process or a proxy still accepts connections.
-// (X2) The evidence can be wrong, for example if a port forwarder exits while the peer is alive. Only liveness may depend on it.
+// (X1) A peer counts as exited if no connection is left in either direction and its last known address refuses connections. Timeouts,
+//      resets, TLS errors and missing routes prove nothing. A suspended process or a proxy still accepts connections.
+// (X2) The verdict can be wrong, for example if only a port forwarder has exited. Liveness may depend on it, but safety must not.
 
 import type { Address } from "../base/address.ts";
 import { limits } from "../limits.ts";
@@ -31,7 +31,7 @@ export class ExitWatch {
     this.parts = parts;
   }
 
-  /** Dials without backoff when the last connection has ended. The first dial may still reach the listener of a dying process. */
+  /** Redials without backoff when a peer's last connection ends. Tries several times, as a dying process may accept the first dial. */
   linkEnded(peer: string): void {
     const { system, isLinked, dial } = this.parts;
     if (isLinked(peer) || this.probed.has(peer)) return;

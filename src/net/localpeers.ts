@@ -1,6 +1,6 @@
 // Authenticates peers on the same machine when links have no TLS, since any local process can connect.
-// - A peer is trusted if it runs as the same user or as root. Otherwise, it proves that it has the admin token by signing a nonce.
-// - Both ends check. Open links are rechecked, so that none accepted during state version 1 stays unauthenticated.
+// - A peer is trusted if it runs as the same user or as root. Any other peer must prove that it has the admin token by signing a nonce.
+// - Each end checks the other. Open links are rechecked, because state version 1 accepted links without authentication.
 
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http2";
@@ -10,7 +10,7 @@ import { usersAt, type PortPair } from "./localusers.ts";
 export type NeighbourOptions = {
   /** Whether all members support the challenge, which is true from state version 2 on. */
   readonly isStrict: () => boolean;
-  /** This node's admin tokens, if any. The first one signs its proofs. */
+  /** This node's admin tokens, if any. The node signs its proofs with the first token. */
   readonly secrets: () => readonly string[];
   readonly usersAt?: ((ends: PortPair) => readonly number[] | undefined) | undefined;
 };

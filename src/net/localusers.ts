@@ -6,11 +6,11 @@ import { readFileSync } from "node:fs";
 export type PortPair = { readonly localPort?: number | undefined; readonly remotePort?: number | undefined };
 
 const TABLES = ["/proc/net/tcp", "/proc/net/tcp6"];
-/** Only established sockets are used. A socket in any other state may be orphaned, and /proc then lists root as its owner. */
+/** Only established sockets are considered. In any other state, a socket may be orphaned, and /proc then lists root as its owner. */
 const ESTABLISHED = "01";
 const column = { local: 1, remote: 2, state: 3, user: 7 } as const;
 
-/** The possible owners of the other end: several if its port is also used on other addresses. Undefined without /proc. */
+/** The users who may own the other end. There can be several if other addresses use the same port. Undefined without /proc. */
 export function usersAt(ports: PortPair): readonly number[] | undefined {
   const tables = TABLES.flatMap((file) => {
     try {

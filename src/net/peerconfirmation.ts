@@ -1,7 +1,7 @@
-// Asks other members to vouch for an unknown node that claims to have a newer membership (identity.ts, I3).
-// (V1) A member's verdict counts only while it leads or follows a known member, because its membership is then current or soon will be. One
-//      confirmation is enough.
-// - If nobody responds, the node is trusted: all known members may be gone, and only new ones can bring this node up to date.
+// Asks other members to vouch for a stranger: an unknown node that claims to have a newer membership (identity.ts, I3).
+// (V1) A member gives a verdict only if it is the leader or its leader is in its member list, because that list is then current or soon
+//      will be. One member's confirmation is enough.
+// - If nobody responds, the stranger is trusted: all known members may be gone, leaving only new members to bring us up to date.
 
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
@@ -68,7 +68,7 @@ export class Vouching {
     else inquiry.word ??= "stranger";
   }
 
-  /** Returns null if this node's membership may be out of date (V1). */
+  /** Whether `node` is a member, or null if our own member list may be out of date (V1). */
   private ownWord(node: string): boolean | null {
     const leader = this.io.leader();
     if (leader === undefined || (leader !== this.io.self && !this.io.isMember(leader))) return null;

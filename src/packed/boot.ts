@@ -1,5 +1,5 @@
-// The single executable's entry point, for the process and each thread. It runs the right bundle with the V8 code cache from the build
-// (bin/binary.mjs), and implements the interface in base/packed.ts.
+// The single executable's entry point, for the process and for each thread. It runs the bundle for that thread, using the V8 code cache
+// built by bin/binary.mjs. It also implements the interface in base/packed.ts.
 // - Native addons must be loaded from a file, so each is written to a temporary folder, loaded and deleted.
 // - User plugins are the only code that is loaded from outside the executable.
 

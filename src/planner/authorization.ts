@@ -23,15 +23,15 @@ import { auditedDetails, isOtherInputs } from "./inputauthorization.ts";
 
 export type AuthorizedChange = { readonly actor: Actor; readonly event: AuditTold };
 
-/** Matches no row, so the state machine can replay the stored reply but never makes the change, even if the key has expired. */
+/** An actor index that matches no principal, so a repeated request can only be replayed, never applied, even if its key expires. */
 const UNJUDGED = -1;
 
-/** Throws forbidden or not_found. `isKnown` checks for a repeated Idempotency-Key, whose reply is simply replayed. */
+/** Throws forbidden or not_found. `isKnown` detects a repeated Idempotency-Key, in which case the stored reply is replayed. */
 export function judge(state: State, change: Plannable, isKnown: () => boolean): AuthorizedChange | undefined {
   const { by } = change;
   if (by === undefined) return undefined;
   const { number, principal } = by;
-  // Never treat a checkpoint as a repeat: it is logged without its actor, so the state machine couldn't limit it to a replay.
+  // Always authorize a checkpoint, even a repeat: it is logged without its actor, so the state machine couldn't limit it to a replay.
   const isRepeated = number !== 0 && change.kind !== "save" && isKnown();
   const rights = number === 0 || isRepeated ? everything : state.principals.rightsOf(number);
   if (rights === undefined) throw new PawlError("unauthorized", "this token is unknown, expired or revoked");
@@ -143,7 +143,7 @@ class Authorizer {
     }
   }
 
-  /** The API has checked each line, so the shared texts are enough here. Rights lost since then fail the whole batch. */
+  /** Checks only the jobs' shared parts, as the API has checked each job. If a right was revoked since, the whole batch fails. */
   private ofMany(bulk: Bulk): AuditTold {
     const classes = bulk.classes.map((text) => JSON.parse(text) as ClassSpec);
     const spaceOf = ({ namespace = "default" }: ClassSpec): string => namespace;
@@ -187,12 +187,12 @@ class Authorizer {
     this.mayHear(schedule ?? (isNewCommand ? spec.schedule : undefined));
   }
 
-  /** Requires read access to the matched jobs, because an alert sends their ids and errors to any target in its payload. */
+  /** An alert's author must be able to read the jobs that it matches, because it can send their ids and errors anywhere. */
   private mayHear(schedule: WhenSpec | undefined): void {
     if (schedule?.kind === "alert") this.need("jobs:read", schedule.match.namespace ?? "*");
   }
 
-  /** Fails fast if the caller couldn't change any of the selected jobs. Each job is authorized later, in its own step. */
+  /** Fails fast if the caller may change none of the selected jobs. Each job is authorized later, when the operation reaches it. */
   private ofOperation({ action, select, isDry }: Extract<Plannable, { kind: "operate" }>): AuditTold {
     const [, permission] = jobActions[action] as readonly [string, Permission];
     const { namespace } = select;
@@ -220,7 +220,7 @@ class Authorizer {
     return { ...told, target: executionId(idSpace, parseExecutionId(idSpace, id) as number), namespace };
   }
 
-  /** Returns the execution's namespace, or undefined if it isn't live, which the state machine will report. */
+  /** Checks the permission and returns the namespace. If the execution isn't live, returns undefined: the state machine reports it. */
   private needOn(id: string, permission: Permission): string | undefined {
     const { live, idSpace } = this.state;
     const slot = live.find(parseExecutionId(idSpace, id) ?? 0);
@@ -254,7 +254,7 @@ class Authorizer {
     return { book: "access", action: sealed === undefined ? "secret.delete" : "secret.put", target: name, namespace };
   }
 
-  /** A personal token without grants stores `admin@*`, narrowed by its owner. From state version 3 on, we audit the owner's grants. */
+  /** The grants to audit. An unrestricted personal token stores `admin@*`, so from state version 3 on we use its owner's grants. */
   private grantsOf(row: PrincipalFields | undefined): readonly string[] {
     const { version, principals } = this.state;
     const isUnlimited = version >= 3 && row?.owner !== undefined && row.grants.join() === "admin@*";

@@ -1,7 +1,7 @@
 // Claims are reservations that keep a run from starving (docs/sharing.md, decision 0051). They exist only in the leader's memory.
-// (C1) Each key, queue and node has at most one claim, the oldest run's. It only blocks later runs, so there is no deadlock.
-// (C2) A run that couldn't start even on an idle cluster has no claim, and a claim costs nothing until it is overtaken.
-// (C3) A run claims one resource at a time. If the next takes too long, it releases the others and waits twice as long next time.
+// (C1) Only the oldest claimant holds a given concurrency key, queue or node. A claim blocks only later runs, so there is no deadlock.
+// (C2) A run that couldn't start even on an idle cluster has no claim. A claim blocks nothing until a later run tries to overtake it.
+// (C3) A run reserves resources one by one. If it times out waiting for one of them, it releases the rest and doubles its timeout.
 
 import { sharedObstacle } from "../jobs/apply/admission.ts";
 import type { State } from "../jobs/state.ts";
@@ -55,7 +55,7 @@ export class Claims {
     for (const node of this.pools.suited(line.needs)) this.seat(claim, want, node);
   }
 
-  /** Creates a claim after a long wait. The wait restarts whenever a similar run starts, so a backlog can't lock out other work. */
+  /** Creates a claim if the run has waited long and no similar run started recently, so a moving backlog can't block other work. */
   private newClaim(line: Line, want: ClaimTarget): RunClaim | undefined {
     if (this.nowMs - (want === "key" ? line : line.flow).startedAtMs < limits.claimAfterMs) return undefined;
     const sinceMs = this.heads.waitingSinceMs(line);
@@ -64,12 +64,12 @@ export class Claims {
     return (line.claim = new RunClaim(line, this.heads.head(line), sinceMs));
   }
 
-  /** Whether the line's first run has been overtaken. Turning that run into a queued execution would reset its overtake count. */
+  /** Whether the line's first run has been overtaken. If so, it shouldn't become a queued execution, or it would lose its claim. */
   isOvertaken({ claim }: Line): boolean {
     return claim !== undefined && (claim.isActive || claim.overtakes > 0) && this.stands(claim);
   }
 
-  /** Checks whether an older run has claimed this line's key or queue. Must be called first for each candidate. */
+  /** Checks whether an older run has claimed this line's key or queue. For each candidate, call this before `keepsNode`. */
   obstacle(line: Line, sinceMs: number): "key" | "queue" | undefined {
     if (!this.isUsed) return undefined;
     this.overtaken.clear();
@@ -120,7 +120,7 @@ export class Claims {
     return this.state.settings.halt === undefined && shared.queue.halt === undefined && this.pools.suited(needs).length > 0;
   }
 
-  /** Whether the resource has capacity for a run of this line, after `more` other starts. */
+  /** Whether the resource would still have capacity for a run of this line after `more` additional runs have started. */
   private has({ shared, flow, needs }: Line, want: ClaimTarget, more = 0): boolean {
     if (want === "node") return this.pools.suited(needs).some((node) => this.reserved.shortage(node, needs) === 0);
     const key = want === "key" ? this.reserved.withKey(shared.key) + more : Number.NEGATIVE_INFINITY;
@@ -143,14 +143,14 @@ export class Claims {
     return holds(claim, want, seat) && this.stands(claim) && this.competes(claim.line, from, want, seat);
   }
 
-  /** Whether a run of `later` would take something that the older one needs. */
+  /** Whether a run from the `later` line would take capacity that a run from the `older` line needs. */
   private competes(older: Line, later: Line, want: ClaimTarget, seat: object): boolean {
     if (want !== "node") return !this.has(older, want, 1);
     const node = seat as NodeRow;
     return this.reserved.shortage(node, older.needs, later.needs) > this.reserved.shortage(node, older.needs);
   }
 
-  /** Moves the claim on to the next resource that it lacks (C3). `wanted` is what another run is about to take. */
+  /** Extends the claim to the next resource that its run lacks (C3). `wanted` is the resource that another run is about to take. */
   private advance(claim: RunClaim, wanted: ClaimTarget): void {
     const { line, awaited } = claim;
     if (awaited !== undefined && !this.canTake(claim, awaited)) this.waitOn(claim, awaited);
@@ -193,7 +193,7 @@ export class Claims {
     this.seats.set(claim.node, claim);
   }
 
-  /** Registers the claim on a resource. If the claim is active elsewhere, the resource must be unclaimed. */
+  /** Registers the claim on a resource. A claim that is active only on other resources can't displace an existing claim. */
   private seat(claim: RunClaim, want: ClaimTarget, seat: object | undefined): void {
     if (seat === undefined) return;
     const beforeMs = isElsewhere(claim, want, seat) ? Number.POSITIVE_INFINITY : claim.sinceMs + 1;

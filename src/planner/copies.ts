@@ -35,7 +35,7 @@ export function planCopies(state: State, book: ScheduleBook, nowMs: number, isGo
   return dated.length + dropped.length + added.length === 0 ? undefined : { dated, dropped, added };
 }
 
-/** If a due time is skipped or not known to be missed, the planner must record it before the copy is dropped. */
+/** Whether the planner must handle the copy's due run before the copy is dropped: the run is skipped, or may not count as missed. */
 function isForPlanner(state: State, job: number, nowMs: number): boolean {
   const dueMs = state.jobs.dueAtMs[job] as number;
   const isSkipped = dueMs !== 0 && dueMs <= nowMs && state.skips.ofNext(job, dueMs) !== undefined;
@@ -54,8 +54,8 @@ function missedBy({ jobs, skips }: State, book: ScheduleBook, job: number, nowMs
 type MissingCopies = Required<Pick<CopiesOrder, "added" | "waiting" | "ended">>;
 
 /**
- * Finds nodes without a copy: those whose copy didn't fit, and members that are down. The state machine can't tell whether such members are
- * still in the cluster, so only the leader can add their copies or decide that a parent is finished.
+ * Finds nodes that lack a copy, either because a limit was reached or because the node is a member that is down. The state machine can't
+ * tell whether such a member is still in the cluster, so only the leader can add its copy or declare the parent job finished.
  */
 function findMissing(state: State, isGone: (node: NodeRow) => boolean, max: number): MissingCopies {
   const nodes = state.nodes.rows.filter((node) => node.session !== 0 || (node.worker === undefined && !isGone(node)));

@@ -1,4 +1,4 @@
-// Proposes timeouts for attempts whose nodes failed to end them within the grace period after their deadline (H7).
+// Proposes a timeout for any attempt that its node still hasn't ended once the deadline and the grace period have passed (H7).
 
 import { ResultWriter, resultOutcome } from "../jobs/items.ts";
 import { lane, type State } from "../jobs/state.ts";

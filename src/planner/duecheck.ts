@@ -1,8 +1,8 @@
-// Corrects cron due times that were computed with other time zone data, as happens after a Node upgrade. Each leader scans all jobs once,
-// in slices, and fixes wrong times with ordinary update commands (H14).
-// (E1) No run is duplicated or lost: only a future due time is moved, and only to its equivalent (schedulebook.ts). One that has already
-//      arrived fires as is, and the next follows the new rules.
-// (E2) Corrections go in bounded batches. The next batch waits until the last is applied or, since it may be lost, times out.
+// Corrects cron due times that were computed with different time zone data, as happens after a Node upgrade. Each leader scans all jobs
+// once, in slices, and fixes wrong times with ordinary update commands (H14).
+// (E1) No run is duplicated or lost: only a future due time is moved, and only to the same occurrence under the new rules
+//      (schedulebook.ts). A run that is already due fires unchanged, and the job's next run follows the new rules.
+// (E2) Corrections are proposed in bounded batches. Each waits for the previous batch to be applied, with a timeout in case it was lost.
 
 import type { Command, JobRef } from "../jobs/command.ts";
 import { awaitsRefresh } from "../jobs/refresh.ts";
@@ -28,7 +28,7 @@ export class DueCheck {
     this.book = book;
   }
 
-  /** Scans until `isOver`, a full batch, or the last job. `nowMs` is log time, and `monotonicMs` is this leader's clock. */
+  /** Scans until `isOver` returns true, the batch is full or no jobs remain. `nowMs` is log time, and `monotonicMs` is local. */
   look(nowMs: number, monotonicMs: number, isOver: () => boolean): Command[] {
     if (this.isDone || this.waits(monotonicMs)) return [];
     const { jobs } = this.state;

@@ -7,7 +7,7 @@ import type { ShardClass } from "../jobs/tables/classes.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
 import { limits } from "../limits.ts";
 
-/** A linked list of timing wheel items. Its nodes are in waitplaces.ts. */
+/** A linked list of timing wheel items. The links are stored in waitplaces.ts. */
 export class WaitList {
   readonly id: number;
   first = 0;
@@ -26,7 +26,7 @@ export class Line extends WaitList {
   readonly flow: Flow;
   /** The index in the flow's heap, or -1 if the line isn't in it. */
   at = -1;
-  /** A snapshot of the first item's due time. Its job may change, but the heap key must not. */
+  /** The heap key: a copy of the first item's due time, so that updating the job can't corrupt the heap order. */
   headDueAtMs = 0;
   /** True while the line's concurrency key is at its limit. */
   isParked = false;
@@ -49,7 +49,7 @@ export class Line extends WaitList {
 /** The resources that runs compete for: capacity in a concurrency key, in a queue, or on a node. */
 export type ClaimTarget = "key" | "queue" | "node";
 
-/** A reservation by a line's first run after a long wait. */
+/** A reservation of resources, made by a line's first run after it has waited a long time. */
 export class RunClaim {
   readonly line: Line;
   readonly item: number;
@@ -61,11 +61,11 @@ export class RunClaim {
   /** An active claim blocks later runs from the resources in `held`. */
   isActive = false;
   held = new Set<ClaimTarget>();
-  /** The resource still missing, the time of the last progress, and how long to hold the others without progress. */
+  /** The resource that the run still lacks, when the claim last made progress, and how long it keeps `held` without progress. */
   awaited: ClaimTarget | undefined;
   awaitedAtMs = 0;
   patienceMs: number = limits.claimAfterMs;
-  /** The reserved node, its shortfall at the last check, and the nodes tried so far. */
+  /** The reserved node, how much capacity it lacked at the last check, and the nodes tried so far. */
   node: NodeRow | undefined;
   shortage = 0;
   readonly tried = new Set<NodeRow>();
@@ -105,7 +105,7 @@ export class Flow {
 export type FlowGroup = {
   readonly ready: Heap<Flow>;
   readonly due: Heap<Flow>;
-  /** When the last started run began waiting, or 0 if it didn't come from `ready`. A job that was due earlier goes next. */
+  /** When the most recently started run began waiting, or 0 if it wasn't from `ready`. A job due before this time goes next. */
   readySinceMs: number;
 };
 
@@ -120,13 +120,13 @@ export class QueueShare {
   readonly groups: readonly FlowGroup[] = [0, 1, 2].map(() => ({ ready: new Heap(isEarlier), due: new Heap(isEarlier), readySinceMs: 0 }));
   /** The number of non-empty flows per priority, including closed ones. */
   readonly open = [0, 0, 0];
-  /** Stride scheduling pass values: the queue's, each priority's, and that of the priority served last (S1). */
+  /** Pass values for stride scheduling (S1): one for the queue, one per priority, and the value of the priority served last. */
   pass = 0;
   readonly passes = [0, 0, 0];
   front = 0;
   /** Starts that have been proposed but not yet applied. */
   inFlight = 0;
-  /** Per priority, the in-flight proposals to queue a due run. Nothing behind them may start. */
+  /** How many proposals to queue a due run are in flight, per priority. No run may start while it is behind such a run. */
   readonly queueing = [0, 0, 0];
   /** The index in the heap of busy queues, or -1 if the queue can start nothing more in this plan. */
   at = -1;

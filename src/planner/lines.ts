@@ -1,11 +1,11 @@
 // The leader's in-memory wait lists. Each due item is read from the wheel once and joins a line of items with the same policies. Lines with
-// the same queue, priority and requirements form a flow, and flows share the starts (shares.ts).
-// - A line is in due order. An item whose proposal had no effect returns to the front.
-// - Ready executions go before due jobs. Otherwise the earliest head goes first, so due order holds across a flow.
-// (L3) A line is parked while its key is at its limit, and so is a due run while its job is. Each is rechecked when an execution of that
-//      key or job ends. The first few are also polled, because a wakeup can be missed and limits can change.
-// (L4) An execution needs the resources of its pinned definition (H12). If its job's needs have changed, it joins a separate line.
-//      Otherwise it would be proposed in vain, or be stuck behind larger runs.
+// the same queue, priority and requirements form a flow, and flows take turns starting runs (shares.ts).
+// - A line is ordered by due time. An item whose proposal had no effect returns to the front.
+// - Ready executions go before due jobs. Within a flow, the line whose first item is due earliest goes first.
+// (L3) A line is parked while its concurrency key is full, and a run is parked while its job is at its limit. Both are rechecked when an
+//      execution of that key or job ends. The first few parked entries are also polled, in case a wakeup is missed or a limit changes.
+// (L4) An execution needs the resources in its pinned definition (H12). If the job's needs have since changed, the execution joins a
+//      separate line. In the job's line, it would be proposed for nodes where it doesn't fit, or be stuck behind larger runs.
 
 import type { ShardClass } from "../jobs/tables/classes.ts";
 import type { ConcurrencyKey } from "../jobs/tables/groups.ts";
@@ -49,7 +49,7 @@ export class Lines {
     return key !== undefined && this.keyed.has(key);
   }
 
-  /** All wait lists, for statistics. The one that isn't a Line holds the runs whose job is at its limit. */
+  /** All wait lists, for statistics. Each is a Line, except the list of runs whose job is at its concurrency limit. */
   get all(): readonly WaitList[] {
     return this.lines;
   }
@@ -68,7 +68,7 @@ export class Lines {
     return this.places.item[line.first] as number;
   }
 
-  /** Adds a due item to the back of its class's line, or to the front with `inFront`. Does nothing if it is already there. */
+  /** Adds a due item to the back of its class's line, or to the front with `inFront`. Does nothing if it is already in that line. */
   enter(item: number, inFront = false): void {
     const line = this.lineFor(item);
     const present = this.places.of(item);
@@ -123,7 +123,7 @@ export class Lines {
     return created;
   }
 
-  /** Retires a line whose class was deleted. Another class may have reused its reference. */
+  /** Retires a line whose class was deleted, since a new class may have reused the deleted class's number. */
   private end(line: Line): void {
     line.isOver = true;
     if (line.count === 0) this.freeIds.push(line.id);

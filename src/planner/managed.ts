@@ -1,4 +1,4 @@
-// Authorizes `pawl apply` changes and turns them into commands. The change inside a step is authorized and planned like any other.
+// Authorizes `pawl apply` changes and turns them into commands. A step wraps an ordinary change, which is authorized and planned as usual.
 
 import type { Permission, Rights } from "../jobs/access.ts";
 import type { AuditTold, Command, KeyUse } from "../jobs/command.ts";
@@ -31,7 +31,7 @@ type AccessChecks = {
 
 const permissions = { job: "jobs:write", queue: "settings:write", calendar: "settings:write", namespace: "access:admin" } as const;
 
-/** Changing a set requires write access to all of its jobs, or anyone could interrupt its `pawl apply` or add jobs to it. */
+/** Requires write access to every job in the managed set. Otherwise anyone could add jobs to the set or interrupt an apply. */
 export function authorizeManage(state: State, change: ManageChange, rights: Rights, { need, of }: AccessChecks): AuditTold {
   const { set } = change.kind === "manage_begin" ? change.begin : change.step;
   const held = (findSet(state, set)?.counts ?? []).map(([namespace]) => namespace);

@@ -1,7 +1,7 @@
 // Decides which overdue runs start, and which are recorded as missed, skipped or unknown.
-// - Only runs due before scheduling last resumed can misfire; later ones were merely queued. If none was more than `within` late at that
-//   point, they all catch up in order. Otherwise the misfire policy decides about all of them (H9).
-// - In state version 1, the policy covers only runs older than `within`, because the plan items for the rest need version 2.
+// - A run can misfire only if it was due before scheduling last resumed; later runs are merely waiting their turn. If none of a job's runs
+//   was more than `misfire.within` late when scheduling resumed, they all start in order. Otherwise the policy applies to all of them (H9).
+// - In state version 1, the policy applies only to runs more than `within` late, because the plan items for newer runs need version 2.
 
 import type { ClassSpec } from "../definition/spec.ts";
 import type { PlanWriter } from "../jobs/items.ts";
@@ -23,14 +23,14 @@ export function servedSince({ settings }: State, { name, halt }: QueueRow, since
   return Math.max(sinceMs, settings.resumedAtMs, settings.resumedAtMsOf(name));
 }
 
-/** Dependent jobs and alerts never misfire, because nothing would make them due again. */
+/** Whether a run is late enough to misfire. Dependent jobs and alerts are exempt, because nothing would make them due again. */
 export function isMisfire({ jobs }: State, job: number, dueMs: number, judgedAtMs: number, { misfire }: ClassSpec): boolean {
   return judgedAtMs - dueMs > misfire.withinMs && !jobs.has(job, jobFlags.follows);
 }
 
 /**
- * Writes the plan items for a misfire (H9) and returns their count: the run that the policy fires, and one range record for the rest. The
- * job stays due until it has caught up, so a long gap takes several log entries.
+ * Writes the plan items for a misfire (H9): one for the run that the policy starts, if any, and one for the range of missed runs. Returns
+ * the number of items. The job stays due until it has caught up, so a long outage can take several log entries.
  */
 export function misfireItems(
   state: State,
@@ -70,7 +70,7 @@ export function missedItem(state: State, book: ScheduleBook, writer: PlanWriter,
   writer.range(job, generation[job] as number, revision[job] as number, dueMs, lastMs, count, book.next(job, lastMs));
 }
 
-/** Records as unknown the due times that may have run before a restore (H15). The misfire policy doesn't apply. */
+/** Writes an "unknown" record for the due times that may have run before a restore (H15). The misfire policy doesn't apply. */
 export function unsureItem(state: State, book: ScheduleBook, writer: PlanWriter, job: number, dueMs: number): void {
   const { generation, revision } = state.jobs;
   const { count, lastMs } = book.missed(job, dueMs, state.unsureUntilMs);
@@ -78,8 +78,8 @@ export function unsureItem(state: State, book: ScheduleBook, writer: PlanWriter,
 }
 
 /**
- * Whether the state machine would ignore any proposal for this job, because its calendar has changed, or it is a dependent and the live
- * table is full. Planning it anyway would tie up a key or slot that other jobs need.
+ * Whether the state machine would ignore a run proposed for this job. That happens if the job's calendar has changed, or if it is a
+ * dependent job and the table of live executions is full. Planning the run anyway would tie up a key or slot that other jobs need.
  */
 export function staysDue(state: State, job: number): boolean {
   const { jobs, live, capacity } = state;

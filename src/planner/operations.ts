@@ -24,7 +24,7 @@ export function operationCommand(state: State, change: OperationChange, key: Key
   if (change.kind === "backfill") return backfillCommand(state, change, { by, end }, key);
   const { action, select, rate, isDry, running, dependants } = change;
   const at = action === "redrive" ? "" : "1";
-  // Cancel never matches by words: that finds more jobs, so a script written for an earlier release would delete too many.
+  // Cancel doesn't use word-by-word search, which matches more jobs: a script written for an older release would delete too many.
   const byWords = select.search !== undefined && action !== "cancel" && state.version >= WORDS_VERSION ? true : undefined;
   return begin({ action, select, byWords, rate, isDry, running, dependants, by, end, at }, [], key);
 }
@@ -38,7 +38,7 @@ function backfillCommand(
   const { jobId, times, fromMs, toMs, most, isDry, uid } = change;
   const found = findJob(state, jobId);
   const job = found !== 0 && definitionOf(state, found).uid === uid ? found : 0;
-  // If the job is missing (row 0), generation -1 makes members of every version refuse the backfill. 0 would match that row.
+  // A missing job (row 0) gets generation -1, so that members of every version refuse the backfill. Generation 0 would match row 0.
   const generation = job === 0 ? -1 : (state.jobs.generation[job] as number);
   const backfill = { jobId, job, generation, fromMs, toMs, count: times.length, most };
   return begin({ action: "backfill", select: {}, isDry, backfill, ...of, at: "0" }, times, key);
@@ -48,7 +48,7 @@ function begin(fields: OperationFields, times: readonly number[], key: KeyUse | 
   return { kind: "begin", key, text: JSON.stringify(fields), times: new Uint8Array(Float64Array.from(times).buffer) };
 }
 
-/** For the audit log. Search text is masked, because it may quote a payload and a hashed record can't be redacted later. */
+/** Describes a selection for the audit log. Masks the search text, which may quote a payload, since the log can't be redacted. */
 export function selectionText(select: Selection): string {
   const { namespace, labels = {}, prefix, search, status, queue, jobType, lastStatus, owner, due } = select;
   const start = due && [due.fromMs, due.toMs].map((ms) => (ms === undefined ? "" : formatInstant(ms))).join("/");
@@ -58,7 +58,7 @@ export function selectionText(select: Selection): string {
   return parts.length === 0 ? "all jobs" : parts.join(" ");
 }
 
-/** Recomputes a resume step's due times if they have passed since the scan, because the jobs were still paused then. */
+/** Recomputes the due times in a bulk resume step if they have already passed, since the jobs were still paused at those times. */
 export function refreshResumeStep(state: State, items: Uint8Array, nowMs: number): Uint8Array {
   const runs = [...decodeRanges(items)];
   if (!runs.some(({ value }) => value !== 0 && value <= nowMs)) return items;

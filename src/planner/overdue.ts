@@ -1,6 +1,6 @@
-// Finds overdue runs, whether unstarted or still running, for the alerts that subscribe to them. The scan is periodic and incremental. A
-// run becomes overdue at one instant, and each notice covers the time since the previous one, so every run is reported exactly once, even
-// across leader changes (H1).
+// Finds overdue runs, whether unstarted or still running, for alerts that report overdue runs. The scan is periodic and incremental. Every
+// run is reported exactly once, even across leader changes (H1), because it becomes overdue at a single instant and each notice to an alert
+// covers only the time since the previous notice.
 
 import type { StoredNewsEvent } from "../jobs/about.ts";
 import type { Command } from "../jobs/command.ts";
@@ -63,7 +63,7 @@ function* lateJobs({ jobs }: State, fromMs: number, toMs: number, late: OverdueR
   }
 }
 
-/** Undefined if the run has changed since the scan, or doesn't match the alert's filter. */
+/** Builds the alert event for an overdue run. Undefined if the run changed since the scan or doesn't match the alert's filter. */
 function eventOf(state: State, { job, slot, dueAtMs }: OverdueRun, { spec }: AlertRow, nowMs: number): StoredNewsEvent | undefined {
   const { jobs, live } = state;
   const isUnchanged = slot === 0 ? jobs.dueAtMs[job] === dueAtMs : live.job[slot] === job && live.scheduledAtMs[slot] === dueAtMs;

@@ -1,4 +1,4 @@
-// Settles a job's pending due times before it changes (H1f): each is queued with the old definition, or recorded as not run.
+// Settles the runs that are already due before a job is changed (H1f): each is queued with the old definition, or recorded as not run.
 
 import { runsOfParent } from "../jobs/apply/admission.ts";
 import type { PlanWriter } from "../jobs/items.ts";
@@ -12,7 +12,7 @@ export class Owing {
   private readonly writer: PlanWriter;
   private readonly job: number;
   private readonly nowMs: number;
-  /** The number of executions that the items so far will create. */
+  /** How many executions will be created by the plan items written so far. */
   private made = 0;
 
   constructor(state: State, book: ScheduleBook, writer: PlanWriter, job: number, nowMs: number) {

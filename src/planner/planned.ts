@@ -10,14 +10,14 @@ export type Planned = {
   readonly count: number;
   readonly items: Uint32Array;
   readonly seen: Float64Array;
-  /** The sessions of the slots that this entry assigns, and of the slots that its results free. */
+  /** One session number per slot: `sessions` for the slots assigned in this entry, `freed` for those freed by its results. */
   readonly sessions: Uint32Array;
   readonly freed: Uint32Array;
-  /** The line that each assigned slot went to. */
+  /** For each assigned slot, the waiting line that its run came from. */
   readonly lines: readonly Line[];
   /** The flow of each due run that is being queued because no slot was free (P4). */
   readonly queueing: readonly Flow[];
-  /** The jobs and keys that have results in this entry. Tracked only while runs are parked. */
+  /** The jobs and concurrency keys that have results in this entry. Tracked only while there are parked runs to wake. */
   readonly ended: readonly number[];
   readonly endedKeys: ReadonlySet<ConcurrencyKey>;
 };

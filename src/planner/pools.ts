@@ -1,9 +1,10 @@
 // Groups the available sessions by capability, and picks the session for each start.
-// (O1) Sessions that accept the same jobs form a pool. A class is matched against each pool once until the sessions change, so the cost
-//      doesn't grow with the number of waiting runs or sessions.
+// (O1) Sessions that accept the same jobs form a pool. A job class is matched once per pool, and the result is cached until the sessions
+//      change, so the cost doesn't grow with the number of waiting runs or sessions.
 // (O2) Free slots only decrease during a plan, so a full session is skipped until the next plan.
-// (O3) Each set of eligible sessions has its own round-robin cursor. With a shared one, a small set's first node would get most runs.
-// (O4) Workers that exit when idle only get overflow, fullest first, so that the rest can drain. They are sorted lazily, once per plan.
+// (O3) Each set of eligible sessions has its own round-robin cursor. A shared cursor would send most of a small set's runs to one node.
+// (O4) Workers that exit when idle get only the runs that fit nowhere else. The fullest such worker is tried first, so that the others can
+//      go idle. These workers are sorted on demand, at most once per plan.
 
 import { mayRun, hasResources } from "../jobs/apply/admission.ts";
 import type { ClassSpec } from "../definition/spec.ts";
@@ -22,7 +23,7 @@ type Candidates = {
   next: number;
   turn: number;
   plan: number;
-  /** Workers that exit when idle (O4). `last` holds those with free slots in plan `lastPlan`, fullest first. */
+  /** Workers that exit when idle (O4). `last` caches those with free slots, fullest first, for the plan numbered `lastPlan`. */
   readonly leaving: readonly NodeRow[];
   last: NodeRow[];
   lastPlan: number;
@@ -35,7 +36,7 @@ export class Pools {
   private readonly reserved: Reserved;
   private plan = 0;
   private sessions: readonly NodeRow[] = [];
-  /** Session numbers and offers as last seen, to detect changes. Comparing rows wouldn't work, since they change in place. */
+  /** The session numbers and offers last seen, kept to detect changes. Node rows can't be compared, since they change in place. */
   private numbers: readonly number[] = [];
   private offers: readonly (NodeOffer | undefined)[] = [];
   private tellTypes = false;
@@ -51,7 +52,6 @@ export class Pools {
     this.reserved = reserved;
   }
 
-  /** Called at the start of each plan. */
   begin(sessions: readonly NodeRow[]): void {
     this.plan++;
     const { numbers, offers } = this;
@@ -133,7 +133,7 @@ export class Pools {
     const { last } = fitting;
     for (let at = 0; at < last.length;) {
       const node = last[at] as NodeRow;
-      if (reserved.freeOf(node) <= 0) last.splice(at, 1); // A full session is dropped for the rest of this plan (O2).
+      if (reserved.freeOf(node) <= 0) last.splice(at, 1);
       else if (!reserved.spares(node, line.needs) || isClaimed(node)) at++;
       else return this.given(node, line);
     }
@@ -157,11 +157,11 @@ export class Pools {
     }
   }
 
-  /** The sessions for a class that targets nodes by name, which pools don't track. Undefined for other classes. */
+  /** The eligible sessions for a class that targets nodes by name, since pools ignore names. Undefined for any other class. */
   private named(needs: ClassSpec): readonly NodeRow[] | undefined {
     const { tags } = needs.placement;
     if (!tags.some(isNodeTag)) return undefined;
-    // Look up the node of an every-node job's copy by name. Thousands of copies can be due at once, each with its own class.
+    // For a copy of an every-node job, look its node up instead of scanning: thousands can be due at once, each with its own class.
     const isCopy = needs.everyNode === true && tags.length === 1;
     return (isCopy ? tags.flatMap((tag) => this.byName.get(nodeInTag(tag)) ?? []) : this.sessions).filter((node) => mayRun(node, needs));
   }

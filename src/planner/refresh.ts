@@ -1,6 +1,6 @@
 // Recomputes due times after a calendar change. Progress is replicated, so the next leader can resume (jobs/tables/calendars.ts, C1).
-// (F1) The scan waits until all earlier proposals are applied, because those were computed from the old calendar.
-// - Runs that fall due meanwhile are delayed, not lost: their jobs are re-armed even if the due time is unchanged.
+// (F1) The scan of the jobs waits until all earlier proposals are applied, because those were computed from the old calendar.
+// - Runs that fall due during the scan are delayed, not lost: their jobs are re-armed even if the due time is unchanged.
 
 import type { Command, RedueRow } from "../jobs/command.ts";
 import type { State } from "../jobs/state.ts";
@@ -29,7 +29,7 @@ export class CalendarRefresh {
     this.book = book;
   }
 
-  /** Scans until `isOver`. Returns a command once the batch is full or the scan is complete. */
+  /** Scans jobs until `isOver()` reports that time is up. Returns a command once the batch is full or the scan is complete. */
   look(nowMs: number, lastProposed: number, isOver: () => boolean): Command | undefined {
     const { appliedIndex, calendars, jobs } = this.state;
     const [refresh] = calendars.refreshes.values();

@@ -1,4 +1,4 @@
-// Tracks the node slots, resources, and queue and key capacity that proposed but unapplied entries take or free (planner.ts, P2).
+// Tracks the capacity taken or freed by entries not yet applied: node slots, CPU, memory, and room in queues and keys (planner.ts, P2).
 
 import { hasResources } from "../jobs/apply/admission.ts";
 import type { ClassSpec } from "../definition/spec.ts";
@@ -9,7 +9,7 @@ import type { Line } from "./line.ts";
 const amounts = ["cpuMilli", "memoryMib"] as const;
 
 export class Reserved {
-  /** Assigned minus freed, per session. */
+  /** For each session, the amount assigned by unapplied entries minus the amount freed by them. */
   private readonly slots = new Map<number, number>();
   private readonly cpuMilli = new Map<number, number>();
   private readonly memoryMib = new Map<number, number>();
@@ -26,7 +26,7 @@ export class Reserved {
     return hasResources({ offer, cpuMilli: cpuMilli + taken.cpuMilli, memoryMib: memoryMib + taken.memoryMib }, needs);
   }
 
-  /** How much of a node must free up to fit this run as well as `before`: the summed fractions of its CPU, memory and slots. */
+  /** What the node lacks for this run if `before` starts first. Sums the missing CPU, memory and slots as fractions of capacity. */
   shortage(node: NodeRow, { resources }: ClassSpec, before?: ClassSpec): number {
     let sum = Math.max(0, (before === undefined ? 1 : 2) - this.freeOf(node)) / Math.max(1, node.slots);
     for (const name of amounts) {

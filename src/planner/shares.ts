@@ -1,9 +1,9 @@
-// Shares starts among queues by weight, and within a queue by priority, using stride scheduling (Waldspurger and Weihl, 1995): each start
-// advances its queue's pass by 1 / weight, and the lowest pass goes next.
+// Divides starts among queues by weight, and within a queue by priority, using stride scheduling (Waldspurger and Weihl, 1995). Each queue
+// has a counter, its "pass", which grows by 1 / weight with each start. The queue with the lowest pass goes next.
 // (S1) An idle queue or priority rejoins at the current pass, so idling earns no credit.
-// (S2) High, medium and low priority share starts 16:4:1, so none starves. Waiting for a key doesn't count as idling. Executions go before
-//      due jobs, but alternate with older ones.
-// - A shared obstacle, such as a full queue or a flow that no node fits, is checked only once per plan.
+// (S2) High, medium and low priority get starts in the ratio 16:4:1, so none starves. Waiting for a concurrency key doesn't count as
+//      idling. Existing executions start before due jobs, but take turns with any due jobs that have waited longer.
+// - An obstacle that blocks many runs, such as a full queue or the lack of a suitable node, is checked only once per plan.
 
 import type { QueueRow } from "../jobs/tables/groups.ts";
 import type { ShardClass } from "../jobs/tables/classes.ts";
@@ -54,7 +54,7 @@ export class Shares {
     }
   }
 
-  /** Called when a line's first item changes. `hasWaited` means that the line was parked on its key (S2). */
+  /** Re-sorts a line after its first item changes. `hasWaited` means that the line was waiting for its concurrency key (S2). */
   placed(line: Line, hasWaited = false): void {
     if (line.count === 0) return this.removed(line);
     const { flow } = line;
@@ -66,7 +66,7 @@ export class Shares {
     if (share.at === -1 && !share.isClosed) this.join(share);
   }
 
-  /** An idle priority rejoins one stride after the priority that was served last (S1). */
+  /** Counts the flow as active. If its priority was idle, the priority rejoins one stride after the last one served (S1). */
   private open({ share, priority }: Flow, hasWaited: boolean): void {
     const open = share.open[priority] as number;
     share.open[priority] = open + 1;
@@ -92,7 +92,6 @@ export class Shares {
     return undefined;
   }
 
-  /** Excludes the flow for the rest of this plan. */
   closeFlow(flow: Flow): void {
     if (flow.isClosed) return;
     flow.isClosed = true;
@@ -113,7 +112,7 @@ export class Shares {
     (share.groups[priority] as FlowGroup).readySinceMs = isReady ? sinceMs : 0;
     this.front = share.pass;
     share.pass += 1 / (share.queue.settings?.weight ?? 1);
-    // A blocked priority's pass has fallen behind, so bring it up to date first.
+    // A priority's pass falls behind while the priority is blocked, so bring the pass up to date before advancing it.
     share.front = Math.max(share.front, share.passes[priority] as number);
     share.passes[priority] = share.front + strideOf(priority);
     if (share.at !== -1) this.busy.place(share);
@@ -126,7 +125,7 @@ export class Shares {
   }
 }
 
-/** Picks the priority with the lowest pass, and then its flow with ready executions or the earliest due time. */
+/** Picks a flow from the priority with the lowest pass. Prefers ready executions (S2), and then the earliest due time. */
 function nextFlow({ groups, passes }: QueueShare, dueOf: (place: number) => number): Flow | undefined {
   let best: Flow | undefined;
   for (const { ready, due, readySinceMs } of groups) {

@@ -10,7 +10,7 @@ import type { ScheduleBook } from "./schedulebook.ts";
 
 type Span = Parameters<PlanWriter["range"]>;
 
-/** Splits every range of due times at the job's skips. */
+/** A PlanWriter that splits each range of due times wherever the job has a skipped run. */
 export class SkipAwareWriter extends PlanWriter {
   private readonly state: State;
   private readonly book: ScheduleBook;
@@ -37,7 +37,7 @@ export class SkipAwareWriter extends PlanWriter {
     return this.state.skips.has(job) && this.instants(job).includes(dueMs);
   }
 
-  /** Writes an ordinary due item without a slot. If the skip is undone before this is applied, the run is queued. */
+  /** Plans a skipped run as an ordinary due run with no slot. If the skip is undone before the item is applied, the run is queued. */
   skip(job: number, dueMs: number): void {
     const { generation, revision } = this.state.jobs;
     this.due(job, generation[job] as number, revision[job] as number, dueMs, this.book.next(job, dueMs), 0);
@@ -63,7 +63,7 @@ export class SkipAwareWriter extends PlanWriter {
     return skips.of(job).map(({ atMs }) => (atMs === NEXT_RUN ? (jobs.dueAtMs[job] as number) : atMs));
   }
 
-  /** Splits a range at each skip, even one that no longer matches a due time, since the state machine treats all skips alike. */
+  /** Splits a range at each skip. Includes skips that no longer match a due time, since the state machine can't tell them apart. */
   private pieces(span: Span): readonly Span[] {
     const [job, generation, revision, fromMs, toMs, , nextDueMs] = span;
     if (fromMs === toMs || !this.state.skips.has(job)) return [span];

@@ -1,5 +1,5 @@
-// Counts each session's running and proposed suspects, so that the planner can isolate them (H6k). The counts aren't replicated: a new
-// leader rebuilds them from the state when it first places a suspect.
+// Counts each session's running and proposed suspects (runs that may have crashed a node), so that the planner can isolate them (H6k). The
+// counts aren't replicated: a new leader rebuilds them from the state when it first places a suspect.
 
 import type { State } from "../jobs/state.ts";
 import { isSuspect, suspectsMax } from "../jobs/suspects.ts";
@@ -13,7 +13,7 @@ const NONE: Group = { count: 0, mostLosses: 0 };
 export class Suspects {
   private readonly state: State;
   private readonly isProposed: (slot: number) => boolean;
-  /** Maps each suspect's slot to its last assigned session. Stopped runs are pruned at the next count. */
+  /** Maps each suspect's slot to the session it was last assigned to. `counted()` removes the suspects that have stopped. */
   private started: Map<number, number> | undefined;
   /** Per-session counts, cached for the current plan. */
   private groups: Map<number, Group> | undefined;
@@ -51,7 +51,7 @@ export class Suspects {
     this.started ??= new Map([...rowsBySession(state.live)].flatMap(([session, slots]) => slots.map((slot) => [slot, session] as const)));
     for (const [slot, planned] of this.started) {
       const isThere = state.live.pool.has(slot) && isSuspect(state, slot);
-      // A running attempt can move to its node's next session.
+      // For a running attempt, read the session from the state, because the attempt may have moved to its node's next session.
       const session = state.occupies(slot) ? (state.live.session[slot] as number) : planned;
       if (isThere && (state.occupies(slot) || this.isProposed(slot))) groups.set(session, this.joined(groups.get(session), slot));
       else this.started.delete(slot);

@@ -1,12 +1,12 @@
-// Predicts which dependents an entry's results will release, so that the same entry can start them and a chain saves one entry per link. A
-// wrong guess has no effect, and any other released job is found due in the usual way (jobs/apply/dependencies.ts).
+// Predicts which dependent jobs the results in an entry will unblock, so that the same entry can start them. This saves one entry per step
+// of a chain. A wrong guess has no effect, and a job that the prediction misses starts in the usual way (jobs/apply/dependencies.ts).
 
 import { resultOutcome, type ResultCursor } from "../jobs/items.ts";
 import { countingEnds } from "../definition/spec.ts";
 import type { State } from "../jobs/state.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";
 
-/** The most dependents for which a release is predicted. A job with more notifies them gradually. */
+/** No prediction is made for a job with more dependents than this, because such a job notifies its dependents gradually. */
 const FOLLOWERS_MAX = 16;
 const FAILURE = countingEnds.indexOf("failure");
 

@@ -1,4 +1,4 @@
-// Resolves skip requests to upcoming runs and finds which skips still apply. Both need the schedule, so they run outside the state machine.
+// Finds the run that a skip request refers to, and which skips still apply. Both need the schedule, so they run outside the state machine.
 
 import { formatInstant } from "../base/time.ts";
 import { afterEndOf, dueAfterEnd } from "../definition/afterend.ts";
@@ -37,7 +37,7 @@ class Upcoming {
     return scheduleOfJob(this.schedule, state.jobs.idHash[job] as number).nextAfter(Math.max(afterMs, state.jobs.lastAtMs[job] as number));
   }
 
-  /** The first due time that is still ahead, and not before the window. */
+  /** The first future due time at or after the start of `window`. */
   first(window: SkipWindow | undefined, nowMs: number): number | undefined {
     return this.after(Math.max(nowMs, (window?.fromMs ?? 0) - 1));
   }
@@ -67,13 +67,13 @@ class Upcoming {
   }
 }
 
-/** The upcoming runs of an every-node job. A run stays upcoming until its last copy is due, and shows the next copy's time. */
+/** An every-node job's upcoming runs. A run is upcoming until it has fallen due on all nodes. Its time is that of the next node. */
 class UpcomingOfParent extends Upcoming {
   private readonly times = new CopyTimes(this.state, this.job);
   private readonly copies = this.state.everyNode.copiesOf(this.job);
   private readonly shifts = this.copies.length === 0 ? [-this.times.ownDelayMs] : this.copies.map((copy) => this.times.shiftOf(copy));
 
-  /** The window may contain either the schedule's nominal time or any jittered version of it. */
+  /** Finds the run that `window` refers to. The window may contain the run's time either with or without jitter. */
   override first(window: SkipWindow | undefined, nowMs: number): number | undefined {
     if (this.isAfterEnd) return this.timeOf(NEXT_RUN, nowMs);
     const passedMs = nowMs - Math.max(...this.shifts);

@@ -12,7 +12,7 @@ export class Places {
   readonly before: Uint32Array;
   private readonly hash: Uint32Array;
   private readonly index: NumberIndex;
-  /** The head of the free list, which is linked through `after`, and the first place that has never been used. */
+  /** `free` is the head of the free list, which is linked through `after`. `unused` is the first place that has never been used. */
   private free = 0;
   private unused = 1;
   private asked = 0;

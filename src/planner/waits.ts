@@ -1,4 +1,4 @@
-// Counts waiting runs by queue and reason, for display. It iterates over lines, not items, so a long backlog costs no more to count.
+// Counts waiting runs by queue and reason, for display. It adds up the lengths of the waiting lines, so a long backlog is cheap to count.
 
 import { needOf, type WorkerNeed } from "../jobs/views/demand.ts";
 import { obstacleReason, eligibleNodes } from "../jobs/views/waiting.ts";
@@ -63,7 +63,7 @@ function byName(queues: Queues): Record<string, QueueWaits> {
 
 type Add = (space: Space, queue: QueueRow, one: Waiting) => void;
 
-/** Estimates counts from a line's first items. Used when it can mix namespaces: parked runs, and jobs from state version 1. */
+/** Estimates counts from a line's first items. For lines that can mix namespaces: those of parked runs or state version 1 jobs. */
 function countBySample(state: State, lines: Lines, line: WaitList, reason: WaitReason, add: Add): void {
   const times = Math.max(1, line.count / limits.parkedCountedMax);
   for (const item of lines.firstOf(line, limits.parkedCountedMax)) {

@@ -1,7 +1,7 @@
 // Slows down heartbeats while the log is idle, and extends the followers' election timeout to match.
-// - Followers extend their timeout after fewer idle heartbeats than the leader needs to reach its slowest rate.
-// - Version 1 members don't extend it, so the leader avoids the slowest rate while there may be one.
-// (K2) The next entry immediately restores normal timing.
+// - Followers extend their timeout several heartbeats before the leader drops to its slowest rate.
+// - Version 1 members never extend their timeout, so the leader avoids the slowest rate while the cluster may have such a member.
+// (K2) A new log entry immediately restores normal timing.
 
 import type { RaftOptions } from "./types.ts";
 

@@ -18,8 +18,8 @@ export type CronFields = {
 const LONG_MONTHS = [1, 3, 5, 7, 8, 10, 12];
 
 /**
- * An expression follows elapsed time if its minute or hour field contains `*`, `?` or a step. Plain numbers, lists and ranges are fixed
- * times of day. The seconds field has no effect on this.
+ * Whether a cron expression follows elapsed time rather than fixed times of day. It does if its minute or hour field contains `*`, `?` or a
+ * step. Plain numbers, lists and ranges mean fixed times. The seconds field makes no difference.
  */
 export function elapses(minute: string, hour: string): boolean {
   return /[*?/]/.test(minute + hour);

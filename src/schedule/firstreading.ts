@@ -1,7 +1,7 @@
-// The legacy cron parser, for expressions stored without a version mark, as in state version 1. New ones go through expression.ts.
-// - It must never change, because every leader must read stored text the same way (H14), even nonsense that was once accepted.
-// - If both day fields are restricted, either may match. Only a bare `*` or `?` is unrestricted.
-// - It rejects what version 1 rejected: duplicate values, ranges past the end, and names that aren't three letters long.
+// The legacy cron parser, for expressions stored without a version marker, as in state version 1. New expressions use expression.ts.
+// - This parser must never change, because every leader must read stored text the same way (H14), even nonsense that was once accepted.
+// - If both day fields are restricted, a day needs to match only one of them. Only a bare `*` or `?` is unrestricted.
+// - As in version 1, it rejects duplicate values, ranges that exceed a field's maximum, and names that aren't three letters long.
 
 import { dayMasks, everyDate, everyWeekday, noDays, sevenDays, type DayRules } from "./days.ts";
 import { elapses, maskOf, type CronFields } from "./fields.ts";

@@ -1,9 +1,9 @@
 // Wraps a schedule to skip or move the due times that fall on a calendar's holidays and weekends.
 // (D1) Due times on working days are unchanged. Others are dropped ("skip"), or move to the same local time on the "next" or "previous"
-//      working day, where duplicates merge. Cron times move first, and then follow the DST rules (cron.ts) of their new day. For intervals,
-//      a time in a DST gap moves to the end of the gap, and a repeated time uses its first occurrence.
+//      working day, where duplicates merge. A moved cron time follows the DST rules (cron.ts) on its new day. For intervals, a time that
+//      lands in a DST gap moves to the end of the gap, and a time that occurs twice uses its first occurrence.
 // (D2) Days run from midnight to midnight in the schedule's time zone.
-// (D3) Every query takes bounded time: searches stop at scheduleHorizonYears, and never step through a day off second by second.
+// (D3) Every query takes bounded time: searches stop at scheduleHorizonYears, and never scan a non-working day one second at a time.
 
 import { limits } from "../limits.ts";
 import { DAY_SECONDS } from "./civil.ts";

@@ -1,6 +1,6 @@
-// Spreads out jobs with the same schedule by hashing their ids, for H in cron expressions and for `jitter`.
+// Spreads out jobs with the same schedule by hashing their ids. This implements both `H` in cron expressions and `jitter`.
 // - The same id must always give the same values, because stored due times depend on them (H14).
-// - H is resolved before storing, so jobs with equal times share a schedule. Jitter is computed per row, so it adds no schedules.
+// - `H` is resolved first, so jobs with equal times share one stored schedule. Jitter is computed per job and needs no extra schedules.
 
 import { mix32 } from "../base/checksum.ts";
 

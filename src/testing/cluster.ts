@@ -1,7 +1,7 @@
 // A cluster in simulated time, with the real state machine, leader and planner but no processes or consensus. Proposals commit immediately,
 // and there is a leader whenever any node is up.
-// (S1) Scheduling counts as uninterrupted while any node is up, so skipping idle time isn't an outage (H9).
-// (S2) As in a real cluster, a dead node is declared lost when its lease expires. Until then, time advances by heartbeats.
+// (S1) Scheduling counts as uninterrupted while any node is up, so a clock jump over idle time isn't treated as an outage (H9).
+// (S2) As in a real cluster, a dead node is declared lost when its lease expires. Until then, the clock advances one heartbeat at a time.
 
 import { DAY_MS } from "../base/duration.ts";
 import type { PawlError } from "../base/errors.ts";

@@ -1,5 +1,5 @@
 // Validates and holds a test's scenario: how long jobs take, which attempts fail, and which nodes die.
-// (P1) A job id that matches no job by the end is an error, because the test could otherwise pass for the wrong reason.
+// (P1) Every job id in the scenario must have matched a job by the end of the test. Otherwise the test could pass for the wrong reason.
 
 import { PawlError } from "../base/errors.ts";
 import { nearest } from "../base/didyoumean.ts";

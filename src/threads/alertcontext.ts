@@ -1,6 +1,6 @@
-// Fetches the node and last output of failed runs for an alert message. At the deadline, the message is sent with whatever has arrived. An
-// alert gets output only from its own namespace, because its target's response or its command's output may echo the message to anyone who
-// can read logs there.
+// Fetches details for an alert message: each failed run's node and last output. At the deadline, the message is sent with whatever has
+// arrived. Output is included only for jobs in the alert's own namespace, because the alert's target or command may echo the message into
+// the alert's logs, where anyone with log access in that namespace could read it.
 
 import { PawlError } from "../base/errors.ts";
 import type { ExecutionView, JobView } from "../jobs/views.ts";
@@ -42,7 +42,7 @@ class Investigation {
     this.expired = expired;
   }
 
-  /** Undefined if the alert's own execution can't be read. */
+  /** The failed runs that an alert message reports. Undefined if the alert's own execution can't be read. */
   async runsOf(alertExecutionId: string): Promise<readonly FailedRun[] | undefined> {
     const execution = await this.execution(alertExecutionId);
     if (execution?.news === undefined) return undefined;
@@ -55,7 +55,7 @@ class Investigation {
     const [execution, job] = await Promise.all([this.execution(executionId), this.job(jobId)]);
     const run = { executionId, nodeId: execution?.nodeId };
     if (!this.includesOutput) return run;
-    // Omit the output if the job was created after the failure: it only reuses the id, and may be in another namespace.
+    // Omit the output if the job is newer than the failure: it is a different job with the same id, possibly in another namespace.
     if (namespace === undefined || job === undefined || job.createdAtMs > atMs) return { ...run, outputError: NOT_FETCHED };
     if (job.spec.namespace !== namespace) return { ...run, outputError: OTHER_NAMESPACE };
     return { ...run, ...(await this.outputOf(executionId, attempts ?? execution?.attempt ?? 1, run.nodeId)) };

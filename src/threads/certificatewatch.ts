@@ -1,6 +1,6 @@
-// Reloads this node's certificates when the files change, and warns daily if they expire soon.
-// (C1) The three files are loaded together, once they match each other and this node. Until then, the old ones stay in use. A mismatch that
-//      persists is logged once.
+// Reloads this node's certificates when the files change, and warns daily if a certificate expires soon.
+// (C1) The CA, certificate and key files are loaded together, and only when they match each other and belong to this node. Until then, the
+//      old certificates stay in use. A mismatch that persists is logged once.
 
 import { dirname } from "node:path";
 import { PawlError } from "../base/errors.ts";
@@ -22,7 +22,7 @@ type Settings = {
 type LoadProblem = { readonly why: string; readonly sinceMs: number; isTold: boolean };
 
 export class CertificateWatch {
-  /** A warning that is set while a newer certificate lies unused in the wrong place. */
+  /** The warning to show while a newer certificate is going unused because it was put in the wrong place. */
   unused: string | undefined;
   private readonly settings: Settings;
   private readonly directory: string | undefined;
@@ -114,7 +114,7 @@ export class CertificateWatch {
   }
 }
 
-/** Rethrows anything but a PawlError, since that would be a bug. */
+/** Returns a PawlError's message. Any other error indicates a bug and is rethrown. */
 function messageOf(error: unknown): string {
   if (error instanceof PawlError) return error.message;
   throw error;

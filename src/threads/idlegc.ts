@@ -1,6 +1,6 @@
 // Collects garbage when a thread goes idle. V8 collects on allocation, so an idle thread would keep a large import's garbage forever.
-// - Shrinking the heap discards some compiled code. V8 does the same after a longer idle period, but not reliably.
-// - It runs only after the thread has been idle for a while, and only on heaps small enough to take tens of milliseconds.
+// - Shrinking the heap has a cost: some compiled code is discarded. V8 also shrinks an idle heap by itself, but later and not reliably.
+// - A collection runs only after the thread has been idle for a while, and only if the heap can be collected in tens of milliseconds.
 
 import { giveBackFreed } from "../base/children.ts";
 import { limits } from "../limits.ts";
@@ -9,7 +9,7 @@ import { collectGarbage } from "./v8settings.ts";
 
 export type V8Heap = {
   size(): { readonly usedBytes: number; readonly heldBytes: number };
-  /** Undefined in a program that embeds a node. */
+  /** Runs a garbage collection. Undefined in a program that embeds a node. */
   readonly collect: (() => void) | undefined;
   /** `processBytes` is the whole process's memory use. `giveBack` returns memory freed outside the V8 heap to the OS. */
   processBytes(): number;
@@ -24,7 +24,7 @@ export class RestingHeap {
   private lookedAtMs: number;
   private restedMs: number;
   private processBusyMs: number;
-  /** Baselines: the heap size after our last collection, and the process size after the last trim. */
+  /** Baselines: the heap size after our last collection, and the process size after memory was last returned to the OS. */
   private heldBytes = 0;
   private processBytes = 0;
 
@@ -40,7 +40,7 @@ export class RestingHeap {
     const nowMs = this.system.monotonicMs();
     const restedMs = this.system.restedMs?.() ?? 0;
     const isIdle = restedMs - this.restedMs > limits.restingShare * (nowMs - this.lookedAtMs);
-    // Check the whole process: the main thread can look idle at thousands of jobs a second, and a GC would delay them.
+    // Check the whole process: the main thread can look idle while running thousands of jobs a second, which a GC would delay.
     const processBusyMs = this.heap.processBusyMs();
     const isProcessIdle = processBusyMs - this.processBusyMs < limits.restingProcessBusyShare * (nowMs - this.lookedAtMs);
     this.processBusyMs = processBusyMs;
@@ -66,7 +66,7 @@ export class RestingHeap {
   }
 }
 
-/** Only one thread trims memory for the whole process, and only while it is idle, because trimming can stall it. */
+/** This thread's heap. One thread trims memory for the whole process, and only when idle, since trimming can cause a stall. */
 export function ownHeap(trimsMemory: boolean, isStandalone: boolean): V8Heap {
   return {
     size: () => {

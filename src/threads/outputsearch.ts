@@ -1,5 +1,5 @@
-// Finds an execution's output, which stays on the members that ran its attempts or that its worker was attached to.
-// Only the last attempt's node is stored. The others come from in-memory events, so after a restart every member is asked.
+// Finds an execution's output, which is stored on the member that ran each attempt or, for a worker, on the members it was attached to. The
+// state records only the last attempt's node. Earlier nodes are known from in-memory events, so after a restart every member is asked.
 
 import type { OutputPart } from "../api/backend.ts";
 import { PawlError } from "../base/errors.ts";
@@ -66,7 +66,7 @@ function placedAttempts(execution: ExecutionView | undefined): readonly PlacedAt
   return attempts.length === 0 && attempt > 0 && nodeId !== undefined ? [{ attempt, nodeId }] : attempts;
 }
 
-/** Warns about each unreachable member if an early attempt has no output. `forgotten` is how many ran on unknown nodes. */
+/** Warns about each unreachable member if output is missing for any of the first `forgotten` attempts, whose nodes are unknown. */
 function possiblyMissing(forgotten: number, parts: readonly OutputPart[], unreached: readonly string[]): OutputPart[] {
   const found = new Set(parts.map(({ attempt }) => attempt));
   let attempt = forgotten;

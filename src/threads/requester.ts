@@ -8,12 +8,12 @@ export function actorOf({ number = 0, principal, via, from }: ChangeOrigin, node
   return { number, principal, via, from, node };
 }
 
-/** A key is scoped to its principal and route (H11), and stored as a fixed-length hash. */
+/** Scopes an idempotency key to its principal and route (H11), and hashes it to a fixed length for storage. */
 export function keyOf(origin: ChangeOrigin): KeyUse | undefined {
   if (origin.key === undefined) return undefined;
   const scope = hash("sha256", JSON.stringify([origin.number || origin.principal, origin.route, origin.key]));
   const key = { scope, bodyHash: origin.bodyHash ?? "" };
   if (!origin.number) return key;
-  // Also scope the key by name, because renewing a token changes its number. `via` tells one user's tokens apart.
+  // Also scope the key by the caller's name, since renewing a token changes `origin.number`. `via` distinguishes a user's tokens.
   return { ...key, nameScope: hash("sha256", JSON.stringify([origin.principal, origin.via, origin.route, origin.key])) };
 }

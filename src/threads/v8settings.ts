@@ -1,5 +1,5 @@
 // V8 tuning for a standalone node (docs/decisions/0027). The flags are set only after startup, because they make V8 reject Node's built-in
-// code cache, which delayed the first response by 20 to 30 ms.
+// code cache. Setting them earlier delayed the first response by 20 to 30 ms.
 
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
@@ -11,8 +11,8 @@ export function letHeapGrow(): void {
 }
 
 /**
- * Call this before a thread starts working. V8 optimizes on the assumption that no buffer is ever detached, and discards that code when one
- * is. That would otherwise happen at the first checkpoint, under heavy load.
+ * Detaches a dummy buffer. Call this before a thread starts working. V8's optimized code assumes that no buffer is ever detached, and is
+ * discarded the first time one is. Without this call, that would happen at the first checkpoint, under heavy load.
  */
 export function expectDetachedBuffers(): void {
   new ArrayBuffer(1).transfer(0);
@@ -20,10 +20,10 @@ export function expectDetachedBuffers(): void {
 
 type Collect = (options: { readonly type: "major"; readonly execution: "sync"; readonly flavor: "last-resort" }) => void;
 
-/** How often to try setting --expose-gc. The flag is process-wide, so the other thread may clear it before it is used. */
+/** How many times to try setting --expose-gc. The flag is process-wide, so the other thread may clear it before we use it. */
 const EXPOSE_TRIES = 3;
 
-/** Runs a "last-resort" collection in this thread. After any other kind, V8 keeps the pages that it has freed. */
+/** Runs a "last-resort" garbage collection in this thread, because that is the only kind after which V8 releases freed pages. */
 export function collectGarbage(): void {
   let collect: Collect | undefined;
   for (let tries = 0; collect === undefined && tries < EXPOSE_TRIES; tries++) {

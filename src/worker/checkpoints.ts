@@ -1,6 +1,6 @@
 // Sends an attempt's checkpoints to the log, at most one per second. If several are saved in between, the newest wins.
-// (C2) If possible, the last checkpoint is committed before a failure is reported, so the next attempt resumes from it.
-// (C3) Failing to save a checkpoint doesn't stop the attempt. Its output gets a single warning.
+// (C2) If possible, the last checkpoint is committed before a failure is reported, so the next attempt resumes from that checkpoint.
+// (C3) If checkpoints can't be saved, the attempt continues, and a single warning is added to its output.
 
 import { PawlError, messageOf } from "../base/errors.ts";
 import type { SavedProgress } from "../jobs/about.ts";

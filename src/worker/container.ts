@@ -1,7 +1,7 @@
 // Runs a "container" job on the local Docker or Podman, from creating the container to removing it.
-// (D1) A container has no capabilities, no host network, a process limit, and only the mounts that payload.ts allows.
-// (D2) No container outlives its attempt: TERM on abort, KILL after limits.killGraceMs, and the attempt ends only after removal.
-// (D3) Output is attached before the container starts, and the engine never writes it to disk.
+// (D1) A container has a process limit, no capabilities, no host network, and only the mounts that payload.ts allows.
+// (D2) An attempt ends only after its container is removed. On abort, the container gets SIGTERM, then SIGKILL after limits.killGraceMs.
+// (D3) Pawl attaches to the container's output before starting it, and the engine never writes that output to disk.
 
 import type { System } from "../system.ts";
 import { messageOf } from "../base/errors.ts";

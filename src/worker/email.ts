@@ -1,8 +1,8 @@
 // Sends an "email" job's message through the node's configured mail server.
 // - Nodemailer is loaded lazily: it costs 20 MB and 250 ms, and most nodes send no mail.
 // - The operator chooses the server, so the address ranges blocked for http jobs don't apply.
-// (L3) An attempt succeeds once the server accepts the message for all recipients. A retry goes only to those who don't have it yet.
-// (L4) An alert also succeeds if some recipients have it and the rest are permanently rejected. Failing would resend it to everyone.
+// (L3) An attempt succeeds once the server accepts the message for all recipients. A retry goes only to the remaining recipients.
+// (L4) An alert also succeeds if some recipients are accepted and the rest permanently rejected, since a failed alert is resent to all.
 
 import { addAbortListener } from "node:events";
 import { hostname } from "node:os";

@@ -126,8 +126,8 @@ function judgeJoin(join: Run, before: Run | undefined, branches: readonly (reado
 }
 
 /**
- * Whether the branch run `end` can satisfy `join`. A join remembers only a branch's latest runs, so if the branch is far ahead, the oldest
- * remembered run stands in for the forgotten ones (docs/chains.md).
+ * Whether `end`, a run of one branch, can count as an input of the run `join`. A join job remembers only the latest runs of each branch, so
+ * if a branch is far ahead, its oldest remembered run stands in for the forgotten ones (docs/chains.md).
  */
 function countsFor(end: Run, join: Run, branch: readonly Run[]): boolean {
   if (end.after < join.to) return true;
@@ -136,8 +136,8 @@ function countsFor(end: Run, join: Run, branch: readonly Run[]): boolean {
 }
 
 /**
- * Checks that the join ran for the newest run that both branches completed. Runs with and without `for_run` never match, so a branch's
- * first run after an upgrade is assumed to cover only its own upstream run.
+ * Checks that the join job ran for the newest run of the chain that both branches completed. A run with `for_run` never matches a run from
+ * before the upgrade that added the field. So a branch's first run after the upgrade is assumed to cover only its own upstream run.
  */
 function judgeLastJoin(joins: readonly Run[], branches: readonly (readonly Run[])[]): Finding[] {
   const spans = branches.map((runs) =>
@@ -171,9 +171,9 @@ function judgeVisits(run: Run, visits: readonly Visit[]): Finding[] {
 }
 
 /**
- * Checks the concurrency key's limits. An attempt that completed its execution held the key from its start until after the mock responded.
- * So it overlapped every attempt that has a newer token and reached the mock before that response. Attempts that didn't complete prove
- * nothing, since they may have been abandoned.
+ * Checks the concurrency key's limits. An attempt that completed its execution held the key from its start until after the mock server
+ * responded. It therefore overlapped every attempt that started later (has a newer token) and reached the mock before that response.
+ * Attempts that didn't complete prove nothing, since they may have been abandoned.
  */
 export function judgeKey({ executions, visits }: FeatureEvidence): Finding[] {
   const completed = executions.filter(({ job_id: id, status }) => Object.hasOwn(keyLimits, id) && status === "completed");

@@ -139,8 +139,8 @@ export class Features {
   }
 
   /**
-   * The keyed jobs want more runs than their concurrency key allows, and use `overlap: queue` so that no backlog builds up. The broken job
-   * produces more failures than an alert message can list.
+   * The jobs that share a concurrency key are due more often than the key lets them run. They use `overlap: queue` so that no backlog
+   * builds up. The broken job produces more failures than an alert message can list.
    */
   private recurringJobs(): NewJob[] {
     const schedule = { every: "PT1S" };

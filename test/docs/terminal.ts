@@ -1,6 +1,6 @@
 // Simulates the terminal of someone following the manual. Machines are isolated Linux namespaces, which test/docs/setups/ prepares for each
-// page. The user is either anna on an empty machine, or root on a cluster's admin machine. `npm`, `sudo`, `crontab`, `ssh` and `scp` are
-// stubs.
+// page. Commands run either as the user "anna" on an empty machine, or as root on a cluster's admin machine. `npm`, `sudo`, `crontab`,
+// `ssh` and `scp` are stubs.
 
 import assert from "node:assert/strict";
 import { chmodSync, copyFileSync, cpSync, existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";

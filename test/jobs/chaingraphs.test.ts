@@ -1,5 +1,5 @@
-// Runs random dependency graphs against the simulator's checker. Leaving out the cluster makes time for many more graphs. Covers slow
-// branches, failures, manual runs, pauses and a replica that keeps restarting. PAWL_SEED replays one graph.
+// Runs random dependency graphs against the simulator's checker. No cluster is simulated, which leaves time for many more graphs. Covers
+// slow branches, failures, manual runs, pauses and a replica that keeps restarting. PAWL_SEED replays one graph.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -93,8 +93,8 @@ export class ChainPlay {
   }
 
   /**
-   * Runs the job and returns which runs of the chain's first job it covered, or "waits" if it isn't due. For example, "3: 2-3 3" means that
-   * the job covered run 3, while one of its upstream runs covered runs 2-3 and the other covered run 3.
+   * Runs the job, or returns "waits" if it isn't due. The result says which runs of the chain's root job were covered. For example, "3: 2-3
+   * 3" means that this job covered root run 3, while its two upstream jobs covered root runs 2-3 and root run 3.
    */
   report(jobId = "report"): string {
     if (!this.isDue(jobId)) return "waits";

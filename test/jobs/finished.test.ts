@@ -1,5 +1,5 @@
-// Tests that callers can't distinguish a finished one-off job from an archived one. The reference model is a replica whose results carry no
-// job ids, so it archives each job as soon as the job ends.
+// Tests that callers can't distinguish a finished one-off job from an archived one. The reference model is a replica that archives each job
+// as soon as the job ends. The test forces this by giving that replica results without job ids.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,6 +1,6 @@
-// `npm run monitoring`: a real Prometheus scrapes three real nodes. Every panel of the dashboard must return data, no rule may fire while
-// the cluster is healthy, and then each must fire for a real cause. It takes three minutes, so it isn't part of `npm run test:all`.
-// It needs Linux, prometheus, promtool and iproute2, and runs in network and mount namespaces of its own.
+// `npm run monitoring`: a real Prometheus scrapes three real nodes. Every dashboard panel must return data. Each alert rule must stay quiet
+// while the cluster is healthy, and then fire on a real fault. The test takes three minutes, so it isn't part of `npm run test:all`. It
+// needs Linux, prometheus, promtool and iproute2, and runs in network and mount namespaces of its own.
 
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";

@@ -1,5 +1,5 @@
-// Tests stored run times when the time zone data changes: once with a new Node.js, or repeatedly during a rolling upgrade. Two fixed-offset
-// zones simulate the old and new data. PAWL_SEED picks another seed.
+// Tests stored run times when the time zone data changes. The data may change once, with a new Node.js, or repeatedly during a rolling
+// upgrade. Two fixed-offset zones simulate the old and new data. PAWL_SEED picks another seed.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,6 +1,6 @@
-// Deliberate corrections to responses that a release got wrong. All other responses may only gain fields.
-// `call` is the name that the failing test prints. `at` is the path in the response, such as ["body", "retry", "max_delay"], or [] for all
-// of it. `now` is the value that the tests expect from now on, or undefined if it was removed. `why` says what was wrong.
+// Deliberate corrections to responses that a release got wrong. All other responses may only gain fields. `call` is the name that the
+// failing test prints. `at` is a path in the response, such as ["body", "retry", "max_delay"], or [] for the whole response. `now` is the
+// value that the tests expect from now on, or undefined if the field was removed. `why` says what was wrong.
 
 export type Corrected = {
   readonly call: string;

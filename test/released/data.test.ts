@@ -1,5 +1,5 @@
-// Opens data written by each release: a single node killed mid-work, the same data years later, and the only survivor of three members. The
-// result must match what the release itself returned for that data (see make.ts).
+// Opens data written by each release, in three cases: a single node that was killed mid-work, the same node years later, and the only
+// survivor of three members. The responses must match what the release itself returned for that data (see make.ts).
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

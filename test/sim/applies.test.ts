@@ -1,8 +1,8 @@
-// Races several `pawl apply` runs under one name in a simulated cluster with faults. Each change reaches a random node after a delay, and
-// no client gives up.
-// I22: an apply begins only on the version that it was planned against, only the newest apply changes a job, and a job exists exactly when
-// its managed row does. So if a replacement is refused, or lost in a failover, the old job remains. A successful replacement keeps the
-// job's skips, mute and run count.
+// Races several `pawl apply` runs on the same managed set in a simulated cluster with faults. Each change reaches a random node after a
+// delay, and no client gives up.
+// I22: an apply begins only if the set still has the version that the apply was planned against. Only the newest apply changes a job, and a
+// job exists if and only if the set has a row for it. So if a job's replacement is refused, or lost in a failover, the old job remains. A
+// successful replacement keeps the job's skips, mute setting and run count.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,5 +1,5 @@
-// Checks that `why` gives the right cause for each scheduled time (H23). The oracle reports outcomes as they happen, and calculates the
-// times that fell during a pause, before the job's creation or after its deletion.
+// Checks that `pawl why` gives the right cause for each scheduled time (H23). The simulator's oracle supplies the expected causes: it
+// reports outcomes as they happen, and calculates which times fell during a pause, before the job's creation or after its deletion.
 
 import { fullHistory } from "../../src/api/why/past-state.ts";
 import { causeAt, searchRange } from "../../src/api/why/cause.ts";

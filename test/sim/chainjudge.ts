@@ -1,8 +1,8 @@
 // Checks the invariants of a chain with one root job (I17), using only the log's events and the graph:
 // - All of a run's upstream runs stem from the same run of the root job.
-// - A join runs once for the newest root run that its upstream jobs share, and never for an older one afterwards.
-// - A busy job catches up on the runs that it skipped.
-// - After every entry, each job that could run is due.
+// - A job with several upstream jobs runs once for the newest root run that they have all covered, and never goes back to an older one.
+// - A job catches up on the runs that it skipped while it was busy.
+// - After every log entry, each job that could run is due.
 
 import { KEPT } from "../../src/jobs/about.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";

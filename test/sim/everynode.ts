@@ -1,7 +1,7 @@
 // Drives every-node jobs in a simulated cluster, and checks their invariants (H26) from the reference state's events.
-// I23: each scheduled time has at most one run or missed run per node, and exactly one if the node was up or is a member that has been up
-// before. A copy starts only on its node, and has its parent's definition after every entry.
-// I24: an at-boot job is due once for each boot of a worker, and never for a process restart.
+// I23: a node has at most one record (run or missed) for each scheduled time. It must have one if it was up at that time, or if it is a
+// member that had been up earlier. A job's per-node copy starts only on its own node, and has the job's definition after every entry.
+// I24: an at-boot job is due once each time a worker's machine boots, and never when only the process restarts.
 
 import { copyId, nodeTag, splitCopyId } from "../../src/definition/copies.ts";
 import type { JobSpec } from "../../src/definition/spec.ts";

@@ -1,5 +1,5 @@
-// Tests raising the job limit in a simulated cluster (H2c): members that block it, nodes that stop for lack of capacity, and faults. The
-// random simulations also give nodes different capacities, and check the limit after each entry.
+// Tests raising the job limit in a simulated cluster (H2c). Covers members that block the increase, nodes that stop for lack of capacity,
+// and faults. The random simulations also give nodes different capacities, and check the limit after each entry.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,6 +1,7 @@
-// Skips, triggers, pauses and redrives two jobs through random nodes of a simulated cluster, and checks:
-// I25: a run is recorded as skipped on request if and only if the log has a skip for it. That record is never merged into a range.
-// I26: an after-end job isn't scheduled while a run is live. Otherwise it is due exactly one interval after its timer last restarted.
+// Sends skip, trigger, pause and redrive requests for two jobs to random nodes of a simulated cluster, and checks:
+// I25: a run is recorded as "skipped on request" if and only if the log has a skip for it. That record is never merged with others.
+// I26: a job with an after-end schedule has no due time while it has a live run. At all other times, it is due exactly one interval after
+// its timer last restarted.
 
 import type { ClassSpec, JobSpec, WhenSpec } from "../../src/definition/spec.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";

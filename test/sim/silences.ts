@@ -1,5 +1,5 @@
-// Checks that attempts which never reached an unreachable worker are reassigned quickly, while those it is already running get more time
-// (H6m). Only attempts sent by the current leader are checked, because it can't know whether earlier ones arrived.
+// Checks that when a worker becomes unreachable, attempts that it never received are reassigned quickly, while its running attempts get
+// more time (H6m). Only attempts sent by the current leader are checked, since a leader can't know whether its predecessor's arrived.
 
 import { limits } from "../../src/limits.ts";
 import { demand } from "./oracle.ts";

@@ -1,6 +1,6 @@
-// Simulates connections between nodes opening, closing and failing, and feeds that to the real `ExitWatch`. network.ts carries the frames.
-// (I19) A node requests pre-votes before the election timeout only if it has its own evidence that the leader exited. Either the process is
-//       dead, or all its connections have closed and its address refuses new ones.
+// Simulates how connections between nodes open, close and fail, and reports this to the real `ExitWatch`. network.ts carries the frames.
+// (I19) A node requests pre-votes before the election timeout only if it has its own evidence that the leader exited. Either the leader's
+//       process is dead, or all connections to the leader have closed and new ones are refused.
 
 import { limits } from "../../src/limits.ts";
 import { ExitWatch } from "../../src/net/exits.ts";

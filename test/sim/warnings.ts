@@ -1,5 +1,5 @@
 // Checks I27: despite resends and failovers, a completed run has a warning if and only if its last attempt warned, and an attempt that gave
-// up is never retried. An attempt's fencing token decides whether it warns or gives up, so no random number is consumed.
+// up is never retried. Whether an attempt warns or gives up is derived from its fencing token, to leave the random sequence unchanged.
 
 import type { HistoryRow } from "../../src/jobs/history.ts";
 import { lastErrorOf } from "../../src/jobs/apply/messages.ts";

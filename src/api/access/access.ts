@@ -1,6 +1,6 @@
 // Entry point for access control: authentication, authorization, and the user, token and login routes.
-// (D1) Before reading the body, the main thread checks that the caller has the permission somewhere. The core checks the namespace, against
-//      the same state that the change or query uses.
+// (D1) Before reading a request's body, the main thread checks that the caller has the required permission in at least one namespace. The
+//      core then checks the specific namespace, against the same state that the change or query uses.
 // (D2) A change with an Idempotency-Key always reaches the core, so a retry gets its original response even if the caller has since lost
 //      the permission.
 

@@ -1,6 +1,6 @@
-// Writes an audit record before membership, leadership, clock and backup actions. Unlike log commands, they don't create their own.
+// Writes an audit record before membership, leadership, clock and backup actions, which, unlike log commands, aren't audited otherwise.
 // (R1) If an older member doesn't support audit records, the action runs without one.
-// (R2) An admin's backup doesn't wait for a quorum, since losing quorum may be the reason for it. The node logs it instead.
+// (R2) An admin may need a backup because quorum is lost, so the backup doesn't wait for a quorum. The node logs it locally instead.
 
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";

@@ -1,6 +1,6 @@
-// Per-node backoff after wrong passwords or codes, tracked both per address and per name and address.
+// Per-node backoff after wrong passwords or codes. Failures are counted per source: an address, or a user name paired with an address.
 // - An attempt counts as failed until it succeeds, so concurrent attempts can't bypass the limit.
-// (B2) When there are too many sources, the least recently seen is evicted.
+// (B2) When there are too many sources, the least recently seen source is evicted.
 
 import { isIPv6 } from "node:net";
 import { limits } from "../../limits.ts";

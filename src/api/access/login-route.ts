@@ -1,6 +1,6 @@
-// Logs a caller in with a name and password, a one-time code and a new password, the admin token, or a `pawl dashboard` link.
-// (I1) Wrong names, wrong passwords and used codes get the same response after the same amount of work.
-// (I2) The log entry that sets the password also consumes the code, so only one of two concurrent uses succeeds.
+// The login route. Accepts a name and password; a one-time code and a new password; the admin token; or a `pawl dashboard` link.
+// (I1) A wrong name, a wrong password and an already used code all get the same response after the same amount of work.
+// (I2) The log entry that sets the password also consumes the code, so if two requests use the same code, only one succeeds.
 
 import { PawlError } from "../../base/errors.ts";
 import type { Principal, PrincipalFields } from "../../jobs/tables/principals.ts";

@@ -1,7 +1,7 @@
 // Stateless login tokens that hold an identity, an expiry and a signature. They aren't stored, so issuing one needs no log write.
-// (L1) A login is valid until the user's row revokes it. A new password revokes all logins, and a logout revokes one.
+// (L1) Revocations are recorded in the user's row. A new password revokes all of the user's logins, and a logout revokes only one.
 // (L2) A browser login works only as a cookie, and a CLI login only as a bearer token.
-// (L3) A session created from another credential never outlives it.
+// (L3) A session created from another credential never outlives that credential.
 
 import { randomBytes } from "node:crypto";
 import type { LoginState } from "../../jobs/loginstate.ts";

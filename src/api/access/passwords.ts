@@ -1,8 +1,8 @@
-// Validates, hashes and verifies passwords. The queue is bounded, and excess requests are rejected immediately.
+// Validates, hashes and verifies passwords. Requests wait in a bounded queue, and are rejected immediately if it is full.
 // - Each scrypt hash is stored with its own salt and cost, so a later release can raise the cost.
-// (S2) An unknown name costs the same work, so neither the response nor its timing reveals which users exist.
-// (S4) A lone password is hashed promptly, even on a busy machine. If others are waiting, it gets only idle CPU time, so guessing can't
-//      delay jobs, but it is promoted after a few seconds. New passwords aren't guesses, so they always get priority.
+// (S2) An unknown user name takes as much work as a known one, so neither the response nor its timing reveals which users exist.
+// (S4) If the queue is empty, a password is hashed promptly, even on a busy machine. Otherwise it gets only idle CPU time for the first few
+//      seconds, so that guessing can't delay jobs. A password that is being set isn't a guess, so it always gets priority.
 
 import { randomBytes, timingSafeEqual } from "node:crypto";
 import type { Worker } from "node:worker_threads";

@@ -1,7 +1,7 @@
-// Sends changes to users and tokens to the core.
+// Asks the core to change users and tokens.
 // (R1) The main thread sees only locally applied rows, so it waits for the node to catch up before and after each change.
-// (R2) The main thread authorizes self-service changes: a user's own password, logins, and tokens within their rights. The core would
-//      require the permission to grant rights, which the user may lack.
+// (R2) Users may manage their own password, logins and tokens, within their existing rights. The main thread authorizes these changes
+//      itself, because the core would require the permission to grant rights, which the user may lack.
 
 import { PawlError } from "../../base/errors.ts";
 import type { Principal, PrincipalFields } from "../../jobs/tables/principals.ts";

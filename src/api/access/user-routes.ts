@@ -1,6 +1,6 @@
 // Routes for managing users, their grants and their password reset codes.
-// (U1) A namespace admin sees only the users and grants in their namespaces. They can't change a user who has other grants, because
-//      resetting that user's password would give them those grants too.
+// (U1) A namespace admin sees only the users and grants in the admin's namespaces, and can't change a user who also has grants elsewhere.
+//      Otherwise the admin could gain those grants by resetting that user's password.
 
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";

@@ -1,6 +1,6 @@
-// Caches responses for callers that send `Cache-Control: max-age`, such as polling pages, so identical requests query the core once.
-// (S2) Only routes marked `isShared` are cached. Their responses depend on the URL and the caller's rights, so the key includes the caller
-//      and their rights. Authentication and permission checks run first (registry.ts, A12).
+// Caches responses for callers that send `Cache-Control: max-age`, such as pages that poll, so identical requests query the core once.
+// (S2) Only routes marked `isShared` are cached. A response depends on the URL and on who is asking, so the cache key includes the caller's
+//      identity and rights. Authentication and permission checks run before the cache lookup (registry.ts, A12).
 // - The cache is limited by total bytes, because one page of jobs with recent runs can take several hundred kilobytes.
 
 import { Kept } from "../../base/kept.ts";

@@ -1,7 +1,7 @@
 // Merges a job update with the current job: omitted fields keep their values, and null resets a field. Works on the JSON that GET returns
 // and loads no schemas, so the CLI can use it too.
-// (M1) An object that sets all its fields doesn't depend on the current job. Nor does a schedule of a different kind, except for the
-//      options that all recurring schedules share.
+// (M1) If the update sets every field of a nested object, that object inherits nothing from the current job. If the update changes the kind
+//      of schedule, the new schedule inherits only the options that all recurring schedules share.
 // - Labels and payload have user-defined keys, so they are replaced rather than merged.
 
 import { parseDuration } from "../../base/time.ts";

@@ -1,5 +1,5 @@
 // Lets the output of GET, `pawl job get --json` or `pawl job ls --json` be sent back as a new job or an update.
-// (A16) This applies only to bodies that look like a response. In any other body, response-only fields are rejected.
+// (A16) Response-only fields are tolerated if the request body looks like such output. In any other body, they are rejected.
 
 import { PawlError } from "../../base/errors.ts";
 import { definitionOf, stateFields, unusedFields } from "../../client/definition.ts";

@@ -1,5 +1,5 @@
 // Maps a verified OIDC identity to a user. Users are looked up by issuer and subject, never by name, so nobody can take over an account by
-// choosing a name. The user's row lists only mapped groups, and is written only when they change.
+// choosing a name. The user's row lists only the groups that are mapped to roles, and is rewritten only when that list changes.
 
 import { PawlError } from "../../base/errors.ts";
 import { groupGrantsIn, rowNameOfGroup } from "../../jobs/companygroups.ts";

@@ -1,5 +1,5 @@
-// Holds the state of logins in progress. Nodes don't store it: it is encrypted with a cluster-wide key and kept by the CLI or in a cookie.
-// A browser can finish only a login that it started, which prevents login CSRF.
+// Encrypts the state of a login in progress with a cluster-wide key, so that the CLI or a browser cookie can hold it and nodes store
+// nothing. A browser can finish only a login that it started, which prevents login CSRF.
 
 import { createCipheriv, createDecipheriv, randomBytes } from "node:crypto";
 import { limits } from "../../limits.ts";

@@ -1,5 +1,5 @@
-// The OIDC client. The provider's tokens never leave this file, nor do library errors, which may contain them. Metadata and keys are
-// refetched for each step, so rotated keys work immediately and a browser is never sent to a provider that is down.
+// The OIDC client. The provider's tokens never leave this file, nor do library errors, which may contain tokens. Metadata and keys are
+// refetched at each login step, so rotated keys work immediately and a browser is never sent to a provider that is down.
 
 import * as oidc from "openid-client";
 import { OIDC_REDIRECT_PATH, type CompanySettings } from "../../base/oidc.ts";

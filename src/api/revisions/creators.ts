@@ -7,8 +7,8 @@ import { limits } from "../../limits.ts";
 const BATCH = /^\d+ jobs$/;
 
 /**
- * Finds the creator among the audit records of the minute in which the job was created. A candidate either submitted a batch at that exact
- * instant, or had reached the per-minute limit on individual records. Returns undefined unless there is exactly one.
+ * Infers who created a job from the audit records of that minute. A caller is a candidate if it submitted a batch at `createdAtMs`, or had
+ * reached the per-minute limit on individual audit records. Returns undefined unless there is exactly one candidate.
  */
 export function onlyCreator(records: readonly StoredAuditRecord[], createdAtMs: number, namespace: string): string | undefined {
   const candidates = new Set<string>();

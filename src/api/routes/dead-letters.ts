@@ -1,6 +1,6 @@
 // Routes to list, redrive and dismiss dead letters: jobs whose latest execution failed with no retries left.
-// (D1) A bulk redrive handles each job at most once, even if it is retried with the same Idempotency-Key. So if the cluster stops accepting
-//      changes, the whole request can fail early and be sent again safely.
+// (D1) A bulk redrive handles each job at most once, even if the request is retried with the same Idempotency-Key. So if the cluster stops
+//      accepting changes partway through, the request can simply fail, and the caller can safely resend it.
 
 import { forEachLimited } from "../../base/concurrency.ts";
 import { PawlError } from "../../base/errors.ts";

@@ -1,7 +1,7 @@
-// Streams an execution's output as server-sent events: `output` for each chunk, then `end` with the final status. It polls the attempt's
-// node for all stored output, which every release supports.
+// Streams an execution's output as server-sent events: `output` for each chunk, then `end` with the final status. Each poll asks the
+// attempt's node for all of the stored output, because every release supports that request.
 // - Polling pauses for a slow reader, and slows down as the output grows.
-// - The status is read before the output, so a finished execution's output is complete.
+// - The status is read before the output, so if the status says that the execution has finished, the output is complete.
 // (F3) If a retry moves to another node, the previous node is polled too, because its last output explains the failure.
 
 import { Readable } from "node:stream";

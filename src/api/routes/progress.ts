@@ -1,6 +1,6 @@
 // Checkpoint and heartbeat routes for work that runs outside Pawl, such as the target of an http job.
-// - Only the latest attempt may report. An older one gets an error telling it to stop.
-// (P2) A lagging node never tells an attempt to stop: it checks with the leader first.
+// - Only the latest attempt may report. An older attempt gets an error telling it to stop.
+// (P2) A node's state may be out of date, so the node checks with the leader before telling an attempt to stop.
 
 import { PawlError } from "../../base/errors.ts";
 import { parseToken } from "../../base/token.ts";

@@ -1,7 +1,7 @@
-// Handles PUT /jobs/{job_id}: merges the update with the current job, and sends it with the revision it is based on.
-// (U1) The leader rejects the update if the job has changed since. Unless the caller set a precondition, it is retried a few times.
-// (U2) Before returning an error that depends on the job's current state, look up the Idempotency-Key. A request that already succeeded
-//      gets its original response, whatever has happened to the job since (H11a).
+// Handles PUT /jobs/{job_id}: merges the update with the current job, and sends the leader the result and the revision that was read.
+// (U1) The leader rejects the update if that revision is outdated. The route retries a few times, unless the caller set a precondition.
+// (U2) Before returning an error that depends on the job's current state, the route looks up the Idempotency-Key. A request that already
+//      succeeded gets its original response, whatever has happened to the job since (H11a).
 
 import { PawlError } from "../../base/errors.ts";
 import type { ChangeOrigin, JobVersion, JobView } from "../../jobs/views.ts";

@@ -1,6 +1,6 @@
 // Pure functions that explain why a job did or didn't run at a given time, or isn't running now. The first matching cause wins.
-// (W1) If a due time has an outcome or is waiting for something, that is the explanation. Otherwise the job didn't exist, was paused or
-//      wasn't due. Every other due time has a record for as long as history is retained.
+// (W1) If the run for that time has ended or is waiting, its outcome or its reason for waiting is the explanation. Every due time leaves a
+//      record while history is retained, so if there is no such run, the job didn't exist, was paused or wasn't due.
 
 import { hashText } from "../../base/checksum.ts";
 import { isTimed } from "../../definition/spec.ts";

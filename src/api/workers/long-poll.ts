@@ -1,5 +1,5 @@
-// Handles the long polls of HTTP workers: forwards each call to the core and waits for its reply. Output and checkpoints are stored before
-// the call's results are forwarded, and only for the worker's own attempts.
+// Handles the long polls of HTTP workers: forwards each call to the core and waits for the reply. A call's output and checkpoints are
+// stored before its results are forwarded. A worker can store output and checkpoints only for its own attempts.
 
 import { PawlError, assert, messageOf } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";

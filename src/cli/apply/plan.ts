@@ -1,5 +1,6 @@
-// Builds an apply's plan. The server compares individual items, and this adds the checks that need all the files: removed items, dependents
-// of replaced jobs, and dangling references. The set's version is read first, so the cluster detects any concurrent apply (H25a).
+// Builds the plan for `pawl apply`. The server compares items one by one; this module adds the checks that need all the files, looking for
+// removed items, dependents of replaced jobs, and dangling references. The version of the managed set is read before planning, so that the
+// cluster can detect a concurrent apply (H25a).
 
 import { PawlError } from "../../base/errors.ts";
 import type { AppliedName, Client, PlannedItem } from "../../client/index.ts";

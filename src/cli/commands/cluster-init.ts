@@ -1,5 +1,5 @@
 // `pawl cluster init`: creates or updates a cluster's folders, and prints the next steps.
-// (I1) Reusing a known cluster's name, address or folder never creates a second cluster, from any working directory.
+// (I1) Reusing a known cluster's name, address or folder never creates a second cluster, no matter where the command is run.
 
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { isIPv6 } from "node:net";

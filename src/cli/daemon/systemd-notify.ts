@@ -1,7 +1,7 @@
-// Sends ready, watchdog and stopping notifications to systemd. Node has no Unix datagram sockets, so this runs `systemd-notify`, which
-// costs 15 ms of CPU time every 40 s with our unit.
+// Sends the "ready", "watchdog" and "stopping" notifications to systemd. Node has no Unix datagram sockets, so this module runs
+// `systemd-notify`. With Pawl's unit file, that costs 15 ms of CPU time every 40 s.
 // (D1) Does nothing unless NOTIFY_SOCKET is set.
-// (D2) Watchdog pings are sent only while both the core and main threads are responsive. Otherwise systemd restarts the node.
+// (D2) Watchdog pings are sent only while both the core and main threads are responsive. If the pings stop, systemd restarts the node.
 
 import { execFile } from "node:child_process";
 import { PawlError } from "../../base/errors.ts";

@@ -1,6 +1,6 @@
 // Detects whether a command is connected to the user's own `pawl dev`, and watches for that `pawl dev` to exit.
-// (B1) Both the servers and the admin token must match a running `pawl dev`. Another cluster could be using the same ports, but wouldn't
-//      accept the token.
+// (B1) The command's server addresses and admin token must match those of a running `pawl dev`. Addresses alone aren't enough: another
+//      cluster could be using the same ports, but it wouldn't accept the token.
 
 import { dirname } from "node:path";
 import { PawlError } from "../../base/errors.ts";

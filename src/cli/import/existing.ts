@@ -1,4 +1,4 @@
-// Handles imported lines whose job already exists. An identical job is skipped, and a different one changes only with --update.
+// Handles imported lines whose job already exists. If the line matches the job, it is skipped. Otherwise, applying it requires --update.
 // (E2) If several lines have the same job id, the last one wins, as if they had been sent one by one.
 
 import { checkNotWidened } from "../../api/access/new-jobs.ts";

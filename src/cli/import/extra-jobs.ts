@@ -1,5 +1,5 @@
-// Reports jobs that are in the cluster but not in the file, since --update leaves them running. Imported jobs aren't marked, so the file's
-// former jobs are guessed by namespace, and for a crontab or timer also by prefix, type and placement.
+// Reports jobs that were removed from an import file, since --update leaves them running. Jobs don't record which file they came from, so
+// this module guesses from their namespace. For a crontab or timer, it also compares id prefix, type and placement.
 
 import { typeable } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";

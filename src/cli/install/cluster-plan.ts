@@ -1,5 +1,5 @@
 // Edits the cluster plan of `pawl cluster init` and generates settings files from it.
-// (P1) Adding, moving or removing a machine doesn't change the other machines' files, so reinstalling them causes no restart.
+// (P1) Adding, moving or removing a machine doesn't change the other machines' files, so a reinstall doesn't restart their nodes.
 
 import { isIP } from "node:net";
 import { formatAddress } from "../../base/address.ts";

@@ -1,5 +1,5 @@
-// Recognizes a cron expression that was typed without quotes, even after the shell has replaced each * with file names.
-// It is refused rather than repaired: the same line means something else in another folder, and some shells don't run it at all.
+// Recognizes a cron expression that was typed without quotes, even after the shell has replaced each * with file names. The command is
+// rejected rather than repaired, because it would expand differently in another folder, and some shells wouldn't run it at all.
 
 import { readdirSync } from "node:fs";
 import { PawlError } from "../../base/errors.ts";

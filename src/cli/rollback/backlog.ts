@@ -1,5 +1,5 @@
-// The backlog file that `pawl cluster pause --save` writes: the work a paused cluster had yet to do. During a pause, a job's `next_run`
-// stays at its earliest due time that hasn't run, so pending work is identified without comparing clocks.
+// The backlog file that `pawl cluster pause --save` writes. It lists the work that the paused cluster has yet to do. During a pause, a
+// job's `next_run` stays at the due time of its first pending run, so pending work can be identified without comparing clocks.
 
 import { readFileSync } from "node:fs";
 import { isObject } from "../../base/values.ts";

@@ -1,6 +1,6 @@
-// `pawl cluster resume --from`: a restored cluster takes over the backlog of the cluster that it replaces (decision 0087).
-// It uses only routes that older releases have, because the restored cluster may run one.
-// (T1) Whatever in the backup would repeat work is cancelled or paused before anything can start.
+// `pawl cluster resume --from`: a restored cluster takes over the backlog of the cluster that it replaces (decision 0087). The restored
+// cluster may be running an older release, so the command uses only routes that older releases have.
+// (T1) Before any run can start, the command cancels or pauses everything in the backup that would repeat the old cluster's work.
 
 import { forEachLimited } from "../../base/concurrency.ts";
 import { PawlError } from "../../base/errors.ts";

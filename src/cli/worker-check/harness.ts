@@ -1,5 +1,5 @@
 // The harness for one `pawl worker check` case. It runs the user's worker behind a relay that spreads calls across the members and can drop
-// them. The relay tags each call, so cases share a cluster but never a job.
+// calls. The relay tags the worker with the case's name, so cases that share a cluster never get each other's jobs.
 
 import { spawn } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";

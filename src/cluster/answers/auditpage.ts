@@ -44,7 +44,7 @@ async function minuteUpTo(cold: ColdPages, book: Book, last: number, atMs: numbe
   return hasStart && hasEnd ? records.filter(({ at }) => Date.parse(at) <= atMs).reverse() : [];
 }
 
-/** Binary search by record number. Records are only roughly in time order, so out-of-order ones may be missed. */
+/** Binary-searches for the first record at or after `sinceMs`. Records are only roughly in time order, so a few may be missed. */
 async function firstSince(cold: ColdPages, book: Book, last: number, sinceMs: number): Promise<number> {
   let [low, high] = [Math.max(1, last - limits.auditRecordsMax), last + 1];
   while (low < high) {

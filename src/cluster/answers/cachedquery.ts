@@ -1,4 +1,4 @@
-// Caches an expensive query for a multiple of the time it took, so recomputing it uses only a small share of the core thread.
+// Caches an expensive query's result. The slower the query, the longer it is cached, so it uses only a small share of the core thread.
 
 import type { System } from "../../system.ts";
 

@@ -1,5 +1,5 @@
-// Finds the times that a backfill would run: the job's current schedule over a past range, minus times that have a completed or live
-// execution or are currently due. A range older than the retained history is rejected, since it's unknown which times ran.
+// Finds the due times that a backfill would run: those of the job's current schedule in a past range, except any that are currently due or
+// have a completed or live execution. A range older than the retained history is rejected, since there is no record of what ran.
 
 import { DAY_MS } from "../../base/duration.ts";
 import { PawlError } from "../../base/errors.ts";
@@ -80,7 +80,7 @@ async function coveredTimes(
   return ran;
 }
 
-/** Returns the oldest missing times, and a capped total count. */
+/** Returns the oldest due times that still need a run, and counts all such times up to a limit. */
 async function missingTimes(
   schedule: DueTimes,
   slices: Slices,

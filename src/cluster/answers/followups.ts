@@ -78,7 +78,7 @@ export class FollowUps {
     return [...groups.values()].sort((a, b) => b.count - a.count).slice(0, limits.errorGroupsMax);
   }
 
-  /** Calls `take` for each match after the given id, until it returns false. Returns the next cursor, or undefined at the end. */
+  /** Calls `take` for each match after the given id, until `take` returns false. Returns the next cursor, or undefined at the end. */
   private async each(
     read: Read,
     filter: ScopedFilter,

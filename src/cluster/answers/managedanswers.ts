@@ -1,4 +1,4 @@
-// Queries the items that `pawl apply` manages. Comparing a definition reveals its payload, so it requires `jobs:payload`.
+// Queries the items that `pawl apply` manages. Comparing job definitions requires `jobs:payload`, because the result reveals payloads.
 
 import { utf8Bytes } from "../../base/bytes.ts";
 import { PawlError } from "../../base/errors.ts";

@@ -1,7 +1,7 @@
-// Adds the most recent executions to each job on a page: live ones first, then its chain of history records.
-// (R1) A job's live executions and chain head are read in one step, so a run that ends meanwhile appears only once.
-// (R3) The older part of a chain never changes, so it is cached and later reads only fetch new records.
-// Chains are walked in lockstep, so history blocks shared by several jobs are read once. Pages are small, so the walk always completes.
+// Adds the most recent executions to each job on a page: live executions first, then those in the job's chain of history records.
+// (R1) A job's live executions and the head of its chain are read in one step, so a run that ends during the query appears only once.
+// (R3) The older part of a chain never changes, so it is cached, and later queries fetch only the new records.
+// - Chains are walked in lockstep, so a history block that several jobs share is read once. Pages are small, so no walk is cut short.
 
 import { Kept } from "../../base/kept.ts";
 import { RUN_NUMBERS, pushEnded, pushLive } from "../../jobs/views/runrows.ts";

@@ -1,7 +1,7 @@
-// Fetches output from, and forwards heartbeats to, executions on other nodes.
-// Every output request gets exactly one response: the output, or `isAway` if the node is disconnected or busy. In-flight requests per node
-// are limited, because a node rejects too many and older versions exit.
-// Heartbeats aren't acknowledged. If there is no link, the sender is told to try another node.
+// Fetches the output of executions that run on other nodes, and forwards heartbeats to those executions.
+// - Every output request gets exactly one response: the output, or `isAway` if the peer is disconnected or busy. In-flight requests are
+//   limited per peer, because a peer that gets too many rejects them or, if it runs an older version, exits.
+// - Heartbeats aren't acknowledged. If this node has no link to the peer, the heartbeat's sender is told to try another node.
 
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
@@ -96,7 +96,7 @@ type ReplicaView = {
   readonly raft: { circle(): { readonly ids: ReadonlySet<string> } };
 };
 
-/** Returns the send function for `passBeat`. A heartbeat for a worker goes to all members, to reach the one it is attached to. */
+/** Returns the send function for `passBeat`. A worker may be attached to any member, so heartbeats for it go to all members. */
 export function reaching(
   { transport, post }: { readonly transport: PeerTransport; post(message: CoreToFace): void },
   replica: ReplicaView | undefined,

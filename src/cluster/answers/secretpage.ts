@@ -18,7 +18,7 @@ export async function secretPage(
   const from = cursor === undefined ? { gte: prefix } : { gt: secrets + cursor };
   const items: SecretView[] = [];
   let range = only === undefined ? { ...from, lt: `${prefix}\u{10ffff}` } : { gte: prefix + only, lt: `${prefix}${only}\0` };
-  // There are few enough secrets to scan them all for a caller with restricted access.
+  // For a caller limited to some namespaces, read full batches and filter them. There are few enough secrets to scan them all.
   const batchSize = namespaces === undefined ? limit : limits.pageMax;
   for (;;) {
     const rows = await cold.page({ ...range, limit: batchSize });

@@ -1,6 +1,6 @@
 // Watches for alert conditions that no log entry reveals, such as overdue runs or unhealthy members, and writes them to the log.
 // - The list of member problems is replicated, so each problem and its recovery are reported once, even across leader changes.
-// - Only persistent problems count, so a restart raises no alert.
+// - A problem is reported only after it has lasted a while, so restarting a member raises no alert.
 
 import { DAY_MS } from "../../base/duration.ts";
 import { formatInstant } from "../../base/time.ts";

@@ -1,5 +1,5 @@
-// Decides when finished one-off jobs are archived to disk. Normally that happens in the entry that ends them. During a peak it is deferred
-// to leave the CPU for starting jobs, but only for a limited time, or the table would keep growing.
+// Decides when finished one-off jobs are archived to disk. A job is normally archived by the log entry that ends it. Under peak load,
+// archiving is delayed to leave the CPU free for starting jobs. The delay is limited, so that the job table can't keep growing.
 
 import type { Command } from "../../jobs/command.ts";
 import type { State } from "../../jobs/state.ts";
@@ -7,7 +7,7 @@ import { limits } from "../../limits.ts";
 import type { Pace } from "../time/pace.ts";
 
 type ArchivePace = Pick<Pace, "archiveCalmMs" | "archiveBusyItems" | "archiveDelayMaxMs" | "archiveJobs">;
-/** An entry's number of starts and results, its bytes of client changes, and the number of jobs it archives, if any. */
+/** Describes a log entry: its number of starts and results, the size of its client changes, and how many jobs it archives. */
 type EntryStats = { readonly planItems: number; readonly changeBytes: number; readonly archived?: number | undefined };
 
 export class Archiving {
@@ -24,7 +24,7 @@ export class Archiving {
     this.emptyAtMs = nowMs;
   }
 
-  /** Whether archiving alone justifies a new entry. */
+  /** Whether the leader should propose an entry just to archive jobs. */
   isReady(nowMs: number): boolean {
     if (this.state.jobs.pool.parkedCount === 0) this.emptyAtMs = nowMs;
     return this.state.jobs.pool.parkedCount > 0 && this.entriesInFlight === 0 && this.isTime(nowMs);
@@ -38,7 +38,7 @@ export class Archiving {
     return { kind: "archive", most: Math.min(2 * results + backlog, limits.archiveJobsMax) };
   }
 
-  /** Called for each proposed entry. A large batch of new jobs also counts as a peak. */
+  /** Called for each proposed entry. Many starts and results, or a large batch of new jobs, count as peak load. */
   proposed(nowMs: number, { planItems, changeBytes, archived }: EntryStats): void {
     if (planItems >= this.pace.archiveBusyItems || changeBytes >= limits.archiveBusyBytes) this.busyAtMs = nowMs;
     if (archived !== undefined) this.entriesInFlight++;

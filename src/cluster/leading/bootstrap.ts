@@ -1,7 +1,7 @@
 // Decides when a new cluster starts, and with which state version. Only used by a leader whose state is still empty.
-// (F1) It picks the newest version that all members support, waiting a few seconds for members it hasn't heard from. Otherwise an older
-//      member started with the others would have to exit immediately (H14).
-// After that it proceeds without them, as there is no data to lose yet. An older member that joins late exits and asks for an upgrade.
+// (F1) The leader waits a few seconds to hear from every member, then picks the newest version that they all support. Without the wait, a
+//      member running an older Pawl might have to exit immediately (H14).
+// On a timeout, the cluster starts anyway, as it has no data to lose. An older member that joins late exits, asking for an upgrade.
 
 import type { HousekeepingParts } from "../upkeep/housekeeping.ts";
 import { limits } from "../../limits.ts";

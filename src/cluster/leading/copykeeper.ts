@@ -17,7 +17,7 @@ export class CopyKeeper {
   private changesSeen = -1;
   private foundNothing = false;
   private lookAtMs = 0;
-  /** The state's elapsed time, and when it last changed. Only entries advance it, so the leader adds the time since then. */
+  /** The last value of `state.elapsedMs` and when it was first seen. Used to extrapolate the elapsed time between entries. */
   private elapsed = { seenMs: -1, atMs: 0 };
 
   constructor(parts: KeeperParts, book: ScheduleBook, clock: Pick<TrustedClock, "read">) {

@@ -1,7 +1,7 @@
-// Rejects changes that members running an older Pawl can't handle.
-// - The receiving node does the check, because an older leader would exit on an unknown change or silently drop it.
+// Rejects changes that an older version of Pawl on another member couldn't handle.
+// - The node that receives a change checks it, because an older leader would exit on an unknown change or silently drop it.
 // - An empty state has no version yet, so a change is forwarded if the leader supports it, and rechecked once the cluster starts.
-// (G3) A job's implicit namespace queue is stripped instead of rejected, so the bytes match what an older member would write.
+// (G3) A job that defaults to its namespace's queue is accepted with the queue removed, so its bytes match what an older member writes.
 
 import { Bulk, BulkWriter } from "../../jobs/bulk.ts";
 import type { State } from "../../jobs/state.ts";
@@ -22,7 +22,7 @@ export class VersionCheck {
     this.capabilitiesOf = capabilitiesOf;
   }
 
-  /** Returns an error if the cluster's version doesn't support the change, whether it came from a client or a peer. */
+  /** Returns an error if the cluster's version doesn't support the change. Used for changes from both clients and peers. */
   refusal(change: Change | Order): PawlError | undefined {
     return this.state.clusterId === "" ? undefined : upgradePending(this.state.version, change);
   }
@@ -41,7 +41,7 @@ export class VersionCheck {
   }
 }
 
-/** A change's author is only recorded from version 2 onward. */
+/** Removes the change's author, which state version 1 doesn't record. */
 function withoutAuthor(change: Change | Order): Change | Order {
   return "by" in change ? { ...change, by: undefined } : change;
 }

@@ -1,8 +1,8 @@
 // Tracks this node's connected peers and the addresses where members were actually reached.
-// (W1) A member's configured API address is only trusted if its configured peer address is the one it was reached at. Settings left over
-//      from before a membership change fail this check.
-// (W2) A node only trusts its own configured address once a peer has reached it there, or if it is the only member.
-// (W3) A node also learns of its own removal from peers, since they may drop it before that log entry reaches it.
+// (W1) A member's configured API address is trusted only if the member was reached at its configured peer address. This check catches
+//      settings left over from before a membership change.
+// (W2) A node trusts its own configured address only if a peer has reached it there, or if the cluster has no other members.
+// (W3) A removed node also learns of its removal when peers reject it, since they may disconnect before it receives the log entry.
 
 import { formatAddress, isSameAddress, type Address } from "../../base/address.ts";
 import { readAddress, type PeerAddress } from "../../net/address.ts";
@@ -55,7 +55,7 @@ export class Whereabouts {
   }
 }
 
-/** Returns the addresses to dial. The log's membership overrides local settings, unless it is the initial one (index 0). */
+/** Returns the addresses to dial. Addresses in the log override local settings, except in the initial membership (index 0). */
 export function peersOf(places: ReadonlyMap<string, string>, listed: readonly PeerAddress[], index: number): PeerAddress[] {
   return [...places].flatMap(([id, text]) => {
     const configured = listed.find((member) => member.id === id);

@@ -1,4 +1,4 @@
-// Tracks when each member's certificate expires. A disconnected member's last report is kept, since expiry may be why it is down.
+// Tracks when each member's certificate expires. The date is kept after a member disconnects, as an expired certificate may be the cause.
 
 import type { CertificateEnd } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
@@ -23,7 +23,7 @@ export class CertificateTerms {
     for (const id of this.linked) this.tell(id);
   }
 
-  /** Sends this node's certificate expiry to a peer that has connected, unless the peer is too old to understand the message. */
+  /** Tells a newly connected peer when this node's certificate expires, if the peer's version understands the message. */
   up(id: string, stateVersion: number): void {
     if (stateVersion < 2) return;
     this.linked.add(id);
@@ -38,7 +38,7 @@ export class CertificateTerms {
     if (this.own !== undefined) this.send(id, [MESSAGE_KIND, this.own.file, this.own.expiresAtMs]);
   }
 
-  /** Handles a peer's message. Returns false if it is of another kind. */
+  /** Handles a peer's message, or returns false if it isn't about certificate expiry. */
   take(from: string, [kind, file, expiresAtMs]: readonly unknown[]): boolean {
     if (kind !== MESSAGE_KIND) return false;
     if ((file !== "ca.pem" && file !== "node.pem") || typeof expiresAtMs !== "number" || !Number.isSafeInteger(expiresAtMs)) return true;
@@ -49,7 +49,7 @@ export class CertificateTerms {
     return true;
   }
 
-  /** Returns undefined without TLS, or if the node hasn't reported yet. */
+  /** Returns when a node's certificate expires, or undefined if TLS is off or the node hasn't reported yet. */
   of(id: string): CertificateEnd | undefined {
     return id === this.self ? this.own : this.told.get(id);
   }

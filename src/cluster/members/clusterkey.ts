@@ -1,10 +1,10 @@
-// Distributes the cluster key, which protects secrets and sessions, to all members over peer links. The state holds only its fingerprint,
-// so the key never appears in a log, snapshot or backup.
+// Distributes the cluster key, which protects secrets and sessions, to all members over peer links. The state holds only the key's
+// fingerprint, so the key itself never appears in a log, snapshot or backup.
 // (K1) A key becomes active when its fingerprint is committed, which happens only after every member has stored the key on disk. Any later
-//      leader, new member or restarted node can therefore get it.
-// (K2) If several nodes offer a key at once, only one wins, because each proposal names the fingerprint it replaces.
-// (K3) Old keys are kept until nothing is encrypted with them, and are included when a member requests the key.
-// (K4) A new key is generated if there is none, or if no member has the active key, as after a restore without it.
+//      leader, new member or restarted node can therefore get the key.
+// (K2) If several nodes offer a key at once, only one wins, because each proposal names the fingerprint that it replaces.
+// (K3) Old keys are kept until nothing is encrypted with them. A member that requests the active key receives the old keys too.
+// (K4) A new key is generated if the cluster has none yet, or if no member has the active key (for example, after a restore).
 
 import { digest } from "../../base/checksum.ts";
 import { PawlError } from "../../base/errors.ts";
@@ -43,7 +43,7 @@ export type ClusterKeyParts = {
 
 type Done = (error?: PawlError) => void;
 type Offer = { readonly key: string; readonly from: string; readonly by: Set<string>; isOrdered: boolean; done?: Done };
-/** `forgotten` has the fingerprints of old keys to delete. Listing them protects a new key that is still being distributed. */
+/** `forgotten` lists the fingerprints of keys to delete. Deleting all inactive keys could lose a key still being distributed. */
 type KeySetting = { readonly fingerprint: string; readonly forgotten?: readonly string[] };
 
 export function fingerprintOf(key: string): string {
@@ -55,9 +55,9 @@ export class ClusterKey {
   private keys: readonly string[];
   private told = "";
   private offered: Offer | undefined;
-  /** A "fingerprint member" pair for each member that reported not having that key. */
+  /** Which members have reported lacking which keys, as "<fingerprint> <member>" strings. */
   private readonly lacking = new Set<string>();
-  /** The key setting's value when this node last had the active key, and its value after the latest entry. */
+  /** Two values of the key setting: `settled` is from when this node last had the active key, and `seen` is the latest. */
   private settled = "";
   private seen = "";
   private awaited: { readonly text: string; readonly done: Done } | undefined;
@@ -119,7 +119,7 @@ export class ClusterKey {
     this.offer(replica, this.offered);
   }
 
-  /** The two steps of key rotation: replace the key, then drop the old keys once nothing needs them (K3). */
+  /** Runs one of the two steps of key rotation: replacing the key, or dropping the old keys once nothing needs them (K3). */
   renew(step: "replace" | "drop_earlier", done: Done): void {
     const replica = this.parts.keeper();
     const active = replica && readKeySetting(replica).fingerprint;
@@ -149,10 +149,10 @@ export class ClusterKey {
     done(new PawlError("unavailable", `the key is unchanged: every member must receive the new one first, and ${missing} did not answer`));
   }
 
-  /** Sends the key to every member, then proposes it once all have stored it (K1, K2). */
+  /** Sends the key to every member, then proposes its fingerprint once all of them have stored the key (K1, K2). */
   private offer(replica: ReplicaView, offer: Offer): void {
     const { key, from, by } = offer;
-    // Only check for a conflict before proposing. Afterward, a changed key may be our own, so the proposal's response decides.
+    // Check for a conflict only before proposing. Later, our own proposal may have changed the key, so we rely on its response.
     if (!offer.isOrdered && replica.state.settings.get(settingNames.key) !== from) {
       this.offered = undefined;
       return offer.done?.(new PawlError("conflict", "someone else replaced the key in the meantime"));
@@ -164,7 +164,7 @@ export class ClusterKey {
     this.order(replica, { fingerprint: fingerprintOf(key) }, from, (error) => offer.done?.(error));
   }
 
-  /** Calls `done` once this node has applied the change, so its main thread encrypts with the new key from then on. */
+  /** Proposes the key setting. Calls `done` only once it is applied here, so that the main thread already uses the new key. */
   private order(replica: ReplicaView, value: KeySetting, from: string, done: Done): void {
     replica.submit({ kind: "set", name: settingNames.key, value, what: "secrets", from }, undefined, 0, (outcome) => {
       this.offered = undefined;

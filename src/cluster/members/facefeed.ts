@@ -17,7 +17,6 @@ export class FaceFeed {
     this.principals = new PrincipalFeed((rows) => post({ kind: "principals", rows }));
   }
 
-  /** Called after each entry. */
   look(state: State): void {
     const epoch = epochOf(state.clusterId);
     const adminLogouts = state.settings.get(settingNames.adminLogouts);
@@ -33,7 +32,7 @@ export class FaceFeed {
   }
 }
 
-/** The main thread needs each change of a user or token, to authenticate callers and close the streams of revoked ones. */
+/** Sends user and token changes to the main thread, which authenticates callers and closes the streams of revoked callers. */
 class PrincipalFeed {
   private readonly tell: (rows: readonly Principal[]) => void;
   private state: State | undefined;

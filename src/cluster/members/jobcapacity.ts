@@ -1,6 +1,6 @@
-// Checks whether members have capacity for a job limit, based on what each reports when it connects.
-// (R1) The limit is only raised if every member, including learners, is connected and has the capacity. One without it would exit.
-// (R2) A member that joins later without the capacity is never promoted: it exits when it learns the limit, which would cost a vote.
+// Checks whether members can hold as many jobs as the cluster's job limit allows. Each member reports its capacity when it connects.
+// (R1) The limit is raised only if all members, including learners, are connected and have the capacity. A member that lacks it would exit.
+// (R2) A new member with too little capacity is never promoted. It exits when it learns the limit, so the cluster would lose a voter.
 
 import { PawlError } from "../../base/errors.ts";
 import { CAPACITY_SETTING, roomIn } from "../../jobs/capacity.ts";
@@ -16,7 +16,7 @@ export type RoomParts = {
   capabilitiesOf(id: string): Capabilities | undefined;
 };
 
-/** Returns undefined if the member is disconnected, or its version doesn't support raising the limit. */
+/** Returns how many jobs a member can hold, or undefined if it is disconnected or its version can't raise the job limit. */
 function roomOf({ self, state, capabilitiesOf }: RoomParts, id: string): number | undefined {
   return id === self ? roomIn(state.capacity) : capabilitiesOf(id)?.jobRoom;
 }

@@ -1,8 +1,8 @@
 // Timekeeping for a single node, which has no peers to check its clock against.
-// - Time never stops. A machine without a clock battery boots into 1970 or its last saved time, and may not sync for weeks. Meanwhile,
-//   scheduling continues from the newest entry's time.
-// - A clock that is less than a day behind may have just been corrected, so time runs slower until the two meet.
-// - A clock that is far ahead is only followed once an operator confirms it, unless the node never had a plausible time.
+// - Scheduling time never stops. A machine without a clock battery boots into 1970 or its last saved time, and may not sync for weeks.
+//   Meanwhile, the node counts forward from the newest log entry's timestamp.
+// - A system clock that is less than a day behind may have just been corrected, so scheduling time slows until the clock catches up.
+// - A system clock that is far ahead is followed only if an operator confirms it, or if the node has never had a plausible time.
 
 import { formatInstant } from "../../base/time.ts";
 import { limits } from "../../limits.ts";

@@ -1,7 +1,8 @@
 // The leader's side of bulk operations: selects the jobs for each step and paces the steps. Progress is replicated.
-// (P1) Steps run one at a time, each with a time slice and a pause, so even ten million jobs don't delay other runs. Operations take turns.
+// (P1) Operations take turns, one step at a time. Each step is time-limited and followed by a pause, so even an operation on ten million
+//      jobs doesn't delay other runs.
 // (P2) A lost step is harmless, because the operation's row records where to resume.
-// Each job is checked against the initiator's current permissions: invisible jobs are skipped, and read-only jobs are refused.
+// The initiator's current permissions apply: jobs that they can't see are skipped, and jobs that they can't change count as refused.
 
 import { everything, type Rights } from "../../jobs/access.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
@@ -31,7 +32,7 @@ import type { System } from "../../system.ts";
 import type { ColdPages } from "../answers/stores.ts";
 import { hasTraits, TableSearch } from "../answers/search/tablesearch.ts";
 
-/** A prepared step. `jobs` lists the jobs that may become due before it is proposed. */
+/** `jobs` lists the step's jobs, which are rechecked when the step is proposed in case they have become due. */
 type PreparedStep = {
   readonly command: Extract<Command, { kind: "step" | "finish" }>;
   readonly jobs: readonly number[];
@@ -56,7 +57,7 @@ const perStep: Readonly<Record<OperationFields["action"], number>> = {
   redrive: limits.cancelledPerStepMax,
   backfill: limits.triggeredPerStepMax,
 };
-/** The time is checked after this many rows, however few of them matched. */
+/** A scan checks its deadline each time it has read this many rows, whether or not they matched. */
 const CHECK_EVERY = 64;
 const READING_MS = 5;
 
@@ -68,7 +69,7 @@ export class OperationRunner {
   private readonly failed: (error: unknown) => void;
   private gathered: PartialStep | undefined;
   private lot: PreparedStep | undefined;
-  /** The latest time used to compute the next step's due times. */
+  /** The latest cluster time at which due times were computed for the next step. */
   private computedAtMs = 0;
   private isSent = false;
   private isReading = false;
@@ -124,7 +125,7 @@ export class OperationRunner {
     this.restsUntilMs = nowMs + this.lookedMs + pauseAfterMs(this.lookedMs);
   }
 
-  /** Drops the `waits` entries of ended operations, including cancelled operations, which end without a final step. */
+  /** Removes ended operations from `waits`. This also covers cancelled operations, which end without a final step. */
   private forgetEnded(): void {
     const { rows } = this.state.operations;
     for (const number of this.waits.keys()) if (rows.get(number)?.endedAtMs !== 0) this.waits.delete(number);
@@ -139,7 +140,7 @@ export class OperationRunner {
     return runnable.find(({ number }) => number > this.last) ?? runnable[0];
   }
 
-  /** Returns the step's commands for the next entry, preceded by records for due times that have passed (H1f). */
+  /** Returns the commands for the next entry: first those that record the jobs' past due times (H1f), then the step itself. */
   take(clockMs: number, servedSinceMs: Served): Command[] {
     if (!this.isReady) return [];
     const { command, jobs } = this.lot as PreparedStep;
@@ -202,7 +203,7 @@ export class OperationRunner {
     this.waits.set(number, nowMs + limits.operationWaitMs);
   }
 
-  /** The maximum number of jobs in a step. With a rate limit, that is a tenth of a second's worth. */
+  /** The maximum number of jobs in a step. A rate-limited operation gets as many as its rate allows in a tenth of a second. */
   private mostOf({ action, isDry, rate = Number.POSITIVE_INFINITY }: OperationRow): number {
     const max = isDry === true ? limits.countedPerStepMax : perStep[action];
     return Math.min(max, Math.max(1, Math.floor(rate / limits.operationStepsPerSecond)));
@@ -245,7 +246,7 @@ export class OperationRunner {
         runs.add(job, state.jobs.generation[job] as number, state.jobs.revision[job] as number, dueMs, isForbidden);
         if (!isForbidden && operation.isDry !== true) jobs.push(job);
       }
-      // Check the time after slow steps: an empty step scanned many rows, and a text search may have read many definitions.
+      // Check the deadline early if `search.step()` was slow: finding nothing means a long scan, and text searches read definitions.
       const wasLong = job === 0 || selector.filter.search !== undefined;
       if (job < checkAt && !wasLong) continue;
       if (this.system.monotonicMs() >= untilMs) break;
@@ -255,7 +256,7 @@ export class OperationRunner {
     return isOver;
   }
 
-  /** Adds as many backfill runs as the concurrency limit allows. */
+  /** Prepares a step with as many backfill runs as the concurrency limit allows. */
   private backfillLot(operation: OperationRow, initiator: Initiator, nowMs: number): PreparedStep | undefined {
     const { number, at, backfill } = operation;
     const { job, generation, most, count } = backfill as NonNullable<OperationRow["backfill"]>;
@@ -267,7 +268,7 @@ export class OperationRunner {
     return { command: { kind: "step", number, at, next: at, isLast: true, rights: initiator.since, items }, jobs: [], count: free };
   }
 
-  /** Reads dead letters from the database in id order, which also covers jobs that have ended. */
+  /** Reads a page of dead letters in job id order. Uses the database because, unlike the job table, it includes ended jobs. */
   private readLetters(operation: OperationRow, initiator: Initiator): undefined {
     const { number, at } = operation;
     const limit = Math.min(this.mostOf(operation), limits.cancelledPerStepMax);
@@ -307,7 +308,6 @@ function pauseAfterMs(tookMs: number): number {
   return Math.min(limits.operationRestMaxMs, tookMs * limits.operationRestTimes);
 }
 
-/** Decides which jobs an operation applies to. */
 class JobSelector {
   readonly filter: JobFilter;
   private readonly state: State;
@@ -343,7 +343,7 @@ class JobSelector {
     };
   }
 
-  /** Runs the remaining checks on a job whose columns and first label already match. */
+  /** Runs the remaining checks on a job found by the table search, which checks only the columns and the filter's first label. */
   fits(job: number): boolean {
     const { jobs } = this.state;
     const { action, index } = this.operation;
@@ -352,7 +352,7 @@ class JobSelector {
     if (action === "resume" && !jobs.has(job, jobFlags.paused)) return false;
     const { namespaces } = this.filter;
     if (namespaces !== undefined && !namespaces.includes(this.state.spaceOf(job).name)) return false;
-    // Rows are allocated lowest first, so a job in a row that was never reused predates the operation.
+    // Rows are allocated lowest first, so within the scanned range only a reused row can hold a job newer than the operation.
     const isReused = (jobs.generation[job] as number) !== 1;
     if (!isReused && this.moreLabels.length === 0) return true;
     const definition = this.walk.of(job);

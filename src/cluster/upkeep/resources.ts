@@ -1,4 +1,4 @@
-// Publishes this node's capacity to the state, which checks each start against it. Polls to catch changes and retry failed writes.
+// Publishes this node's capacity so that the state machine can check starts against it. Polls to catch changes and retry failed writes.
 
 import type { KeyUse } from "../../jobs/command.ts";
 import type { State } from "../../jobs/state.ts";
@@ -26,7 +26,7 @@ export function keepOffer(
     const isReady = replica !== undefined && replica.state.clusterId !== "" && replica.state.version > 1;
     if (!isReady) return pollLater();
     if (replica.state.settings.get(name) === text) return pollLater(limits.settledLookMs);
-    // Wait for the node's new session, so at-boot jobs are matched against its current tags.
+    // Wait for the node's new session, so that at-boot jobs are matched against the node's current tags.
     if (offer?.bootId !== undefined && replica.state.nodes.incarnationOf(node) !== incarnation) return pollLater();
     replica.submit({ kind: "set", name, value: offer, what: "worker.cpu" }, undefined, 0, () => pollLater());
   }

@@ -1,5 +1,5 @@
-// Asks for consent before passing the OIDC response to `pawl login`. Anyone can start a login and send its link, and the provider doesn't
-// prompt a signed-in user. Without this step, another user on the same computer could collect the response on their own port.
+// Asks for consent before passing the OIDC response to `pawl login`. Otherwise an attacker on the same computer could start a login, send
+// its link to a signed-in user, and collect the response on the attacker's own port, since the provider doesn't prompt signed-in users.
 
 import { useEffect, useRef } from "preact/hooks";
 

@@ -1,5 +1,5 @@
 // The dashboard's actions. Buttons, dialogs, shortcuts and CLI equivalents are all generated from these definitions.
-// (D2) Irreversible actions require typing the target's name, actions with inputs prompt for them, and the rest run immediately.
+// (D2) An irreversible action makes the user type the target's name. An action that needs input asks for it. All others run immediately.
 
 import { typeable } from "../../base/values.ts";
 import { change } from "../app/api.ts";

@@ -1,7 +1,7 @@
-// API requests to the node that served the page, authenticated by the session cookie.
-// (D1) A change with an unknown outcome is retried under the same Idempotency-Key for up to a few minutes. If the user then repeats it, the
-//      key is reused, so the change is applied only once.
-// (D4) Without a majority, reads fall back to stale data, which is always shown with its age.
+// Sends API requests to the node that served the page. The session cookie authenticates them.
+// (D1) A change with an unknown outcome is retried under the same Idempotency-Key for up to a few minutes. If the user then submits the
+//      change again, the key is reused, so the change is applied only once.
+// (D4) If the cluster has no majority, reads fall back to stale data, which is always shown with its age.
 
 import { signal } from "@preact/signals";
 import type { ProblemBody } from "./types.ts";

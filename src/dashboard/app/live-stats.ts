@@ -1,6 +1,6 @@
-// Streams live statistics, and tracks whether the node and a majority are reachable. Hidden tabs close their stream to free up the
-// browser's limited connections.
-// (L1) Statistics cover only the user's namespaces. A user who can't view the cluster in any namespace gets just the connection status.
+// Streams live statistics, and tracks whether the node and a majority of the cluster are reachable. Hidden tabs close their stream, because
+// browsers allow only a few connections.
+// (L1) Statistics cover only the user's namespaces. A user with no permission to view the cluster gets just the connection status.
 
 import { signal } from "@preact/signals";
 import { asOfMs, signedOut } from "./api.ts";

@@ -1,6 +1,6 @@
 // Queries dead letters and redrives them in bulk.
-// (D8) Setting a failure aside, or redriving an unknown outcome, is a decision about one run, so the request names that execution.
-//      Redriving a plain failure doesn't, because it still applies if the job has failed again since.
+// (D8) Dismissing a failure or redriving a run with an unknown outcome is a decision about one run, so the request has its execution id. A
+//      request to redrive an ordinary failure omits the id, because the redrive is still wanted if the job has failed again.
 
 import { askPages, change, errorMessage } from "../app/api.ts";
 import type { DeadErrors, DeadLetter } from "../app/types.ts";

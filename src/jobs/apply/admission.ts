@@ -1,5 +1,5 @@
-// Decides whether an execution may start. The state machine enforces these limits; the planner checks them only to avoid useless proposals.
-// In state version 1, only slots, tags and the original overlap policies apply.
+// Decides whether an execution may start. The state machine enforces the limits; the planner checks them only to avoid useless proposals.
+// In state version 1, the only limits are slots, tags and that version's overlap policies.
 
 import { ownMax, type ClassSpec } from "../../definition/spec.ts";
 import type { ShardClass } from "../tables/classes.ts";
@@ -7,7 +7,7 @@ import type { NodeRow } from "../tables/nodes.ts";
 import type { State } from "../state.ts";
 import { nodeTag } from "../../definition/copies.ts";
 
-/** Job types that every node recognizes, if only to report that they are disabled. */
+/** Job types that every node recognizes, even a node on which they are disabled. */
 const builtInTypes: readonly string[] = ["noop", "http", "shell", "email"];
 
 export type Obstacle = "job" | "key" | "queue" | "rate" | "queue_paused" | "cluster_paused";
@@ -44,7 +44,7 @@ export function runningOf(state: State, job: number): number {
   return running;
 }
 
-/** For a copy, counts the parent's unfinished runs from before it became an every-node job. */
+/** For a copy of an every-node job, counts the parent's live runs, which date from when the parent was an ordinary job. */
 export function runsOfParent({ version, everyNode, jobs }: State, job: number, spec: ClassSpec): number {
   const parent = spec.everyNode === true && version > 3 ? everyNode.copies.get(job)?.parent : undefined;
   return parent === undefined ? 0 : (jobs.liveCount[parent] as number);

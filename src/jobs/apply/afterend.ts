@@ -1,5 +1,5 @@
-// Sets the due time of a job whose interval counts from the end of a run (H27). The job has no due time while any execution is live. It
-// gets one when the last execution ends, or when a run is recorded as missed, skipped or unknown.
+// Sets the due time of a job whose interval is measured from the end of a run (H27). The job has no due time while any execution is live.
+// The interval starts when the last execution ends, or when a run is recorded as missed, skipped or unknown.
 
 import { afterEndOf, dueAfterEnd, type AfterEndRule } from "../../definition/afterend.ts";
 import type { State } from "../state.ts";
@@ -11,7 +11,7 @@ export function afterEndRule(state: State, job: number): AfterEndRule | undefine
   return ref === 0 ? undefined : afterEndOf(state.schedules.value(ref));
 }
 
-/** The due time if the interval started now. Returns 0 if the job won't run again or has another kind of schedule. */
+/** Returns the due time for an interval that starts now, or 0 if the job won't run again or has no after-end schedule. */
 function dueFromNow(state: State, job: number): number {
   const rule = afterEndRule(state, job);
   if (rule === undefined || !state.jobs.enabled(job) || isUsedUp(state, job)) return 0;
@@ -31,7 +31,7 @@ export function startInterval(state: State, job: number, ending: 0 | 1): void {
   if (dueMs !== 0) setDue(state, job, dueMs);
 }
 
-/** Clears the due time while the job has a live execution. A past due time stays, because it must be recorded (H9). */
+/** Clears the due time if the job has a live execution. A due time that has passed is kept, as its run must be recorded (H9). */
 export function holdInterval(state: State, job: number): void {
   const { jobs, clockMs } = state;
   if (afterEndRule(state, job) === undefined || jobs.liveCount[job] === 0) return;

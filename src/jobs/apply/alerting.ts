@@ -9,7 +9,7 @@ import type { Trouble } from "../tables/settings.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { setAnew } from "../unsure.ts";
 
-/** Applies the leader's report of overdue runs, but only if its time range starts where the previous report's ended (H1). */
+/** Applies the leader's report of overdue runs, but only if the report starts at the time where the previous report ended (H1). */
 export function applyNotice(state: State, body: ByteReader): void {
   const job = body.u32();
   const fromMs = body.f64();
@@ -22,7 +22,7 @@ export function applyNotice(state: State, body: ByteReader): void {
   notifyAlert(state, job, events, more);
 }
 
-/** Adds events to a subscribed alert. A muted or paused alert drops them. */
+/** Adds events to an alert that subscribes to them. If the alert is muted or paused, the events are dropped. */
 export function notifyAlert(state: State, job: number, events: readonly StoredNewsEvent[], more = 0): void {
   if (!isAlertActive(state, job)) return countDropped(state, job, events.length + more);
   for (const event of events) state.alerts.add(job, event, state);
@@ -34,7 +34,7 @@ export function countDropped(state: State, job: number, count: number): void {
   if (state.version > 2) state.alerts.drop(job, count);
 }
 
-/** Alerts on cluster problems that started or cleared. `before` and `now` are the setting's old and new JSON values. */
+/** Notifies alerts when cluster problems appear or clear. `before` and `now` are the old and new problem lists, as JSON. */
 export function notifyTroubles(state: State, before: string, now: string): void {
   const { alerts, clockMs } = state;
   const [old, present] = [before, now].map((text) => (text === "" ? [] : (JSON.parse(text) as Trouble[]))) as [Trouble[], Trouble[]];

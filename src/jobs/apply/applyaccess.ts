@@ -1,8 +1,8 @@
-// Applies and audits changes on behalf of a principal, and applies changes to secrets, users and tokens.
-// (A1) If a principal's rights changed after a command was authorized, it has no effect and the leader authorizes it again. Once a
-//      revocation is acknowledged, no change by that principal gets through on any node.
+// Applies and audits changes on behalf of a principal. Also applies changes to secrets, users and tokens.
+// (A1) A command is ignored if its principal's rights have changed since it was authorized, and the leader must authorize it again. So once
+//      a revocation is acknowledged, no change by that principal gets through on any node.
 // - A repeated Idempotency-Key gets its original response even after a revocation, because the change was already made.
-// - A change and its audit record are atomic. Commands that have no effect aren't recorded.
+// - A change and its audit record are written atomically. Commands that have no effect aren't audited.
 
 import { ByteReader, utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
@@ -29,7 +29,7 @@ export function applyAs(
   state.changedBy = actor.principal;
   const reply = apply(kind, new ByteReader(inner), inner.length);
   state.changedBy = undefined;
-  // A replayed reply carries the index of the original entry, so it isn't audited twice.
+  // Audit only changes made by this entry. The reply to a repeated request has the original entry's index, so it is skipped.
   if (reply?.kind !== "done" || reply.index !== index) return reply;
   const { principal, via, from, node } = actor;
   const { book, ...what } = event;
@@ -44,7 +44,7 @@ function isRepeated(state: State, inner: Uint8Array): boolean {
 
 export type StoredSecret = { readonly revision: number; readonly atMs: number; readonly by: string; readonly sealed: string };
 
-/** Whether a ciphertext's key id is a prefix of the current key's fingerprint. Its sender may have missed a key rotation. */
+/** Whether a ciphertext was encrypted with the current key. The node that encrypted it may have missed a key rotation. */
 function usesCurrentKey({ settings }: State, ciphertext: string): boolean {
   const text = settings.get(settingNames.key);
   if (text === "" || ciphertext === "") return true;
@@ -106,7 +106,7 @@ export function applyPrincipal(state: State, body: ByteReader, index: number): R
   return done;
 }
 
-/** Syncs OIDC users' grants with their groups (H19f). The new index makes the leader reauthorize their pending changes (A1). */
+/** Syncs OIDC users' grants with their groups (H19f). Updating a user's `index` gets their pending changes reauthorized (A1). */
 function regrant({ principals }: State, index: number): void {
   const grantsOf = groupGrantsIn(principals.rows.values());
   for (const row of principals.rows.values()) {

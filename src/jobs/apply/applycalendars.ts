@@ -30,7 +30,7 @@ export function applyCalendar(state: State, body: ByteReader, index: number): Re
   return { kind: "done", status: "changed", jobId: undefined, sequence: undefined, index };
 }
 
-/** Refuses a schedule whose calendar doesn't exist or excludes all of its due times. */
+/** Refuses a schedule if its calendar doesn't exist, or if the calendar leaves the schedule with no due times. */
 export function calendarProblem({ calendars, everyNode }: State, scheduleText: string, hasDue: boolean): Reply | undefined {
   if (!scheduleText.includes('"calendar":{')) return undefined;
   const { name } = calendarIn(JSON.parse(splitText(scheduleText).shared) as SharedSchedule) ?? { name: "" };
@@ -39,7 +39,7 @@ export function calendarProblem({ calendars, everyNode }: State, scheduleText: s
   return refusedField("schedule.calendar", `no due time is left: all are on days off of ${name}`);
 }
 
-/** Updates each job that is unchanged since the leader read it, unless the new due time (0 for none) was already recorded (H1). */
+/** Sets recomputed due times (0 for none). Skips jobs that changed since the leader read them, and times already recorded (H1). */
 export function applyRefresh(state: State, body: ByteReader): void {
   const name = body.string();
   const [index, from, next] = [body.u48(), body.u32(), body.u32()];

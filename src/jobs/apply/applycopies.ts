@@ -13,7 +13,7 @@ import { copier, current, notAnInstant } from "./applychanges.ts";
 import { endWaiting, noteWaiting } from "./everynode.ts";
 import { ending, leaveIfDone, recordUnrun } from "./executions.ts";
 
-/** Called when a node gets a new session or its eligibility changes. `isBack` means that it couldn't start jobs until now. */
+/** Called when a node gets a new session or its eligibility changes. `isBack` means the node couldn't start jobs until now. */
 export function nodeChanged(state: State, node: NodeRow, isBack: boolean): void {
   const { everyNode, clockMs } = state;
   if (everyNode.isEmpty) return;
@@ -26,7 +26,7 @@ export function nodeChanged(state: State, node: NodeRow, isBack: boolean): void 
   }
 }
 
-/** Called after a setting changes, with its old value in `before`. Members report their boot id in the offer setting. */
+/** Updates a node's copies after one of its settings changes, such as its offer with the boot id. `before` is the old value. */
 export function settingChanged(state: State, name: string, before: string): void {
   const node = state.everyNode.isEmpty ? undefined : state.nodes.find(name.slice(name.indexOf("/") + 1));
   if (node === undefined) return;
@@ -36,14 +36,14 @@ export function settingChanged(state: State, name: string, before: string): void
   noteBoot(state, node, before === "" ? undefined : (JSON.parse(before) as NodeOffer));
 }
 
-/** Makes a node's at-boot jobs due if its offer has a new boot id. */
+/** Makes a node's at-boot jobs due if the node reports a new boot id. */
 export function noteBoot(state: State, node: NodeRow, before: NodeOffer | undefined): void {
   const { everyNode, jobs, clockMs } = state;
   if (everyNode.isEmpty || !hasBooted(state, node, before)) return;
   for (const parent of everyNode.sortedParents()) {
     const copy = everyNode.parents.get(parent)?.isAtBoot === true ? everyNode.copyOn(parent, node.id) : 0;
     if (copy === 0 || !jobs.enabled(copy) || jobs.dueAtMs[copy] !== 0 || !selectsNode(state.classOf(parent).spec, node)) continue;
-    // Skip jobs created after the member got its session but before it reported the boot, since the node was already up by then.
+    // Skip jobs created after the node got its session: the node was already up then, even though it reports the boot only now.
     if (everyNode.copies.get(copy)?.backAtMs === 0) continue;
     makeDue(state, copy, Math.max(clockMs, (jobs.lastAtMs[copy] as number) + 1));
   }
@@ -52,7 +52,7 @@ export function noteBoot(state: State, node: NodeRow, before: NodeOffer | undefi
 function hasBooted({ nodes }: State, node: NodeRow, before: NodeOffer | undefined): boolean {
   const bootId = node.offer?.bootId;
   if (bootId === undefined) return false;
-  // Older versions report no boot id, and an upgrade must not count as a boot.
+  // A node's first boot id doesn't count as a boot, because the node may just have upgraded from a version that reported none.
   if (before !== undefined) return before.bootId !== undefined && before.bootId !== bootId;
   // An unnamed worker gets a new name at each start, so match it by boot id and tags.
   const isSame = (other: NodeRow): boolean => other.worker?.offer.bootId === bootId && other.tags.join() === node.tags.join();
@@ -102,7 +102,7 @@ function scheduleCopy(state: State, copy: number, dueMs: number): void {
   const { everyNode, jobs } = state;
   if (notAnInstant(dueMs) !== undefined || (dueMs !== 0 && dueMs <= (jobs.lastAtMs[copy] as number))) return;
   everyNode.changeCopy(copy, { undatedSinceMs: 0 });
-  // For an `after_end` interval, keep a later due time set by a finished run. A live run will set the due time when it ends.
+  // With an `after_end` interval, a finished run may have set a later due time, so keep that. A live run sets the time when it ends.
   makeDue(state, copy, isUsedUp(state, copy) ? 0 : Math.max(dueMs, jobs.dueAtMs[copy] as number));
   holdInterval(state, copy);
   leaveIfDone(state, copy);

@@ -1,4 +1,4 @@
-// Applies redrives, dismissals and alert mutes. Handling a dead letter removes it, so the second of two concurrent requests is refused.
+// Applies redrives, dismissals and alert mutes. A redrive or dismissal removes the dead letter, so a second request for it is refused.
 
 import type { ByteReader } from "../../base/bytes.ts";
 import { decodeAbout, encodeAbout, type About } from "../about.ts";
@@ -53,7 +53,7 @@ export function redrive(state: State, jobId: string, requested: number, index: n
     return refused("conflict", `${jobId} has nothing to redrive: the events are already in a newer message, or were dropped by a pause`);
   }
   const ended = found === 0 ? findEnded(state, jobId) : undefined;
-  // State version 2 could purge a job whose schedule had ended but leave its dead letter behind.
+  // The job may be gone: state version 2 could purge a finished job but leave its dead letter behind.
   if (found === 0 && ended === undefined) return refused("not_found", "no such job");
   const problem = everyNodeProblem(state, jobId, ended) ?? (ended && reviveProblem(state, ended));
   if (problem !== undefined) return problem;
@@ -71,7 +71,7 @@ export function redrive(state: State, jobId: string, requested: number, index: n
   return { kind: "done", status: "redriven", jobId, sequence, index };
 }
 
-/** Refuses to redrive stray dead letters left by state version 3: a parent's, or a copy's whose parent was deleted or converted. */
+/** Refuses to redrive a parent, or a copy that no longer has a parent. State version 3 could leave dead letters for both. */
 function everyNodeProblem(state: State, jobId: string, ended: Ended | undefined): Reply | undefined {
   if (state.version < 4) return undefined;
   const aside = "set the dead letter aside instead";

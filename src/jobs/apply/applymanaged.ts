@@ -1,4 +1,4 @@
-// Applies `pawl apply` commands (H25). `manageBegin` takes over a set. `manageStep` atomically runs a command and updates its item's row.
+// Applies `pawl apply` commands (H25). `manageBegin` takes over a set. `manageStep` atomically changes an item and the row that tracks it.
 
 import { ByteReader, utf8Text } from "../../base/bytes.ts";
 import { digest } from "../../base/checksum.ts";

@@ -1,8 +1,8 @@
 // Applies bulk operations. The leader selects the jobs and proposes one step at a time. Progress is stored, so any leader can resume.
 // - A step applies only at the cursor it was planned for, so a repeated proposal never changes a job twice.
-// - A step has no effect if the requester's rights have changed since it was authorized (applyaccess.ts, A1).
-// (W2) A step stops at the first job that changed since the leader read it, and the next step resumes there. So every selected job is
-//      changed, counted as refused, or gone.
+// - A step has no effect if the requester's rights have changed since the step was authorized (applyaccess.ts, A1).
+// (W2) A step stops at the first job that has changed since the leader read it, and the next step resumes there. So the operation misses no
+//      selected job: it either changes the job, counts it as refused, or finds that it no longer exists.
 // (W4) Pause and resume update only the job's row, not its definition.
 
 import { DAY_MS } from "../../base/duration.ts";
@@ -32,7 +32,7 @@ export function applyBegin(state: State, body: ByteReader, index: number): Reply
   const problem = fields.backfill && backfillProblem(state, fields.backfill);
   if (problem) return problem;
   const number = operations.next(index);
-  // The due times are already counted, so a dry run or an empty backfill finishes immediately.
+  // A backfill finishes immediately if it is empty or a dry run. A dry run only needs the count of due times, which is already known.
   const isOver = fields.backfill !== undefined && (fields.isDry === true || times.length === 0);
   const done = isOver ? (fields.backfill?.count ?? 0) : 0;
   operations.put({ ...fields, number, index, beganAtMs: clockMs, done, refused: 0, refusals: [], endedAtMs: isOver ? clockMs : 0 });
@@ -179,7 +179,7 @@ class Step {
     return undefined;
   }
 
-  /** Tallies a reply, and returns false if the step must stop (W2). Cancelling thousands of dependents takes several steps. */
+  /** Tallies a reply. Returns false to stop the step (W2) if the job has changed or still has dependents left to cancel. */
   private note(reply: Reply, job: number): boolean {
     if (reply.kind === "stale" || (reply.kind === "done" && reply.status === "cancelling")) return false;
     if (reply.kind === "done") this.done++;
@@ -219,7 +219,7 @@ class Step {
   fill({ job, generation, most, count }: BackfillSpec, asked: number): void {
     const { state, operation } = this;
     let at = Number(operation.at);
-    // Older leaders could start a backfill for job 0, which means no job.
+    // Treat job number 0 ("no job") as deleted, because leaders on older versions could start a backfill with that number.
     if (job === 0 || !isThere(state, job, generation)) this.reason = "its job was deleted";
     else if (state.version > 3 && state.everyNode.isParent(job)) this.reason = "its job now runs on every node";
     const stored = state.cold.get(coldKeys.backfill(operation.number));

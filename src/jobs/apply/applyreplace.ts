@@ -1,5 +1,5 @@
-// Replaces a job in one step (H25g): everything is checked first, then the old job is deleted and the new one created.
-// The new job keeps the old one's skips, mute and run count. It has its own history, and the old one's runs in progress don't block it.
+// Replaces a job in one step (H25g): everything is checked first, then the old job is deleted and the new one created. The new job inherits
+// the skips, mute setting and run count. It starts its own history, and doesn't wait for the old job's runs to finish.
 
 import type { ByteReader } from "../../base/bytes.ts";
 import { untimedIn } from "../../definition/stored.ts";
@@ -61,7 +61,7 @@ function countsByNode(state: State, job: number): NodeCounts | undefined {
   return { runCounts, earlierRuns: row.earlierRuns };
 }
 
-/** `old` is 0 if the job isn't in the table. */
+/** Returns a refusal if the job can't be replaced. `old` is the old job's number, or 0 if that job isn't in the table. */
 function replaceProblem(state: State, old: number, added: JobToAdd): Reply | undefined {
   return old !== 0 && state.jobs.has(old, jobFlags.followed) ? hasDependants(state, old) : additionProblem(state, added, old);
 }

@@ -34,7 +34,7 @@ export function applyPut(state: State, body: ByteReader, index: number): Reply {
   return { kind: "done", status: "changed", jobId: undefined, sequence: undefined, index };
 }
 
-/** Throws if this node's capacity is too small, which stops the node (capacity.ts, G2). */
+/** Raises the cluster's job limit. If the new limit exceeds this node's capacity, throws to stop the node (capacity.ts, G2). */
 export function applyGrow(state: State, body: ByteReader, index: number): Reply {
   const jobs = body.u32();
   if (jobs < state.jobsMax) return refused("conflict", `the cluster already holds up to ${state.jobsMax} jobs, and can't shrink`);

@@ -1,5 +1,5 @@
-// Tracks each chain's root job, and which root runs a downstream run covers (spans.ts). Since state version 3. A run with no upstream
-// covers only itself and stores nothing. Other runs store their span in their `about` row.
+// Tracks each chain's root job and each run's span: the range of the root job's runs that it covers (spans.ts). Since state version 3. A
+// run with no upstream covers only itself, so its span isn't stored. Other runs store their span in their `about` row.
 
 import { decodeAbout, encodeAbout, type About } from "../about.ts";
 import { unnumbered, type DueSpan } from "../spans.ts";
@@ -10,7 +10,7 @@ import { definitionOf } from "../tables/definitionrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import type { Chain, Edge } from "../tables/linkrows.ts";
 
-/** Returns a dependent job's chain. For jobs stored by older versions, computes it on first use, upstream jobs first. */
+/** Returns a dependent job's chain. Older versions stored no chains, so missing chains are computed here, upstream jobs first. */
 export function chainOf(state: State, job: number): Chain | undefined {
   const { links } = state;
   const follower = links.followerOf(job);
@@ -26,7 +26,7 @@ export function chainOf(state: State, job: number): Chain | undefined {
   return follower.chain;
 }
 
-/** A run of the root job can't both succeed and fail. */
+/** The condition bits of a chain that needs the same run of its root job to both succeed and fail, which is impossible. */
 const CONTRADICTION = (1 << countingEnds.indexOf("success")) | (1 << countingEnds.indexOf("failure"));
 
 /** Builds a job's chain. An upstream job that has already ended contributes no root, because its outcome matches any run. */

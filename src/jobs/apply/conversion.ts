@@ -1,5 +1,5 @@
-// Carries over a job's last due time, run count and runs in progress when `every_node` is set or unset, or refuses the change until it is
-// safe (H26). These are tracked per row, and the conversion changes which rows run the job. Since state version 4.
+// Converts a job when `every_node` is set or unset, or refuses until that is safe (H26). Different table rows run the job afterwards, so
+// its last due time, run count and runs in progress, which are tracked per row, must be carried over. Since state version 4.
 
 import { copyId } from "../../definition/copies.ts";
 import { ownMax, type ClassSpec } from "../../definition/spec.ts";
@@ -12,7 +12,7 @@ import { carryRuns, runCountOf } from "../tables/runcounts.ts";
 import { runningOf } from "./admission.ts";
 import { CopyTimes } from "./copyskips.ts";
 
-/** `text` is the job's new class. */
+/** Returns a refusal if the update sets or unsets `every_node` and that isn't safe yet. `text` is the job's new class as JSON. */
 export function conversionProblem(state: State, job: number, text: string): Reply | undefined {
   const isParent = state.everyNode.isParent(job);
   if (state.version < 4 || state.everyNode.isPassingOn || isParent === runsOnEveryNode(text)) return undefined;
@@ -29,14 +29,14 @@ function backfillProblem({ operations, jobs }: State, rows: readonly number[]): 
   return refused("conflict", `every_node can't change while operation ${Math.min(...running)} backfills the job; wait, or cancel it`);
 }
 
-/** Refuses to unset `every_node` while too many copies run: their attempts would continue, unseen by the job's overlap policy. */
+/** Refuses to unset `every_node` while too many copies are running, because the job's overlap policy wouldn't count their runs. */
 function runningProblem(state: State, parent: number, spec: ClassSpec): Reply | undefined {
   const running = state.everyNode.copiesOf(parent).reduce((sum, copy) => sum + runningOf(state, copy), 0);
   if (running < ownMax(spec)) return undefined;
   return refused("conflict", "every_node can't be unset while its copies run; pause the job, and try again when they have finished");
 }
 
-/** The most recent due time of any copy, converted from the copy's jitter to the parent's. Returns 0 if there is none. */
+/** The latest due time that any copy has reached, with the copy's jitter replaced by the parent's. Returns 0 if there is none. */
 export function lastDueOfCopies(state: State, parent: number): number {
   const row = state.version < 4 ? undefined : state.everyNode.parents.get(parent);
   if (row === undefined) return 0;
@@ -55,7 +55,7 @@ export function runsOfCopies(state: State, parent: number): number {
   return Math.max(row.earlierRuns ?? 0, ...ofLive, ...(row.runCounts ?? []).map(([, count]) => count));
 }
 
-/** Called when a parent becomes an ordinary job, before its copies are dropped. */
+/** Gives a parent its copies' last due time and run count when it becomes an ordinary job. Call it before dropping the copies. */
 export function takeOverFromCopies(state: State, parent: number): void {
   const { jobs, clockMs } = state;
   jobs.lastAtMs[parent] = Math.max(jobs.lastAtMs[parent] as number, Math.min(clockMs, lastDueOfCopies(state, parent)));

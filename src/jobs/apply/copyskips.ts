@@ -1,5 +1,5 @@
-// Skips for every-node jobs (H26, H27). The parent stores a skip at its own due time, and each copy stores one at its jittered time. Only
-// the copies' skips take effect. The parent's are kept for copies created later.
+// Handles skipped runs of every-node jobs (H26, H27). The parent and each copy store the skip under their own due times, which differ by
+// jitter. Only the copies' skips take effect. The parent keeps its skips so that copies created later can inherit them.
 
 import { delayOf, jitterOf } from "../../definition/jitter.ts";
 import { specOf } from "../definition.ts";
@@ -29,18 +29,18 @@ export class CopyTimes {
     return atMs === NEXT_RUN ? atMs : atMs + this.shiftOf(copy);
   }
 
-  /** The latest parent due time that has passed for every possible copy, whatever its jitter. */
+  /** The cutoff up to which the parent's due times have passed for every possible copy, whatever the copy's jitter. */
   get passedMs(): number {
     return this.state.clockMs + this.ownDelayMs - this.jitterMs;
   }
 }
 
-/** During a break, a job can be overdue. It still needs the skips for times that have passed but have no record yet. */
+/** The time up to which a job's due times are recorded. An overdue job still needs its skips after this time, even past ones. */
 export function recordedUntilMs({ version, jobs, clockMs }: State, job: number): number {
   return version < 4 ? clockMs : Math.min(clockMs, ((jobs.dueAtMs[job] as number) || Number.POSITIVE_INFINITY) - 1);
 }
 
-/** Adds the parent's skip at `atMs` to all copies, or removes it. Past due times must already be recorded. */
+/** Adds the parent's skip at `atMs` to all copies, or removes it from them. The copies' past due times must already be recorded. */
 export function passSkipOn(state: State, parent: number, atMs: number, skip: SkipRow | undefined): void {
   const { everyNode, skips, clockMs } = state;
   const times = new CopyTimes(state, parent);
@@ -52,7 +52,7 @@ export function passSkipOn(state: State, parent: number, atMs: number, skip: Ski
   }
 }
 
-/** Gives a new copy its parent's skips, except a "next run" skip, which was meant only for the nodes present at the time. */
+/** Gives a new copy its parent's skips, except a "next run" skip, which applies only to the nodes present when it was requested. */
 export function inheritSkips(state: State, parent: number, copy: number): void {
   const { skips } = state;
   if (!skips.has(parent)) return;

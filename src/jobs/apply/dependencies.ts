@@ -1,11 +1,11 @@
-// Decides which upstream outcomes satisfy a dependency, and when a dependent job is ready. The newest outcome decides:
-// - completed satisfies `success` and `completion`, and resets `failure`;
-// - failed or unknown satisfies `failure` and `completion`, and resets `success`;
-// - cancelled satisfies `completion`, and resets the other two;
-// - missed or skipped changes nothing.
-// A join is never reset: it just gets no outcome for that run (spans.ts).
-// (F1) A job is released once all its dependencies are met. After that, only newer matching outcomes replace its upstream runs.
-// (F2) If an upstream job's final run doesn't match, its dependents wait only as long as it can be redriven.
+// Decides which upstream outcomes satisfy a dependency, and when a dependent job is ready. Only the newest upstream run counts:
+// - a completed run satisfies `success` and `completion`, and resets `failure` to unmet;
+// - a run that failed or has an unknown outcome satisfies `failure` and `completion`, and resets `success`;
+// - a cancelled run satisfies `completion`, and resets the other two conditions;
+// - a missed or skipped run changes nothing.
+// The dependencies of a join (spans.ts) are never reset: an outcome that doesn't satisfy the condition is simply ignored.
+// (F1) A job is released once all its dependencies are met. They then stay met, though a newer matching outcome can replace an older one.
+// (F2) If an upstream job's final run doesn't satisfy a dependency, the dependent job waits only as long as that run can be redriven.
 
 import { limits } from "../../limits.ts";
 import { KEPT, type EndRef } from "../about.ts";
@@ -40,7 +40,7 @@ export function isOver(state: State, job: number): boolean {
   return !jobs.has(job, jobFlags.follows) || links.isOver(job);
 }
 
-/** Delivers an upstream outcome to a dependent job. Ordinal 0 only signals that no more outcomes will follow. */
+/** Delivers an upstream outcome to a dependent job. If `end.ordinal` is 0, it only signals that no more outcomes will follow. */
 export function hear(state: State, follower: number, job: number, end: End, isNewest: boolean): void {
   const { jobs, links } = state;
   const row = links.followerOf(follower);
@@ -63,7 +63,7 @@ function newestOf(ends: readonly End[], end: End, isGood: boolean | undefined, i
   return isGood === undefined || isReleased ? ends : noEnds;
 }
 
-/** Adds an outcome to a join. Outcomes with a known root run replace those without, unless the join is already released (F1). */
+/** Adds an outcome to a join. If its root run is known, drops outcomes whose root run isn't, unless the join is released (F1). */
 function endsOfJoin({ links }: State, ends: readonly End[], end: End, isReleased: boolean): readonly End[] {
   const numbered = ends.filter(({ to }) => to !== 0);
   if (end.to === 0) return numbered.length === 0 ? [end] : ends;
@@ -71,14 +71,14 @@ function endsOfJoin({ links }: State, ends: readonly End[], end: End, isReleased
   return [...ends.filter(({ to }) => to === 0 && isReleased), ...withEnd(numbered, end, hasRoom)];
 }
 
-/** Whether to wait for a redrive of the final run (F2), even if an earlier run's outcome is still unused. */
+/** Whether a dependency waits for a redrive of the upstream's final run (F2). It may wait even if it holds an earlier outcome. */
 function awaitsRedrive({ jobs, version }: State, { upstream, on, ends }: Edge): boolean {
   return jobs.has(upstream, jobFlags.dead) && (ends.length === 0 || (version > 2 && satisfies(on, FAILED) === false));
 }
 
 /**
  * Returns the span of a triggered or redriven run. `repeated` is the redriven run, or else the job's newest run. A root job normally starts
- * a new span. Once its schedule is over it reuses the span of `repeated`, as dependents that only needed it to finish won't rerun.
+ * a new span, but reuses the span of `repeated` once its schedule is over, because its `completion` dependents won't run again.
  */
 export function spansByHand(state: State, job: number, repeated: number, isRedrive: boolean): readonly [DueSpan] | undefined {
   const chain = chainOf(state, job);

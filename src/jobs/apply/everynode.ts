@@ -24,13 +24,12 @@ import { takeOverFromCopies } from "./conversion.ts";
 import { CopyTimes, inheritSkips, passSkipOn } from "./copyskips.ts";
 import { leaveIfDone } from "./executions.ts";
 
-/** The size of a command's kind and length fields. */
 const HEAD_BYTES = 5;
 const noJob: JobRef = { job: 0, generation: 0, revision: 0 };
 
 type Applier = (state: State, body: ByteReader, index: number) => Reply;
 
-/** Injected by applychanges.ts, which itself calls into this file. */
+/** The ordinary job commands. They are injected because applychanges.ts imports this file, so importing them would form a cycle. */
 export type CopierCommands = Readonly<Record<"applyCreate" | "applyUpdate" | "applyPause" | "applyResume" | "applyCancel", Applier>> & {
   cancel(state: State, ref: JobRef, bits: number, asked: string, index: number): Reply;
   current(state: State, ref: JobRef): Reply | undefined;
@@ -55,7 +54,7 @@ export class Copier {
     return everyNode.copiesOf(job).some((copy) => this.awaitsCopies(state, copy) || (isBehind(copy) && !waitsThrough(state, copy, after)));
   }
 
-  /** Creates, updates or drops copies after a job is created or updated. `carried` has the counts of a replaced parent. */
+  /** Creates, updates or drops copies after a job is created or updated. `carried` holds the run counts of the job it replaces. */
   spread(state: State, job: number, carried?: NodeCounts): void {
     const { everyNode } = state;
     if (everyNode.isPassingOn) return;
@@ -72,7 +71,7 @@ export class Copier {
     const { ended, waiting }: Pick<ParentRow, "ended" | "waiting"> = isRescheduled ? { ended: [] } : before;
     everyNode.putParent(job, { schedule: text, isAtBoot: schedule.kind === "boot", ended, waiting, runCounts, earlierRuns });
     if (state.version > 3 && state.jobs.has(job, jobFlags.dead)) {
-      // Nothing else would clear this dead letter, because a parent has no runs.
+      // The job is now a parent, so drop its dead letter: a parent has no runs that could clear it later.
       dropDeadLetter(state, definitionOf(state, job).jobId);
       state.jobs.mark(job, jobFlags.dead, false);
     }
@@ -122,25 +121,25 @@ export class Copier {
     if (reschedule && !paused) everyNode.changeCopy(copy, { undatedSinceMs: undatedFromNow(state, parent) });
     const ref = refOfJob(state, copy);
     const reply = applyToCopy(state, this.own.applyUpdate, { kind: "update", key: undefined, ref, nextDueMs: 0, reschedule, ...fields });
-    // If there was no capacity for the new policies, drop the copy rather than let it run with the old ones.
+    // The update fails if there is no capacity for the new policies. In that case, drop the copy rather than run it with the old policies.
     if (reply.kind === "done") return;
     const dueMs = jobs.dueAtMs[copy] as number;
     if (state.version > 3 && dueMs !== 0 && dueMs <= state.clockMs) {
-      // The copy was overdue because its node is down. The node's next copy resumes from this due time.
+      // The copy is overdue because its node is down. Save the due time, so that the node's next copy can resume from it.
       jobs.dueAtMs[copy] = 0;
       noteWaiting(state, parent, node, dueMs - 1);
     }
     this.dropCopy(state, copy, false, status);
   }
 
-  /** The copy's past due times must already be recorded. For `status`, see EveryNodeTable.removeCopy(). */
+  /** Deletes a copy, whose past due times must already be recorded. For `status`, see EveryNodeTable.removeCopy(). */
   dropCopy(state: State, copy: number, cancelRunning: boolean, status?: string): void {
     state.everyNode.removeCopy(copy, status, runsToCarry(state, copy));
     const reply = this.own.cancel(state, refOfJob(state, copy), Number(cancelRunning), "", state.appliedIndex);
     assert(reply.kind === "done", `copy ${copy} can be deleted`);
   }
 
-  /** Drops a job's copies and parent row, if any, when it is deleted or no longer runs on every node. */
+  /** Drops any copies and parent row that a job has. Called when the job is deleted or no longer runs on every node. */
   dropCopies(state: State, job: number, cancelRunning: boolean): void {
     const { everyNode } = state;
     if (everyNode.isEmpty) return;
@@ -150,7 +149,7 @@ export class Copier {
     everyNode.removeParent(job);
   }
 
-  /** Deletes a parent's finished copies, so that a redrive can't bring them back. Includes any that were already redriven. */
+  /** Deletes a parent's finished copies so that they can't be redriven, and any copies that a redrive has already brought back. */
   dropFinished(state: State, parentId: string, cancelRunning: boolean): void {
     for (const node of state.version < 4 ? [] : state.nodes.rows) {
       const jobId = copyId(parentId, node.id);
@@ -216,7 +215,7 @@ export function noteWaiting(state: State, parent: number, node: string, sinceMs 
   everyNode.changeParent(parent, { waiting: withValueOn(waiting, node, sinceMs) });
 }
 
-/** A node that is no longer selected stops waiting for a copy, so it accrues no missed runs. */
+/** Stops a node from waiting for a copy if the parent no longer selects that node, so that it accrues no missed runs. */
 export function endWaiting(state: State, parent: number, node: NodeRow): void {
   const { waiting } = state.everyNode.parents.get(parent) as ParentRow;
   if (valueOn(waiting, node.id) === undefined || selectsNode(state.classOf(parent).spec, node)) return;

@@ -1,5 +1,5 @@
-// Links a new job to its upstream jobs, or a new alert to its events. An upstream job that has already ended still counts, so there is no
-// race. Cycles are impossible, because dependencies must already exist and can't be added later.
+// Links a new job to its upstream jobs, or a new alert to its events. An upstream job's outcome counts even if it ends just before the link
+// is made. Cycles are impossible, because a job can only depend on existing jobs and can't gain dependencies later.
 
 import { KEPT, type EndRef } from "../about.ts";
 import { lastEndingOf, type Ended } from "../definition.ts";
@@ -20,7 +20,7 @@ import { revive, reviveProblem } from "./revive.ts";
 /** Returns a job's number, or 0 if it isn't in the table. */
 export type JobFinder = (jobId: string) => number;
 
-/** Links that the same batch will add once all its jobs exist: the total, and the count per upstream job. */
+/** Counts the links that the current batch will add once all its jobs exist, both in total and per upstream job. */
 export type PendingLinks = { readonly edges: number; readonly followers: ReadonlyMap<number, number> };
 const noLinks: PendingLinks = { edges: 0, followers: new Map() };
 
@@ -65,7 +65,7 @@ function invalid(why: string): Reply {
   return refusedField("depends_on", why);
 }
 
-/** Call this once the job's row is filled in, before it has a due time. */
+/** Links a job to its upstream jobs, or an alert to its events. Call it after filling in the row and before setting a due time. */
 export function tie(state: State, job: number, when: AfterSpec | AlertSpec | undefined, find: JobFinder): void {
   if (when === undefined) return;
   const { jobs, links, alerts, clockMs } = state;
@@ -92,7 +92,7 @@ function edgeTo(state: State, { jobId, on }: UpstreamSpec, find: JobFinder): Edg
   return edgeAfter(job, code, end, jobs.has(job, jobFlags.dead));
 }
 
-/** A finished job's outcome as a new dependent sees it. The arguments describe its last record, which may not be a run. */
+/** A finished job's outcome, for a new dependent. Prefers its dead letter, since its last history record may not be a run. */
 function lastEnd(state: State, jobId: string, ordinal: number, ending: number): EndRef {
   if (state.version < 3) return [ordinal, ending];
   const letter = findDeadLetter(state, jobId);
@@ -101,14 +101,14 @@ function lastEnd(state: State, jobId: string, ordinal: number, ending: number): 
   return [ordinal, endings[ending] === "completed" ? ending + KEPT : ending];
 }
 
-/** Brings a failed upstream job back into the table, so that the new job can wait for its redrive. */
+/** Builds an edge to a finished job. If the edge must wait for a redrive, brings the finished job back into the table. */
 function edgeToEnded(state: State, jobId: string, on: number): Edge {
   const ended = findEnded(state, jobId) as Ended;
   const ordinal = state.version < 3 ? Math.max(1, ended.ordinal) : ended.ordinal;
   const isRedrivable = findDeadLetter(state, jobId) !== undefined;
   const edge = edgeAfter(0, on, lastEnd(state, jobId, ordinal, lastEndingOf(ended)), false);
   if (edge.ends.length > 0 || !isRedrivable) return edge;
-  // Check again, as other jobs may have used up the capacity since `tieProblem` ran. If so, don't wait for a redrive.
+  // Check the capacity again, as other jobs may have used it up since `tieProblem` ran. If none is left, don't wait for a redrive.
   if (reviveProblem(state, ended) !== undefined) return edge;
   edge.upstream = revive(state, ended);
   state.jobs.mark(edge.upstream, jobFlags.held, true);

@@ -1,6 +1,6 @@
-// Tracks an alert's events when their message is delivered or fails. Since state version 3.
-// (M1) An event is in exactly one place: waiting in its alert, in one live message, delivered, or counted as dropped. So a failed message's
-//      events return to the alert instead of staying in its dead letter.
+// Tracks what happens to an alert's events when the message that carries them is delivered or fails. Since state version 3.
+// (M1) An event is in exactly one state: waiting in its alert, being sent in one message, delivered, or counted as dropped. So when a
+//      message fails, its events return to the alert instead of staying in the dead letter.
 
 import { utf8Text } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
@@ -21,7 +21,7 @@ export function lastErrorOf({ cold }: State, sequence: number): string | undefin
   return note && utf8Text(note);
 }
 
-/** Called when one of the job's executions ends, with its history record in `state.record`. */
+/** When an alert's execution ends, records the delivery or requeues the events. Reads the outcome from `state.record`. */
 export function noteMessage(state: State, job: number): void {
   if (state.version < 3 || !state.alerts.rows.has(job)) return;
   const { sequence, ending, note } = state.record;
@@ -43,7 +43,7 @@ function noteDelivered({ alerts, record, clockMs }: State, job: number, news: Ne
   alerts.set(job, { ...alert, late: { atMs: clockMs, waitedMs, error } });
 }
 
-/** Called when an alert was due but didn't run. `how` is the status and reason from its history record. */
+/** Requeues the events of an alert that was due but didn't run. `how` is the status and reason from its history record. */
 export function noteUnsent(state: State, job: number, news: News | undefined, how: string): void {
   if (state.version > 2 && news !== undefined) putBack(state, job, news, news.undelivered?.error ?? `the message ended as ${how}`);
 }
@@ -57,7 +57,7 @@ function putBack(state: State, job: number, news: News, error: string): void {
   alerts.putBack(job, news, error, state, Math.max(clockMs + waitMs, toldAtMs + spec.everyMs));
 }
 
-/** Whether the events of this failed execution went back to its alert (M1). A sequence of 0 stands for a due time lost in a restore. */
+/** Whether a failed execution's events went back to its alert (M1). `sequence` is 0 if a restore left it unknown whether it ran. */
 export function wasPutBack(state: State, job: number, sequence: number): boolean {
   return state.version > 2 && state.alerts.rows.has(job) && (sequence === 0 || messageOf(state, sequence) !== undefined);
 }
@@ -76,7 +76,7 @@ export function recoverMessages(state: State): void {
     const letter = state.jobs.has(job, jobFlags.dead) ? findDeadLetter(state, definitionOf(state, job).jobId) : undefined;
     const news = letter && messageOf(state, letter.sequence);
     if (letter === undefined || news === undefined) continue;
-    // Earlier failed messages can't be recovered, because the state only has their count.
+    // Only the last failed message can be recovered. The state has just a count of the earlier failures, so report that count.
     const earlier = letter.failures > 1 ? `; the alert's history has ${letter.failures - 1} more that failed and aren't resent` : "";
     putBack(state, job, news, letter.error + earlier);
   }

@@ -1,4 +1,4 @@
-// In a bulk operation, each copy counts as one job, as in lists. If its parent is also selected, the change goes through the parent.
+// Bulk operations count each copy of an every-node job as one job, as lists do. A copy is changed through its parent if both are selected.
 
 import { splitCopyId } from "../../definition/copies.ts";
 import { refused, type Reply } from "../reply.ts";
@@ -10,7 +10,7 @@ import { copiesToTrigger } from "./everynode.ts";
 
 type Action = OperationFields["action"];
 
-/** How many copies would change with this job. */
+/** How many copies the action would change if it were applied to this job. */
 export function copiesReached(state: State, job: number, action: Action): number {
   const { everyNode, jobs } = state;
   if (!everyNode.isParent(job)) return 0;
@@ -19,7 +19,7 @@ export function copiesReached(state: State, job: number, action: Action): number
   return everyNode.copiesOf(job).filter((copy) => jobs.has(copy, jobFlags.paused) === (action === "resume")).length;
 }
 
-/** A copy can't be deleted alone, because its parent would create it again. */
+/** Refuses to delete an individual copy, because its parent would create it again. */
 export function copyRefusal(state: State, job: number, action: Action): Reply | undefined {
   if (action !== "cancel" || !state.everyNode.copies.has(job)) return undefined;
   const parentId = splitCopyId(definitionOf(state, job).jobId)?.parentId;

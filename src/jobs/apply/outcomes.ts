@@ -1,6 +1,6 @@
-// The side effects of a new history record: dead letters and alert events. Since state version 2.
-// - A successful run only checks flags, so only failures pay for the rest.
-// - An alert's own executions never raise events, or two failing alerts would trigger each other forever.
+// Creates the dead letters and alert events that result from a new history record. Since state version 2.
+// - An ordinary successful run costs only a few flag checks. The expensive work is reserved for failures.
+// - An alert's own executions never raise events, because two failing alerts would then trigger each other forever.
 
 import { executionId } from "../../base/token.ts";
 import { decodeAbout } from "../about.ts";
@@ -24,7 +24,7 @@ const MISSED = endings.indexOf("missed");
 const SCHEDULED = 0;
 const REDRIVE = 2;
 
-/** Called when an execution ends. */
+/** Updates the job's dead letter and raises alert events when an execution ends. */
 export function noteExecution(state: State, job: number, leaving: Definition | undefined): void {
   const { jobs, record } = state;
   if (jobs.has(job, jobFlags.follows)) noteMessage(state, job);
@@ -59,7 +59,7 @@ export function noteUnrun(state: State, job: number, leaving: Definition | undef
 
 function recordDeadLetter(state: State, job: number, jobId: string, wasDead: boolean): void {
   const { jobs, record } = state;
-  // Record no dead letter for a run from before the switch to `every_node`: a parent has no later run that would clear it.
+  // If the job became an every-node parent during this run, record no dead letter: a parent has no later run that would clear it.
   if (state.version > 3 && state.everyNode.isParent(job)) return;
   const before = wasDead ? findDeadLetter(state, jobId) : undefined;
   const { sequence, ordinal, ending, note: error, jobType, attempts, scheduledAtMs, endAtMs: endedAtMs } = record;

@@ -1,5 +1,5 @@
-// Brings a finished job back into the table for a redrive, under a new number. It keeps its id, revision, creation time and history.
-// (V1) The class text is rebuilt from the stored definition, which must always give the same text (test/jobs/specform.test.ts).
+// Brings a finished job back into the table for a redrive. The job gets a new number but keeps its id, revision, creation time and history.
+// (V1) Rebuilding the job's class from its stored definition must always reproduce the original class text (test/jobs/specform.test.ts).
 
 import { hashText } from "../../base/checksum.ts";
 import { assert } from "../../base/errors.ts";

@@ -1,4 +1,4 @@
-// Applies skips to planned due times. The current skips override the plan, since they may have changed after planning (H27).
+// Applies skips to planned due times. Skips may have changed since the leader made the plan, so the current skips take precedence (H27).
 
 import type { PlanCursor } from "../items.ts";
 import { skipNote } from "../onerun.ts";

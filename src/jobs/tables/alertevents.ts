@@ -1,6 +1,6 @@
 // Chooses which events an alert lists when there are too many (since state version 4). Repeats are evicted first, so a job that fails every
-// second can't hide another job's failure or its own recovery. If a subject's newest event is a problem, either it is listed last for that
-// subject, or unlistedCount() is above zero.
+// second can't crowd out other failures or its own recovery. An unresolved problem is never hidden: it is either the last event listed for
+// its subject (see subjectOf), or unlistedCount() is above zero.
 
 import { limits } from "../../limits.ts";
 import type { News, StoredNewsEvent } from "../about.ts";
@@ -12,7 +12,7 @@ export function subjectOf({ event, jobId, text }: StoredNewsEvent): string {
   return jobId === undefined ? `cluster/${text}` : `${event === "recovered" ? "failed" : event}/${jobId}`;
 }
 
-/** How many omitted events may be problems that no listed event mentions. */
+/** Counts the omitted events that are neither repeats nor recoveries. Each may be a problem that the list doesn't show. */
 export function unlistedCount({ more, counted }: Listing): number {
   return more - (counted?.repeats ?? 0) - (counted?.recoveries ?? 0);
 }
@@ -36,7 +36,7 @@ export function mergeEvents(older: Listing, newer: Listing): Listing {
   return events.reduce(withEvent, { events: [], more: older.more + newer.more, counted });
 }
 
-/** The index of the last event that a later one supersedes: same subject and, if `isRepeat`, same kind. */
+/** The index of the last event that has the same subject as a later event. With `isRepeat`, their kinds must match too. */
 function lastSuperseded(events: readonly StoredNewsEvent[], isRepeat: boolean): number | undefined {
   for (let at = events.length - 2; at >= 0; at--) {
     const first = events[at] as StoredNewsEvent;

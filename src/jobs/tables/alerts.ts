@@ -1,4 +1,4 @@
-// Alerts and their pending events, kept in memory because every failure checks them. Changed rows are written once per log entry.
+// Alerts and their pending events, kept in memory because they are checked on every failure. Changed rows are written once per log entry.
 // (N1) A message keeps a few events in full and only counts the rest, so a flood of events takes constant space.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
@@ -17,10 +17,10 @@ export type AlertRow = {
   readonly sinceMs: number;
   readonly toldAtMs: number;
   readonly mutedUntilMs: number;
-  /** The overdue check has covered all deadlines up to this time. */
+  /** All deadlines up to this time have been checked for overdue jobs. */
   readonly overdueSeenMs: number;
   // The remaining fields were added in state version 3.
-  /** The pending events that came back from a failed message, and when they will be resent. */
+  /** Describes the events that were requeued because their message failed. They will be resent at `resendAtMs`. */
   readonly undelivered?: Undelivered | undefined;
   readonly resendAtMs?: number | undefined;
   readonly late?: LateMessage | undefined;
@@ -32,7 +32,7 @@ export type AlertRow = {
 
 type Now = { readonly clockMs: number; readonly version: number };
 
-/** When a late message was delivered, how long its oldest event had waited, and the last delivery error. */
+/** A message that arrived late: its delivery time, how long its oldest event had waited, and the last delivery error. */
 export type LateMessage = { readonly atMs: number; readonly waitedMs: number; readonly error?: string | undefined };
 
 const nothingWaits = { events: [], more: 0, counted: undefined, sinceMs: 0, undelivered: undefined, resendAtMs: undefined } as const;
@@ -145,7 +145,7 @@ export class Alerts {
   }
 }
 
-/** Optional fields go last and in a fixed order: their order in memory depends on when the row was loaded, and replicas compare bytes. */
+/** Writes optional fields last, in a fixed order. Their order in memory varies, but replicas must write identical bytes. */
 function encodeAlert({ undelivered, resendAtMs, late, dropped, counted, ...always }: AlertRow): Uint8Array {
   return utf8Bytes(JSON.stringify({ ...always, undelivered, resendAtMs, late, dropped, counted }));
 }

@@ -1,5 +1,5 @@
-// The errors of recently retried attempts, by fencing token; the state keeps only a run's last error. Like events, these aren't replicated:
-// a node only knows what it has applied since it started.
+// The errors of recently retried attempts, keyed by fencing token. They are kept here because the state holds only a run's last error. Like
+// events, they aren't replicated: a node knows only the errors from log entries that it has applied since it started.
 
 import { limits } from "../../limits.ts";
 

@@ -78,7 +78,7 @@ export class Audit {
     }
     out.f64(this.minute);
     const sums = [...this.sums].sort(([a], [b]) => (a < b ? -1 : 1));
-    // Encoded as arrays, because a restored object's fields may be in a different order.
+    // Encode the tallies as arrays to get the same bytes on every replica. An object's field order can change when it is restored.
     out.string(JSON.stringify(sums.map(([key, { seen, first, more, last }]) => [key, seen, more, last, first ?? null])));
   }
 

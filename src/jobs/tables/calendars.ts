@@ -1,7 +1,7 @@
 // Calendars of days off, held in memory and as one cold row each. Only the leader applies them to schedules (schedule/holidays.ts).
 // (C1) After a calendar changes, its jobs' due times are recomputed once, in job number order. Progress is stored, so the next leader can
 //      resume. If the calendar changes again meanwhile, the last change wins.
-// (C2) The indexes of schedules per calendar and of jobs left without due times avoid full scans. They are rebuilt at load.
+// (C2) Two indexes, rebuilt at load, avoid full scans: the schedules that use each calendar, and the jobs left without a due time.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
@@ -21,7 +21,7 @@ export type CalendarRow = CalendarFields & {
   readonly by: string;
 };
 
-/** Job numbers `from` and up still need recomputing (C1). If several changes overlap, `atMs` is the time of the first. */
+/** Progress in recomputing due times (C1). `from` is the next job number; `atMs` is the time of the oldest pending change. */
 export type Refresh = { readonly name: string; readonly index: number; readonly atMs: number; readonly from: number };
 
 const none: ReadonlySet<number> = new Set();
@@ -63,7 +63,7 @@ export class Calendars {
     if (this.stopped.size < limits.stoppedJobsNoted) this.stopped.add(job);
   }
 
-  /** Saves a refresh's progress. A `from` of 0 means that it is complete. */
+  /** Saves the progress of recomputing a calendar's due times. A `from` of 0 means that the work is complete. */
   refresh(refresh: Refresh): void {
     const key = coldKeys.refresh(refresh.name);
     if (refresh.from === 0) {

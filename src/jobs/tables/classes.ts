@@ -1,4 +1,4 @@
-// Job classes: policies that are parsed once and shared by all jobs with the same class text.
+// Job classes. A class is a set of policies that is parsed once and shared by all jobs whose policies have the same JSON text.
 
 import type { ClassSpec } from "../../definition/spec.ts";
 import type { ConcurrencyKey, Groups, QueueRow, Space } from "./groups.ts";
@@ -9,12 +9,12 @@ export type ShardClass = {
   readonly queue: QueueRow;
   readonly key: ConcurrencyKey | undefined;
   readonly space: Space;
-  /** Whether the ownMax() limit applies to every run of a job. Users who set a limit expect it to cover triggered runs too. */
+  /** Whether the job's concurrency limit, ownMax(), also covers triggered runs. Users who set a limit expect that it does. */
   readonly isStrict: boolean;
   readonly runs: ClassRunStats;
 };
 
-/** A class's running attempts, plus the count and total duration of those that this process has recently seen finish. */
+/** How many attempts of a class are running, how many this process has recently seen finish, and how long those ran in total. */
 export type ClassRunStats = { running: number; ended: number; ranMs: number };
 const RUNS_KEPT = 4_096;
 

@@ -1,5 +1,5 @@
-// Dead letters, by job id: a job's newest execution, if it failed permanently or its outcome is unknown, until someone handles it.
-// - A job in the table has the `dead` flag if and only if it has a row here.
+// Dead letters, by job id. If a job's newest execution failed permanently or has an unknown outcome, it stays here until it is handled.
+// - A job in the job table has the `dead` flag if and only if it has a row here.
 // - Jobs that failed in state version 1 get no dead letter until they fail again.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
@@ -7,7 +7,7 @@ import type { State } from "../state.ts";
 import { coldKeys } from "./cold.ts";
 
 export type DeadLetterRow = {
-  /** 0 if it is unknown whether the job ran. */
+  /** The execution's sequence number, or 0 if it is unknown whether the job ran. */
   readonly sequence: number;
   readonly ordinal: number;
   /** An index into `endings`. */

@@ -9,13 +9,13 @@ export type ParentRow = {
   /** The schedule as JSON, used to detect changes. */
   readonly schedule: string;
   readonly isAtBoot: boolean;
-  /** Nodes whose copies have reached the end of this schedule, and the status of each. They get no new copy. */
+  /** The nodes whose copy has reached the end of this schedule, each with the copy's status. These nodes get no new copy. */
   readonly ended: readonly (readonly [node: string, status: string])[];
-  /** Nodes waiting for capacity for their copy, and since when. This and the fields below were added in state version 4. */
+  /** Nodes whose copy is waiting for capacity, each with the time its wait began. Fields from here on need state version 4. */
   readonly waiting?: ByNode | undefined;
   /** With `max_executions`: how many runs each node had when its copy ended or was dropped. */
   readonly runCounts?: ByNode | undefined;
-  /** With `max_executions`: how many runs the job had before it ran on every node. They count for each node. */
+  /** With `max_executions`: the job's run count before it became an every-node job. These runs count toward each node's limit. */
   readonly earlierRuns?: number | undefined;
   /** Set once a leader has confirmed that no node, whether up or down, still needs a copy. */
   readonly isOver?: true | undefined;
@@ -26,7 +26,7 @@ export function valueOn(list: ByNode | undefined, node: string): number | undefi
   return list?.find(([each]) => each === node)?.[1];
 }
 
-/** Pass undefined to remove a node's value. Only the newest entries are kept, since workers keep appearing under new names. */
+/** Sets a node's value, or removes it if undefined. Keeps only the newest entries, as workers keep appearing under new names. */
 export function withValueOn(list: ByNode | undefined, node: string, value: number | undefined): ByNode | undefined {
   const others = (list ?? []).filter(([each]) => each !== node);
   const all = value === undefined ? others : [...others, [node, value] as const].slice(-limits.copiesPerJobMax);
@@ -36,9 +36,9 @@ export function withValueOn(list: ByNode | undefined, node: string, value: numbe
 export type CopyRow = {
   readonly parent: number;
   readonly node: string;
-  /** If nonzero, the leader still has to compute the copy's first due time after this instant. */
+  /** If nonzero, the copy has no due time yet, and the leader must find the first one that is later than this time. */
   readonly undatedSinceMs: number;
-  /** When the node last came up, or 0 if it was up before the copy existed. The misfire policy handles runs due up to then. */
+  /** When the node last came up, or 0 if it was up before the copy existed. Runs due by this time fall under the misfire policy. */
   readonly backAtMs: number;
 };
 
@@ -77,7 +77,7 @@ export class EveryNodeTable {
     return [...(this.byParent.get(parent)?.values() ?? [])].toSorted((a, b) => a - b);
   }
 
-  /** The order isn't deterministic, so `predicate` must have no side effects. */
+  /** Visits the copies in a nondeterministic order, so `predicate` must have no side effects. */
   someCopy(parent: number, predicate: (copy: number) => boolean): boolean {
     for (const copy of this.byParent.get(parent)?.values() ?? []) if (predicate(copy)) return true;
     return false;

@@ -1,11 +1,11 @@
 // The previous holders of each node number. History records refer to nodes by number, and numbers are reused as workers come and go
-// (nodes.ts, N1). Only the newest entries are kept, so the node of an older record is unknown.
+// (nodes.ts, N1). Only the most recent holders are kept, so a very old record can no longer be traced to its node.
 
 import { limits } from "../../limits.ts";
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
 
-/** `until` is the ordinal of the newest history record when the node lost its number. */
+/** `until` is the ordinal of the last history record written before the node lost its number. */
 type FormerNode = { readonly number: number; readonly until: number; readonly id: string };
 
 export class FormerNodes {
@@ -42,7 +42,7 @@ export class FormerNodes {
     this.keep({ until: Number.parseInt(until, 16), number: Number.parseInt(number, 16), id: utf8Text(value) });
   }
 
-  /** The node that held this number when the record was written, or undefined if it was the current holder. */
+  /** The id of the node that held `number` when history record `ordinal` was written. Undefined if that node still holds it. */
   at(number: number, ordinal: number): string | undefined {
     return this.byNumber.get(number)?.find(({ until }) => ordinal <= until)?.id;
   }

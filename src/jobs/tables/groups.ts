@@ -1,4 +1,4 @@
-// Queues, concurrency keys and namespaces, with their counters. Classes reference them directly, so counting a start needs no lookup.
+// Queues, concurrency keys and namespaces, with their counters. Job classes point to these objects, so counting a start needs no lookup.
 // (G1) Everything here is derived from rows and settings, except each rate-limited queue's next start time.
 
 import type { ByteReader, ByteWriter } from "../../base/bytes.ts";
@@ -12,7 +12,7 @@ export type Rate = { readonly count: number; readonly perMs: number; readonly bu
 
 export type QueueSettings = { readonly weight: number; readonly maxConcurrent?: number | undefined; readonly rate?: Rate | undefined };
 
-/** An operator's pause of new starts in a queue, on a node, or in the whole cluster. */
+/** A pause set by an operator. It stops runs from starting in a queue, on a node, or in the whole cluster. */
 export type StoredHalt = { readonly reason: string; readonly by: string; readonly atMs: number };
 
 export class QueueRow {
@@ -30,7 +30,7 @@ export class QueueRow {
     this.name = name;
   }
 
-  /** The earliest start that the rate limit allows, if `before` other runs start at `nowMs`. */
+  /** The earliest time that the rate limit lets a run start. `before` is the number of runs that start ahead of it, at `nowMs`. */
   opensAtMs(before = 0, nowMs = 0): number {
     const rate = this.settings?.rate;
     if (rate === undefined) return 0;
@@ -87,7 +87,7 @@ export class Groups {
 
   /** The number of namespaces that have a job quota. */
   quotas = 0;
-  /** Counts runs that held back later ones while this process was the leader (planner/claims.ts). Not replicated. */
+  /** How many long-waiting runs reserved a key, queue or node while this process was leader (planner/claims.ts). Not replicated. */
   claims = 0;
 
   /** Sets a namespace's job quota. Infinity removes it. */
@@ -141,14 +141,14 @@ export class Groups {
     if (classes === 0 && settings === undefined && halt === undefined) this.queues.delete(name);
   }
 
-  /** Returns a new class's queue and increments its reference count. */
+  /** Returns the queue for a new job class, and increments the queue's reference count. */
   queueOf({ queue = DEFAULT_QUEUE }: ClassSpec): QueueRow {
     const found = this.queue(queue);
     found.classes++;
     return found;
   }
 
-  /** Returns a new class's concurrency key and increments its reference count. */
+  /** Returns the concurrency key for a new job class, and increments the key's reference count. */
   keyOf({ concurrencyKey }: ClassSpec): ConcurrencyKey | undefined {
     if (concurrencyKey === undefined) return undefined;
     const key = this.keys.get(concurrencyKey) ?? new ConcurrencyKey(concurrencyKey);

@@ -1,7 +1,7 @@
-// The namespaces of jobs from state version 1, whose classes don't include one. A slow background scan fills this in after startup
-// (cluster/answers/namespaces/legacyreader.ts). It isn't replicated, so the state machine's decisions must not depend on it.
-// - A job that hasn't been scanned yet has no namespace, and is counted only for callers who can see all of them.
-// - A newer job that reuses a job number has a different generation, so its class decides.
+// The namespaces of jobs from state version 1, whose classes have no namespace. A slow background scan fills this table after startup
+// (cluster/answers/namespaces/legacyreader.ts). The table isn't replicated, so the state machine's decisions must not depend on it.
+// - A job that hasn't been scanned yet has no namespace, and is counted only for callers who can see every namespace.
+// - A newer job that reuses a job number has a different generation, so it ignores the old entry and gets its namespace from its class.
 
 import { Space } from "./groups.ts";
 
@@ -13,7 +13,7 @@ export class FirstSpaces {
   private readonly jobsMax: number;
   private readonly nowhere = new Space("", 0);
   private readonly spaces: Space[] = [this.nowhere];
-  /** For each job, its index in `spaces` packed with its generation, or 0 to use its class's namespace. Allocated on first use. */
+  /** Per job: an index into `spaces`, packed with the job's generation. 0 means the class's namespace. Allocated on first use. */
   private places: Uint32Array | undefined;
 
   constructor(jobsMax: number) {

@@ -1,4 +1,4 @@
-// The row types of links.ts and their encoding. A row without run numbers keeps the format of state version 2.
+// The row types of links.ts and their encoding. A row that refers to no root runs (spans.ts) is encoded as in state version 2.
 
 import { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import { unnumbered, type DueSpan, type End } from "../spans.ts";
@@ -7,17 +7,17 @@ import { unnumbered, type DueSpan, type End } from "../spans.ts";
 export type Edge = {
   /** The upstream job's number, or 0 once it can produce no more outcomes. */
   upstream: number;
-  /** An index into `countingEnds`. */
+  /** Which upstream outcomes satisfy this dependency, as an index into `countingEnds`. */
   readonly on: number;
-  /** Matching outcomes that no run has consumed yet, oldest first. Only a join keeps more than one. */
+  /** Outcomes that match `on` and that no run has consumed yet, oldest first. Only a join keeps more than one. */
   ends: readonly End[];
 };
 
 /** A job's position and progress in its chain. */
 export type Chain = {
-  /** The root job of all upstream paths, as "uid id". Empty if there are several roots, which makes this job a root itself. */
+  /** The root job that all upstream paths lead to, as "uid id". Empty if they lead to several: this job then acts as a root. */
   readonly first: string;
-  /** A bit mask over `countingEnds`: the conditions that the paths place on the root job. */
+  /** The outcomes that this job's upstream paths require of the root job, as a bit mask over `countingEnds`. */
   readonly asks: number;
   /** The newest root run for which this job has consumed outcomes. */
   done: number;
@@ -30,7 +30,7 @@ export type Chain = {
 /** A dependent job. Rows from before state version 3 get their `chain` on first use. */
 export type FollowerRow = { readonly edges: readonly Edge[]; chain: Chain | undefined };
 
-/** Outcomes still to be delivered to a job's dependents. Delivery of the first one resumes at job number `from`. */
+/** Outcomes still to be delivered to a job's dependents. `from` is the job number at which delivery of `ends[0]` resumes. */
 export type FanOut = { from: number; readonly ends: End[]; isStored: boolean };
 
 export const noEnds: readonly End[] = [];

@@ -1,7 +1,7 @@
-// The dependency graph, and what each dependent still waits for. Kept in memory, as every finished run checks it, and in cold rows.
-// - A dependent receives each upstream outcome once, in order, and keeps matching ones until a run consumes them: the newest per upstream
-//   job, or a few for a join, which needs outcomes for the same root run (spans.ts).
-// - A large fan-out spans several log entries. Its progress is stored, and it goes by job number, which is stable across restarts.
+// The dependency graph, and what each dependent still waits for. Stored in cold rows, and kept in memory as it is read whenever a run ends.
+// - A dependent receives each upstream outcome once, in order, and keeps those that meet its condition until a run consumes them. It keeps
+//   only the newest per upstream job, except that a join keeps a few, because it needs outcomes for the same root run (spans.ts).
+// - Notifying many dependents takes several log entries. Progress is stored as a job number, since job numbers survive restarts.
 
 import { BugError } from "../../base/errors.ts";
 import { commonSpan, endFor, mergeEnds, noEnd, type DueSpan, type End } from "../spans.ts";
@@ -13,7 +13,7 @@ import { SortedNumbers } from "./sortednumbers.ts";
 const noFollowers = new SortedNumbers();
 const unlinked: FollowerRow = { edges: [], chain: undefined };
 
-/** The upstream outcomes that a run consumes, and its span. A root job has no span. */
+/** The upstream outcomes that a run consumes, and the span of root runs that it covers. A root job has no span. */
 export type ConsumedEnds = { readonly ends: readonly End[]; readonly span: DueSpan | undefined };
 
 export class LinkTable {
@@ -21,7 +21,7 @@ export class LinkTable {
   private readonly rows = new Map<number, FollowerRow>();
   private readonly followers = new Map<number, SortedNumbers>();
   readonly tellings = new Map<number, FanOut>();
-  /** Cached spans of live executions with dependents. Executions up to `unnotedSequence` may be missing. Not replicated. */
+  /** Caches the spans of live executions whose jobs have dependents. May lack those up to `unnotedSequence`. Not replicated. */
   readonly spans = new Map<number, DueSpan>();
   unnotedSequence = 0;
   count = 0;
@@ -69,7 +69,7 @@ export class LinkTable {
     return isReady(this.rows.get(job) ?? unlinked);
   }
 
-  /** Whether the job can never be released: an upstream job is exhausted, or a join's final outcomes share no root run. */
+  /** Whether the job can never run again: an upstream job has no outcomes left, or a join's final outcomes share no root run. */
   isOver(job: number): boolean {
     const edges = this.edgesOf(job);
     if (edges.some(({ upstream, ends }) => upstream === 0 && ends.length === 0)) return true;
@@ -96,7 +96,7 @@ export class LinkTable {
     this.cold.put(coldKeys.after(job), encodeFollower(this.rows.get(job) ?? unlinked));
   }
 
-  /** Consumes a released job's upstream outcomes. If `isRun` is false, the job's next run also covers the skipped span. */
+  /** Consumes the upstream outcomes that made a job ready. If `isRun` is false, the run is skipped and the next covers its span. */
   use(job: number, isRun: boolean): ConsumedEnds {
     const follower = this.rows.get(job) ?? unlinked;
     const { edges, chain } = follower;
@@ -127,7 +127,7 @@ export class LinkTable {
     return left;
   }
 
-  /** Queues an outcome for the job's dependents. Queued outcomes of the same kind are merged into the newest. */
+  /** Queues an outcome for the job's dependents. If an outcome with the same `ending` is still waiting, the two are merged. */
   tell(job: number, end: End): void {
     const telling = this.tellings.get(job);
     if (telling === undefined) {
@@ -139,7 +139,7 @@ export class LinkTable {
     telling.ends.push(earlier === undefined ? end : mergeEnds(earlier, end));
   }
 
-  /** Dequeues the first outcome once all dependents have it. Returns true if none are left. */
+  /** Dequeues the first outcome after all dependents have received it. Returns true if the queue is now empty. */
   told(job: number): boolean {
     const telling = this.tellings.get(job) as FanOut;
     telling.ends.shift();

@@ -1,5 +1,5 @@
 // The cold rows of `pawl apply`: one per set, one per managed item, and an index of each set's items. They are separate from job
-// definitions, so a cloned or exported job is never managed. The set count is a setting, and lookups are skipped while it is zero.
+// definitions, so a job's clone or export is never managed. A setting holds the number of sets; if it is 0, item lookups are skipped.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { hashText } from "../../base/checksum.ts";
@@ -46,7 +46,7 @@ export function putItem({ cold }: State, item: ManagedItem, row: ItemRow, source
   cold[write](listKey(row.set, item), utf8Bytes(row.mark === undefined ? "" : JSON.stringify([source, row.mark])));
 }
 
-/** Undefined if the job isn't in the table, has ended, or has a different paused state than `text`. */
+/** A fingerprint of the job's row. Undefined if the job has no row, has ended, or differs from the spec `text` in `paused`. */
 export function markOf({ jobs }: State, job: number, text: string): JobMark | undefined {
   if (job === 0 || jobs.has(job, jobFlags.held)) return undefined;
   if (jobs.has(job, jobFlags.paused) !== (text.includes('"paused":true') && specFrom(utf8Bytes(text)).paused)) return undefined;
@@ -58,7 +58,7 @@ export function isUntouched({ jobs }: State, jobId: string, [job, generation, re
   return jobs.is(job, generation, revision) && ((jobs.flags[job] as number) & MARKED) === flags && jobs.idHash[job] === hashText(jobId);
 }
 
-/** Returns a listed job's source digest, if the job hasn't changed since it was applied. */
+/** Reads a job's source digest from `listed`, its entry in the set's index. Undefined if the job changed after `pawl apply`. */
 export function sourceIn(state: State, jobId: string, listed: Uint8Array): string | undefined {
   if (listed.length === 0) return undefined;
   const [source, mark] = JSON.parse(utf8Text(listed)) as [string, JobMark];
@@ -70,13 +70,13 @@ export function dropItem({ cold }: State, item: ManagedItem, set: string): void 
   cold.del(listKey(set, item));
 }
 
-/** The name of the set that manages this job, if any. The uid must match too. */
+/** The name of the set that manages this job, if any. Compares the uid too, because a job id can be reused. */
 export function managerOf(state: State, jobId: string, uid: number): string | undefined {
   const row = findItem(state, { kind: "job", id: jobId });
   return row?.uid === uid ? row.set : undefined;
 }
 
-/** Whether an ended job counts as done, so the next apply won't rerun it. That includes a one-shot deleted after its due time. */
+/** Whether an ended job counts as done, so `pawl apply` won't rerun it. A one-off job deleted after its due time is done too. */
 export function hasRunOut({ status, lastScheduledAtMs, endedAtMs }: Ended, specJson: Uint8Array): boolean {
   if (status !== "cancelled") return true;
   const {
@@ -85,11 +85,11 @@ export function hasRunOut({ status, lastScheduledAtMs, endedAtMs }: Ended, specJ
     paused,
   } = specFrom(specJson);
   if (schedule.kind !== "at") return false;
-  // Only the copies of an every-node job become due, so compare its scheduled time with the time it ended instead.
+  // An every-node job never becomes due itself (only its copies do), so check whether its scheduled time had passed when it ended.
   return everyNode === true ? !paused && schedule.atMs <= endedAtMs : lastScheduledAtMs !== 0;
 }
 
-/** When retention drops a finished job, marks its item row as ended, so that the next apply doesn't rerun it (H25d). */
+/** Called when retention drops a finished job. Marks its item row as ended, so that `pawl apply` doesn't rerun the job (H25d). */
 export function rememberEnd(state: State, jobId: string, ended: Ended): void {
   const item = { kind: "job", id: jobId } as const;
   const row = findItem(state, item);

@@ -1,5 +1,5 @@
-// Counts running attempts against their job, queue, concurrency key and node. An attempt releases exactly what it holds: if its job
-// changes, it moves to the new queue and key, but keeps the node resources of its pinned definition.
+// Counts running attempts against their job, queue, concurrency key and node. An attempt releases exactly what it holds. If the job is
+// updated, the attempt moves to the new queue and key, but keeps the node resources that it reserved when it started.
 
 import type { ClassSpec } from "../../definition/spec.ts";
 import type { ShardClass } from "./classes.ts";

@@ -1,6 +1,6 @@
 // Bulk operations with their progress and results, held in memory and as one cold row each.
 // - `at` is the next step's cursor: a job number, the last job id scanned (redrive), or the number of runs created (backfill).
-// (O2) Pause and resume operations are kept as long as the history, because nothing else explains why a job didn't run then.
+// (O2) Pause and resume operations are kept as long as the run history is, because only they explain the gap in a paused job's runs.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
@@ -16,7 +16,7 @@ export type Selection = {
   readonly prefix?: string | undefined;
   /** Requires state version 3, because an older leader would ignore it and select every job. */
   readonly search?: string | undefined;
-  /** These three also need state version 3. `due` filters on the next due time, like a list's `start_time`. */
+  /** The next three filters also need state version 3. `due` filters on the next due time, as `start_time` does in a job list. */
   readonly lastStatus?: string | undefined;
   readonly owner?: string | undefined;
   readonly due?: { readonly fromMs?: number | undefined; readonly toMs?: number | undefined } | undefined;
@@ -42,7 +42,7 @@ export type BackfillSpec = {
 export type OperationFields = {
   readonly action: OperationAction | "backfill";
   readonly select: Selection;
-  /** Matches the search by words (state version 4). Fixed at the start, so that an upgrade never widens a running operation. */
+  /** Whether to search by words (state version 4). Set when the operation starts, so that an upgrade can't widen its selection. */
   readonly byWords?: true | undefined;
   /** Jobs per second. Undefined means as fast as other work allows. */
   readonly rate?: number | undefined;
@@ -68,7 +68,6 @@ export type OperationRow = OperationFields & {
   readonly refusals: readonly RefusedChange[];
   /** 0 while the operation is running. */
   readonly endedAtMs: number;
-  /** Why the operation stopped early. */
   readonly reason?: string | undefined;
 };
 
@@ -100,7 +99,7 @@ export class Operations {
     this.rows.set(operation.number, operation);
   }
 
-  /** Drops expired operations (O2), and the oldest finished ones if there are too many. History starts at `keptFromMs`. */
+  /** Drops expired operations (O2), and the oldest finished ones if there are too many. `keptFromMs` is where history begins. */
   forget(nowMs: number, keptFromMs: number): void {
     const ended = [...this.rows.values()].filter(({ endedAtMs }) => endedAtMs !== 0).sort((a, b) => a.number - b.number);
     const excess = this.rows.size - limits.operationsKeptMax;

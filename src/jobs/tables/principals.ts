@@ -1,7 +1,7 @@
 // Users and tokens with their grants and credentials, held in memory and as one cold row each. The admin token isn't among them: it lives
 // in a file on each node and has every permission.
-// (P1) Numbers are never reused, so a stored reference can't point to someone else. Names can be reused.
-// (P2) A row records the log index of its last change. Commands authorized against an older row have no effect (apply/applyaccess.ts).
+// (P1) A principal's number is never reused, so a stored reference can't point to someone else. Names can be reused.
+// (P2) A row records the log index of its last change. A command authorized before that change has no effect (apply/applyaccess.ts).
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { Rights } from "../access.ts";
@@ -28,7 +28,7 @@ export type Principal = {
   readonly code?: { readonly hash: string; readonly expiresAtMs: number } | undefined;
   readonly loginsFrom?: number | undefined;
   readonly endedLogins?: readonly { readonly id: string; readonly untilMs: number }[] | undefined;
-  /** OIDC users only: a hash of issuer and subject, and the mapped groups, from which `grants` is derived (H19f). */
+  /** OIDC users only: a hash of the issuer and subject, plus the user's mapped groups. The groups determine `grants` (H19f). */
   readonly company?: { readonly subject: string; readonly groups: readonly string[] } | undefined;
 };
 

@@ -18,12 +18,12 @@ export function runCountOf({ jobs, cold }: Rows, job: number): RunCount | undefi
   return { made: input.u32(), most: input.u32() };
 }
 
-/** The run count to carry over to this row's successor. Nothing is carried over before state version 4. */
+/** The run count to pass on to a job or per-node copy that takes this job's place. Undefined before state version 4. */
 export function runsToCarry(rows: Rows & { readonly version: number }, job: number): number | undefined {
   return rows.version < 4 ? undefined : runCountOf(rows, job)?.made;
 }
 
-/** Raises the job's run count to that of its predecessor. */
+/** Raises the job's run count to `made`, the count inherited from the job or copy that it replaces. */
 export function carryRuns(rows: Rows, job: number, made: number): void {
   const count = runCountOf(rows, job);
   if (count !== undefined && made > count.made) store(rows, job, { made, most: count.most });

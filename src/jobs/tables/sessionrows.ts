@@ -1,12 +1,12 @@
-// Finds each session's live executions with one shared scan per log entry. A scan per session stalled the leader for half a second when
-// many nodes left at once. There is no permanent index, because starts far outnumber ended sessions. A row may have ended or moved since
-// the scan, so callers must recheck its session.
+// Finds each session's live executions with one shared scan per log entry. Scanning once per session stalled the leader for half a second
+// when many nodes left at once. A permanent index would cost more, because attempts start far more often than sessions end. An execution
+// may have ended or changed sessions since the scan, so callers must recheck each row's session.
 
 import type { NumberPool } from "./numberpool.ts";
 
 type LiveColumns = { readonly pool: NumberPool; readonly session: Uint32Array };
 
-/** Groups rows, in ascending order, by the session that runs their newest attempt. */
+/** Groups the rows of live executions by the session that runs their newest attempt. Each group is in ascending order. */
 export function rowsBySession({ pool, session }: LiveColumns): Map<number, number[]> {
   const found = new Map<number, number[]>();
   for (let row = pool.nextUsed(0); row !== 0; row = pool.nextUsed(row)) {
@@ -25,7 +25,7 @@ export class SessionRows {
   private found: Map<number, number[]> | undefined;
   private newestToken = 0;
 
-  /** Returns rows in ascending order. Rescans if `newestToken` has changed, because more attempts have started. */
+  /** Returns the session's rows in ascending order. Rescans if `newestToken` has changed, which means that new attempts started. */
   of(live: LiveColumns, session: number, newestToken: number): readonly number[] {
     if (this.found === undefined || this.newestToken !== newestToken) {
       this.found = rowsBySession(live);

@@ -1,7 +1,7 @@
-// Replicated settings for queues, nodes and the cluster. They are few and small, so they are stored with the scalars, sorted by name so
-// that replicas write identical bytes.
-// (O2) A queue's last resume time is stored under its pause setting, even if it has no jobs. Users can't delete these entries, so the
-//      oldest is evicted when the table is full.
+// Replicated settings for queues, nodes and the cluster. They are few and small, so they are stored with the state's scalar fields. They
+// are sorted by name so that replicas write identical bytes.
+// (O2) When a queue is resumed, its pause setting is replaced by the resume time, even if the queue has no jobs. Users can't delete resume
+//      times, so the oldest is evicted when the table is full.
 
 import type { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
@@ -19,7 +19,7 @@ export const settingNames = {
   /** The cutoff time for revoking a removed node's certificates. */
   revoked: (node: string): string => `revoked/${node}`,
   halt: "pause",
-  /** Member problems that the leader has detected. Alerts report when each starts and ends. */
+  /** The problems that the leader has detected on members. Alerts report the start and end of each problem. */
   trouble: "trouble",
   /** The fingerprint of the key that protects secrets. */
   key: "key",
@@ -36,7 +36,6 @@ export class Settings {
   halt: StoredHalt | undefined;
   resumedAtMs = 0;
   private readonly texts = new Map<string, string>();
-  /** When each queue was last resumed. */
   private readonly resumed = new Map<string, number>();
   private readonly groups: Groups;
   private readonly nodes: NodeRegistry;
@@ -75,7 +74,7 @@ export class Settings {
     if (text !== "" && resumedIn(JSON.parse(text)) === 0) this.put(name, resumedText(atMs));
   }
 
-  /** When a queue was last resumed, or 0 if it wasn't paused. For runs due before then, the pause counts as an outage. */
+  /** When a queue was last resumed, or 0 if it wasn't paused. Runs due during the pause are handled as after an outage. */
   resumedAtMsOf(queue: string): number {
     return this.resumed.get(queue) ?? 0;
   }

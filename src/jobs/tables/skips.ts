@@ -1,10 +1,10 @@
-// Upcoming runs that users asked to skip, held in memory and as one cold row per job. A skip applies to one instant. If the job is no
-// longer due then, the skip has no effect and is dropped once a later due time is recorded.
+// Upcoming runs that users asked to skip, held in memory and as one cold row per job. A skip names one exact due time. If the job is no
+// longer due at that time, the skip has no effect, and is dropped once the job passes a later due time.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
 
-/** A placeholder time that means "the job's next run". Used when the interval is measured from the end of each run. */
+/** A placeholder time that means "the job's next run". Used for jobs whose interval is measured from the end of each run. */
 export const NEXT_RUN = 0;
 
 export type SkipRow = { readonly atMs: number; readonly by: string; readonly reason: string; readonly askedAtMs: number };
@@ -46,7 +46,7 @@ export class Skips {
     this.cold.put(coldKeys.skip(job), utf8Bytes(JSON.stringify(sorted)));
   }
 
-  /** Drops the skips up to `lastMs`, once those due times are recorded. */
+  /** Drops the job's skips for due times up to `lastMs`. Called after those due times have been recorded. */
   pass(job: number, lastMs: number): void {
     if (!this.has(job) || (this.of(job)[0] as SkipRow).atMs > lastMs) return;
     this.set(

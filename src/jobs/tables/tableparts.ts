@@ -1,11 +1,11 @@
-// Statistics that let searches skip whole parts of the job table: job counts by last outcome, and definition writes. They aren't
-// replicated, so the state machine's decisions must not depend on them. A run with the same outcome as the last costs nothing.
+// Statistics that let searches skip whole parts of the job table. Each part counts its definition writes, and its jobs by last outcome. The
+// counts aren't replicated, so the state machine's decisions must not depend on them. An unchanged outcome needs no update.
 // (P1) The counts are exact, because every change to a row's last outcome goes through `moved`.
 
 /** Small enough that a part's definitions can be read in well under a millisecond. */
 export const PART_ROWS = 256;
 const PART_SHIFT = 8;
-/** Eight counters per part, enough for every ending plus "none" (-1). */
+/** Eight counters per part, enough for every kind of run outcome plus "no outcome" (-1). */
 const KINDS_SHIFT = 3;
 
 export function partOf(job: number): number {
@@ -23,7 +23,7 @@ export class TableParts {
     this.endings = new Uint16Array(parts << KINDS_SHIFT);
   }
 
-  /** Called when a job's last ending changes, where -1 means none (P1). */
+  /** Called when the outcome of a job's last run changes (P1). -1 stands for no outcome. */
   moved(job: number, from: number, to: number): void {
     const at = (partOf(job) << KINDS_SHIFT) + 1;
     if (from >= 0) this.endings[at + from] = (this.endings[at + from] as number) - 1;
@@ -35,7 +35,7 @@ export class TableParts {
     this.defined[part] = (this.defined[part] as number) + 1;
   }
 
-  /** The first row in [from, end) whose part has a job with this last ending, or `end` if there is none. */
+  /** Returns the first row in [from, end), skipping parts in which no job's last outcome is `ending`. Returns `end` if none. */
   nextEnded(ending: number, from: number, end: number): number {
     for (let job = from; job < end; job = (partOf(job) + 1) << PART_SHIFT) {
       if (this.endings[(partOf(job) << KINDS_SHIFT) + 1 + ending] !== 0) return job;

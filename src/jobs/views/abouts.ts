@@ -1,4 +1,4 @@
-// An execution's optional details, for executors and views. Upstream run ids come from this node's history, which may lack them.
+// An execution's optional details, for executors and views. An upstream run's id is left out if this node's history lacks that run.
 
 import { executionId } from "../../base/token.ts";
 import { utf8Text } from "../../base/bytes.ts";
@@ -34,10 +34,10 @@ export function startAbout(state: State, slot: number, definition: Definition | 
   return JSON.stringify({ news, upstream: after && upstreamRuns(state, definition, after, recordOf), secrets, checkpoint, inputs });
 }
 
-/** A definition below this size names so few upstream jobs that their results add up to at most a payload or two. */
+/** A definition below this size can list only a few upstream jobs, so their combined results are no larger than two payloads. */
 const WIDE_SPEC_BYTES = 2_048;
 
-/** The size of a wide fan-in's start context, which can reach megabytes. Returns 0 for other jobs. */
+/** The size of startAbout()'s JSON for a job with many upstream jobs, where it can reach megabytes. Returns 0 for other jobs. */
 export function fanInBytes(state: State, slot: number, definition: Definition | undefined, recordOf: RecordOf): number {
   const isWide = definition !== undefined && definition.specJson.length > WIDE_SPEC_BYTES && isUntimed(definition.specJson);
   return isWide ? startAbout(state, slot, definition, recordOf).length : 0;
@@ -79,14 +79,14 @@ function upstreamRuns(state: State, definition: Definition, after: NonNullable<A
     const result = sequence === 0 || ending < KEPT ? undefined : extrasOf(state, sequence)?.result;
     if (result !== undefined) return [{ ...run, result }];
     if (run.status !== "completed") return [run];
-    // `KEPT` doesn't prove that there was a result: it is always set for a job added after its upstream job ended.
+    // Without the record, a result may be lost. We can't be sure, as `KEPT` is always set if this job was added after its upstream ended.
     const isLost = record === undefined && ending >= KEPT;
     const resultOmitted = isLost ? "its run is no longer, or not yet, in this node's history" : omissionIn(record?.note ?? "");
     return [resultOmitted === undefined ? run : { ...run, resultOmitted }];
   });
 }
 
-/** Adds the optional details to an execution's view. `definition` is its job's, if that still exists. */
+/** Adds the optional details to an execution's view. `definition` is undefined if the execution's job no longer exists. */
 export function withAbout(
   state: State,
   execution: ExecutionView,

@@ -3,10 +3,10 @@
 import type { CountingEnd } from "../../definition/spec.ts";
 import type { ExecutionViewStatus, JobViewStatus } from "./statuses.ts";
 
-/** The root run for which a join has some outcomes, but not all. `jobId` is set only if the root is in the same namespace. */
+/** A root run for which a join still lacks some upstream outcomes. `jobId` is set only if the root is in the join's namespace. */
 export type AwaitedRunView = { readonly executionId: string; readonly jobId: string | undefined };
 
-/** An upstream job and its last `status`. `isMet` means that it has an unused matching outcome (for the awaited run, if any). */
+/** An upstream job and its last `status`. `isMet` is true if it has an unused outcome that the dependent's next run can use. */
 export type UpstreamView = {
   readonly jobId: string;
   readonly on: CountingEnd;

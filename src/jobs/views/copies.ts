@@ -31,8 +31,8 @@ export function isParentView({ jobId, spec }: Pick<JobView, "jobId" | "spec">): 
 type Records = { record(ordinal: number): HistoryRow | undefined };
 
 /**
- * Adds the copies' times and runs to a parent's view; other jobs are unchanged. `job` is 0 if the parent has ended. With `history`, it also
- * lists the nodes and their warnings. That reads a record per node, which is too slow for job lists.
+ * Adds the copies' due times and run counts to an every-node job's view; other views are unchanged. `job` is 0 if the job has ended. Pass
+ * `history` to also list the nodes and their warnings. Job lists omit `history`, because reading a record per node is too slow.
  */
 export function withCopies(state: State, job: number, view: JobView, history?: Records): JobView {
   if (!isParentView(view) || view.status === "cancelled") return view;
@@ -95,7 +95,7 @@ function statusOf({ jobs }: State, parent: number, copy: number, { session, halt
   return endings[jobs.lastEnding(copy)] ?? (jobs.liveCount[copy] === 0 ? "scheduled" : "running");
 }
 
-/** Undefined if the copy never ran, was dropped from a recurring job, or belonged to an earlier job with the parent's id. */
+/** An ended copy's status. Undefined if it never ran, was dropped from a recurring job, or its parent's id was since reused. */
 function endedStatus(state: State, jobId: string, { uid, spec }: JobView): CopyStatus | undefined {
   if (findJob(state, jobId) !== 0) return "running";
   const ended = findEnded(state, jobId);
@@ -126,7 +126,7 @@ function listOf(names: readonly string[]): string {
   return shown.length === 0 ? `${last}` : `${shown.join(", ")} and ${last}`;
 }
 
-/** Replaces the usual placement blockers, because a parent needs copies rather than a free node. */
+/** What blocks an every-node job. The usual placement blockers are replaced, because it needs copies rather than a free node. */
 export function parentBlockers({ spec, copies }: JobView, others: readonly Blocker[]): Blocker[] {
   const blockers = others.filter(({ kind }) => kind !== "placement");
   const { nodes = [] } = copies ?? {};

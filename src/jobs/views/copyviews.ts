@@ -6,7 +6,6 @@ export type CopyView = {
   readonly nodeId: string;
   readonly jobId: string;
   readonly status: CopyStatus;
-  /** Why the node has no copy. */
   readonly reason?: string | undefined;
   readonly warning?: string | undefined;
 };

@@ -19,17 +19,16 @@ export type WorkerNeed = {
 export type DemandView = {
   readonly running: number;
   readonly waiting: number;
-  /** The peak number of upcoming runs that fall due within the time that one run holds a slot. */
+  /** The largest number of upcoming runs that fall due in any one window. A window is as long as one run occupies a slot. */
   readonly coming: number;
   /** The total slots on eligible members, and the number of eligible workers. */
   readonly members: number;
   readonly workers: number;
   readonly runTimeMs: number;
-  /** The number of worker slots needed. */
   readonly wanted: number;
 };
 
-/** Whether the filter's tags satisfy the job's. Untagged jobs match only a filter without tags, and vice versa. */
+/** Whether a job's type and tags match the filter `wanted`. If either side has no tags, the other must have none too. */
 export function matchesDemand({ tags, mode, jobType }: Omit<WorkerNeed, "count">, wanted: Wanted): boolean {
   if (wanted.types !== undefined && !wanted.types.includes(jobType)) return false;
   if (tags.length === 0 || wanted.tags.length === 0) return tags.length === wanted.tags.length;
@@ -64,7 +63,7 @@ export function machinesFor(nodes: readonly NodeRow[], { tags, types }: Wanted):
   return { members: members.reduce((sum, { slots }) => sum + slots, 0), workers: eligible.length - members.length };
 }
 
-/** One slot can serve several runs if they are shorter than the target time, `withinMs`. */
+/** The number of worker slots needed. One slot can serve several runs if they are shorter than the target time, `withinMs`. */
 export function slotsFor({ running, waiting, coming, members, runTimeMs }: Omit<DemandView, "wanted">, withinMs: number): number {
   const busy = ((running + waiting + coming) * runTimeMs) / Math.max(runTimeMs, withinMs);
   return Math.max(0, Math.max(running, Math.ceil(busy)) - members);

@@ -5,6 +5,6 @@ export type HeldBackView = {
   readonly reasons: Readonly<Record<string, number>> | undefined;
   /** The p99 start delay over the last minute, excluding jobs that a limit or a pause may have held back. */
   readonly lateMs: number | undefined;
-  /** The number of due jobs that no node can run, and the first few with the reason. */
+  /** How many due jobs can't run on any node. `jobs` lists the first few, each with its reason. */
   readonly stranded: { readonly count: number; readonly jobs: readonly { readonly jobId: string; readonly text: string }[] };
 };

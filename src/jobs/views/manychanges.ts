@@ -1,6 +1,6 @@
-// Infers when bulk operations paused or resumed a job. They write no per-job record (applyoperations.ts, W4), so this reads their own rows
-// while those last (tables/operations.ts, O2).
-// (M1) Selections are matched against the job as it is today, so an operation is left out if it may have matched differently then.
+// Infers when bulk operations paused or resumed a job. An operation writes no per-job record (applyoperations.ts, W4), so the times come
+// from the operation's own row, which eventually expires (tables/operations.ts, O2).
+// (M1) Filters are matched against the job as it is now. An operation is left out if its filters may have matched differently when it ran.
 
 import { everything, type Rights } from "../access.ts";
 import type { Turn } from "../past.ts";
@@ -11,7 +11,7 @@ import { matchesSearch, searchBy } from "./searchtext.ts";
 
 type JobIdentity = { readonly jobId: string; readonly uid: number; readonly spec: JobSpec };
 
-/** Oldest first. May include operations that found the job already paused or resumed. `job` is 0 if it has ended. */
+/** The job's bulk pauses and resumes, oldest first, possibly including redundant ones. `job` is 0 if the job has ended. */
 export function turnsByMany({ operations, principals, clockMs }: State, job: number, identity: JobIdentity): Turn[] {
   const turns: Turn[] = [];
   for (const operation of operations.rows.values()) {
@@ -19,7 +19,8 @@ export function turnsByMany({ operations, principals, clockMs }: State, job: num
     if (action !== "pause" && action !== "resume") continue;
     const rights = by.number === 0 ? everything : principals.rightsOf(by.number);
     if (!hasReached(operation, job, identity, rights) || rights?.may("jobs:write", identity.spec.namespace) === false) continue;
-    // We don't know when the operation reached this job, so assume the longest pause. Runs outside the real pause have records.
+    // We don't know when the operation reached this job, so assume the longest possible pause. Overestimating is harmless, because runs
+    // outside the real pause have their own history records.
     const atMs = action === "pause" ? beganAtMs : endedAtMs || clockMs;
     turns.push({ atMs, did: action, by: by.principal, withOthers: operation.done > 1 });
   }
@@ -36,7 +37,7 @@ function hasReached(operation: OperationRow, job: number, { jobId, uid, spec }: 
   return isSelected(operation, jobId, spec, rights);
 }
 
-/** Checks only the filters on the job's id and definition. `rights` are the requester's. */
+/** Whether the operation selects the job, judging only by the job's id and definition. `rights` are those of the requester. */
 export function isSelected({ select, byWords }: OperationRow, jobId: string, spec: JobSpec, rights: Rights | undefined): boolean {
   const { namespace, labels = {}, prefix = "", search, queue, jobType } = select;
   if (!matchesSearch(jobId, spec, searchBy(search, rights, byWords))) return false;

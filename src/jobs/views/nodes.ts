@@ -1,5 +1,5 @@
 // Views of members and standalone workers.
-// (N1) Workers keep appearing under new names, so one that has left is listed only for a while, even if its row remains.
+// (N1) A worker that has left is listed only for a while, even if its row remains, because workers keep appearing under new names.
 
 import { limits } from "../../limits.ts";
 import type { ResourcesSpec } from "../../definition/spec.ts";
@@ -12,7 +12,7 @@ export type NodeViewState = (typeof nodeStates)[number];
 
 export type NodeView = {
   readonly nodeId: string;
-  /** Absent means "member", as in tests. */
+  /** Defaults to "member", so tests can omit it. */
   readonly kind?: "member" | "worker" | undefined;
   readonly state: NodeViewState;
   readonly session: number;

@@ -1,11 +1,11 @@
-// Views of the queues that have jobs or settings. Restricted callers get their namespaces' queues and counts, plus the shared settings.
+// Views of queues that have jobs or settings. Callers limited to some namespaces see only their own queues and counts, plus queue settings.
 
 import type { State } from "../state.ts";
 import { DEFAULT_QUEUE } from "../../definition/spec.ts";
 import { QueueRow } from "../tables/groups.ts";
 import type { Page, Query, QueueView, QueueWaits, WaitReason, Waits } from "../views.ts";
 
-/** `waits` is undefined if unknown. If given, `visible` maps the only queues that the caller may see to their running counts. */
+/** `waits` is undefined if unknown. If `visible` is given, only the queues in it are listed, with the running counts it holds. */
 export function queuesIn(
   state: Pick<State, "groups">,
   waits: Waits | undefined,
@@ -23,7 +23,7 @@ export function queuesIn(
 function show({ name, settings, halt, ...all }: QueueRow, waits: Waits | undefined, running = all.running): QueueView {
   const own = waits && Object.hasOwn(waits.queues, name) ? waits.queues[name] : undefined;
   const waiting = waits && Math.round(own?.count ?? 0);
-  // A leader on an older version reports no wait reasons, but if nothing is waiting, we know that there are none.
+  // If nothing is waiting, report an empty set of reasons. This holds even if the leader's version is too old to report reasons.
   const waitsFor = waiting === 0 ? {} : own?.reasons;
   return { name, settings, halt, running, waiting, waitsFor, oldestDueAtMs: own?.oldestDueAtMs };
 }

@@ -1,4 +1,4 @@
-// Packs recent runs into a flat array. Sending a page's runs to the main thread as objects took longer than the rest of the page.
+// Packs recent runs into a flat array, because sending them to the main thread as objects took most of the time to serve a page.
 
 import { executionId } from "../../base/token.ts";
 import { endings, type HistoryRow } from "../history.ts";

@@ -7,10 +7,10 @@ import type { Rights } from "../access.ts";
 import type { Definition } from "../definition.ts";
 import type { JobFilter } from "../views.ts";
 
-/** Before this state version, bulk operations match a search as one literal string. So do lists, to show the same jobs. */
+/** Before this state version, bulk operations treat a search as one literal string. Job lists do too, so that the two agree. */
 export const WORDS_VERSION = 4;
 
-/** One field per line, both folded and as written. A search can't contain a line break, so it never spans two fields. */
+/** A job's searchable text, both as written and after `foldText`. Each field has its own line, so no match spans two fields. */
 export type SearchedTexts = {
   readonly open: string;
   readonly payload: string;
@@ -45,7 +45,7 @@ function foldText(text: string): string {
 export function searchOf({ search = "", byWords = false }: JobFilter): Search {
   if (!byWords) return { terms: [foldCase(search)], byWords };
   const terms = Array.from(foldText(search).matchAll(TERM), ([word, quoted]) => quoted ?? word);
-  // If no terms are left, as with a space or a lone accent, search for the raw text rather than select every job.
+  // If the search yields no terms (it is just a space or an accent, say), search for the raw text rather than select every job.
   return { terms: terms.length === 0 ? [search] : [...new Set(terms)], byWords };
 }
 
@@ -54,7 +54,7 @@ export function isWithin(narrow: Search, broad: Search): boolean {
   return narrow.byWords === broad.byWords && broad.terms.every((term) => narrow.terms.some((own) => own.includes(term)));
 }
 
-/** Substrings that every match has in `open` or `payload`. In a literal search, only ASCII is sure to survive `foldText`. */
+/** Substrings that a matching job's folded text must contain. A literal search yields only ASCII: folding may alter the rest. */
 export function requiredTexts({ terms, byWords }: Search): readonly string[] {
   return byWords ? terms : terms.flatMap((term) => term.split(NOT_ASCII));
 }
@@ -71,7 +71,7 @@ export function searchedTexts(
   return { open: foldText(open), payload: foldText(writtenPayload), writtenOpen: open, writtenPayload, namespace };
 }
 
-/** Faster than `specOf`: it skips the schedule and policies, and parses nothing if only the id is searchable. */
+/** A stored job's searchable text. Faster than `specOf`: it skips schedule and policies, and parses the JSON only if needed. */
 export function storedTexts({ jobId, specJson }: Definition): SearchedTexts {
   const json = utf8Text(specJson);
   return searchedTexts(jobId, HAS_MORE_THAN_ID.test(json) ? (JSON.parse(json) as SearchableFields) : {});

@@ -51,7 +51,7 @@ export function waitsForUpstream(state: State, job: number): WaitingFor | undefi
   return { reason: "upstream", text: `waits for ${jobId}${run}${hint}` };
 }
 
-/** The newest root run for which a waiting join has an outcome. Returns 0 for any other job. */
+/** For a join that is still waiting, the newest root run for which it has an upstream outcome. Returns 0 for any other job. */
 function awaitedNumber({ links }: State, job: number): number {
   if (!links.isJoin(job) || links.isReleased(job)) return 0;
   return Math.max(...links.edgesOf(job).map(({ ends }) => ends.at(-1)?.to ?? 0));

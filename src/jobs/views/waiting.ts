@@ -1,4 +1,4 @@
-// Explains why a due run is blocked, following apply/admission.ts. It reads only replicated rows, so it works on any node.
+// Explains why a due run is blocked, using the rules of apply/admission.ts. This module reads only replicated rows, so any node can use it.
 
 import { formatInstant } from "../../base/time.ts";
 import { hasRoom, isFull, mayRun, placeable, runsMost, sharedObstacle, acceptsJob, type Obstacle } from "../apply/admission.ts";
@@ -26,7 +26,7 @@ export const obstacleReason: Readonly<Record<Obstacle, WaitReason>> = {
   cluster_paused: "paused",
 };
 
-/** Why a due job has no execution yet or, if it isn't due, what its newest execution is waiting for. */
+/** For a due job, explains why it has no execution yet. For any other job, explains what its newest execution is waiting for. */
 export function jobWaitsFor(state: State, job: number): WaitingFor | undefined {
   const { jobs } = state;
   const dueMs = jobs.dueAtMs[job] as number;
@@ -47,14 +47,14 @@ export function executionWaitsFor(state: State, slot: number): WaitingFor | unde
   const job = live.job[slot] as number;
   const shared = state.classOf(job);
   if (runsMost(state, slot, shared)) return waitsForOwn(jobs.running[job] as number, ownMax(shared.spec));
-  // Placement comes from the job's current definition, but resource needs come from the pinned one.
+  // Placement comes from the job's current definition, but resource needs come from the definition that the execution is pinned to.
   const wait = sharedWait(state, shared, { ...state.classOfLive(slot), placement: shared.spec.placement });
   if (wait !== undefined || !isSuspect(state, slot)) return wait;
   const text = `waits for its turn: it was lost with its node ${live.lostNodes(slot)} times, and such runs are retried apart`;
   return { reason: "slot", text };
 }
 
-/** What would keep a run of this job from starting, whenever it is due. */
+/** What would keep a run of this job from starting, whether or not a run is due now. */
 export function blockersOf(state: State, job: number): Blocker[] {
   const shared = state.classOf(job);
   const pause = (kind: "cluster_paused" | "queue_paused"): Blocker => ({ kind, text: obstacleText(state, shared, kind) });
@@ -141,7 +141,7 @@ function hasTags(node: NodeRow, placement: PlacementSpec): boolean {
   return placeable({ ...node, halt: undefined }, placement);
 }
 
-/** Explains why the nodes with the job's tags can't run it, live nodes first. Undefined if no node has the tags. */
+/** Explains why the nodes with the job's tags can't run it. Lists live nodes first. Undefined if no node has the tags. */
 function explainUnfit(state: State, spec: ClassSpec): string | undefined {
   const tagged = listedNodes(state, state.clockMs).filter((node) => hasTags(node, spec.placement));
   if (tagged.length === 0) return undefined;
@@ -155,7 +155,7 @@ function explainUnfit(state: State, spec: ClassSpec): string | undefined {
   return `no available node has ${tagText(spec.placement)} (${lacks})`;
 }
 
-/** Doesn't reveal the namespaces that a worker serves, because they may belong to another team. */
+/** Why a node can't run the job. The text never names a worker's namespaces, because they may belong to another team. */
 function unfitReason(node: NodeRow, spec: ClassSpec): string {
   if (node.session === 0) return "is down";
   if (!acceptsJob({ ...node, worker: undefined }, spec)) return `doesn't run ${spec.jobType} jobs`;

@@ -1,6 +1,6 @@
-// Uses a directory's change time to decide whether it must be synced after a write.
-// (Y1) File system timestamps have a granularity of a few milliseconds, so two changes can share one. Each change is therefore synced
-//      twice: by the write that notices it, and by the next write, which couldn't detect another change in the same tick.
+// Uses a directory's change time to decide whether the directory must be synced after a write.
+// (Y1) File system timestamps advance only every few milliseconds, so a second change may leave the timestamp as it was. The directory is
+//      therefore synced twice: after the write that sees a new timestamp, and after the next write, in case that made such a hidden change.
 
 export class DirectorySync {
   private changedNs: bigint;

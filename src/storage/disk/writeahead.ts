@@ -1,6 +1,6 @@
-// Reads a closed database straight from LevelDB's write-ahead file (its doc/log_format.md), so that a full log segment needs no memory and
-// no second write. The database must have started empty and received one value per write, in key order. The file is used only if its size
-// is exactly as expected. LevelDB's checksums are ignored, because every log value has its own.
+// Reads a closed database straight from its write-ahead file (see LevelDB's doc/log_format.md), so that a full log segment needn't be kept
+// in memory or written again. The database must have started empty and received one value per write, in key order. The file is used only if
+// its size is exactly as expected. LevelDB's checksums are ignored, because every log value has its own.
 
 import { close, openSync, readdirSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -8,18 +8,18 @@ import { promisify } from "node:util";
 import type { KvOp } from "../disk.ts";
 
 const BLOCK_BYTES = 32 * 1024;
-/** A batch is split into fragments at the ends of blocks. Each starts with a checksum, its length and its type. */
+/** A batch is split into fragments at block boundaries. A fragment's header holds its checksum, length and type. */
 const FRAGMENT_HEAD_BYTES = 7;
 const LENGTH_AT = 4;
 const TYPE_AT = 6;
 const WHOLE = 1;
 const LAST = 4;
-/** A sequence number, the operation count, and the tag of the single operation. */
+/** A batch's header holds a sequence number, the operation count, and the tag of the batch's only operation. */
 const BATCH_HEAD_BYTES = 13;
 
 export type Put = Extract<KvOp, { put: string }>;
 
-/** Consecutive batches that are read together: about a block of them, or a single large one. */
+/** A part of the file that is read at once: about one block's worth of consecutive batches, or a single large batch. */
 type Span = { readonly firstKey: string; readonly offset: number };
 
 /** Tracks a database's writes and computes their offsets in its write-ahead file. */
@@ -28,7 +28,7 @@ export class WriteAheadIndex {
   private bytes = 0;
   private lastKey = "";
 
-  /** `put` is undefined if the batch wasn't a single put. */
+  /** Records a written batch. `put` is undefined if the batch was anything other than a single put. */
   wrote(put: Put | undefined): void {
     if (this.spans === undefined) return;
     if (put === undefined || put.put <= this.lastKey) {
@@ -55,7 +55,7 @@ export class WriteAheadReader {
   private readonly file: number;
   private readonly spans: readonly Span[];
   private readonly bytes: number;
-  /** The rest of the span that was read last. The log is mostly read in order, and a span can hold hundreds of small values. */
+  /** Caches the unread values of the latest span, since the log is mostly read in order and a span can hold hundreds of values. */
   private ahead = new Map<string, Buffer>();
 
   constructor(file: number, spans: readonly Span[], bytes: number) {

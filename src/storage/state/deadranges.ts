@@ -1,14 +1,14 @@
 // Finds key ranges with enough deleted data to be worth compacting. With ascending keys such as timestamps, LevelDB compacts only near the
-// newest ones, so it would never reclaim space from the oldest.
+// newest keys, so on its own it would never reclaim the space of old, deleted keys.
 // - Deletions are grouped by key prefix, so that a region deleted in bulk stands out from scattered deletions.
-// - Only deletions in a durable checkpoint are counted.
+// - A deletion is counted only once it is part of a durable checkpoint.
 
 import { limits } from "../../limits.ts";
 
 /** The first and last deleted key, and the total size of the deleted keys and values. */
 export type DeadRange = { readonly from: string; readonly to: string; readonly bytes: number };
 
-/** The prefix length after the table name. A hex timestamp keeps the same first four digits for fifty days. */
+/** How many characters after the table name identify a key's region. For a hex timestamp, four make a region span fifty days. */
 const PREFIX_CHARS = 4;
 
 export class DeadRanges {
@@ -47,7 +47,7 @@ export class DeadRanges {
   }
 }
 
-/** Keys start with a one-letter kind and a table name, as in "x/ended/...". */
+/** The prefix that identifies a key's region: its one-letter kind and table name, as in "x/ended/", plus a few more characters. */
 function regionOf(key: string): string {
   return key.slice(0, key.indexOf("/", key.indexOf("/") + 1) + 1 + PREFIX_CHARS);
 }

@@ -56,8 +56,8 @@ export function withoutFindings(news: News): AlertFindings {
 type SendTiming = { readonly nowMs: number; readonly dueAtMs: number; readonly everyMs: number; readonly attempt: number };
 
 /**
- * Returns how late a message is, or undefined if it only waited for the alert's interval. Uses the age of the events, because a message
- * that is redriven or inherits undelivered events can be sent promptly and still carry old news.
+ * Returns how late a message is, or undefined if it only waited for the alert's interval. Lateness is measured from the oldest event,
+ * because even a promptly sent message can carry old events if it was redriven or took them over from an undelivered message.
  */
 export function latenessOf({ events }: News, { nowMs, dueAtMs, everyMs, attempt }: SendTiming): Late | undefined {
   const firstAtMs = Math.min(dueAtMs, ...events.map(({ atMs }) => atMs));

@@ -1,5 +1,5 @@
-// Formats an alert's detailed message: readable times, and each failed run's node, last output and next step. The text never exceeds the
-// style's length limit. Output is quoted, so that it can't pose as part of the message.
+// Formats an alert's detailed message, with readable times. For each failed run, it gives the node, the last output and the next step. The
+// text never exceeds the length limit of the receiver's format. Output is quoted, so that it can't pose as part of the message.
 
 import { limits } from "../../limits.ts";
 import type { StoredNewsEvent } from "../../jobs/about.ts";

@@ -1,6 +1,6 @@
 // Formats an alert as a one-line title, a short text and JSON.
 // - The title and text fit the limits of every common receiver, however many events there are.
-// - A job's error can contain anything, so the text strips its line breaks and control characters, and the title omits it.
+// - A job's error can contain anything, so it is left out of the title, and appears in the text without line breaks or control characters.
 
 import { formatInstant } from "../../base/time.ts";
 import type { News, StoredNewsEvent, Undelivered } from "../../jobs/about.ts";
@@ -84,8 +84,8 @@ function headline(news: StoredNewsEvent): string {
 }
 
 /**
- * An unknown outcome is reported as `failed`. Before state version 4, the only sign of one is the text "restore", which could also be a
- * run's own error. Returns undefined if that is ambiguous.
+ * Whether a `failed` event really stands for an unknown outcome. Before state version 4, such events are marked only by the text "restore",
+ * which could also be a run's own error message. Returns undefined if the two cases can't be told apart.
  */
 function hasUnknownOutcome({ event, isUnknown, text, executionId }: StoredNewsEvent): boolean | undefined {
   if (isUnknown !== undefined || event !== "failed" || text !== "restore") return isUnknown === true;

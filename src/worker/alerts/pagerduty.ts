@@ -1,5 +1,5 @@
-// Turns an alert's message into PagerDuty events, so that a job's failures share one incident and its recovery resolves it.
-// Each kind of event has its own key: an open warning must not swallow a failure, and only failures and cluster problems ever recover.
+// Turns an alert's message into PagerDuty events, so that a job's failures share one incident, which is resolved when the job recovers.
+// Each kind of event has its own dedup key, because an open warning must not hide a failure, and only failures and cluster issues resolve.
 
 import { digest } from "../../base/checksum.ts";
 import { subjectOf, unlistedCount } from "../../jobs/tables/alertevents.ts";

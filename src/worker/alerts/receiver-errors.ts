@@ -1,5 +1,5 @@
-// Extracts from the response body why a chat or paging service rejected an alert. More people can read an error than a payload or output,
-// so the reason never includes the request's secrets or a run's output.
+// Reads a chat or paging service's response to find out why it rejected an alert. The reason becomes the attempt's error, which more people
+// can read than a payload or output, so it never includes the request's secrets or a run's output.
 
 import { limits } from "../../limits.ts";
 import { failedWith, type RunContext, type RunOutcome } from "../executor.ts";

@@ -55,8 +55,8 @@ function urlFor(url: string, body: unknown, expected: unknown): string {
 }
 
 /**
- * A body that Pawl generated for a service gets the details instead of the short text. A custom Discord body may put the text in a code
- * block, where escapes would show, so only its links are broken up.
+ * Adapts the placeholder values to the receiver. If Pawl generated the body, {{text}} becomes the detailed message. In a custom Discord
+ * body, the text isn't escaped, since escapes would be visible inside a code block. Its Markdown links are disabled instead.
  */
 function valuesFor(url: string, body: unknown, news: Briefing, values: TemplateValues): TemplateValues {
   const service = serviceOf(body);

@@ -1,6 +1,6 @@
 // Manages an attempt's $PAWL_RESULT and $PAWL_CHECKPOINT files inside its container.
-// - They are copied through the engine's API, so the engine can be anywhere, and they are deleted with the container.
-// (P2) The program can write or replace them whichever user it runs as.
+// - The files are copied through the engine's API, so the engine needn't share our file system. They are deleted with the container.
+// (P2) The job's program can write or replace the files, no matter which user it runs as.
 
 import type { RunContext, RunOutcome } from "../executor.ts";
 import { limits } from "../../limits.ts";

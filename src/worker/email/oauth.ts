@@ -1,5 +1,5 @@
-// Fetches the access tokens for logging in to the mail server with XOAUTH2 (RFC 6749, sections 4.4 and 6).
-// Nodemailer is only given an access token: it lacks the client credentials grant, and would send a refresh token to Google by default.
+// Fetches the access tokens for logging in to the mail server with XOAUTH2 (RFC 6749, sections 4.4 and 6). This isn't left to Nodemailer,
+// which doesn't support the client credentials grant and would send a refresh token to Google by default.
 
 import { Agent, request } from "undici";
 import type { MailOAuth } from "../../base/mailoauth.ts";

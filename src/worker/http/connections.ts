@@ -1,8 +1,8 @@
 // Connections for http jobs: keep-alive connections that carry one request at a time, and single-use ones.
 // (C1) A single-use connection dials only once, so undici can't resend a request that it believes was never sent (H6j).
-// (C2) A keep-alive connection tracks whether its current request received any bytes.
-// (C3) Beyond limits.connectionsAtOnce per origin, requests queue for a freed or new connection, whichever comes first. Each event loop
-//      turn serves at least limits.requestsPerTurn of them, so none waits for another's response.
+// (C2) A keep-alive connection tracks whether any response bytes have arrived for its current request.
+// (C3) Once an origin has limits.connectionsAtOnce busy connections, requests are queued. Each event loop turn sends at least
+//      limits.requestsPerTurn queued requests, opening more connections if none is freed, so no request has to wait for another's response.
 
 import type { Socket } from "node:net";
 import { Client, type buildConnector } from "undici";

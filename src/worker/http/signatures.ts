@@ -1,5 +1,5 @@
-// Signs requests according to Standard Webhooks, version 1. The standard signature omits the fencing token, so the token is signed
-// separately with the prefix "fence:". Execution ids contain no colon, so neither signature can pass for the other.
+// Signs requests according to Standard Webhooks, version 1. The standard signature omits the fencing token, so a second signature covers
+// it. The two can't be confused: the text signed by the second starts with "fence:" instead of an execution id, which never has a colon.
 
 import { createHmac } from "node:crypto";
 import type { RunContext } from "../executor.ts";

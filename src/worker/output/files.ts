@@ -1,9 +1,9 @@
 // Stores the full output of attempts on this node's disk, as space allows, so that it survives a restart.
 // (F1) Segment files hold checksummed frames. Nothing is synced, so a power failure can lose the last few seconds. A torn frame and the
 //      rest of its segment are truncated at startup or skipped by readers.
-// (F2) The total stays within `maxBytes`: whole segments are evicted before more is written.
+// (F2) The total size stays within `maxBytes`: whole segments are evicted before more is written.
 // (F3) Jobs never wait for the disk. If it is too slow or full, output is dropped and counted.
-// (F4) Reads load whole segments, so they run one at a time with a short queue. Other executions' frames are skipped unchecked.
+// (F4) A read loads whole segments, so reads run one at a time, with a short queue. Only the requested execution's frames are verified.
 
 import fs from "node:fs";
 import path from "node:path";

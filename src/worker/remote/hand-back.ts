@@ -1,5 +1,5 @@
-// If this worker's settings forbid a run, hands the run back without using up an attempt, since another node may allow it. Hand-backs are
-// limited in case no node does: past the limit, attempts fail with an error that names the worker option to change.
+// Hands back a run that this worker's settings forbid, without using up an attempt, since another node may allow the run. In case no node
+// allows it, the number of hand-backs is limited. After that, attempts fail with an error that says which worker option to change.
 
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";

@@ -1,6 +1,6 @@
 // Keeps a job away from older workers that would silently ignore some of its fields and, say, retry what must not be retried. The member
-// hands the start back without using up an attempt, so the run goes to another node or waits for the upgrade. Workers send their version in
-// a header, because older members reject a hello with unknown fields.
+// hands the run back without using up an attempt, so the run goes to another node or waits until the worker is upgraded. Workers send their
+// version in an HTTP header rather than in the hello message, because older members reject a hello with unknown fields.
 
 import { ByteWriter } from "../../base/bytes.ts";
 import { resultOutcome } from "../../jobs/items.ts";

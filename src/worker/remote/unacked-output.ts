@@ -1,6 +1,6 @@
-// Buffers the output that a worker has sent until a member acknowledges it.
-// (U1) A pong acknowledges everything sent before the ping. Unacknowledged output is resent to the next member, since it takes seconds to
-//      notice that a member lost power. If only the pong was lost, the output is duplicated.
+// Keeps a copy of the output that a worker has sent, until a member acknowledges it.
+// (U1) A pong acknowledges everything sent before the ping. Unacknowledged output is resent to the next member, since a worker may keep
+//      sending for seconds to a member that has lost power. If the output arrived but the pong was lost, the output is duplicated.
 // (U2) The buffer holds no more than a member would keep, and drops the oldest output first.
 
 import { limits } from "../../limits.ts";

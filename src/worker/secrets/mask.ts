@@ -1,6 +1,6 @@
-// Replaces secrets with their names in an attempt's output and result, even if they are base64- or percent-encoded.
-// (M1) A possible prefix of a secret is held back until more arrives, so a secret split across writes is still masked.
-// (M2) A long enough prefix at the very end is masked too, since the rest may have been truncated.
+// Replaces secrets with their names in an attempt's output and result, even if the secrets are base64- or percent-encoded.
+// (M1) Text that could be the start of a secret is held back until more arrives, so a secret split across writes is still masked.
+// (M2) If the output ends with a long enough prefix of a secret, that prefix is masked too, since the rest may have been cut off.
 
 import type { OutputSink, OutputStream } from "../executor.ts";
 

@@ -1,5 +1,5 @@
 // Gives each command its own Linux cgroup (v2), where permitted, so that all of its processes can be killed in one step. Support is probed
-// once with a real process. Later failures are silent, and process-tree.ts then finds processes by their environment.
+// once with a real process. If a cgroup fails later, Pawl silently falls back to finding processes by their environment (process-tree.ts).
 
 import { spawnSync } from "node:child_process";
 import fs from "node:fs";

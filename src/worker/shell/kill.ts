@@ -1,8 +1,8 @@
 // Kills every process that a run started, including detached and reparented processes.
-// (E1) A run that used a cgroup has ended when the cgroup is empty. Any other run has ended when a complete scan finds none of its
-//      processes.
+// (E1) A run that used a cgroup has ended when the cgroup is empty. Any other run has ended when a complete scan of the process table finds
+//      none of the run's processes.
 // - A process is signalled only right after a scan has shown that it belongs to the run.
-// - Runs share scans. Each scan is followed by a pause ten times its duration, up to a cap.
+// - One scan serves all runs. The pause after each scan is ten times as long as the scan took, up to a cap.
 
 import type { System, Timer } from "../../system.ts";
 import { limits } from "../../limits.ts";

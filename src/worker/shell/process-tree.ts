@@ -1,8 +1,8 @@
 // Works out which processes belong to which run of a command.
-// (F1) A process belongs to a run if it is in the run's session or its parent belongs to the run. Orphans are reparented to this node or
-//      one of its ancestors, and identified by their environment. Only a cgroup can catch a process that evades all three checks.
-// (F2) Once a process belongs to a run, it always does. An unrelated PID is skipped for a second, too short a time for it to be reused.
-// (F3) A process that exits mid-scan may leave an unlisted child, so the scan repeats. Repeats are limited, since unrelated processes exit
+// (F1) A process belongs to a run if it is in the run's OS session, if its parent belongs to the run, or if it is an orphan with the run's
+//      environment. Orphans become children of Pawl or one of its ancestors. Only a cgroup catches a process that evades all three checks.
+// (F2) Once a process belongs to a run, it always does. An unrelated PID isn't rechecked for one second, as PIDs aren't reused that fast.
+// (F3) If a process exits mid-scan, the scan may have missed its child and is repeated. Repeats are limited, since unrelated processes exit
 //      all the time. A process in the middle of exec can't be identified, which makes the scan incomplete.
 
 import type { System } from "../../system.ts";

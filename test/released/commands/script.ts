@@ -1,5 +1,5 @@
-// Calls every command as a script would: in the ordinary case, and with empty input, a missing name or nothing to do. Each release's
-// recording includes only the calls that it supports. Add calls freely, but never change a recorded call.
+// Calls every command as a script would: in the ordinary case, and with empty input, a missing name or nothing to do. A release's recording
+// includes only the calls supported by that release. Add calls freely, but never change a recorded call.
 
 export type Call = {
   /** The arguments after `pawl`, with single quotes for grouping. `{saved}` comes from `save`; see also `World.filled()`. */

@@ -110,8 +110,8 @@ function resolveRandom(fields: readonly string[], seed: string): string[] {
 }
 
 /**
- * Expands steps to lists where DST matters, so that Pawl treats the times as fixed. Cron does so unless the minute or hour starts with a
- * star. A fixed time runs late if DST skips it, and only once if DST repeats it.
+ * Rewrites step values as lists where DST matters, so that Pawl treats the times as fixed. This matches cron, where a time is fixed unless
+ * its minute or hour starts with `*`. A fixed time runs late if DST skips it, and runs only once if DST repeats it.
  */
 function asFixedTimes(fields: readonly string[], timezone: string): readonly string[] {
   const [minute = "", hour = "", ...days] = fields;

@@ -1,6 +1,6 @@
-// Converts streamed JSON in any layout (an array, pretty-printed or concatenated objects) to one value per line, without parsing it.
-// - Only whitespace changes, so numbers keep their digits and errors are preserved.
-// - An unclosed value is reported at the line where it starts, since the mistake is there or later.
+// Converts streamed JSON (an array, or pretty-printed or concatenated objects) to one value per line, without parsing it.
+// - Only whitespace changes, so numbers keep their exact digits and invalid JSON stays invalid.
+// - An unclosed value is reported at the line where it starts, since the mistake could be anywhere from that line on.
 
 import { PawlError } from "../../../base/errors.ts";
 

@@ -1,5 +1,5 @@
-// Reads days off from an iCalendar file's all-day events, and lists the other events. If an all-day event can't be read in full, the file
-// is rejected. Recurrence rules are expanded `YEARS_AHEAD` years ahead, and days before last year are dropped.
+// Reads an iCalendar file's all-day events as days off, and lists the other events. If an all-day event can't be read in full, the file is
+// rejected. Recurrence rules are expanded for the next `YEARS_AHEAD` years, and days before last year are dropped.
 
 import { IANAZone } from "luxon";
 import { DAY_MS, HOUR_MS } from "../../../base/duration.ts";

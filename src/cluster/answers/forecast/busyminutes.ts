@@ -24,7 +24,6 @@ export class BusyMinutes {
     this.nameOf = nameOf;
   }
 
-  /** Returns the busiest minutes in [first, end). */
   async between(slices: Slices, first: number, end: number): Promise<BusyMinute[]> {
     const { fromMs, perMinute } = this.forecast;
     const busiest: BusyMinute[] = [];
@@ -37,7 +36,7 @@ export class BusyMinutes {
     return busiest;
   }
 
-  /** Lists the jobs due in a minute. A lone job that runs every minute explains no peak, so it is only listed as a fallback. */
+  /** Lists the jobs due in the given minute. A single job that runs every minute can't cause a peak, so it is only a fallback. */
   private async jobsAt(slices: Slices, atMs: number): Promise<BusyMinute["jobs"]> {
     const { largest, examples, steadyExample, fromMs } = this.forecast;
     const due: BusyMinute["jobs"][number][] = [];
@@ -54,7 +53,7 @@ export class BusyMinutes {
         if (isSteady) steady = job;
         const jobId = isSteady ? undefined : this.nameOf(job);
         if (jobId === undefined) continue;
-        // Omit `gapMs` if the group has only downstream jobs (say, in their own queue): they have no schedule to spread out.
+        // If the group has only downstream jobs (say, when filtering by queue), omit `gapMs`: they have no schedule to spread out.
         if (followers === count) due.push({ jobId, count });
         else due.push({ jobId, count: count - followers, ...(followers > 0 && { followers }), ...(gapMs !== 0 && { gapMs }) });
       }
@@ -68,7 +67,7 @@ export class BusyMinutes {
     return jobId === undefined ? due : [...due, { jobId, count: 1 }];
   }
 
-  /** Returns the gap to the schedule's next run: 0 if unknown or already jittered, undefined if it isn't due in this minute. */
+  /** Returns the gap between runs, or 0 if it is unknown or the schedule has jitter. Undefined if no run is due in this minute. */
   private gapOf(ref: number, atMs: number): number | undefined {
     if (this.state.schedules.text(ref) === "") return undefined;
     const shared = this.state.schedules.value(ref);

@@ -1,6 +1,6 @@
 // Finds the scheduled job at the head of a dependent job's chain, for forecasts.
-// - Forecasts assume that runs succeed, so jobs that only run on failure, or are downstream of a paused job, are left out.
-// - With several heads, the one that is due last wins, since it usually runs least often.
+// - Jobs that only run on failure are left out, because forecasts assume that runs succeed. Jobs downstream of a paused job are too.
+// - If a job has several heads, the head that is due last is used, since it usually runs least often.
 
 import { countingEnds } from "../../../definition/spec.ts";
 import type { State } from "../../../jobs/state.ts";
@@ -20,7 +20,7 @@ export class ChainHeads {
     this.state = state;
   }
 
-  /** Returns the head, or 0 if there is none. Returns undefined after `edgesMax` edges; call again with the same job to resume. */
+  /** Returns the head of the job's chain, or 0 if none. After `edgesMax` edges, returns undefined; repeat the call to resume. */
   of(job: number, edgesMax: number): number | undefined {
     const {
       open,

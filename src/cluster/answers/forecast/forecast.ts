@@ -1,7 +1,7 @@
 // Forecasts how many jobs are due in each minute of the coming days, working in short steps so it doesn't block the event loop.
-// (F1) One table scan groups jobs by cron expression, or by interval and phase. Each schedule is then expanded only once.
+// (F1) Jobs are grouped by cron expression, or by interval and phase, in a single table scan. Each schedule is then expanded only once.
 // - A dependent job is counted in the minute when the head of its chain is due.
-// - Paused jobs are excluded. Overlap skips can't be predicted.
+// - Paused jobs are excluded. Runs that an overlap policy will skip are still counted, because such skips can't be predicted.
 
 import { MINUTE_MS } from "../../../base/duration.ts";
 import { withDays } from "../../../planner/calendars.ts";
@@ -21,12 +21,12 @@ const STEP_TIMES = 8;
 const STEP_CRONS = 2;
 const STEP_MINUTES = 256;
 const STEP_GROUPS = 128;
-/** Dependency edges followed per job in one step, and how many rows of the step's budget a dependent job uses up. */
+/** A step follows up to `STEP_EDGES` dependency edges per job. A dependent job counts as `FOLLOWER_ROWS` rows of the budget. */
 const STEP_EDGES = 16;
 const FOLLOWER_ROWS = 8;
 const LARGEST = 256;
 
-/** Jobs that share a cron expression. `job` is one example, and `count` includes their downstream jobs (`followers`). */
+/** Jobs that share a cron expression. `job` is one of them, `followers` counts their downstream jobs, and `count` is the total. */
 export type ScheduleGroup = { readonly ref: number; readonly job: number; readonly count: number; readonly followers: number };
 
 /** Run counts per minute, starting at `fromMs`. */
@@ -37,7 +37,7 @@ export type ComputedForecast = {
   readonly isWhole: boolean;
   /** The largest groups in descending order, used to explain busy minutes. */
   readonly largest: readonly ScheduleGroup[];
-  /** One job due in each minute, or 0. Covers the one-off jobs, intervals and rare expressions that `largest` omits. */
+  /** For each minute, one job that is due then, or 0. Covers the one-off jobs, intervals and rare expressions that `largest` omits. */
   readonly examples: Uint32Array;
   /** A job with an interval below a minute, or 0. */
   readonly steadyExample: number;
@@ -47,7 +47,7 @@ export class ForecastBuilder {
   private readonly state: State;
   private readonly spaces: ReadonlySet<Space> | undefined;
   private readonly queue: string | undefined;
-  /** Indexed by class: 1 if its jobs are included. */
+  /** Indexed by job class: 1 if the forecast includes the jobs of that class. */
   private readonly classes: Uint8Array | undefined;
   private readonly fromMs: number;
   private readonly perMinute: Float64Array;
@@ -62,12 +62,12 @@ export class ForecastBuilder {
   private readonly firstMs: Float64Array;
   private readonly byMinute: Uint32Array;
   private steadyExample = 0;
-  /** Undefined when forecasting slot demand, since downstream jobs don't need a slot at the same time as their head. */
+  /** Undefined when forecasting slot demand, since a downstream job doesn't need a slot at the same time as the head of its chain. */
   private readonly heads: ChainHeads | undefined;
   /** Interval jobs by schedule, then by the minute when they are next due. */
   private readonly intervals = new Map<number, Map<number, { count: number; readonly job: number }>>();
   private job = 0;
-  /** Cron expressions bucketed by job count, with eight buckets per doubling. */
+  /** Cron expressions, bucketed by job count on a log scale: eight buckets for each power of two. */
   private readonly sizes: number[][] = [];
   private sized = 0;
   private largest: readonly ScheduleGroup[] = [];
@@ -142,7 +142,7 @@ export class ForecastBuilder {
     if (ref !== 0 && schedules.value(ref).kind === "every") return this.phase(ref, minute, job);
     if (ref === 0) this.add(minute, 1);
     else this.grouped(ref, job, dueMs, job !== head);
-    // Don't take cron jobs as examples in the first two minutes, where they may simply be jobs that run all the time.
+    // A cron job that is due in the forecast's first two minutes may simply run every minute, so don't use it as an example.
     if (job === head && (ref === 0 || minute > 1)) this.byMinute[minute] ||= job;
   }
 
@@ -198,7 +198,7 @@ export class ForecastBuilder {
     this.intervals.delete(ref);
   }
 
-  /** Returns the minute of the next run after `sinceMinutes`. Both are measured from the first run. */
+  /** Returns the minute of the next run after `sinceMinutes`. The result and `sinceMinutes` are both relative to the first run. */
   private later(sinceMinutes: number, everyMs: number): number {
     const times = Math.floor((sinceMinutes * MINUTE_MS) / everyMs) + 1;
     return Math.max(sinceMinutes + 1, Math.floor((times * everyMs) / MINUTE_MS));
@@ -212,7 +212,7 @@ export class ForecastBuilder {
     }
   }
 
-  /** Bucket sort, because fully sorting hundreds of thousands of expressions would block the event loop. */
+  /** Buckets the cron expressions by job count, because fully sorting hundreds of thousands of them would block the event loop. */
   private bySize(): void {
     const { counts, sizes } = this;
     const end = Math.min(this.sized + STEP_GROUPS, counts.length);
@@ -240,7 +240,7 @@ export class ForecastBuilder {
     return groups.sort((a, b) => b.count - a.count);
   }
 
-  /** Expands the largest groups first, so only small ones are dropped if the limit is reached. */
+  /** Expands cron expressions into due times. Those with the most jobs go first, so hitting the limit drops only small groups. */
   private playCrons(): boolean {
     const untilMs = this.fromMs + this.perMinute.length * MINUTE_MS;
     for (let times = 0, started = 0; times < STEP_TIMES; times++) {
@@ -260,7 +260,7 @@ export class ForecastBuilder {
     return false;
   }
 
-  /** Jitter is evenly distributed over job ids, so each minute of the jitter window gets an equal share. */
+  /** Spreads `count` runs equally over the minutes of the jitter window, since the jobs' jitter offsets are evenly distributed. */
   private addOver(dueMs: number, { count, jitterMs }: { readonly count: number; readonly jitterMs: number }): void {
     const { spread } = this;
     const minutes = Math.ceil((jitterMs + 1) / MINUTE_MS);

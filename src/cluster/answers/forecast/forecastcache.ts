@@ -1,7 +1,7 @@
-// Serves forecasts from a cache shared by callers with the same filter.
-// (F1) The longer a forecast took, the longer it is cached, so forecasts use only a small share of the core. `asOfMs` gives its age.
-// (F2) All forecasts share that budget and are built one at a time. Callers get the stale copy while another is being built or the budget
-//      is spent. An uncached forecast ignores the budget, as long as the cache has room.
+// Serves forecasts from a cache shared by callers with the same filter. A forecast's `asOfMs` shows how old it is.
+// (F1) The longer a forecast took to build, the longer it is cached, which keeps forecasting within a small budget of the core's time.
+// (F2) All forecasts share that budget and are built one at a time. While a build is running or the budget is spent, callers get a stale
+//      copy. If there is no copy yet, the forecast is built regardless of the budget, as long as the cache has room.
 // (F3) With millions of jobs a forecast takes a few hundred milliseconds, so the cache is warmed shortly after startup.
 
 import { MINUTE_MS } from "../../../base/duration.ts";
@@ -88,7 +88,7 @@ export class Forecasts {
     return entry;
   }
 
-  /** Builds an uncached forecast, unless the cache is full and the budget is spent (F2). */
+  /** Builds a forecast that isn't cached yet. Throws if the cache is full and the time budget for forecasts is spent (F2). */
   private first(key: string, filter: ForecastFilter): Promise<CacheEntry> {
     const restMs = this.restUntilMs - this.system.monotonicMs();
     const isFull = this.made.size + this.making.size >= limits.forecastsKeptMax;
@@ -127,7 +127,7 @@ export class Forecasts {
     return { forecast, busy, asOfMs, untilMs: nowMs + ttlMs };
   }
 
-  /** Returns the job's id if it is in `spaces`. This is rechecked because another job may have reused the row. */
+  /** Returns the job's id if the job is in `spaces`. The namespace is rechecked because another job may have reused the row. */
   private nameIn(spaces: ReadonlySet<Space> | undefined, job: number): string | undefined {
     const { jobs } = this.state;
     return jobs.pool.has(job) && spaces?.has(this.state.spaceOf(job)) !== false ? this.nameOf(job) : undefined;

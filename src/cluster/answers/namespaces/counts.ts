@@ -1,4 +1,4 @@
-// Counts running, retrying and failing jobs per namespace, for restricted callers. One cached table scan serves them all.
+// Counts each namespace's running, retrying and failing jobs, for callers limited to some namespaces. They share one cached table scan.
 
 import type { State } from "../../../jobs/state.ts";
 import { liveState } from "../../../jobs/tables/livetable.ts";

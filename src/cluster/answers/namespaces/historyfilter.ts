@@ -1,4 +1,4 @@
-// Filters history records by namespace, so restricted callers still get full pages. The result is cached per job.
+// Filters history records by namespace before paging, so restricted callers still get full pages. Each job's visibility is cached.
 // (S2) If finding a record's job would need a disk read, the record is accepted here and filtered later by visibility.ts.
 
 import type { HistoryRow } from "../../../jobs/history.ts";

@@ -1,5 +1,5 @@
-// Loads the namespaces of legacy (version 1) jobs in the background, for callers who can only see some namespaces. It takes about 5% of the
-// thread's time, shared with reads, and stays idle while only the admin has access.
+// Loads the namespaces of legacy (version 1) jobs in the background, for callers who can only see some namespaces. Loading uses about 5% of
+// the thread's time, taken from the budget for reads. Nothing is loaded as long as the admin is the only one with access.
 
 import { PawlError } from "../../../base/errors.ts";
 import { definitionOf } from "../../../jobs/tables/definitionrows.ts";

@@ -1,6 +1,6 @@
-// Hides everything in namespaces that the caller can't read, as if it didn't exist. Permissions are checked against the state that serves
-// the read, after the quorum round, so a caller never sees anything newer than a revocation.
-// (V1) Counts and list pages are built from visible items only (`within`). Events keep their positions, so their pages can be short.
+// Hides everything in namespaces that the caller can't read, as if it didn't exist. Permissions are checked after the read's quorum round,
+// against the state that serves the read, so callers never see data written after their access was revoked.
+// (V1) Counts and list pages are built from visible items only (`within`). Events are filtered after paging, so their pages can be short.
 
 import { PawlError } from "../../../base/errors.ts";
 import { everything, type Permission, type Rights } from "../../../jobs/access.ts";
@@ -83,7 +83,7 @@ function withSearchRights<Asked extends Query>(state: State, query: Asked): Aske
   return { ...query, filter: { ...filter, ...searchBy(filter.search, rights, state.version >= WORDS_VERSION) } };
 }
 
-/** Masks other users' search terms. A term may be a URL or command, and the operation's count would reveal that jobs contain it. */
+/** Masks other users' search terms. A term may be a URL or command, and the match count would reveal whether any job contains it. */
 function withoutSearches(operations: readonly OperationView[], reader: number): OperationView[] {
   return operations.map((each) => {
     return each.select.search === undefined || each.by.number === reader ? each : { ...each, select: { ...each.select, search: "***" } };
@@ -148,7 +148,7 @@ class VisibilityFilter {
     }
   }
 
-  /** Filters and recounts the jobs that the calendar leaves without future runs, so the count doesn't reveal hidden jobs. */
+  /** Removes hidden jobs from `stopped` (the jobs that the calendar leaves with no future runs), and from the count of those jobs. */
   private calendarOf(calendar: CalendarView): CalendarView {
     const stopped = this.seen(calendar.stopped);
     return { ...calendar, stopped, stoppedCount: stopped.length };

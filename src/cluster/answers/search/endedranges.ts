@@ -1,5 +1,5 @@
-// Caches text searches over archived jobs by id range. Ranges track newly archived ids, so the cache stays useful as jobs keep ending.
-// `candidates` never omits a matching job, but may include jobs that don't match or no longer exist.
+// Caches the results of text searches over archived jobs, per range of ids. Each range tracks its newly archived ids, so the cache stays
+// useful as more jobs end. `candidates` never omits a matching job, but may include jobs that don't match or no longer exist.
 
 import { isWithin, type Search } from "../../../jobs/views/searchtext.ts";
 import { limits } from "../../../limits.ts";
@@ -11,7 +11,7 @@ export const LAST_ID = "\u{10ffff}";
 const ARRIVALS_KEPT = 32;
 const RESULTS_KEPT = 4;
 const FOUND_IDS_MAX = 32;
-/** Retention empties ranges over time. The cache is reset when the average range has fewer jobs than this. */
+/** The cache is reset when the average range has fewer jobs than this. Ranges lose jobs over time as archived jobs expire. */
 const RANGE_JOBS_MIN = 32;
 const RANGES_ALWAYS_KEPT = 64;
 
@@ -103,7 +103,7 @@ export class EndedRanges {
     return this.ranges[this.firstThat((upTo) => upTo > after)] as EndedRange;
   }
 
-  /** Splits (after, upTo] into its own range. Returns undefined if another search split `range` first, or there are too many ranges. */
+  /** Makes (after, upTo] a separate range. Returns undefined if another search has already split `range`, or too many ranges exist. */
   cutOut(range: EndedRange, after: string, upTo: string): EndedRange | undefined {
     let at = this.firstThat((each) => each > after);
     if (this.ranges[at] !== range) return undefined;

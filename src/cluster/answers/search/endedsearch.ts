@@ -96,7 +96,7 @@ export class EndedSearch {
   private async readWhole(read: Read, range: EndedRange): Promise<void> {
     const { after } = this;
     const { writes, isKnown, upTo } = range;
-    // A space sorts before any id character, so `upTo` is the last id read. Doubling the limit keeps a slightly grown range whole.
+    // A space sorts before any id character, so `lt` includes `upTo`. The limit is doubled so that a range still fits after growing.
     const bounds = { gt: PREFIX + after, lt: `${PREFIX}${upTo} `, limit: upTo === LAST_ID ? RANGE_ROWS : 2 * RANGE_ROWS };
     const bounded = { ...bounds, maxBytes: limits.listPageMaxBytes };
     const rows = await this.cold.page(bounded);
@@ -118,7 +118,7 @@ export class EndedSearch {
     own?.found(this.query, found, writes);
   }
 
-  /** Returns whether the job contains the text. */
+  /** Returns whether the archived job in `row` contains the search text. */
   private offer(row: Uint8Array, writers?: { readonly open: TextFilterWriter; readonly payload: TextFilterWriter }): boolean {
     const ended = decodeEnded(row);
     const texts = storedTexts(decodeDefinition(ended.definition));

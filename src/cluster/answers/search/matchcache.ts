@@ -1,7 +1,7 @@
-// Caches the matches of prefix, label and text searches, so a repeated search only reads the definitions it returns.
-// (F1) A table part's entry is valid until a definition in that part is written. Column filters and existence are rechecked every time.
+// Caches the matches of prefix, label and text searches for each part of the job table, so a repeated search reads only its matches.
+// (F1) A cache entry is valid until a definition in its part is written. Each use rechecks that the jobs exist and pass the column filters.
 // (F2) An entry covers a part from its first row to wherever the search stopped, which is mid-part if the page filled up.
-// (F3) A job that contains "repo" contains "rep", so a search starts from the matches of an otherwise identical substring search.
+// (F3) A search can start from the matches of a broader search with the same filters: every match for "repo" is also a match for "rep".
 
 import { Kept } from "../../../base/kept.ts";
 import { PART_ROWS, partOf, type TableParts } from "../../../jobs/tables/tableparts.ts";
@@ -93,7 +93,7 @@ export class SearchMatches {
     this.empty[part] = (this.parts.defined[part] as number) + 1;
   }
 
-  /** Records that rows [from, to) of one part were scanned and didn't match, except for the last row if `isLast` is set (F2). */
+  /** Records that rows [from, to) of one part were scanned (F2). If `isLast` is set, only the last row matched; if not, none did. */
   looked(from: number, to: number, isLast: boolean): void {
     const part = partOf(from);
     if (this.last?.part !== part || this.last.upTo !== from) this.last = this.begun(part, from);

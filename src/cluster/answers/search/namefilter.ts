@@ -1,5 +1,5 @@
 // A Bloom filter of id prefixes and labels for each part of the job table, so searches can skip parts with no match. Filters are built
-// lazily from definitions that a search reads anyway, and take from about ten bytes (sequential ids) to 1 KB (random ids).
+// lazily from definitions that a search reads anyway. Their size ranges from about ten bytes (sequential ids) to 1 KB (random ids).
 // (N1) There are no false negatives. A filter is valid until a definition in its part is written.
 
 import { hashText } from "../../../base/checksum.ts";
@@ -14,11 +14,10 @@ import { mayContain, TextFilterWriter } from "./textfilter.ts";
 const TRAIT_KEYS = [Buffer.from('"labels":{'), Buffer.from('"owner":"')];
 /** The owner is indexed as a label with this reserved name. */
 const OWNER = "@owner";
-/** The id prefix lengths that are indexed. */
 const PREFIX_LENGTHS = [1, 2, 3, 4, 6, 8, 12, 16] as const;
 const BITS_EACH = 12;
 const BITS_MAX = 8_192;
-/** Each text sets three bits, chosen by parts of its hash. */
+/** Each prefix or label sets three bits in the filter, chosen by shifting its hash by these amounts. */
 const SHIFTS = [0, 9, 19] as const;
 
 /** A bit set whose size is a power of two. */
@@ -36,7 +35,7 @@ abstract class PartFilters<Learned> {
   private readonly filters: Learned[] = [];
   /** For each part: its write count when its filter was built, plus one. */
   private readonly learnedAt: Float64Array;
-  /** Unfinished filters, keyed by the row where a page ended, for the next page to resume. */
+  /** Partly built filters, keyed by the row where a page of results ended, so that the next page can continue building them. */
   private readonly left = new Kept<number, FilterBuilder>(limits.searchesKeptMax);
 
   constructor(parts: TableParts) {
@@ -86,7 +85,7 @@ export class NameIndex extends PartFilters<Filter> {
   }
 }
 
-/** Payloads get a separate filter, so a caller without access to them can't infer their contents from search times. */
+/** Payloads get a separate filter, so a caller who may not read payloads can't infer their contents from how long a search takes. */
 export type TextFilters = { readonly open: Filter; readonly payload: Filter };
 
 export class TextIndex extends PartFilters<TextFilters> {
@@ -151,7 +150,7 @@ export function requiredHashes({ prefix = "", label, owner }: JobFilter): NameHa
   return label === undefined ? hashes : [...hashes, labelHash(label.key, label.value)];
 }
 
-/** A cheap check for labels or an owner that avoids parsing the spec. The JSON omits these keys when they are empty. */
+/** Checks whether a job may have labels or an owner, without parsing its spec. The JSON has those keys only if they aren't empty. */
 export function mayHaveTraits({ specJson }: Definition): boolean {
   const text = Buffer.from(specJson.buffer, specJson.byteOffset, specJson.byteLength);
   return TRAIT_KEYS.some((key) => text.includes(key));

@@ -1,6 +1,6 @@
 // Searches the job table in short steps, using column scans, Bloom filters and cached matches to avoid reading definitions.
 // (S1) Every step makes progress, so paging always terminates.
-// (S2) Ids and labels are stored in definitions, on disk. A part that has no filter yet is read in full, which builds its filter.
+// (S2) Ids and labels are stored in definitions, on disk. If a part of the table has no Bloom filter yet, it is read in full to build one.
 
 import { specOf, type Definition } from "../../../jobs/definition.ts";
 import { BLOCK_JOBS, DefinitionWalk } from "../../../jobs/tables/definitionrows.ts";
@@ -17,11 +17,11 @@ import { searchHashes } from "./textfilter.ts";
 
 const STEP_ROWS = 32_768;
 const STEP_PARTS = 128;
-/** Up to this many rows per part are cheap enough to reread on every search. */
+/** If a table part has at most this many candidate rows, they are cheap enough to reread on every search. */
 const FEW_ROWS = 4;
 const HIDDEN = jobFlags.used | jobFlags.deleted;
 
-/** `lasting` filters only on columns that can't change unless the definition does. */
+/** `lasting` is a scan that checks only the columns that can't change unless the job's definition does. */
 type TextCriteria = { readonly search: Search; readonly hashes: NameHashes; readonly withPayloads: boolean; readonly lasting: JobScan };
 type Criteria = {
   readonly prefix: string;
@@ -56,7 +56,7 @@ export class TableSearch {
   /** The next row to scan. */
   private at: number;
   private learning: FilterBuilder | undefined;
-  /** Caches a block of definitions between steps, until a definition in that part is written. */
+  /** The block of definitions being read. It is kept between steps, until a definition in the same table part is written. */
   private walk: { readonly part: number; readonly writes: number; readonly definitions: DefinitionWalk } | undefined;
 
   constructor(state: State, filter: JobFilter, from: number) {

@@ -1,11 +1,11 @@
-// A Bloom filter of the 1- to 3-grams in one part of the job table. Sparse filters are folded in half. There are no false negatives.
+// A Bloom filter of the 1- to 3-character substrings in one part of the job table, with no false negatives. Sparse filters are shrunk.
 
 import { requiredTexts, type Search } from "../../../jobs/views/searchtext.ts";
 import { limits } from "../../../limits.ts";
 
-/** The longest text that is indexed. A longer one would block the event loop, so its filter matches every search instead. */
+/** The longest text that is indexed. Indexing more would block the event loop, so a longer text makes the filter match any search. */
 const TEXT_MAX_CHARS = 16_384;
-/** A filter is only folded in half if at most 1/SPARSE of its bits would then be set. */
+/** A filter is shrunk by merging its two halves, but only if at most 1/SPARSE of the resulting bits would be set. */
 const SPARSE = 8;
 const HASH_SHIFT = 16;
 

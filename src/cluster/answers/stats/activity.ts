@@ -1,6 +1,6 @@
-// Counts the executions that started and ended in each minute of the last few days, as applied by this process.
-// (A1) It only stores per-minute deltas of the existing event counters, so its cost is constant and it never reads the history.
-// (A2) Entries are assigned to minutes by the cluster clock. A restart resets the counts; `sinceMs` marks where they begin.
+// Counts the executions that started and ended in each minute of the last few days, based on the log entries that this process applied.
+// (A1) Only per-minute deltas of the existing event counters are stored, so the cost is constant and the history is never read.
+// (A2) Entries are assigned to minutes by the cluster clock. A restart resets the counts; `sinceMs` says when counting began.
 
 import { MINUTE_MS } from "../../../base/duration.ts";
 import { eventCode } from "../../../jobs/tables/eventlog.ts";

@@ -1,7 +1,7 @@
-// Computes how many worker slots are needed for a set of tags, for autoscalers.
+// Tells autoscalers how many worker slots are needed for a set of tags.
 // (D1) Results are cached briefly, because autoscalers poll constantly and scaling takes minutes.
-// (D2) Only the leader knows what is waiting. Without it the query fails, since a guess could shut down workers that are needed.
-// (D3) Upcoming runs come from the forecast, starting at the next whole minute. Anything due earlier will soon be waiting or running.
+// (D2) Only the leader knows which runs are waiting. If it is unreachable, the query fails, since a guess could shut down needed workers.
+// (D3) Upcoming runs come from the forecast, starting at the next whole minute. Runs due earlier will soon count as waiting or running.
 
 import { MINUTE_MS } from "../../../base/duration.ts";
 import { PawlError } from "../../../base/errors.ts";

@@ -33,7 +33,7 @@ export class HeldBack {
     this.stranded = new CachedQuery(system, limits.strandedRest, () => this.search());
   }
 
-  /** `waits` and `names` cover only the caller's namespaces. `waits` is undefined while the leader is unreachable. */
+  /** `names` lists the caller's namespaces, and `waits` covers only those. `waits` is undefined while the leader is unreachable. */
   async of(waits: Pick<Waits, "reasons"> | undefined, names: readonly string[] | undefined): Promise<HeldBackView> {
     const reasons = Object.entries(waits?.reasons ?? {}).filter(([, count]) => count > 0) as [WaitReason, number][];
     const found = (waits?.reasons.placement ?? 0) > 0 ? await this.stranded.newest() : new Map<string, Stranded>();
@@ -61,7 +61,7 @@ export class HeldBack {
   private lateIn(names: readonly string[] | undefined): number | undefined {
     const { state, pausedAtMs } = this;
     const nowMs = Math.max(state.clockMs, this.system.wallMs());
-    // Assume that the pause lasts until the next poll.
+    // If the cluster or a queue is paused now, assume that it stays paused until the next poll.
     const untilMs = nowMs + limits.liveStepMs;
     if (state.settings.halt !== undefined) pausedAtMs.set(state, untilMs);
     const pausedUntilMs = pausedAtMs.get(state) ?? 0;
@@ -75,7 +75,7 @@ export class HeldBack {
       allFreeFromMs = Math.max(allFreeFromMs, freeFromMs(queue));
     }
     const isFree = (job: number, dueMs: number): boolean => {
-      // The queue of an ended job is unknown, so require that no queue could have held it back.
+      // An ended job's queue is unknown, so count its run only if no queue could have delayed that run.
       if (!state.jobs.pool.has(job)) return dueMs > allFreeFromMs;
       const { queue, key, spec } = state.classOf(job);
       return key === undefined && spec.overlap !== "queue" && dueMs > freeFromMs(queue);

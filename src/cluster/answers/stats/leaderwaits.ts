@@ -1,5 +1,5 @@
-// Fetches waiting-run counts from the leader, using throttled, shared requests. The result is undefined if the leader doesn't respond in
-// time, and older versions never respond.
+// Asks the leader how many runs are waiting. Requests are throttled and shared between callers. The result is undefined if the leader
+// doesn't respond in time, or runs an older version that ignores the request.
 // (W2) Many teams may poll for their own counts, so the leader caches the result for a multiple of the time it took to compute.
 
 import type { Waits } from "../../../jobs/views.ts";
@@ -66,7 +66,7 @@ export class LeaderWaits {
     });
   }
 
-  /** Handles a peer's message. Returns false if it is of another kind. */
+  /** Handles a peer's message. Returns false if the message isn't about waiting runs. */
   take(from: string, [kind, number, text]: readonly unknown[]): boolean {
     if (kind === REQUEST) this.io.send(from, [RESPONSE, number, JSON.stringify(this.io.own() ?? null)]);
     if (kind === RESPONSE && number === this.last && typeof text === "string") this.tell((JSON.parse(text) as Waits | null) ?? undefined);

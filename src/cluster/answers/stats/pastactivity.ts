@@ -1,5 +1,5 @@
-// Lazily rebuilds the activity from before startup by reading the history backward, as far as time and memory limits allow.
-// It counts only records in the state that the node started from. The ring (activity.ts) counts the entries applied since.
+// Lazily rebuilds the activity counts from before startup by reading the history backward, as far as time and memory limits allow. Only
+// records that were in the node's state at startup are counted. The ring buffer in activity.ts counts everything applied after that.
 
 import { DAY_MS, MINUTE_MS } from "../../../base/duration.ts";
 import { PawlError } from "../../../base/errors.ts";
@@ -24,7 +24,7 @@ const STEP_RECORDS = 64;
 const STEP_LOOKUPS = 4;
 const STEP_ROWS = 1_024;
 const CACHED_MAX = 2_048;
-/** The nominal cost of a database lookup, whose real time is spent on another thread. */
+/** The time charged for one database lookup. It is an estimate, because the lookup runs on another thread. */
 const SEARCH_MS = 0.1;
 
 type Deps = {
@@ -50,7 +50,7 @@ export class PastActivity {
   private records: HistoryRow[] = [];
   private rows = new Uint32Array(0);
   private length = 0;
-  /** Row offsets by minute and namespace. Duplicate rows are harmless, so this can be cleared at any time. */
+  /** Row offsets by minute and namespace. Safe to clear at any time: that only leads to duplicate rows, which are harmless. */
   private readonly places = new Map<number, number>();
   private readonly holders = new Map<number, { readonly space: number; readonly previous: number }>();
 
@@ -68,7 +68,7 @@ export class PastActivity {
 
   async addTo(view: ActivityView, { fromMs, toMs, stepMs, namespaces }: ActivityQuery): Promise<ActivityView> {
     const { state, slices, ring } = this.parts;
-    // If the ring buffer has dropped its oldest minutes, omit the counts from before startup, as a gap would follow them.
+    // If the ring buffer has dropped its oldest minutes, omit the counts from before startup, or the timeline would have a gap.
     if (view.sinceMs > ring.beganMs) return view;
     if (fromMs < this.sinceMs) await this.readOn();
     const sinceMs = Math.max(Math.min(Math.ceil(this.sinceMs / MINUTE_MS) * MINUTE_MS, this.untilMs), state.clockMs - RETENTION_MS);
@@ -91,7 +91,7 @@ export class PastActivity {
     return { sinceMs, steps: [...sums].sort(([a], [b]) => a - b).map(([atMs, sum]) => countsOf(atMs, sum)) };
   }
 
-  /** The first caller waits for one read budget's worth of history. The rest is read in the background. */
+  /** Reads more history. The first caller waits until one read's time budget is spent, and the rest is read in the background. */
   private async readOn(): Promise<void> {
     if (this.reading !== undefined || this.below === undefined) return;
     const first = this.readShare();

@@ -1,5 +1,5 @@
-// Records the times that a tool computes for each row of its table: `node record.ts TOOL [PROGRAM]`. cron and anacron can't be queried, so
-// they run on the simulated clock in clock.c, which needs Linux, a C compiler and root.
+// Records the run times that another scheduler (TOOL) computes for each of its test cases: `node record.ts TOOL [PROGRAM]`. cron and
+// anacron can't be queried, so they run on the simulated clock in clock.c, which needs Linux, a C compiler and root.
 
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
