@@ -85,12 +85,16 @@ export async function benchReminders(scale: Scale, { jobs = 300_000 }: BenchOpti
   }
 }
 
-async function variantFigures(scale: Scale, loading: Loading): Promise<Figure[]> {
+/** A recurring job that is loaded after its time isn't due until tomorrow, so its peak would never end. */
+class LoadedTooLate extends Error {}
+
+async function variantFigures(scale: Scale, loading: Loading, extraMs = 0): Promise<Figure[]> {
   const { count } = loading;
   const cluster = await BenchCluster.start({ nodes: scale === "full" ? 3 : 1, env: { PAWL_HTTP_ALLOW_ADDRESSES: "127.0.0.1/32" } });
   try {
     const nodes = await cluster.leaderFirst();
-    const { lateMs, seconds, window, archiving } = await peak(cluster, nodes, { ...loading, atMs: dueAfterLoading(scale, count) });
+    const atMs = dueAfterLoading(scale, count) + extraMs;
+    const { lateMs, seconds, window, archiving } = await peak(cluster, nodes, { ...loading, atMs });
     if (lateMs > 0 && scale === "full") throw new Error(`the last job was loaded ${lateMs} ms after it was due`);
     return known([
       { figure: "due", value: count, unit: "jobs" },
@@ -98,9 +102,12 @@ async function variantFigures(scale: Scale, loading: Loading): Promise<Figure[]>
       { figure: "processor time to complete", value: totalUs(window), unit: "us/job" },
       { figure: "processor time to archive", value: archiving.us, unit: "us/job" },
     ]);
+  } catch (error) {
+    if (!(error instanceof LoadedTooLate) || extraMs > 30_000) throw error;
   } finally {
     await cluster.stop();
   }
+  return variantFigures(scale, loading, 2 * extraMs + 5_000);
 }
 
 function dueAfterLoading(scale: Scale, count: number): number {
@@ -124,6 +131,7 @@ async function peak(
   await load(cluster, nodes, loading);
   const lateMs = Math.max(0, Date.now() - atMs);
   say(lateMs === 0 ? `all are due in ${atMs - Date.now()} ms` : `the last was loaded ${lateMs} ms late`);
+  if (lateMs > 0 && loading.kind === "daily") throw new LoadedTooLate(`the last job was loaded ${lateMs} ms after it was due`);
   await wait(Math.max(0, atMs - 200 - Date.now()));
   const until = (metric: string, value: number) => (): Promise<number> => reached(cluster, nodes[0] as BenchNode, metric, value);
   const { result: drainedMs, window } = await during(cluster, nodes, until('pawl_executions_total{status="completed"}', count + others));

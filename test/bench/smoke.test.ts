@@ -15,7 +15,7 @@ import { Histogram } from "../../src/base/histogram.ts";
 /** These measure as "sustained" does, with other numbers. */
 const alike: ReadonlySet<string> = new Set(["peak", "quiet"]);
 
-describe("each benchmark runs in small", { concurrency: 2 }, () => {
+describe("each benchmark runs in small", { concurrency: 3 }, () => {
   // Three nodes are enough once, with submits.
   const one = (bench: Bench): BenchRun[] => runsOf(bench).slice(bench.name === "submit" ? -1 : 0).slice(0, 1);
   for (const { name, nodes, run } of benches.filter(({ name }) => !alike.has(name)).flatMap(one)) {

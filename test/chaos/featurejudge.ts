@@ -136,8 +136,9 @@ function countsFor(end: Run, join: Run, branch: readonly Run[]): boolean {
 }
 
 /**
- * Checks that the join job ran for the newest run of the chain that both branches completed. A run with `for_run` never matches a run from
- * before the upgrade that added the field. So a branch's first run after the upgrade is assumed to cover only its own upstream run.
+ * Finds the newest run of the first job that both branches have completed, and checks that the join ran for it.
+ * A branch run normally also covers the upstream runs that the branch skipped. The first one after the upgrade that added `for_run` is
+ * assumed not to, because a join never pairs runs from before and after that upgrade.
  */
 function judgeLastJoin(joins: readonly Run[], branches: readonly (readonly Run[])[]): Finding[] {
   const spans = branches.map((runs) =>

@@ -46,7 +46,7 @@ const TEXTS = [
   "new", "no", "report night", "rep night", "repo pg_", "reps data", "uberblick", "job rep",
 ];
 
-/** Filters besides text search that both lists and bulk operations accept. Most jobs are due in an hour, the rest in a day. */
+/** The non-text filters of job lists and bulk operations. The time ranges separate jobs due in an hour from those due in a day. */
 const SELECTORS: readonly JobFilter[] = [
   { owner: "Reps" },
   { owner: "reps" },

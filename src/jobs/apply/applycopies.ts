@@ -102,7 +102,7 @@ function scheduleCopy(state: State, copy: number, dueMs: number): void {
   const { everyNode, jobs } = state;
   if (notAnInstant(dueMs) !== undefined || (dueMs !== 0 && dueMs <= (jobs.lastAtMs[copy] as number))) return;
   everyNode.changeCopy(copy, { undatedSinceMs: 0 });
-  // With an `after_end` interval, a finished run may have set a later due time, so keep that. A live run sets the time when it ends.
+  // With an `after_end` interval, keep any later due time set by a finished run. If a run is live, the due time is set once it ends.
   makeDue(state, copy, isUsedUp(state, copy) ? 0 : Math.max(dueMs, jobs.dueAtMs[copy] as number));
   holdInterval(state, copy);
   leaveIfDone(state, copy);

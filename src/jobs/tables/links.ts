@@ -96,7 +96,7 @@ export class LinkTable {
     this.cold.put(coldKeys.after(job), encodeFollower(this.rows.get(job) ?? unlinked));
   }
 
-  /** Consumes the upstream outcomes that made a job ready. If `isRun` is false, the run is skipped and the next covers its span. */
+  /** Consumes the upstream outcomes that made a job ready. If `isRun` is false, they carry over to the job's next run. */
   use(job: number, isRun: boolean): ConsumedEnds {
     const follower = this.rows.get(job) ?? unlinked;
     const { edges, chain } = follower;

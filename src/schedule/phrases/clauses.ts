@@ -70,7 +70,7 @@ const ZONE = "(?:[a-z]+(?:/[\\w+-]+)+|utc|(?:est|mst|hst) \\(utc-\\d+ all year\\
 const MOMENT = `(?:(${WEEKDAY}) )?(${DATE})(?:(?: at |[ T])(${TIME})(?: (${ZONE}|(?!on$)[\\w+-]+(?=(?: on)?$)))?)?`;
 const NTH_WEEKDAYS = `(${listOf(NTH)}) (${listOf(WEEKDAY)})${OF_MONTH}`;
 const FROM_END = `(?:last day|(${ORDINAL}(?= day before)|(?:${ORDINAL}|second|third)(?: to |[ -]|-to-)last)(?: day before the last| day))`;
-/** These islands have time zones named after them, but in a schedule the words mean holidays. */
+/** In a schedule, these words mean the holidays, not the time zones Indian/Christmas and Pacific/Easter. */
 const HOLIDAYS = /^(?:christmas|easter)$/i;
 const PERIODS = { daily: "day", nightly: "day", weekly: "week", monthly: "month", yearly: "year", annually: "year" } as const;
 

@@ -54,7 +54,7 @@ export class ContainerFiles {
     return this.looking;
   }
 
-  /** After the container exits, adds its result to a successful outcome, or saves the last checkpoint of a failed one. */
+  /** Called after the container exits. On success, adds the job's result to the outcome. On failure, saves the last checkpoint. */
   async end(outcome: RunOutcome): Promise<RunOutcome> {
     await this.looking;
     if (outcome.ok) return this.context.keepsResult === true ? keepingWarning(outcome, await this.withResult(outcome)) : outcome;

@@ -43,7 +43,7 @@ export function siftForOlder(batch: StartBatch, worker: string, wallMs: number):
   return { starts: subBatch(batch, taken), givenBack };
 }
 
-/** Returns the name of a feature that start `i` needs and older workers lack, or undefined if there is none. */
+/** If the batch's attempt at index `i` needs a feature that older workers lack, returns the feature's name. */
 function unsupportedFeature({ details, sequences, typeNames, types }: StartBatch, i: number): string | undefined {
   const { codes, keepOutputMs, inputs, payload, news } = detailsOf(details, i, sequences[i] as number) ?? {};
   const type = typeNames[types[i] as number];
