@@ -1,4 +1,4 @@
-// Measures how long `pawl apply` takes to plan 100,000 jobs, as a real command against a real node, and to carry the plan out.
+// Measures how long `pawl apply` takes to plan and then apply 100,000 jobs. Runs the real command against a real node.
 
 import { spawn } from "node:child_process";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";

@@ -75,7 +75,7 @@ function readerOf(records: Records): Read {
   };
 }
 
-/** Memory use from ten million jobs up. The `grown` benchmark has simpler jobs than `scale`, so only its slope is used. */
+/** Memory use for ten million jobs or more. Takes only the slope from the `grown` benchmark, whose jobs are simpler. */
 function largeMemory(read: Read): Point[] {
   const firing = "while firing: own memory of a node";
   const before = read("grown", "schedules before growing");
@@ -112,7 +112,7 @@ function estimateMemory(workload: Workload, read: Read): number {
   return interpolate(atRest, workload.jobs) + Math.max(peakMib, rateMib);
 }
 
-/** Disk space for the log, the jobs, their run history and retained one-shots that have finished. */
+/** Estimates the disk space for the log, the jobs, their run history, and finished one-shots that are still retained. */
 function estimateDisk({ jobs, runsPerDay, oneShotsPerDay, payloadBytes, retentionDays }: Workload, read: Read): number {
   const log = read("sustained", "minute 1: disk of a node");
   const jobsMib = jobs * (read("grown", "in the end: disk for a million") / MILLION + (DEFINITION_BYTES + payloadBytes) / MIB);

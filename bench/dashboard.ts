@@ -55,7 +55,7 @@ const queries: readonly (readonly [name: string, path: () => string])[] = [
   ["what this node is called", () => "/auth/me"],
 ];
 
-/** The queries of the overview and the job list, whose first call is timed separately (D2). */
+/** The queries sent by the overview and the job list. The first call of each query is timed separately (D2). */
 const coldQueries = queries.slice(0, 4);
 
 /** Worst-case searches, which match the last job or none (D1). */
@@ -68,7 +68,7 @@ const searches: readonly (readonly [name: string, path: string])[] = [
   ["jobs by prefix: none", "/jobs?prefix=nobody-"],
 ];
 
-/** At "full" scale, queries one node with ten million schedules. In the last phase, `rate` of them fire per second. */
+/** At "full" scale, queries a node that holds ten million schedules. In the last phase, `rate` schedules fire per second. */
 export async function benchDashboard(scale: Scale, { jobs = limits.jobsMax, rate = 50_000 }: BenchOptions): Promise<Figure[]> {
   const few = { dashboards: 3, rounds: 1, seconds: 0.3 };
   const looking = { dashboards: 50, rounds: 5, seconds: 10, perSecond: rate };

@@ -25,7 +25,7 @@ export class Fleet {
     void this.live();
   }
 
-  /** Starts workers that run only this job type. Resolves when all of them are attached. */
+  /** Starts workers that run only jobs of the given type. Resolves when all the workers are attached. */
   static async start(cluster: BenchCluster, nodes: readonly BenchNode[], count: number, type: string): Promise<Fleet> {
     const fleet = new Fleet(cluster, nodes, count, type);
     while (fleet.workers.some(({ attachment }) => !attachment.isAttached)) await wait(limits.workerBeatsMs);

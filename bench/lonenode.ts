@@ -1,4 +1,4 @@
-// A single node on the benchmark's clock: a real replica and disk, but no HTTP API or executors. Its runs complete instantly.
+// A single node on the benchmark's clock. It has a real replica and disk, but no HTTP API or executors. Jobs finish instantly.
 
 import { assemble, type Assembled } from "../src/cluster/assemble.ts";
 import { usualPace, type Pace } from "../src/cluster/time/pace.ts";

@@ -1,5 +1,5 @@
-// Measures how long it takes to pause and resume ten million jobs, and how late jobs in another queue start during the operation, compared
-// with before and after it.
+// Measures how long it takes to pause and resume ten million jobs. Also compares the lateness of jobs in another queue before, during and
+// after each operation.
 
 import { setTimeout as wait } from "node:timers/promises";
 import { limits } from "../src/limits.ts";
@@ -47,7 +47,7 @@ export async function benchOperations(scale: Scale, { jobs = limits.jobsMax, rat
   }
 }
 
-/** Adds the once-a-second jobs whose lateness is reported. The remaining jobs have longer periods, so few are due at a time. */
+/** Adds the jobs whose lateness is reported. They run every second, much more often than the jobs being paused. */
 async function addOthers(cluster: BenchCluster, node: BenchNode, count: number): Promise<void> {
   const lines = Array.from({ length: count }, (_, at) =>
     JSON.stringify({

@@ -1,5 +1,5 @@
-// The text searches of `--only dashboard`. Like the job list, each follows cursors until it has a screenful of jobs or reaches the end, so
-// a short page doesn't count as a complete result.
+// The text searches timed by `--only dashboard`. A page can be short even when more matches exist, so each search follows cursors, as the
+// job list does, until it has a screenful of jobs or reaches the end.
 
 import type { BenchCluster, BenchNode } from "./cluster.ts";
 
@@ -7,7 +7,7 @@ const SCREEN_JOBS = 25;
 const SEARCH_MAX_MS = 900_000;
 const TYPED = "zz-last";
 
-/** `text` takes the iteration number. `found` is the expected number of matches, if that doesn't depend on the job count. */
+/** `text` returns the query for an iteration. `found` is the expected match count, omitted if it varies with the job count. */
 export type TextSearch = { readonly name: string; readonly text: (at: number) => string; readonly found?: number };
 
 export const firstSearch: TextSearch = { name: "search, the first since the start", text: () => "nowhere", found: 0 };

@@ -1,4 +1,4 @@
-// Measures how a backlog affects other jobs: 1,000 runs a second, with and without a million due jobs that no node can run.
+// Measures how a backlog affects a load of 1,000 runs a second. The backlog is a million due jobs that no node can run.
 
 import { setTimeout as wait } from "node:timers/promises";
 import { load } from "./bulkload.ts";

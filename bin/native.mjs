@@ -11,7 +11,7 @@ import { parseArgs } from "node:util";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 const folder = join(root, "src", "base", "native");
-// Look for Node's headers in system folders too, since `npm install` may prune the local copy. Node-API is stable, so any will do.
+// `npm install` may prune Node's headers, so search system folders too. Any version works, because Node-API is stable.
 const prefixes = [join(root, "node_modules", "node", "node_modules", `node-linux-${process.arch}`), "/usr/local", "/usr"];
 const includes = prefixes.flatMap((prefix) => ["-I", join(prefix, "include", "node")]);
 const { here: isHere, out = folder } = parseArgs({ options: { here: { type: "boolean" }, out: { type: "string" } } }).values;
@@ -19,7 +19,7 @@ const compilers = isHere
   ? { [process.arch]: "cc" }
   : { x64: "x86_64-linux-gnu-gcc", arm64: "aarch64-linux-gnu-gcc", arm: "arm-linux-gnueabihf-gcc" };
 
-// Don't link libc: the addon uses the one already in the process. It is never unloaded, because a fork handler can't be removed.
+// Don't link libc, since the process already has it. Forbid unloading the addon, because its fork handler can't be removed.
 // oxfmt-ignore
 const flags = ["-Os", "-Wall", "-Werror", "-fPIC", "-fno-strict-aliasing", "-shared", "-nostdlib", "-s", "-Wl,-z,now,-z,nodelete,--build-id=none"];
 for (const [arch, compiler] of Object.entries(compilers)) {

@@ -5,7 +5,7 @@ import { join } from "node:path";
 const testFolder = join(import.meta.dirname, "..", "test");
 const under = (folder, names) => names.split(" ").map((name) => `${folder}/${name}.`);
 
-/** Path prefixes under test/, slowest first. A file belongs to the first part that matches it. */
+/** Each part of the test suite, slowest first, with its path prefixes under test/. A file belongs to the first matching part. */
 export const parts = {
   static: ["tidy/", "constants.", "monitoring/promtool.", "bench/tasks."],
   simulator: ["sim/sim.", "sim/", ...under("schedule", "oracle days holidays"), "planner/churn.", ...under("jobs", "finished replicas")],
@@ -42,7 +42,7 @@ function eachAlone(files, prefixes) {
   return ordered.map((file) => ({ name: file.replace(".test.ts", ""), files: [file] }));
 }
 
-/** Groups the files of `npm test`. Each group shares a process, because starting a process takes longer than most unit tests. */
+/** Groups the files of `npm test` so that each group shares a process. Process startup takes longer than most unit tests. */
 export function quickGroups() {
   const { units = [], others = [] } = Object.groupBy(allFiles().filter(isQuick), (file) => (partOf(file) ? "others" : "units"));
   const byFolder = Object.groupBy(units, (file) => largeFolders.find((folder) => file.startsWith(`${folder}/`)) ?? "other folders");

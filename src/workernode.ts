@@ -56,7 +56,7 @@ export type WorkerOptions = {
   readonly container?: boolean | { readonly socket?: string | undefined; readonly mounts?: readonly string[] | undefined } | undefined;
   /** Whether to run HTTP jobs. Defaults to true. */
   readonly http?: boolean | undefined;
-  /** Private networks that HTTP jobs may reach. The worker hands back jobs for other private addresses. */
+  /** Private networks that HTTP jobs may reach. A job that targets any other private address is handed back to the cluster. */
   readonly httpAllowAddresses?: readonly string[] | undefined;
   /** The maximum number of concurrent attempts. Defaults to 100. */
   readonly slots?: number | undefined;
@@ -152,7 +152,7 @@ export async function startWorker(
   return new RemoteWorker(name, options, executors, logger);
 }
 
-/** Throws if the options are invalid, or if no member accepts the token. It doesn't attach, so it takes no work and loads no plugin. */
+/** Checks that the options are valid and that a member accepts the token, or throws. Takes no work and loads no plugins. */
 export async function tryWorker(options: WorkerOptions & { readonly name: string; readonly token: string }): Promise<void> {
   checkOptions(options, options.name);
   const { httpExecutor } = await import("./worker/http.ts");
@@ -252,7 +252,7 @@ class RemoteWorker implements RunningWorker {
     this.executors = executors;
     this.logger = logger;
     this.attached = new Promise((resolve, reject) => (this.settleAttached = { resolve, reject }));
-    // Avoid an unhandled rejection. Callers that don't await this get the error from `ended`.
+    // Avoid an unhandled rejection. Callers that don't await `attached` get the error from `ended`.
     this.attached.catch(() => undefined);
     this.ended = new Promise((resolve) => (this.settleEnded = resolve));
     this.thread = this.startThread();

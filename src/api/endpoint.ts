@@ -1,5 +1,5 @@
-// Builds a route's basic fields: its address, who may call it, and whether it changes replicated state. They allow no query parameters, so
-// a route that takes any must override `query`.
+// Builds a route's basic fields: its address, who may call it, and whether it changes replicated state. By default a route accepts no query
+// parameters, so a route that needs some must override `query`.
 
 import type { Method, Reach, Route } from "./registry.ts";
 import { noQuery } from "./schemas.ts";

@@ -3,7 +3,7 @@
 // details. Use only placeholders that every released version fills in.
 
 export const serviceBodies = {
-  /** For a Slack incoming webhook. The text needs plain_text to show <, > and & literally. The title has no such characters. */
+  /** For a Slack incoming webhook. Uses plain_text so that <, > and & appear literally. The title never contains them. */
   slack: () => ({ text: "{{title}}", blocks: [{ type: "section", text: { type: "plain_text", text: "{{text}}", emoji: false } }] }),
 
   /** For a workflow triggered by "When a Teams webhook request is received". A TextRun doesn't interpret Markdown. */
@@ -46,7 +46,7 @@ export function isDiscordUrl(url: string): boolean {
   return DISCORD.test(url);
 }
 
-/** Upgrades URLs older than API v8 to v10, because those versions give Retry-After in milliseconds. No version means v6. */
+/** Switches a URL to API v10 if it is below v8, where Retry-After is in milliseconds. An unversioned URL counts as v6. */
 export function withDiscordVersion(url: string): string {
   return url.replace(DISCORD, (whole, api: string, version = "6") => (Number(version) < 8 ? `${api}v10/` : whole));
 }

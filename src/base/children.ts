@@ -11,14 +11,14 @@ export type Account = { readonly name: string; readonly uid: number; readonly gi
 
 type Addon = { withholdCapabilities(): void; trimMemory(): Promise<void> | undefined };
 
-/** The three standard streams, plus the directory that the shell opens to list them. */
+/** The three standard streams, plus the directory that the probe's shell opens to list its own descriptors. */
 const EXPECTED_DESCRIPTORS = 4;
 const PROBE_MAX_MS = 5_000;
 
 let addon: Addon | undefined;
 let failure: string | undefined;
 
-/** From now on, a child inherits only the descriptors that `stdio` lists. Where that is impossible, inheritanceWarning() reports it. */
+/** Makes future children inherit only the descriptors listed in `stdio`. If this fails, inheritanceWarning() says so. */
 export function withholdDescriptors(): void {
   if (addon !== undefined || process.platform !== "linux") return;
   try {
@@ -28,7 +28,7 @@ export function withholdDescriptors(): void {
   }
 }
 
-/** Withholds ambient and inheritable capabilities from children. They survive a change of user, and CAP_SETUID can gain root. */
+/** Drops children's ambient and inheritable capabilities, which survive a user change and could let a child become root. */
 export function withholdCapabilities(): void {
   withholdDescriptors();
   addon?.withholdCapabilities();
@@ -40,7 +40,7 @@ export async function giveBackFreed(): Promise<void> {
   await addon?.trimMemory();
 }
 
-/** Checks for leaked descriptors with a real child, because the result depends on how this Node version spawns processes. */
+/** Spawns a real child to check for leaked descriptors, because the behavior varies between Node versions. */
 export function inheritanceWarning(changesUser = false): string | undefined {
   if (process.platform === "darwin" && !changesUser) return undefined;
   if (process.platform !== "linux") return warningOf(`Pawl can't prevent that on ${process.platform}`);

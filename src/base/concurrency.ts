@@ -9,7 +9,7 @@ export async function forEachLimited<Item>(items: Iterable<Item>, limit: number,
   await Promise.all(Array.from({ length: limit }, work));
 }
 
-/** The workers share one generator, so when one of them throws, the generator closes for all. */
+/** Wraps the items in a generator shared by all the concurrent loops. If one loop throws, the generator closes and all stop. */
 function* each<Item>(items: Iterable<Item>): Generator<Item, void, undefined> {
   yield* items;
 }

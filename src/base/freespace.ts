@@ -1,4 +1,4 @@
-// Measures a file system's free space. It is full when it runs out of either bytes or inodes.
+// Measures a file system's free space. A file system is full when it runs out of either bytes or inodes.
 
 import { statfs } from "node:fs/promises";
 
@@ -13,7 +13,7 @@ export async function freeSpaceOf(path: string): Promise<FreeSpace> {
   return { bytes: bavail * bsize, inodes: files === 0 ? Infinity : ffree };
 }
 
-/** Describes the bytes or inodes that are below `share` of the reserve. Returns undefined if there is enough of both. */
+/** Describes the shortage if free bytes or free inodes are below `share` of the reserve. Otherwise returns undefined. */
 export function shortageOf(free: FreeSpace, { minBytes, minInodes }: Reserve, share = 1): string | undefined {
   const bytes = free.bytes < share * minBytes ? [`${Math.floor(free.bytes / 2 ** 20)} MiB free`] : [];
   const inodes = free.inodes < share * minInodes ? [`${free.inodes} inodes free, see \`df -i\``] : [];

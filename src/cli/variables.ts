@@ -1,4 +1,4 @@
-// Warns about misspelled PAWL_ environment variables. They can't be errors, because Kubernetes sets names like PAWL_SERVICE_HOST.
+// Warns about misspelled PAWL_ environment variables. Unknown names aren't rejected, since Kubernetes sets some (PAWL_SERVICE_HOST).
 
 import type { Command } from "commander";
 import { nearest } from "../base/didyoumean.ts";

@@ -16,7 +16,7 @@ export type Alert = {
 
 export type NewsEvent = AlertNews["events"][number];
 
-/** `undelivered`: how many of these events an earlier message failed to deliver, and why. */
+/** The events in an alert message. `undelivered` says how many of them an earlier message failed to deliver, and why. */
 export type AlertNews = NonNullable<Shape<typeof answers.execution>["news"]>;
 
 export type AlertState = Override<Shape<typeof answers.alerts>[number], Required<Pick<Alert, "match">>>;

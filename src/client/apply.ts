@@ -37,7 +37,7 @@ export type Room = NonNullable<PlannedItem["needs"]>["room"];
 /** `at` is the item's index in the request. Unchanged items are omitted. */
 export type PlanResult = { at: number; plan?: PlannedItem; error?: ItemError };
 
-/** To replace a job, send one step with `replace` and `atomic`, or delete it with `replace` and recreate it in a second step. */
+/** Replacing a job takes either one step (set `replace` and `atomic`) or two (delete the job with `replace`, then create it). */
 export type ApplyStepItem = Readonly<Input<Static<typeof schemas.stepsBody>["items"][number]>>;
 
 export type ApplyCalls = {

@@ -9,7 +9,7 @@ type Keyed = { readonly idempotencyKey?: string };
 export type TriggerOptions = Keyed & { readonly inputs?: Readonly<Record<string, string>> | undefined };
 
 export type UnskipOptions = Keyed & {
-  /** An instant, or a local time like "2027-01-01T03:00". Defaults to the next run, or to the earliest skip when undoing one. */
+  /** An instant, or a local time like "2027-01-01T03:00". Defaults to the next run (for an undo, the first skipped run). */
   readonly at?: string | undefined;
   /** The time zone of a local `at`. Defaults to the job's. */
   readonly timezone?: string | undefined;

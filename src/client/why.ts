@@ -10,7 +10,7 @@ export type Why = Override<Static<typeof answers.why>, { execution: Execution | 
 export type WhyCode = Why["code"];
 
 export type WhyOptions = ReadOptions & {
-  /** An instant or a local time; "09:00" means today. If omitted, explains why the job isn't running now. */
+  /** An instant or a local time; "09:00" means today. If omitted, the response explains why the job isn't running now. */
   readonly at?: string | undefined;
   /** Defaults to the job's time zone. */
   readonly timezone?: string | undefined;

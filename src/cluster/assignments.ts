@@ -130,7 +130,7 @@ export class Assignments {
     return slots.length === 0 ? undefined : startBatch(state, slots, definitions, 0, recordOf);
   }
 
-  /** Reports timeouts and missed heartbeats for tokens up to `newest`. This member may detect them late, but never early. */
+  /** Reports the attempts up to token `newest` that timed out or missed a heartbeat. Detection may be late, but is never early. */
   enforceTimeouts(newest: number, clocks: CallClocks): void {
     const { nowMs } = clocks;
     for (const assigned of this.byToken.values()) {

@@ -152,7 +152,7 @@ export class AttachedWorkers {
       hello: { node, birth },
       connection,
     } = one;
-    // Close the session even if it is about to be replaced; nothing else would end it soon.
+    // End the worker's session even if a new session was about to replace it. Otherwise the old session would linger.
     const row = this.behind()?.replica.state.nodes.find(node);
     if (isOver && row?.worker?.birth === birth && row.session !== 0) this.say(node, { kind: "bye", session: row.session });
     this.attached.delete(connection);

@@ -42,7 +42,7 @@ class Caller {
   readonly calls = new Set<OpenCall>();
   assignments: Assignments | undefined;
   calledAtMs = NEVER;
-  /** When the latest heartbeat or attach request was sent, and when the latest confirmed heartbeat was sent. */
+  /** `sentAtMs`: when the last heartbeat or attach request was sent. `leaseFromMs`: when the last confirmed heartbeat was sent. */
   sentAtMs = NEVER;
   leaseFromMs = NEVER;
   /** The highest fencing token received from the worker or sent to it. */
@@ -229,7 +229,7 @@ export class HttpWorkers {
     if (!hasUpdates && clocks.nowMs - call.arrivedAtMs < waitMs) return undefined;
     if (call.running.length > 0) caller.told = new Set(cancel);
     caller.newest = Math.max(caller.newest, starts?.tokens.at(-1) ?? 0);
-    // Confirm delivery with a heartbeat now. If the worker goes silent, the leader revokes unconfirmed starts (dispatch/unconfirmed.ts).
+    // Send the leader a heartbeat now to confirm these starts, or it may revoke them if the worker goes silent (dispatch/unconfirmed.ts).
     if (starts !== undefined && caller.about.lostAfterMs > limits.leaseLeaderMs) caller.sentAtMs = NEVER;
     const notAfterMs = Math.floor(caller.leaseFromMs + limits.leaseNodeMs - call.arrivedAtMs);
     return { kind: "taken", starts: starts && { ...starts, notAfterMs }, cancel, mayLeave: false };
@@ -243,13 +243,13 @@ export class HttpWorkers {
 
   private attach(caller: Caller, call: OpenCall, row: NodeRow | undefined, nowMs: number): CallVerdict | undefined {
     const { about } = caller;
-    // Reject a caller that has run attempts before: it must be older than the process that now holds the worker's name.
+    // Another process holds this worker's name. A caller that has already run attempts must be the older process, so reject it.
     if (call.highest > 0 && row?.worker !== undefined && row.session !== 0) {
       return rejection("conflict", `another process has taken over the name ${about.node}; stop this one`);
     }
     if (nowMs - caller.sentAtMs < limits.workerBeatsMs) return undefined;
     caller.sentAtMs = nowMs;
-    // Safe to resend: given the same connection and `known: 0`, the leader ignores the request once the instance has a session.
+    // Resending is safe: once the worker has a session, the leader ignores a request with the same `connection` and `known: 0`.
     this.io.toLeader(about.node, { kind: "attach", ...about, connection: about.birth, turn: 0, known: 0, newest: call.newest, held: [] });
     return undefined;
   }
@@ -270,14 +270,14 @@ export class HttpWorkers {
     return true;
   }
 
-  /** Fails the calls that have no session. On a name conflict, calls first wait a few seconds in case the name's holder has died. */
+  /** Rejects the calls that have no session. If the worker's name is taken, waits a few seconds in case its holder has died. */
   private refuse(caller: Caller, { code, text }: Refused): void {
     const nowMs = this.system.monotonicMs();
     for (const call of caller.calls) {
       if (call.session !== 0 || (code === "conflict" && nowMs - call.arrivedAtMs < limits.takeNameWaitMs)) continue;
       this.answer(call, rejection(code, text));
     }
-    // Test whether the process that holds the name is alive by ending its open calls. A live process will call again.
+    // End the open calls of the process that holds the worker's name, to test whether it is alive. If so, it will call again.
     for (const [other, call] of this.open.values()) {
       const isRival = code === "conflict" && other !== caller && other.about.node === caller.about.node && call.session !== 0;
       if (!isRival || call.results.length > 0 || nowMs - call.arrivedAtMs < limits.workerBeatMs) continue;
@@ -285,7 +285,7 @@ export class HttpWorkers {
     }
   }
 
-  /** Tells the leader that the worker holds all its attempts. Its starts are read from the state, so they can't get lost. */
+  /** Tells the leader that the worker has all its attempts. None can be lost in transit, as each call reads them from the state. */
   private answerReconcile(caller: Caller, state: State): void {
     const { reconcile } = caller;
     if (reconcile === undefined || state.appliedIndex < reconcile.index) return;

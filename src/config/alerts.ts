@@ -4,7 +4,7 @@ import { isLoopback, isUnspecified } from "../base/address.ts";
 import { limits } from "../limits.ts";
 import { parseAddress } from "./address.ts";
 
-/** Strips the trailing slash. Returns undefined if the URL can't take an appended path, or would leak a password into alerts. */
+/** Returns the URL without a trailing slash, or undefined if a path can't be appended or alerts would leak a password in it. */
 export function dashboardUrlIn(text: string): string | undefined {
   const url = URL.parse(text);
   if (url === null || !/^https?:$/.test(url.protocol) || url.href !== url.origin + url.pathname) return undefined;

@@ -10,7 +10,7 @@ export function pathFrom(folder: string, path: string): string {
   return /^~(?:\/|$)/.test(path) && !existsSync(own) ? join(homedir(), path.slice(1)) : own;
 }
 
-/** Explains why a nonexistent path looks wrong, such as containing shell syntax. Existing paths are always accepted. */
+/** Describes a likely mistake in a path, such as unexpanded shell syntax. Returns undefined if the path exists or looks fine. */
 export function pathMistake(folder: string, path: string): string | undefined {
   if (existsSync(pathFrom(folder, path))) return undefined;
   if (/\$[{A-Za-z_]/.test(path)) return "environment variables aren't expanded here";

@@ -1,4 +1,4 @@
-// Node tags, and the per-node copies of every-node jobs. A copy's id contains @, which callers can't use, so it never collides with theirs.
+// Node tags, and the per-node copies of every-node jobs. A copy's id contains @, which user-chosen ids can't, so the two never collide.
 
 import type { JobSpec } from "./spec.ts";
 
@@ -26,7 +26,7 @@ export function splitCopyId(jobId: string): { readonly parentId: string; readonl
   return at < 0 ? undefined : { parentId: jobId.slice(0, at), node: jobId.slice(at + 1) };
 }
 
-/** Builds the spec of a per-node copy. The copy keeps `everyNode`, so its class alone shows that it isn't an ordinary job. */
+/** Builds the spec of a per-node copy. `everyNode` stays set, so the class is enough to distinguish a copy from an ordinary job. */
 export function copySpec(parent: JobSpec, node: string, paused: boolean): JobSpec {
   return { ...parent, paused, class: { ...parent.class, placement: { tags: [nodeTag(node)], mode: "all" } } };
 }

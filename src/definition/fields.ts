@@ -92,7 +92,7 @@ export const policyRows = {
     flag: "--max-concurrent <n>", help: "the concurrency limit of this job, or of all jobs with its concurrency key",
     see: "sharing.md#one-run-at-a-time",
   },
-  /** Jobs in a namespace that have the same key share one concurrency limit. The stored key starts with the namespace. */
+  /** Jobs with the same namespace and key share one concurrency limit. The stored key is prefixed with the namespace. */
   concurrency_key: {
     key: "concurrencyKey", kind: "text", optional: true, since: 2,
     schema: { pattern: "^[^\\u0000-\\u001f\\u007f]{1,128}$", description: "1 to 128 characters, like customer-7" },

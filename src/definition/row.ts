@@ -31,9 +31,9 @@ export type FieldRow = {
   readonly minMs?: number;
   /** Defaults to 30 days. */
   readonly maxMs?: number;
-  /** The value that is left out when a job is stored (empty by default). Never change it, because stored jobs rely on it. */
+  /** The field isn't stored if it has this value (by default, the empty value). Never change the value: stored jobs rely on it. */
   readonly omitted?: unknown;
-  /** The value used when a caller doesn't set the field. Falls back to `omitted`. Unlike `omitted`, it may change in a release. */
+  /** The value used when a caller doesn't set the field. If absent, `omitted` is used. Only `default` may change between releases. */
   readonly default?: unknown;
   /** An empty value means that the field is unset, and responses leave it out. New fields must be optional. */
   readonly optional?: true;

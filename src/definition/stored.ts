@@ -162,7 +162,7 @@ function ruleFrom(stored: StoredRule): RuleSpec {
 
 /**
  * Returns the key used to intern a schedule, or "" for a one-off job. An interval's phase is left out, as each job's due time implies it.
- * Dependent jobs and alerts don't intern the key, but use it to link to their triggers (apply/dependencies.ts).
+ * For dependent jobs and alerts, the key isn't interned. It is used to link them to their triggers (apply/dependencies.ts).
  */
 export function scheduleText(schedule: WhenSpec): string {
   if (schedule.kind === "at" || schedule.kind === "boot") return "";
@@ -175,7 +175,7 @@ export function scheduleText(schedule: WhenSpec): string {
   return runsMax === undefined ? shared : `${runsMax} runs ${shared}`;
 }
 
-/** Splits a schedule text into the interned part and the run limit ("5 runs "), which is separate because it applies per job. */
+/** Splits a schedule's text into the interned part, which jobs share, and the per-job run limit (a prefix like "5 runs "). */
 export function splitText(scheduleText: string): { readonly shared: string; readonly runsMax: number | undefined } {
   const [before, runs] = /^(\d+) runs /.exec(scheduleText) ?? [];
   if (before === undefined) return { shared: scheduleText, runsMax: undefined };

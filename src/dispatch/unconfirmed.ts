@@ -1,5 +1,5 @@
-// Finds starts that a silent worker may never have received, so they can be retried before its grace period (possibly an hour) ends.
-// - A worker receives starts in token order, and each heartbeat confirms the newest token that it has received.
+// Finds start orders that a silent worker may have missed, so the runs can be retried before its grace period (possibly an hour) ends.
+// - A worker receives start orders sorted by token, and each heartbeat confirms the newest token that it has received.
 // - An unconfirmed attempt may still have begun just as the worker was cut off. At-most-once jobs therefore wait until the worker returns
 //   or is declared lost. Other jobs are retried, and the worker stops the old attempt when it reconnects.
 // - Workers that haven't sent this leader a heartbeat are ignored.

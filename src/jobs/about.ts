@@ -14,7 +14,7 @@ export type About = {
   readonly redriveOf?: number;
   /** The upstream runs, in the order that the job lists its dependencies. */
   readonly after?: readonly EndRef[];
-  /** The range of the root job's runs that this chained run belongs to. Stored as a list to allow for several roots. */
+  /** Which runs of the chain's root job this run covers. The range is stored in a list to allow for several root jobs. */
   readonly spans?: readonly [DueSpan];
   /** All inputs, including defaults. Present only if the trigger set at least one. */
   readonly inputs?: Readonly<Record<string, string>>;
@@ -27,7 +27,7 @@ export type About = {
 /** A live execution's saved progress. `text` is any JSON value, and `token` is the fencing token of the attempt that saved it. */
 export type Checkpoint = { readonly token: number; readonly atMs: number } & SavedProgress;
 
-/** `serial` numbers an attempt's saves, so that a delayed save can't overwrite a later one. Since state version 3. */
+/** `serial` increases with each save in an attempt, so a delayed save can't overwrite a newer one. Since state version 3. */
 export type SavedProgress = { readonly text: string; readonly serial?: number | undefined };
 
 /** Records that someone reviewed a failure and dismissed it. */
@@ -37,7 +37,7 @@ export type Aside = { readonly atMs: number; readonly by: string; readonly reaso
 export type News = {
   readonly events: readonly StoredNewsEvent[];
   readonly more: number;
-  /** Of the `more` unlisted events, how many are superseded (`repeats`) and how many others are recoveries. Since state version 4. */
+  /** Breaks down `more`: `repeats` counts superseded events, `recoveries` the recoveries among the rest. Since state version 4. */
   readonly counted?: { readonly repeats: number; readonly recoveries: number } | undefined;
   readonly undelivered?: Undelivered | undefined;
 };
@@ -60,7 +60,7 @@ export type StoredNewsEvent = {
   readonly executionId?: string | undefined;
   readonly scheduledAtMs?: number | undefined;
   readonly attempts?: number | undefined;
-  /** Set on a `failed` event if the run's outcome is unknown. A flag, because a job could fake `text`. Since state version 4. */
+  /** Marks a `failed` event whose run has an unknown outcome. Unlike `text`, this can't be faked by a job. Since state version 4. */
   readonly isUnknown?: boolean | undefined;
   /** The error or problem description, or "" if there is none. */
   readonly text: string;

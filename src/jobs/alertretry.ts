@@ -32,13 +32,13 @@ export function messageOf({ cold }: State, sequence: number): News | undefined {
   return news?.events[0]?.event === "test" ? undefined : news;
 }
 
-/** Whether an alert's live execution is a real message, not a test. A redrive can be either, so its stored events are checked. */
+/** Whether an alert's live execution is a real message rather than a test. A redrive counts as real if it has stored events. */
 export function isMessage(state: State, slot: number): boolean {
   const origin = state.live.originOf(slot);
   return origin === SCHEDULED || (origin !== TRIGGER && messageOf(state, state.live.sequence[slot] as number) !== undefined);
 }
 
-/** Whether a message gets extended retries. Editing the alert ends them, since its events are then better sent in a new message. */
+/** Whether a message gets extended retries. False once the alert is edited, as the events are then better sent in a new message. */
 function hasLongRetry(state: State, slot: number): boolean {
   const { live, jobs } = state;
   const job = live.job[slot] as number;
@@ -51,15 +51,15 @@ function hasLongRetry(state: State, slot: number): boolean {
 /** Returns the job's policies, with extended retries if this execution is an alert message that qualifies. */
 export function withPatience(state: State, slot: number, spec: ClassSpec): ClassSpec {
   if (state.version < 3 || !hasLongRetry(state, slot)) return spec;
-  // Shorten the default timeout, or a receiver that accepts the connection but never answers would delay later events by an hour.
+  // Shorten the default timeout. Otherwise, a receiver that accepts the connection but never answers would block events for an hour.
   const capsTimeout = spec.jobType === "http" && spec.timeoutMs === limits.timeoutDefaultMs;
   const retry = { ...spec.retry, maxAttempts: limits.attemptsMax };
   return { ...spec, retry, timeoutMs: capsTimeout ? limits.alertRequestTimeoutMs : spec.timeoutMs };
 }
 
 /**
- * Returns the policy for retrying a message past its last attempt, or undefined if none applies. State version 2 gives up after three
- * failures, so the leader logs the failure as a requeue instead, which members don't count as an attempt.
+ * Returns the policy for retrying an alert message beyond its attempt limit, if any. State version 2 gives up after three failures. To keep
+ * retrying, the leader logs a failure as a requeue, which members don't count as an attempt.
  */
 export function retryBeyondLast(state: State, slot: number): RetrySpec | undefined {
   if (state.version !== 2 || !hasLongRetry(state, slot)) return undefined;

@@ -19,7 +19,7 @@ export type WorkerOffer = {
   readonly types: readonly string[];
   readonly namespaces: readonly string[];
   readonly version: string;
-  /** Whether the worker exits after being idle for a while. If so, other workers get work first. */
+  /** Whether the worker exits after being idle for a while. If it does, workers that stay up get work first. */
   readonly leavesIdle?: boolean | undefined;
   /** The machine's boot id. The worker sends it in an HTTP header, which older members ignore. */
   readonly bootId?: string | undefined;

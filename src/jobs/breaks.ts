@@ -1,5 +1,5 @@
-// Decides whether overdue runs stay pending when a job is changed during a break: a queue or cluster pause, or downtime of a copy's node
-// (H9). If so, the misfire policy applies later, once the delay is known. The state machine and the leader must reach the same decision.
+// Decides whether overdue runs stay pending when a job is changed during a break (H9). A break is a queue or cluster pause, or downtime of
+// a copy's node. The misfire policy handles pending runs once their delay is known. The leader and the state machine must decide alike.
 
 import { specFrom } from "../definition/stored.ts";
 import { specOf } from "./definition.ts";

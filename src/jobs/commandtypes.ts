@@ -8,7 +8,7 @@ import type { StepFields } from "./operationitems.ts";
 /** An Idempotency-Key's scope and request body hash, both in hex. keyForLog() merges `nameScope` into `scope` for the log. */
 export type KeyUse = { readonly scope: string; readonly bodyHash: string; readonly nameScope?: string };
 
-/** Who requested a change. `number` is 0 for the admin token. `index` is the version (log index) of the checked rights. */
+/** Who requested a change. `number` is 0 for the admin token. `index` is the log index of the rights that were checked. */
 export type Actor = {
   readonly number: number;
   readonly index?: number | undefined;
@@ -108,7 +108,7 @@ export type Command =
   | { readonly kind: "mute"; readonly key: KeyUse | undefined; readonly ref: JobRef; readonly untilMs: number }
   /** Wraps a command with its requester, for authorization and auditing. */
   | { readonly kind: "as"; readonly actor: Actor; readonly event: AuditTold; readonly command: Command }
-  /** For `pawl apply`. `text` is an ApplyBegin or ApplyStep as JSON, and `command` is the step's change to its item. */
+  /** The commands of `pawl apply`. `text` is an ApplyBegin or ApplyStep as JSON. `command` is the change that a step makes. */
   | { readonly kind: "manageBegin" | "manageStep"; readonly key: KeyUse | undefined; readonly text: string; readonly command?: Command }
   /** Updates a user or token. Creates it if `number` is 0, or deletes it if `text` is empty. `from` is the old row's log index. */
   | {
@@ -155,7 +155,7 @@ export type Command =
       readonly events: readonly StoredNewsEvent[];
       readonly more: number;
     }
-  /** Schedules, drops and adds copies of every-node jobs. `text` is a CopiesOrder as JSON. */
+  /** Adds and drops copies of every-node jobs, and sets their due times. `text` is a CopiesOrder as JSON. */
   | { readonly kind: "copies"; readonly text: string }
   | { readonly kind: "clock"; readonly toMs: number }
   | RestoredCommand

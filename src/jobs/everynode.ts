@@ -20,7 +20,7 @@ import type { NodeRow } from "./tables/nodes.ts";
 export type CopiesOrder = {
   /** Each copy's first due time after `sinceMs`, or 0 if it has none. */
   readonly dated: readonly (JobRef & { readonly sinceMs: number; readonly dueMs: number })[];
-  /** Copies whose node is gone or no longer selected. A copy is kept if its node's session no longer matches `session`. */
+  /** The copies to drop, as their node is gone or no longer selected. An entry is ignored if its `session` is out of date. */
   readonly dropped: readonly (JobRef & { readonly session: number; readonly missed?: MissedRuns | undefined })[];
   /** The copies to create, each given as a parent and the node that lacks a copy of it. */
   readonly added: readonly (JobRef & { readonly node: string })[];
@@ -46,7 +46,7 @@ export function lacksCopy(state: State, parent: number, node: NodeRow): boolean 
   return everyNode.copyOn(parent, node.id) === 0 && selectsNode(state.classOf(parent).spec, node) && !everyNode.hasEndedOn(parent, node.id);
 }
 
-/** Returns "cancelled" if a one-shot copy has started, so that once dropped, it neither counts as completed nor runs again. */
+/** The status for a dropped copy: "cancelled" if it is a one-off job that has started, so it isn't rerun or shown as completed. */
 export function statusIfDropped({ jobs }: State, copy: number): string | undefined {
   return jobs.has(copy, jobFlags.oneShot) && jobs.lastAtMs[copy] !== 0 ? "cancelled" : undefined;
 }
@@ -124,7 +124,7 @@ export function readyNodeOf({ everyNode, nodes }: State, copy: number): NodeRow 
   return node !== undefined && node.session !== 0 && node.halt === undefined ? node : undefined;
 }
 
-/** The time since which the job has been able to start (H9). A copy needs its node, so this is Infinity while the node is away. */
+/** The time since which the job has been able to start (H9). For a per-node copy whose node is away, returns Infinity. */
 export function servedOnNodeSince(state: State, job: number, sinceMs: number): number {
   const copy = state.everyNode.copies.get(job);
   if (copy === undefined) return sinceMs;

@@ -11,8 +11,8 @@ export type LoginState = {
 };
 
 /**
- * Returns the epoch for login signatures, normally "" to match released versions. A restored cluster may have the old keys but lack recent
- * logouts, so it uses its id to invalidate old logins. A node that doesn't know its cluster yet uses an epoch that matches no login.
+ * Returns the epoch that logins are signed with, normally "" for compatibility. A restored cluster may have lost recent logouts, so it uses
+ * its id as the epoch, which invalidates all old logins. A node that doesn't know its cluster yet uses an epoch that matches no login.
  */
 export function epochOf(clusterId: string): string {
   if (clusterId === "") return "unknown";

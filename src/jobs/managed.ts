@@ -29,7 +29,7 @@ export type SourceCommit = {
 };
 
 export type SetRow = {
-  /** The log index where the set's newest apply began. Steps from other applies are refused. */
+  /** The log index at which the newest `pawl apply` of this set began. Steps from any other `pawl apply` are refused. */
   readonly apply: number;
   /** The log index of the set's newest begin or step command. */
   readonly version: number;
@@ -37,7 +37,7 @@ export type SetRow = {
   readonly by: string;
   /** The most recent Git commit that was given when this set was applied. */
   readonly commit?: SourceCommit | undefined;
-  /** True if the newest apply specified no commit, so its changes don't come from `commit`. */
+  /** True if `commit` is left over from an earlier `pawl apply`, because the newest one specified no commit. */
   readonly isCommitInherited?: boolean | undefined;
   readonly counts: readonly (readonly [namespace: string, count: number])[];
 };
@@ -72,7 +72,7 @@ export type ApplyStep = ManagedItem & {
   readonly namespace: string;
   /** Whether the step may take over an unmanaged item. */
   readonly adopts: boolean;
-  /** What happens to the row. All but an item's last step "keep" it. To replace a job, use "renew" (one step) or "reserve" (two). */
+  /** The effect on the item's row: "keep" until the last step. "renew" replaces a job; "reserve" starts a two-step replacement. */
   readonly row: "write" | "renew" | "reserve" | "keep" | "drop";
   readonly text: string;
   /** The sourceDigest() of the definition. */
@@ -81,7 +81,7 @@ export type ApplyStep = ManagedItem & {
 
 /** An item's current state in the cluster. */
 export type ManagedItemState = {
-  /** Changes whenever the item's definition changes. Empty if no item exists that could be deleted. */
+  /** A value that changes whenever the item's definition does. Empty if there is no existing item to delete. */
   readonly fingerprint: string;
   readonly row: ItemRow | undefined;
   /** The item's stored definition, even for a job that has ended. Undefined if the item doesn't exist. */

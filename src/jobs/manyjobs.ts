@@ -34,5 +34,5 @@ export type DueTimesAsked = { readonly jobId: string; readonly fromMs: number; r
 /** `times` is oldest first, capped at the backfill limit. `count` is the total, or a lower bound if `isMore` is set. */
 export type DueTimesView = { readonly uid: number; readonly times: readonly number[]; readonly count: number; readonly isMore: boolean };
 
-/** `left` is how many jobs remain to be scanned, selected or not. A backfill counts due times; a redrive counts dead letters. */
+/** `left` is how much remains to be scanned: due times for a backfill, dead letters for a redrive, and otherwise jobs. */
 export type OperationView = OperationRow & { readonly left: number };

@@ -35,7 +35,7 @@ export type Skipping = { readonly skips: readonly SkipView[]; readonly nextRunAt
 
 const NOTE_PREFIX = "by ";
 
-/** The reason recorded for a manually skipped run. No built-in reason has the same prefix. */
+/** The reason to record for a manually skipped run. It starts with NOTE_PREFIX, which no built-in reason does. */
 export function skipNote({ by, reason }: Pick<SkipView, "by" | "reason">): string {
   return `${NOTE_PREFIX}${by}${reason === "" ? "" : `: ${reason}`}`;
 }

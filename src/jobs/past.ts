@@ -71,7 +71,7 @@ export function pastWith(
   return JSON.stringify(pruneChanges(pruneRevisions(whole)));
 }
 
-/** Prunes old revisions, but keeps the newest undo however large. Changes other than edits stay listed, to explain due times. */
+/** Prunes old revisions, but always keeps the newest undo. Only edits leave the list, because other changes explain due times. */
 function pruneRevisions(past: ChangeHistory): ChangeHistory {
   const first = past.turns.findIndex(({ revision }) => revision !== undefined);
   if (first < 0) return past;
@@ -85,8 +85,8 @@ function pruneRevisions(past: ChangeHistory): ChangeHistory {
 }
 
 /**
- * Drops the oldest change if there are too many. Edits don't count, so they can't push out a pause. The dropped change's revision is
- * already pruned, because revisions and changes have the same limit.
+ * Drops the oldest change if there are too many. Edits aren't counted, so that they can't push out a pause. This never loses a revision:
+ * revisions have the same limit as changes, so the dropped change's revision has already been pruned.
  */
 function pruneChanges(past: ChangeHistory): ChangeHistory {
   const [first, ...others] = past.turns.filter(({ did }) => did !== "edit");

@@ -1,7 +1,7 @@
 // Span arithmetic for matching up the runs in a chain (docs/chains.md). Each run covers a span: a range of the root job's runs, by sequence
 // number. A job with several upstream jobs (a join) is ready when they all have an unused outcome that covers the same root run.
 
-/** A range of the root job's runs. A dependent job's run belongs to root run `to`, and also covers those back to `from`. */
+/** A range of the root job's runs. `to` is the run that a dependent's run belongs to, and `from` is the oldest that it covers. */
 export type DueSpan = { readonly from: number; readonly to: number };
 
 /** A run's outcome: its position in the history and how it ended (about.ts). An `ordinal` of 0 means "no more outcomes". */

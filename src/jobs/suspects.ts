@@ -7,7 +7,7 @@ export function isSuspect({ live }: State, slot: number): boolean {
   return live.lostNodes(slot) >= limits.suspectAfterLosses;
 }
 
-/** How many suspects a node may run at once: a quarter of its slots, quartered again each time the run loses another node. */
+/** How many suspects a node may run at once: a quarter of its slots, divided by four for each further node the suspect loses. */
 export function suspectsMax(slots: number, losses: number): number {
   return Math.max(1, slots >> (2 * (losses - limits.suspectAfterLosses + 1)));
 }

@@ -3,7 +3,7 @@
 
 import { utf8Bytes, utf8Text } from "../base/bytes.ts";
 
-/** The old JSON is `text` between the new JSON's first `head` and last `tail` characters. Empty JSON means an absent field. */
+/** To undo, keep the first `head` and last `tail` characters of the JSON and put `text` between. An absent field's JSON is "". */
 type FieldUndo = readonly [key: string, head: number, tail: number, text: string];
 export type Undo = readonly FieldUndo[];
 

@@ -1,7 +1,7 @@
 // Limits for queries and their caches.
 
 export const answerLimits = {
-  /** Rows of activity counts, one per namespace and minute, at 32 bytes each. Fits 23 busy namespaces for 8 days. */
+  /** How many 32-byte rows of activity counts are kept, one per namespace and minute. Enough for 23 busy namespaces for 8 days. */
   spaceMinutesMax: 262_144,
   /** Budgets for rebuilding activity from history after a restart: total CPU time, and per-minute rows of 36 bytes each. */
   pastActivitySpendMs: 3_000,
@@ -36,11 +36,11 @@ export const answerLimits = {
   readSliceMs: 1.5,
   readSpendMs: 20,
   readsAtOnceMax: 1_024,
-  /** How many prefix, label or text searches are cached, and for how many parts of the job table their matches are kept. */
+  /** How many searches (by prefix, label or text) are cached, and how many parts of the job table can have cached matches. */
   searchesKeptMax: 64,
   searchPartsKeptMax: 4_096,
   searchMaxChars: 256,
-  /** Archived jobs get text filters in ranges of 256, up to this many ranges. Jobs without a filter are read on every search. */
+  /** The most text filters for archived jobs, each covering 256 jobs. Jobs without a filter are read on every search. */
   searchRangesMax: 20_000,
   /** How many bytes of definitions one search step reads, and how many bytes of archived jobs a list query reads at once. */
   searchStepBytes: 16_384,

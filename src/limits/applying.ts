@@ -3,7 +3,7 @@
 const KIB = 1024;
 
 export const applyLimits = {
-  /** How many set names can exist. Names are never deleted, so that a set still refuses old commits after all its items are pruned. */
+  /** How many sets `pawl apply` can create. A set is never deleted, so that it refuses old commits even after it is emptied. */
   applyNamesMax: 100_000,
   /** Items and namespaces per set. */
   applyItemsMax: 1_000_000,

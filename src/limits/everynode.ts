@@ -7,7 +7,7 @@ export const everyNodeLimits = {
   copiesMax: 10_000,
   everyNodeJobMaxBytes: 32_768,
   copiesPerCommandMax: 1_000,
-  /** The size of the overdue-run records logged ahead of a change to a job. If they don't fit, the change waits for a later entry. */
+  /** The bytes of overdue-run records that may precede a job's change in a log entry. If there are more, the change is deferred. */
   copiesSettledMaxBytes: 262_144,
   /** How many nodes a summary names for each outcome. */
   summaryNodesMax: 3,

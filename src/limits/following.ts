@@ -6,7 +6,7 @@ export const followingLimits = {
   dependantsMax: 100_000,
   /** The cluster-wide total. Each dependency takes a few hundred bytes of memory on every node. */
   dependenciesMax: 2_000_000,
-  /** Unused outcomes that a join keeps per dependency, and the cluster-wide cap on extras. Replicas must agree: never change these. */
+  /** Unused outcomes that joins keep: per dependency, and in total beyond one each. Replicas must agree, so never change these. */
   endsPerDependencyMax: 8,
   extraEndsMax: 1_000_000,
   /** Dependents notified per log entry, so a wide fan-out can't block the event loop. Replicas must agree, so never change this. */
@@ -36,7 +36,7 @@ export const followingLimits = {
   alertMessagesMax: 8,
   /** The maximum delay before a failed message's events are resent, unless the alert's own interval is longer. */
   alertResendMaxMs: 300_000,
-  /** A message is late after this long, even if no attempt failed. Replicas must agree, so never change this or the four above. */
+  /** After this delay, a message is late even if no attempt failed. Replicas must agree: never change this or the 4 limits above. */
   alertLateMs: 60_000,
   /** How long an alert's status mentions a late message, and how many of its undelivered messages are read to build that status. */
   alertLateShownMs: 86_400_000,

@@ -5,7 +5,7 @@ const MIB = 1024 * KIB;
 
 export const listLimits = {
   bulkChunkLinesMax: 512,
-  /** Lines per chunk without an Idempotency-Key. Such chunks needn't be reproducible, so they are larger, which saves log entries. */
+  /** Lines per chunk if there is no Idempotency-Key. Such chunks needn't be reproducible, so they are larger to save log entries. */
   bulkKeylessLinesMax: 1_024,
   /** If the client pauses this long, its buffered lines are submitted early, provided there are at least `bulkChunkLinesMax`. */
   bulkPauseMs: 50,
@@ -17,7 +17,7 @@ export const listLimits = {
   bulkWindowFirst: 2,
   bulkWindowMax: 32,
   bulkWindowSpanMs: 10_000,
-  /** The target queueing delay for a chunk, across all nodes. A shorter delay grows the window, and a longer delay shrinks it. */
+  /** The target queueing delay for a chunk, across all nodes. The number of chunks in flight is adjusted to meet this target. */
   bulkWaitTargetMs: 20,
   bulkLinesMax: 102_400,
   bulkBodyMaxBytes: 64 * MIB,
@@ -40,9 +40,9 @@ export const listLimits = {
   importLooksAtOnce: 32,
   /** An import file is read twice. Up to this size, the second pass comes from memory instead of disk. */
   importHeldMaxBytes: 64 * MIB,
-  /** For formats that must be loaded whole: crontabs, YAML, and other schedulers' jobs. */
+  /** The size limit for import formats that must be loaded whole: crontabs, YAML, and other schedulers' jobs. */
   importDocumentMaxBytes: 16 * MIB,
-  /** When comparing a file with the cluster: how many of the file's ids are kept, and how many jobs are listed. */
+  /** When an import file is compared with the cluster: how many ids are kept from the file, and how many jobs are fetched. */
   importIdsKeptMax: 1_000_000,
   importJobsListedMax: 20_000,
   /** The drop-in files of one systemd unit. */

@@ -5,14 +5,14 @@ export const messageLimits = {
   outputQuestionsOpenMax: 3,
   outputQuestionsWaitingMax: 1_024,
 
-  /** How long an alert message waits for the details of failed runs, and the extra time if a worker must ask through a member. */
+  /** How long to wait for the failure details in an alert message, and the extra time if a worker fetches them through a member. */
   alertFetchMs: 2_000,
   alertFetchRelayMs: 500,
   /** How many failed runs one message describes in detail, and how much of their output it quotes. */
   alertRunsMax: 3,
   alertOutputLines: 20,
   alertOutputLineMaxChars: 200,
-  /** Microsoft Teams allows 28 KB in total, and a character takes up to three bytes. */
+  /** Sized for Microsoft Teams, which allows 28 KB per message. A character takes up to three bytes. */
   alertDetailsMaxChars: 8_000,
   slackTextMaxChars: 3_000,
   discordTextMaxChars: 2_000,

@@ -8,6 +8,6 @@ export const oneRunLimits = {
   /** How many jobs may have skips. Every node keeps the skips in memory, and the leader scans them ten times a second. */
   jobsWithSkipsMax: 10_000,
   skipReasonMaxChars: 200,
-  /** How many skipped runs the planner may record per plan without waiting for them to reach the front of their queue. */
+  /** The most skipped runs that one plan may record early, before they reach the front of their queue. */
   skipsPerPlanMax: 256,
 } as const;

@@ -44,7 +44,7 @@ export const operationLimits = {
   operationPollMinMs: 50,
   operationPollMs: 500,
 
-  /** Due times per backfill, and how many are counted in order to report the size of a backfill that is too large. */
+  /** The most due times in a backfill. A larger request is still counted, up to `backfillCountMax`, to report its size. */
   backfillTimesMax: 10_000,
   backfillCountMax: 1_000_000,
 } as const;

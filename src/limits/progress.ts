@@ -7,7 +7,7 @@ export const progressLimits = {
   progressEveryMs: 1_000,
   /** To throttle saves, a node remembers the last save time of up to this many executions. */
   progressThrottledMax: 10_000,
-  /** The shortest allowed heartbeat timeout, because a briefly busy node can take this long to notice a heartbeat. */
+  /** The shortest allowed heartbeat timeout. A node that is briefly busy can take this long to notice a heartbeat. */
   heartbeatTimeoutMinMs: 1_000,
 
   /** The size of an output segment file, and of the output buffered for the disk. */

@@ -16,6 +16,6 @@ export const restLimits = {
   /** An idle thread collects garbage only if its heap is below this size and has at least `restingHeapSpareBytes` to spare. */
   restingHeapMaxBytes: 64 * MIB,
   restingHeapSpareBytes: 16 * MIB,
-  /** How much the process's memory must grow after one release before another release is worthwhile. */
+  /** After memory is released, how much the process must grow before it is worth releasing memory again. */
   restingProcessSpareBytes: 24 * MIB,
 } as const;

@@ -13,7 +13,7 @@ export const scheduleLimits = {
   calendarsMax: 64,
   calendarDaysMax: 4_096,
   holidayNameMaxChars: 100,
-  /** After a calendar change, a job due this soon is always refreshed, because it may fall due before the refresh is applied. */
+  /** After a calendar change, a job due this soon is refreshed even if its due time is unchanged, as it may fall due mid-refresh. */
   refreshSoonMs: 10_000,
   /** How many stopped jobs are tracked. A job is stopped if its calendar leaves it with no due times. */
   stoppedJobsNoted: 1_000,

@@ -8,7 +8,7 @@ export const serviceLimits = {
   installCommandMs: 300_000,
   /** How long `pawl install --from` waits for the cluster to come up if its machines are reachable. */
   installWaitMs: 30_000,
-  /** How long the install waits if too few machines respond. They may still be up, behind a firewall that blocks only their API. */
+  /** The shorter wait that applies if too few machines respond. They may still be up, behind a firewall that blocks their API. */
   installAloneMs: 5_000,
   /** Extra time after a worker service's grace period, to kill and report its remaining runs. */
   workerStopMs: 25_000,

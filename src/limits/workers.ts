@@ -1,7 +1,7 @@
 // Limits for standalone workers.
 
 export const workerLimits = {
-  /** The heartbeat interval, and how long a worker may be silent before it gets no new work and another worker may take its name. */
+  /** The heartbeat interval and the silence timeout. After the timeout, a worker gets no new work and its name can be taken. */
   workerBeatMs: 1_000,
   workerSilenceMs: 3_000,
   /** Worker heartbeats are forwarded in batches at this interval. */
@@ -9,7 +9,7 @@ export const workerLimits = {
   /** The allowed range of a worker's grace period: how long it may be silent before its runs count as lost. */
   workerLostMinMs: 15_000,
   workerLostMaxMs: 3_600_000,
-  /** A worker switches to another member if its attach request times out, or if the member later goes silent. */
+  /** Timeouts after which a worker switches to another member: for the attach request, and for silence once attached. */
   workerWelcomeMs: 8_000,
   workerMemberSilenceMs: 5_000,
   workerReconnectMinMs: 50,
@@ -38,17 +38,17 @@ export const workerLimits = {
   /** How many workers a member remembers between their calls, and for how long. */
   takeCallersMax: 4_096,
   takeRememberedMs: 120_000,
-  /** How long a call waits for the worker's name to become free, and for a lagging member to reach the worker's fencing tokens. */
+  /** How long a worker's call waits: for its name to become free, and for a lagging member to catch up with its fencing tokens. */
   takeNameWaitMs: 6_000,
   takeBehindMs: 500,
   /** The retry delay for a declined or interrupted attempt. Without it, the same worker might get the run straight back. */
   takeGivenBackMs: 1_000,
   /** A run that has lost its node this many times is suspected of causing the crashes. */
   suspectAfterLosses: 3,
-  /** The retry delay for a run declined because of a full disk. If the member stops, its lease expires before the retry. */
+  /** The retry delay for a run declined because of a full disk. Long enough that a stopped member's lease expires first. */
   fullDiskGivenBackMs: 30_000,
   fullDiskGivenBackMax: 3,
-  /** Workers hand back runs that their settings forbid. After this many attempts (about four minutes), they fail the run instead. */
+  /** A worker hands back a run that its settings forbid. After this many attempts (about four minutes), the run fails instead. */
   unfitGivenBackMax: 100,
   unfitGivenBackMs: 100,
   /** The process stops starting runs once this many handlers have ignored their abort signal and never returned. */

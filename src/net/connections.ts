@@ -23,7 +23,7 @@ type OpenConnection = {
 export type Connections = {
   /** Call this for every authenticated request. */
   readonly known: (peer: Peer) => void;
-  /** Marks a connection as a worker's. If the worker limit is reached, returns false, and the connection stays a client's (N3). */
+  /** Marks a connection as belonging to a worker (N3). At the worker limit, returns false and keeps counting it as a client. */
   readonly attached: (peer: Peer) => boolean;
 };
 

@@ -24,14 +24,14 @@ type DialError = Error & { readonly code?: string; readonly address?: string; re
 
 export class ExitWatch {
   private readonly parts: ExitParts;
-  /** Peers that were probed recently. They aren't probed again, so a flapping link falls back to the usual backoff. */
+  /** Recently probed peers. They aren't probed again for a while, so a flapping link falls back to the usual backoff. */
   private readonly probed = new Set<string>();
 
   constructor(parts: ExitParts) {
     this.parts = parts;
   }
 
-  /** Redials without backoff when a peer's last connection ends. Tries several times, as a dying process may accept the first dial. */
+  /** Redials without backoff when a peer's last connection ends. Dials repeatedly, since a dying process may still accept. */
   linkEnded(peer: string): void {
     const { system, isLinked, dial } = this.parts;
     if (isLinked(peer) || this.probed.has(peer)) return;

@@ -8,7 +8,7 @@ import { limits } from "../limits.ts";
 import { usersAt, type PortPair } from "./localusers.ts";
 
 export type NeighbourOptions = {
-  /** Whether all members support the challenge, which is true from state version 2 on. */
+  /** Whether all members support authentication by signed nonce. True from state version 2 on. */
   readonly isStrict: () => boolean;
   /** This node's admin tokens, if any. The node signs its proofs with the first token. */
   readonly secrets: () => readonly string[];

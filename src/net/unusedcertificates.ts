@@ -13,7 +13,7 @@ export function unusedCertificateWarning(directory: string, node: string): strin
   const near = [...entriesOf(directory), dirname(directory)].flatMap((folder) => [folder, join(folder, node)]);
   for (const folder of near) {
     const found = certificateIn(folder);
-    // An unreadable folder named after the node counts too, because `sudo cp -r` makes folders that the node's user can't enter.
+    // Also warn about an unreadable folder named after the node: `sudo cp -r` makes folders that the node's user can't enter.
     const isUnused = found === "denied" ? folder === join(directory, node) : isRenewal(found, used);
     if (!isUnused) continue;
     const then = found === "denied" ? ", then delete that folder" : "";

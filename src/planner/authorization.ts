@@ -23,7 +23,7 @@ import { auditedDetails, isOtherInputs } from "./inputauthorization.ts";
 
 export type AuthorizedChange = { readonly actor: Actor; readonly event: AuditTold };
 
-/** An actor index that matches no principal, so a repeated request can only be replayed, never applied, even if its key expires. */
+/** The actor for a repeated request. It matches no principal, so the request can't be applied again even if its key expires. */
 const UNJUDGED = -1;
 
 /** Throws forbidden or not_found. `isKnown` detects a repeated Idempotency-Key, in which case the stored reply is replayed. */
@@ -31,7 +31,7 @@ export function judge(state: State, change: Plannable, isKnown: () => boolean): 
   const { by } = change;
   if (by === undefined) return undefined;
   const { number, principal } = by;
-  // Always authorize a checkpoint, even a repeat: it is logged without its actor, so the state machine couldn't limit it to a replay.
+  // Authorize even a repeated checkpoint. Its log entry has no actor, so UNJUDGED couldn't stop it from being applied again.
   const isRepeated = number !== 0 && change.kind !== "save" && isKnown();
   const rights = number === 0 || isRepeated ? everything : state.principals.rightsOf(number);
   if (rights === undefined) throw new PawlError("unauthorized", "this token is unknown, expired or revoked");
@@ -67,7 +67,7 @@ class Authorizer {
   private readonly state: State;
   private readonly rights: Rights;
   private readonly name: string;
-  /** Caches upstream specs, because the jobs in a batch mostly depend on the same ones. */
+  /** Caches the specs of upstream jobs, because the jobs in a batch usually share their dependencies. */
   private readonly specs = new Map<string, JobSpec | undefined>();
 
   constructor(state: State, rights: Rights, name: string) {
@@ -143,7 +143,7 @@ class Authorizer {
     }
   }
 
-  /** Checks only the jobs' shared parts, as the API has checked each job. If a right was revoked since, the whole batch fails. */
+  /** Authorizes only what a batch's jobs share, since the API has checked each job. A newly revoked right fails the whole batch. */
   private ofMany(bulk: Bulk): AuditTold {
     const classes = bulk.classes.map((text) => JSON.parse(text) as ClassSpec);
     const spaceOf = ({ namespace = "default" }: ClassSpec): string => namespace;
@@ -187,7 +187,7 @@ class Authorizer {
     this.mayHear(schedule ?? (isNewCommand ? spec.schedule : undefined));
   }
 
-  /** An alert's author must be able to read the jobs that it matches, because it can send their ids and errors anywhere. */
+  /** Requires read access to the jobs that an alert matches, because the alert can send their ids and errors anywhere. */
   private mayHear(schedule: WhenSpec | undefined): void {
     if (schedule?.kind === "alert") this.need("jobs:read", schedule.match.namespace ?? "*");
   }
@@ -220,7 +220,7 @@ class Authorizer {
     return { ...told, target: executionId(idSpace, parseExecutionId(idSpace, id) as number), namespace };
   }
 
-  /** Checks the permission and returns the namespace. If the execution isn't live, returns undefined: the state machine reports it. */
+  /** Checks a permission on a live execution and returns its namespace. Other ids are left for the state machine to reject. */
   private needOn(id: string, permission: Permission): string | undefined {
     const { live, idSpace } = this.state;
     const slot = live.find(parseExecutionId(idSpace, id) ?? 0);

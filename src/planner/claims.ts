@@ -55,7 +55,7 @@ export class Claims {
     for (const node of this.pools.suited(line.needs)) this.seat(claim, want, node);
   }
 
-  /** Creates a claim if the run has waited long and no similar run started recently, so a moving backlog can't block other work. */
+  /** Creates a claim for a long-waiting run, unless a similar run started recently: a moving backlog must not block other work. */
   private newClaim(line: Line, want: ClaimTarget): RunClaim | undefined {
     if (this.nowMs - (want === "key" ? line : line.flow).startedAtMs < limits.claimAfterMs) return undefined;
     const sinceMs = this.heads.waitingSinceMs(line);
@@ -64,7 +64,7 @@ export class Claims {
     return (line.claim = new RunClaim(line, this.heads.head(line), sinceMs));
   }
 
-  /** Whether the line's first run has been overtaken. If so, it shouldn't become a queued execution, or it would lose its claim. */
+  /** Whether the line's first run has been overtaken. Turning that run into a queued execution would cost the run its claim. */
   isOvertaken({ claim }: Line): boolean {
     return claim !== undefined && (claim.isActive || claim.overtakes > 0) && this.stands(claim);
   }
@@ -177,7 +177,7 @@ export class Claims {
     claim.node = undefined;
   }
 
-  /** Keeps the claim's node, or else reserves the untried node that is closest to having room. */
+  /** Keeps the node that the claim already holds. Failing that, reserves the untried node that is closest to having room. */
   private holdNode(claim: RunClaim): void {
     const { line, tried } = claim;
     const suited = this.pools.suited(line.needs);

@@ -35,7 +35,7 @@ export function planCopies(state: State, book: ScheduleBook, nowMs: number, isGo
   return dated.length + dropped.length + added.length === 0 ? undefined : { dated, dropped, added };
 }
 
-/** Whether the planner must handle the copy's due run before the copy is dropped: the run is skipped, or may not count as missed. */
+/** Whether a copy's due run needs the planner before the copy is dropped: it is skipped, unsure, or awaits a calendar refresh. */
 function isForPlanner(state: State, job: number, nowMs: number): boolean {
   const dueMs = state.jobs.dueAtMs[job] as number;
   const isSkipped = dueMs !== 0 && dueMs <= nowMs && state.skips.ofNext(job, dueMs) !== undefined;

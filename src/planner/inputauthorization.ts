@@ -5,7 +5,7 @@ import type { InputValues } from "../definition/inputs.ts";
 import type { AuditTold } from "../jobs/command.ts";
 import type { Change } from "../jobs/views.ts";
 
-/** Whether the inputs differ. They set a command's environment, so changing them needs permission to change the command. */
+/** Whether the inputs differ. Inputs become environment variables, so editing them requires permission to edit the command. */
 export function isOtherInputs(present: InputValues = {}, changed: InputValues = present): boolean {
   const names = Object.keys(changed);
   return names.length !== Object.keys(present).length || names.some((name) => present[name] !== changed[name]);

@@ -34,7 +34,7 @@ export class Line extends WaitList {
   isOver = false;
   /** The line's key in the map of pinned lines (lines.ts, L4), or "" if it isn't pinned. */
   pinnedAs = "";
-  /** When a run from this line last started, and the first run's claim (claims.ts). */
+  /** `startedAtMs` is when this line last started a run. `claim` belongs to the run that is now first in line (claims.ts). */
   startedAtMs = 0;
   claim: RunClaim | undefined;
 
@@ -61,7 +61,7 @@ export class RunClaim {
   /** An active claim blocks later runs from the resources in `held`. */
   isActive = false;
   held = new Set<ClaimTarget>();
-  /** The resource that the run still lacks, when the claim last made progress, and how long it keeps `held` without progress. */
+  /** The resource that the run is waiting for, the time of the claim's last progress, and the timeout for releasing `held`. */
   awaited: ClaimTarget | undefined;
   awaitedAtMs = 0;
   patienceMs: number = limits.claimAfterMs;
@@ -105,7 +105,7 @@ export class Flow {
 export type FlowGroup = {
   readonly ready: Heap<Flow>;
   readonly due: Heap<Flow>;
-  /** When the most recently started run began waiting, or 0 if it wasn't from `ready`. A job due before this time goes next. */
+  /** If the latest start came from `ready`, the time when that run began waiting; otherwise 0. A job due earlier goes next. */
   readySinceMs: number;
 };
 
@@ -126,7 +126,7 @@ export class QueueShare {
   front = 0;
   /** Starts that have been proposed but not yet applied. */
   inFlight = 0;
-  /** How many proposals to queue a due run are in flight, per priority. No run may start while it is behind such a run. */
+  /** Per priority, how many due runs are being queued by unapplied entries. Until this is 0, no other due run may start. */
   readonly queueing = [0, 0, 0];
   /** The index in the heap of busy queues, or -1 if the queue can start nothing more in this plan. */
   at = -1;

@@ -54,7 +54,7 @@ export class Lines {
     return this.lines;
   }
 
-  /** Yields a line's first items, skipping those that are no longer due, since their jobs may be gone. */
+  /** Yields the first items in a line. Skips any item that is no longer due, because its job may have been deleted. */
   *firstOf(line: WaitList, max: number): Generator<number> {
     const { item, after } = this.places;
     for (let place = line.first, left = max; place !== 0 && left > 0; left--) {

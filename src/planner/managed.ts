@@ -54,7 +54,7 @@ export function authorizeManage(state: State, change: ManageChange, rights: Righ
   return { book: "work", action, target: `${kind} ${id}`, ...(namespace !== EVERYWHERE && { namespace }) };
 }
 
-/** Tells the audit log which `pawl apply` created a job, because a new job stores no author. */
+/** Names the `pawl apply` that created a job, for the audit log. A new job doesn't store its own author. */
 function originOf(state: State, set: string): AuditTold["change"] {
   const row = findSet(state, set);
   const commit = row && ownCommit(row);

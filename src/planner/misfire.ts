@@ -14,7 +14,7 @@ import type { ScheduleBook } from "./schedulebook.ts";
 /** Writes the plan item for a due time that will run. The caller chooses its slot and kind (items.ts). */
 export type Fire = (dueMs: number, nextDueMs: number) => void;
 
-/** The time since which scheduling has been uninterrupted: either a constant, or a function of a job's `misfire.within`. */
+/** The time when scheduling last resumed: either a constant, or a function of a job's `misfire.within`. */
 export type Served = number | ((withinMs: number) => number);
 
 /** When scheduling last resumed for a queue. Returns Infinity while the queue or the cluster is paused. */

@@ -24,7 +24,7 @@ export function operationCommand(state: State, change: OperationChange, key: Key
   if (change.kind === "backfill") return backfillCommand(state, change, { by, end }, key);
   const { action, select, rate, isDry, running, dependants } = change;
   const at = action === "redrive" ? "" : "1";
-  // Cancel doesn't use word-by-word search, which matches more jobs: a script written for an older release would delete too many.
+  // Don't search word by word when cancelling. That matches more jobs, so a script for an older release would delete too many.
   const byWords = select.search !== undefined && action !== "cancel" && state.version >= WORDS_VERSION ? true : undefined;
   return begin({ action, select, byWords, rate, isDry, running, dependants, by, end, at }, [], key);
 }
@@ -48,7 +48,7 @@ function begin(fields: OperationFields, times: readonly number[], key: KeyUse | 
   return { kind: "begin", key, text: JSON.stringify(fields), times: new Uint8Array(Float64Array.from(times).buffer) };
 }
 
-/** Describes a selection for the audit log. Masks the search text, which may quote a payload, since the log can't be redacted. */
+/** Describes a selection for the audit log, which can't be redacted later. Masks the search text, since it may quote a payload. */
 export function selectionText(select: Selection): string {
   const { namespace, labels = {}, prefix, search, status, queue, jobType, lastStatus, owner, due } = select;
   const start = due && [due.fromMs, due.toMs].map((ms) => (ms === undefined ? "" : formatInstant(ms))).join("/");

@@ -1,6 +1,6 @@
-// Finds overdue runs, whether unstarted or still running, for alerts that report overdue runs. The scan is periodic and incremental. Every
-// run is reported exactly once, even across leader changes (H1), because it becomes overdue at a single instant and each notice to an alert
-// covers only the time since the previous notice.
+// Periodically scans, in slices, for overdue runs (unstarted or still running) and notifies the alerts that subscribe to them. Every run is
+// reported exactly once, even across leader changes (H1), because it becomes overdue at a single instant and each notice to an alert covers
+// only the time since the previous notice.
 
 import type { StoredNewsEvent } from "../jobs/about.ts";
 import type { Command } from "../jobs/command.ts";
@@ -14,7 +14,7 @@ import { executionWaitsFor, jobWaitsFor } from "../jobs/views/waiting.ts";
 import { executionId } from "../base/token.ts";
 import { limits } from "../limits.ts";
 
-/** Table rows and definitions to read between yields. Each batch takes well under a millisecond. */
+/** How many table rows and job definitions to read between yields. Each batch takes well under a millisecond. */
 const ROWS_PER_PART = 262_144;
 const JOBS_PER_PART = 32;
 

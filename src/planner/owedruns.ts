@@ -1,4 +1,4 @@
-// Settles the runs that are already due before a job is changed (H1f): each is queued with the old definition, or recorded as not run.
+// Before a job is changed, settles its runs that are already due (H1f). Each is queued with the old definition or recorded as not run.
 
 import { runsOfParent } from "../jobs/apply/admission.ts";
 import type { PlanWriter } from "../jobs/items.ts";

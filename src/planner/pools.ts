@@ -23,7 +23,7 @@ type Candidates = {
   next: number;
   turn: number;
   plan: number;
-  /** Workers that exit when idle (O4). `last` caches those with free slots, fullest first, for the plan numbered `lastPlan`. */
+  /** `leaving` lists workers that exit when idle (O4). `last` caches those with free slots, fullest first, during plan `lastPlan`. */
   readonly leaving: readonly NodeRow[];
   last: NodeRow[];
   lastPlan: number;
@@ -157,11 +157,11 @@ export class Pools {
     }
   }
 
-  /** The eligible sessions for a class that targets nodes by name, since pools ignore names. Undefined for any other class. */
+  /** Finds the sessions for a class that targets nodes by name, which pools can't do. Returns undefined for any other class. */
   private named(needs: ClassSpec): readonly NodeRow[] | undefined {
     const { tags } = needs.placement;
     if (!tags.some(isNodeTag)) return undefined;
-    // For a copy of an every-node job, look its node up instead of scanning: thousands can be due at once, each with its own class.
+    // Look up the node of an every-node copy instead of scanning. Thousands of copies, each with its own class, can be due at once.
     const isCopy = needs.everyNode === true && tags.length === 1;
     return (isCopy ? tags.flatMap((tag) => this.byName.get(nodeInTag(tag)) ?? []) : this.sessions).filter((node) => mayRun(node, needs));
   }

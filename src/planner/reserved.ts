@@ -26,7 +26,7 @@ export class Reserved {
     return hasResources({ offer, cpuMilli: cpuMilli + taken.cpuMilli, memoryMib: memoryMib + taken.memoryMib }, needs);
   }
 
-  /** What the node lacks for this run if `before` starts first. Sums the missing CPU, memory and slots as fractions of capacity. */
+  /** Sums the CPU, memory and slots that the node lacks for a run, as fractions of capacity. Assumes that `before` starts first. */
   shortage(node: NodeRow, { resources }: ClassSpec, before?: ClassSpec): number {
     let sum = Math.max(0, (before === undefined ? 1 : 2) - this.freeOf(node)) / Math.max(1, node.slots);
     for (const name of amounts) {

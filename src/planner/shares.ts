@@ -66,7 +66,7 @@ export class Shares {
     if (share.at === -1 && !share.isClosed) this.join(share);
   }
 
-  /** Counts the flow as active. If its priority was idle, the priority rejoins one stride after the last one served (S1). */
+  /** Counts the flow as active. If its priority was idle, it rejoins one stride behind the most recently served priority (S1). */
   private open({ share, priority }: Flow, hasWaited: boolean): void {
     const open = share.open[priority] as number;
     share.open[priority] = open + 1;

@@ -1,4 +1,4 @@
-// Plans skipped runs. A skipped due time gets its own record, needs no slot, and is never used as a catch-up run (H27).
+// Writes the plan items for skipped runs. A skipped due time gets its own record, needs no slot, and is never a catch-up run (H27).
 
 import { PlanWriter } from "../jobs/items.ts";
 import { awaitsRefresh } from "../jobs/refresh.ts";
@@ -63,7 +63,7 @@ export class SkipAwareWriter extends PlanWriter {
     return skips.of(job).map(({ atMs }) => (atMs === NEXT_RUN ? (jobs.dueAtMs[job] as number) : atMs));
   }
 
-  /** Splits a range at each skip. Includes skips that no longer match a due time, since the state machine can't tell them apart. */
+  /** Splits a range at every skip, even one that no longer matches a due time, since the state machine treats all skips as valid. */
   private pieces(span: Span): readonly Span[] {
     const [job, generation, revision, fromMs, toMs, , nextDueMs] = span;
     if (fromMs === toMs || !this.state.skips.has(job)) return [span];

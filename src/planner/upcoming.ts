@@ -1,4 +1,4 @@
-// Finds the run that a skip request refers to, and which skips still apply. Both need the schedule, so they run outside the state machine.
+// Finds the run that a skip request refers to, and the skips that still apply. The state machine can't, as it doesn't evaluate schedules.
 
 import { formatInstant } from "../base/time.ts";
 import { afterEndOf, dueAfterEnd } from "../definition/afterend.ts";
@@ -67,7 +67,7 @@ class Upcoming {
   }
 }
 
-/** An every-node job's upcoming runs. A run is upcoming until it has fallen due on all nodes. Its time is that of the next node. */
+/** Upcoming runs of an every-node job. A run stays upcoming until due on all nodes, and shows its next due time on any node. */
 class UpcomingOfParent extends Upcoming {
   private readonly times = new CopyTimes(this.state, this.job);
   private readonly copies = this.state.everyNode.copiesOf(this.job);

@@ -8,7 +8,7 @@ import { localText, zoneOf } from "./zone.ts";
 /** A zone that observes DST has at least one transition every two years. */
 const FARTHEST_SECONDS = 2 * 366 * 86_400;
 
-/** `minutes` is how far the clocks go forward (negative for back). `nextMs` is the first due time from the transition on. */
+/** `minutes` is how far the clocks go forward (negative for back). `nextMs` is the first due time at or after the transition. */
 export type DstTransition = { readonly atMs: number; readonly minutes: number; readonly nextMs: number; readonly text: string };
 
 /** Undefined if the zone has no upcoming transition, or the schedule ends before it. */

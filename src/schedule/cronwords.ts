@@ -6,7 +6,7 @@ import type { CronFields } from "./fields.ts";
 
 const MONTHS = "January February March April May June July August September October November December".split(" ");
 const NTHS = ["first", "second", "third", "fourth", "fifth"];
-/** Beyond this many times of day, the pattern is described instead of listing each time. */
+/** The most times of day that a description lists. If there are more, it describes their pattern instead. */
 const TIMES_MAX = 6;
 
 export function cronInWords({ seconds, minutes, hours, months, rules }: CronFields): string {

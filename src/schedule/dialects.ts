@@ -49,7 +49,7 @@ function rewriteHint({ cron, start, end, years }: ConvertedCron): string {
   return bounds.length === 0 ? here : `${here} with ${bounds.join(" ")}${LOCAL}`;
 }
 
-/** Rejects weekday numbers that a "?" makes ambiguous: Sunday is 1 in Quartz but 0 in cron. `meaning` gives Pawl's reading. */
+/** Rejects ambiguous weekday numbers in an expression with a "?", which may be Quartz. Sunday is 1 in Quartz but 0 in cron. */
 export function refuseUnclearDays(weekday: string, meaning: (text: string) => string, makeError: MakeError): void {
   if (!/(^|[,-])[1-7]/.test(weekday) || /(^|[,-])0/.test(weekday)) return;
   const toQuartz = weekday.replace(DAY_NUMBER, (_, before: string, day: string) => `${before}${Number(day) - 1}`);

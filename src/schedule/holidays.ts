@@ -124,7 +124,7 @@ export class WorkingDays implements DueTimes {
     return undefined;
   }
 
-  /** Finds the first due time after `afterMs` by stepping through working days, including times moved there from days off. */
+  /** Steps through working days to find the first due time after `afterMs`. Times that were moved from days off count too. */
   private firstMoved(afterMs: number, limitMs: number): number | undefined {
     let working = this.workingDay(this.dayOf(afterMs), 1);
     while (working !== undefined) {

@@ -1,4 +1,4 @@
-// Parses English schedules such as "weekdays at 9:30", including all that words.ts prints. Phrases aren't stored, so the grammar can grow.
+// Parses English schedules such as "weekdays at 9:30", including any output of words.ts. Phrases aren't stored, so the grammar can grow.
 
 import { DAY_MS } from "../base/duration.ts";
 import { formatDuration, formatInstant } from "../base/time.ts";
@@ -49,7 +49,7 @@ export function readPhrase(phrase: string, context: PhraseContext = {}): PhraseS
   const named = [...new Set(parts.flatMap(({ zone }) => zone ?? []))];
   const other = named.find((zone) => zone.toLowerCase() !== (context.timezone ?? zone).toLowerCase());
   if (other !== undefined) throw phraseError(`it names the time zone ${other}, but ${context.timezone} is given too. Leave one out`);
-  // A zone at the end of "Mondays at 9:00; Fridays at 17:00, Europe/Berlin" is meant for both.
+  // In "Mondays at 9:00; Fridays at 17:00, Europe/Berlin", the zone at the end applies to both parts.
   const isOneZone = named.length === 1 && parts.findLast(isRule)?.zone !== undefined && named[0] !== "UTC";
   const shared = context.timezone ?? (isOneZone ? named[0] : context.usualZone);
   const once = parts.find(({ day, delayMs }) => (day ?? delayMs) !== undefined);

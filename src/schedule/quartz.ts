@@ -9,7 +9,7 @@ export type ConvertedCron = { readonly cron: string; readonly start?: string; re
 const [FIRST_YEAR, LAST_YEAR] = [1970, 2199];
 const RATE = /^rate\(\s*(\d+) (minute|hour|day)s?\s*\)$/i;
 
-/** Converts the last two `fields`, the weekday and the year. In the others, "?" becomes a star, and "/5" gets one in front. */
+/** Converts the weekday and year, which are the last two `fields`. Elsewhere, "?" becomes a star and "/5" gains a leading star. */
 export function convertQuartz(fields: readonly string[]): ConvertedCron {
   const [year = "*", weekday = "*"] = fields.toReversed();
   const others = fields.slice(0, -2).map((field) => field.replace(/^\?$/, "*").replace(/^\//, "*/"));

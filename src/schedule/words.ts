@@ -16,7 +16,7 @@ const UNITS = [
   ["second", 1000],
 ] as const;
 
-/** Caches descriptions, because many jobs share an expression and lists describe every job. */
+/** Caches descriptions, because a job listing needs one for every job, and many jobs share an expression. */
 const cache = new Kept<string, string>(limits.expressionsKeptMax);
 
 export function scheduleInWords(spec: ScheduleSpec): string {

@@ -31,7 +31,7 @@ import { SimulatedMember, type MemberIo, type SimulatedMachine } from "./member.
 import { MemoryHistory, MemoryRows } from "./memory.ts";
 
 const never = Number.POSITIVE_INFINITY;
-/** An interval long enough to rarely elapse. It is a V8 small integer, so that `pace` has the same shape as `usualPace`. */
+/** An interval so long that it rarely elapses. It fits a V8 small integer, so `pace` and `usualPace` share a hidden class. */
 const SELDOM_MS = 2 ** 30 - 1;
 /** Effectively disables state hash checks and history cleanup: a simulation has no replicas and keeps all history. */
 const pace = {

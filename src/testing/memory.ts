@@ -1,4 +1,4 @@
-// In-memory cold rows and history. Writes are never lost or delayed; for that, see test/support/simdisk.ts.
+// In-memory cold rows and history. Writes are never lost or delayed. To simulate such faults, use test/support/simdisk.ts.
 
 import { assert } from "../base/errors.ts";
 import type { HistoryReader } from "../cluster/answers/stores.ts";

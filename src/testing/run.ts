@@ -5,7 +5,7 @@ import type { Client, Execution, Why } from "../client/index.ts";
 import { limits } from "../limits.ts";
 import type { TimeSpan } from "./script.ts";
 
-/** A run that never started, or was still waiting at the end. A range record covers `range_count` runs, ending at `range_to`. */
+/** A run that hadn't started when the simulation ended. A record for a range covers `range_count` runs, up to `range_to`. */
 export type MissedRun = Pick<Execution, "job_id" | "scheduled_at" | "status" | "range_to" | "range_count"> & {
   /** The code for the cause. `why` is the explanation that `pawl job why` prints. */
   readonly code: Why["code"];
@@ -42,17 +42,17 @@ export class SimulatedRun {
     this.idle = idle;
   }
 
-  /** The executions that started, ordered by due time. Pass `jobId` to get only one job's. */
+  /** The executions that started, ordered by due time. Pass `jobId` to filter by job. */
   ran(jobId?: string): readonly Execution[] {
     return filterByJob(this.executions, jobId);
   }
 
-  /** The runs that were due but didn't start, oldest first. Pass `jobId` to get only one job's. */
+  /** The runs that were due but didn't start, oldest first. Pass `jobId` to filter by job. */
   missed(jobId?: string): readonly MissedRun[] {
     return filterByJob(this.missedRuns, jobId);
   }
 
-  /** Explains why a job did or didn't run at the given time. Without `at`, explains why it isn't running at the end. */
+  /** Explains why a job did or didn't run at the given time. Without `at`, explains why it isn't running when the simulation ends. */
   why(jobId: string, at?: string): Promise<Why> {
     return this.client.jobs.why(jobId, { at });
   }

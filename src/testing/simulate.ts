@@ -58,7 +58,7 @@ export type SimulateOptions = {
   readonly nodes?: number | readonly SimulatedNode[] | undefined;
   /** Called with epoch milliseconds whenever simulated time advances. Pass `vi.setSystemTime` to keep `new Date()` in sync. */
   readonly setTime?: ((nowMs: number) => unknown) | undefined;
-  /** How much real time a handler may take, and how long the `jobs` function may go without a change. Defaults to PT4S. */
+  /** The limit, in real time, on each handler call and on the gap between API writes in the `jobs` function. Defaults to PT4S. */
   readonly patience?: string | undefined;
 };
 
@@ -115,7 +115,7 @@ class Simulation {
     this.seed = seed;
     this.span = spanOf(options.from, options.for, { from: "from", for: "for" });
     if (this.span.toMs - this.span.fromMs > testingLimits.simulatedSpanMaxMs) throw invalidOption("for", "expected at most ten years");
-    // Start 1 ms early, so that jobs exist before a run due at `from`. The user's clock never shows that millisecond.
+    // Start 1 ms early, so that the jobs already exist when runs fall due at `from`. The user's clock never shows that millisecond.
     this.clock = new SimulatedClock(this.span.fromMs - 1, seed, (nowMs) => options.setTime?.(Math.max(nowMs, this.span.fromMs)));
     this.script = new Script(this.span, takes, failures, this.clock.random);
     this.userCode = new UserCodeRunner(patience === undefined ? testingLimits.simulatedPatienceMs : parseDuration(patience, "patience"));
@@ -164,7 +164,7 @@ class Simulation {
       options: { jobs },
     } = this;
     if (typeof jobs === "function") return this.userCode.setUp(() => jobs(client));
-    // Send definitions unchanged, so that one without a schedule is refused, as it would be in a job file.
+    // Send the definitions unchanged, so that a job without a schedule is refused, as it would be in a job file.
     for (const body of inDependencyOrder(jobs)) await client.request({ method: "POST", path: "/api/v1/jobs", body, change: true });
   }
 

@@ -44,7 +44,7 @@ export class UserCodeRunner {
     }
   }
 
-  /** Runs the function that submits the jobs. It counts as stuck if it makes no change for too long, even if it keeps reading. */
+  /** Runs the function that submits the jobs. The function counts as stuck after too long without an API write. Reads don't count. */
   async setUp(work: () => unknown): Promise<void> {
     this.setUpUntilMs = realSystem.monotonicMs() + this.patienceMs;
     await Promise.all([this.run("the function `jobs`", work), this.settle()]);

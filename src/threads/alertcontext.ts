@@ -55,7 +55,7 @@ class Investigation {
     const [execution, job] = await Promise.all([this.execution(executionId), this.job(jobId)]);
     const run = { executionId, nodeId: execution?.nodeId };
     if (!this.includesOutput) return run;
-    // Omit the output if the job is newer than the failure: it is a different job with the same id, possibly in another namespace.
+    // Omit the output if the job was created after the failure. Its id was then reused, possibly in another namespace.
     if (namespace === undefined || job === undefined || job.createdAtMs > atMs) return { ...run, outputError: NOT_FETCHED };
     if (job.spec.namespace !== namespace) return { ...run, outputError: OTHER_NAMESPACE };
     return { ...run, ...(await this.outputOf(executionId, attempts ?? execution?.attempt ?? 1, run.nodeId)) };

@@ -40,7 +40,7 @@ export class RestingHeap {
     const nowMs = this.system.monotonicMs();
     const restedMs = this.system.restedMs?.() ?? 0;
     const isIdle = restedMs - this.restedMs > limits.restingShare * (nowMs - this.lookedAtMs);
-    // Check the whole process: the main thread can look idle while running thousands of jobs a second, which a GC would delay.
+    // Require the whole process to be idle. The main thread can look idle at thousands of jobs a second, and a GC would delay them.
     const processBusyMs = this.heap.processBusyMs();
     const isProcessIdle = processBusyMs - this.processBusyMs < limits.restingProcessBusyShare * (nowMs - this.lookedAtMs);
     this.processBusyMs = processBusyMs;

@@ -66,7 +66,7 @@ function placedAttempts(execution: ExecutionView | undefined): readonly PlacedAt
   return attempts.length === 0 && attempt > 0 && nodeId !== undefined ? [{ attempt, nodeId }] : attempts;
 }
 
-/** Warns about each unreachable member if output is missing for any of the first `forgotten` attempts, whose nodes are unknown. */
+/** The first `forgotten` attempts ran on unknown nodes. If any of them lacks output, warns that unreachable members may have it. */
 function possiblyMissing(forgotten: number, parts: readonly OutputPart[], unreached: readonly string[]): OutputPart[] {
   const found = new Set(parts.map(({ attempt }) => attempt));
   let attempt = forgotten;

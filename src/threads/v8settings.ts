@@ -5,7 +5,7 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { isSmallMachine } from "../base/machine.ts";
 
-/** Lets the heap grow faster. Log entry buffers count toward its limit, and would otherwise cause constant major GCs. */
+/** Lets the heap grow faster. Otherwise log entry buffers, which count toward the heap limit, would cause constant major GCs. */
 export function letHeapGrow(): void {
   if (!isSmallMachine()) setFlagsFromString("--heap-growing-percent=200");
 }

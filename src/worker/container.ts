@@ -124,7 +124,7 @@ class Containers {
     return step(what, this.create(body, context));
   }
 
-  /** Adds a random suffix to the container's name, since clusters that share an engine can have the same tokens and owner id. */
+  /** Creates the container. Its name gets a random suffix, since clusters on one engine can have the same tokens and owner id. */
   private async create(body: object, context: RunContext): Promise<string> {
     const { engine, system } = this.options;
     const name = `pawl-${context.token}-${randomId(system)}`;
@@ -133,7 +133,7 @@ class Containers {
       this.running.add(name);
       return name;
     } catch (error) {
-      // The container may exist despite the error. Podman also returns 500 if the name is taken, so `remove` checks the owner.
+      // Clean up, as the container may exist anyway. `remove` checks the owner, since Podman also returns 500 for a name in use.
       if (!(error instanceof EngineError && error.status < 500)) await this.remove(name, context);
       throw error;
     }
@@ -201,7 +201,7 @@ class Containers {
     timer.cancel();
   }
 
-  /** Waits for the exit. If none is reported soon after SIGKILL, gives up so that the container is force-removed (D2). */
+  /** Waits for the container to exit. Gives up shortly after SIGKILL, so that the container can be force-removed (D2). */
   private async untilEnded(name: string, aborted: AbortSignal): Promise<void> {
     const { engine, system } = this.options;
     const waiting = new AbortController();
@@ -227,7 +227,7 @@ class Containers {
     }
   }
 
-  /** Retries in case the engine is restarting, since the container may still be running (D2). */
+  /** Removes the container (D2). Retries on failure, because the container may keep running while the engine restarts. */
   private async remove(name: string, { jobId, executionId }: RunContext): Promise<void> {
     const { engine, system, logger, owner } = this.options;
     for (let tries = 1; ; tries++) {

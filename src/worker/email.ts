@@ -38,7 +38,7 @@ export type EmailOptions = {
   readonly ca?: string | undefined;
 };
 
-/** How many rejected recipients an error message names. The output lists them all. */
+/** The maximum number of rejected recipients to name in an error message. The attempt's output lists them all. */
 const REFUSALS_NAMED = 2;
 
 /** `to` appears in the header, and `envelopeTo` lists who actually receives this copy. */

@@ -4,7 +4,7 @@ import { exitCodeField, meaningOf, parseCodes, statusCodeField, type CodeMeaning
 import { joinedWarnings } from "../jobs/warnings.ts";
 import { failedWith, succeeded, type RunOutcome } from "./executor.ts";
 
-/** If Pawl stopped the program, a nonzero code is meaningless, so no rule may turn it into a success or a final failure. */
+/** Maps an exit code to an outcome. If Pawl stopped the program, a nonzero code is meaningless, so `exitCodes` is ignored. */
 export function exitOutcome(code: number, exitCodes: string | undefined, wasStopped: boolean): RunOutcome {
   const isSuccess = code === 0;
   if (exitCodes === undefined || (wasStopped && !isSuccess)) return isSuccess ? succeeded : failedWith(`exit code ${code}`);
@@ -28,7 +28,7 @@ function outcomeOf(meaning: CodeMeaning, code: string, isUsuallySuccess: boolean
   return failedWith(isUsuallySuccess ? `${code}, which this job counts as a failure` : code);
 }
 
-/** Carries the warning of `outcome` over to `withResult`, the outcome of reading the attempt's result. */
+/** Copies the warning from `outcome` to `withResult`, which is the outcome after the attempt's result has been read. */
 export function keepingWarning(outcome: RunOutcome, withResult: RunOutcome): RunOutcome {
   if (!outcome.ok || !withResult.ok || outcome.warning === withResult.warning) return withResult;
   const warning = joinedWarnings(withResult.warning, outcome.warning);

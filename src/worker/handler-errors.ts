@@ -12,7 +12,7 @@ export type RetryOptions = {
   readonly cause?: unknown;
 };
 
-// A plugin may import a different copy of this package, so `instanceof` wouldn't work.
+// These symbols identify the errors. `instanceof` wouldn't work, because a plugin may import a different copy of this package.
 const WAIT_MS = Symbol.for("pawl.retryAfterMs");
 const IS_FINAL = Symbol.for("pawl.givesUp");
 
@@ -68,7 +68,7 @@ export function thrownOutcome(thrown: unknown, output: OutputSink): RunOutcome {
   return typeof waitMs === "number" && waitMs > 0 ? { ok: false, error, waitMs } : { ok: false, error };
 }
 
-/** The message, followed by those of its causes: "fetch failed" alone helps nobody. */
+/** Returns an error's message followed by the messages of its causes, since "fetch failed" alone explains nothing. */
 export function thrownText(thrown: unknown): string {
   let text = orElse(() => ownText(thrown), UNREADABLE);
   let cause = thrown;

@@ -6,7 +6,7 @@ import { unprocessable } from "./payload.ts";
 /** Matches percent signs, leading or trailing spaces (which HTTP would drop), and anything but printable ASCII. */
 const NEEDS_ENCODING = /%|^ | $|[^ -~]/gu;
 
-/** Names are prefixed so an input can't set, say, Authorization. "_" becomes "-", since proxies drop names with underscores. */
+/** Turns inputs into headers, prefixed so that none can be Authorization. "_" becomes "-", as proxies drop headers with "_". */
 export function inputHeaders(inputs: InputValues): Record<string, string> {
   return Object.fromEntries(
     Object.entries(inputs).map(([name, value]) => {

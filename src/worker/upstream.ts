@@ -44,7 +44,7 @@ export function upstreamJson(runs: readonly UpstreamRun[]): string {
   return JSON.stringify(runs.map(presentUpstreamRun));
 }
 
-/** For $PAWL_UPSTREAM. An oversized list is replaced with invalid JSON, because a partial list would look complete. */
+/** Builds $PAWL_UPSTREAM. An oversized list is replaced with invalid JSON, because a truncated list would look complete. */
 export function upstreamText(runs: readonly UpstreamRun[]): string {
   const json = upstreamJson(runs);
   return Buffer.byteLength(json) <= limits.upstreamTextMaxBytes ? json : "too large for a variable: read the file $PAWL_UPSTREAM_FILE";

@@ -1,4 +1,4 @@
-// How apply diffs and updates a single item, for every field and for schedule times.
+// Tests how `pawl apply` compares and updates a single item, covering every field and the times in schedules.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

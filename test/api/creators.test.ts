@@ -1,4 +1,4 @@
-// When a job has no audit record of its own, looking up its creator in the real audit log yields the right principal or none.
+// Tests finding the creator of a job that has no audit record of its own. The lookup may name nobody, but never the wrong principal.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// Following output: nothing is duplicated or missed between polls, and the stream starts and ends correctly.
+// Tests following a run's live output: nothing is duplicated or missed between polls, and the stream starts and ends correctly.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

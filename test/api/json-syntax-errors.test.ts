@@ -1,4 +1,4 @@
-// JSON syntax errors come with a position and a likely fix, for exactly the inputs that JSON.parse rejects.
+// The JSON syntax checker rejects exactly the inputs that JSON.parse rejects, and reports a position and a likely fix.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

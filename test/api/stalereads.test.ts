@@ -1,4 +1,4 @@
-// Routes that accept ?consistency=stale respond without a majority and report their staleness. The client knows which routes do.
+// Routes that accept ?consistency=stale work without a majority and report their staleness. The client knows which routes those are.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -8,7 +8,7 @@ import { ask, face, type Face } from "./harness.ts";
 
 const HINT = "?consistency=stale";
 
-/** An API without a quorum, holding one of every resource. `pathOf` fills their ids into a route's path. */
+/** Creates an API that has one resource of each kind but no quorum. `pathOf` inserts the resources' ids into a route's path. */
 async function withoutMajority(): Promise<Face & { readonly pathOf: (template: string) => string }> {
   const own = await face();
   const { api, backend } = own;

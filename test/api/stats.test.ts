@@ -1,4 +1,4 @@
-// The statistics routes: their formats, their limits, and that readers share queries to the core (I1).
+// Tests the formats and limits of the statistics routes, and checks that callers share queries to the core (I1).
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// The explanation and suggested command that `why` gives for each reason a job did or didn't run.
+// Tests the explanation and the command that `why` offers for each reason that a job did or didn't run.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -22,7 +22,7 @@ export type FeatureEvidence = {
   readonly isUpgrade: boolean;
 };
 
-/** An execution in the diamond-shaped chain. It covers the runs of the chain's first job numbered in (`after`, `to`]. */
+/** An execution in the diamond-shaped chain. It covers runs `after` + 1 through `to` of the chain's first job. */
 type Run = {
   readonly execution: Execution;
   readonly id: string;
@@ -62,7 +62,7 @@ function isCompleted({ execution }: Run): boolean {
   return execution.status === "completed";
 }
 
-/** Returns a job's runs, oldest first. What a branch run covers is taken from `upstream`, so it doesn't need `for_run`. */
+/** Returns a job's runs, oldest first. For a branch job, the range that each run covers comes from `upstream`, not `for_run`. */
 function runsOf(executions: readonly Execution[], jobId: string): Run[] {
   const own = executions.flatMap((execution) => {
     const { job_id: of, execution_id: id } = execution;
@@ -136,9 +136,9 @@ function countsFor(end: Run, join: Run, branch: readonly Run[]): boolean {
 }
 
 /**
- * Finds the newest run of the first job that both branches have completed, and checks that the join ran for it.
- * A branch run normally also covers the upstream runs that the branch skipped. The first one after the upgrade that added `for_run` is
- * assumed not to, because a join never pairs runs from before and after that upgrade.
+ * Checks that the join ran for the newest run of the chain's first job that both branches have processed. A branch's run normally also
+ * covers any upstream runs that the branch skipped. The exception is the branch's first run after the upgrade that added `for_run`, because
+ * a join never pairs runs from before and after that upgrade.
  */
 function judgeLastJoin(joins: readonly Run[], branches: readonly (readonly Run[])[]): Finding[] {
   const spans = branches.map((runs) =>

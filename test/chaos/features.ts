@@ -12,7 +12,7 @@ import type { Stage } from "./stage.ts";
 import { Targets, type Behavior } from "./targets.ts";
 
 const BROKEN = "always-fails";
-/** How long a node gets to fetch missing history after receiving a snapshot. Until it has, it can't name upstream executions. */
+/** How long a node may take to fetch missing history after a snapshot. It needs that history to name upstream executions. */
 const HISTORY_WITHIN_MS = 60_000;
 const RAISED_WITHIN_MS = 180_000;
 const READS_AT_ONCE = 16;
@@ -69,7 +69,7 @@ export class Features {
     this.targets.close();
   }
 
-  /** Checks the jobs in dependency order: once a job's upstreams are idle, nothing can make it due again. */
+  /** Whether all jobs are idle. They are checked upstream first, since a job can't become due again once its upstreams are idle. */
   async isAtRest(): Promise<boolean> {
     for (const id of this.isOn ? featureIds : []) {
       const { next_run: next, running } = await acknowledged(() => this.stage.client.jobs.get(id));

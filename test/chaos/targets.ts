@@ -1,5 +1,5 @@
-// The mock server for the jobs in features.ts, which records every request. Branches fail or stall, keyed jobs are slow, and the webhook is
-// unreachable or returns 5xx for seconds at a time.
+// A mock server that records every request from the jobs in features.ts. It fails or stalls the chain's branches, and responds slowly to
+// jobs with a concurrency key. Its alert webhook is unreachable or returns 5xx for seconds at a time.
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { text } from "node:stream/consumers";
@@ -18,7 +18,7 @@ export type Visit = {
   answered: number;
 };
 
-/** A message that the webhook accepted. `id` is the same across retries. `named` has null for an event with no execution. */
+/** A message that the webhook accepted. Retries share an `id`. `named` has each event's execution id, or null if it has none. */
 export type Message = { readonly id: string; readonly named: readonly (string | null)[]; readonly more: number };
 
 export type Behavior = "fine" | "flaky" | "busy" | "broken" | "webhook";

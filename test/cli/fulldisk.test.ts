@@ -1,4 +1,4 @@
-// When `pawl start` restarts its node after a full disk, and when it gives up. test/process/lasting.test.ts uses a real disk.
+// Tests when `pawl start` restarts a node whose disk filled up, and when it gives up. test/process/lasting.test.ts uses a real disk.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// `pawl cluster init`, and installing its folders with `pawl install --from`. test/process/threemachines.test.ts runs them for real.
+// Tests `pawl cluster init` and `pawl install --from` on the folders it creates. test/process/threemachines.test.ts uses real nodes.
 
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";

@@ -1,4 +1,4 @@
-// The CLI loads few modules at startup, since they slow down every command and tab completion.
+// The CLI loads few modules at startup, since each extra module slows down every command and tab completion.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";

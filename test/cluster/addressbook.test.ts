@@ -1,4 +1,4 @@
-// Member addresses: those found by peer links, those a member advertises (W1), and a node's own (W2).
+// Tests member addresses: those that peer links discover, those that members advertise (W1), and a node's own address (W2).
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

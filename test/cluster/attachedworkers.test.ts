@@ -1,4 +1,4 @@
-// How a member tracks attached workers: attempts they already hold on attaching, starts they never receive, and uncommitted results.
+// How a member tracks its workers' attempts: those held before attaching, those never delivered, and those with uncommitted results.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// A search of archived jobs gives the same results as a naive scan, even as jobs end and are recreated. Later searches read few rows.
+// Searching archived jobs gives the same results as a naive scan, even as jobs end and are recreated. Repeated searches read few rows.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -10,7 +10,7 @@ import { everySecond, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
 /** The number of steps it takes to forecast a few jobs. */
 const STEPS = 4;
 
-/** Each clock read, and so each step, takes 1 ms. Otherwise time moves only when the test advances it. */
+/** Reading the clock advances it by 1 ms, so each step takes 1 ms. Otherwise time moves only when the test advances it. */
 class Fixture {
   readonly machine = new Machine();
   nowMs = 0;

@@ -10,7 +10,7 @@ import { fieldsOf, HOUR, hourly, NOON, spec } from "../jobs/machine.ts";
 import { atOnce } from "../storage/bench.ts";
 import { capacity, heirOf, Kept } from "./kept.ts";
 
-/** More jobs than fit in one checkpoint page, so a small table has no room for the second page. */
+/** Enough jobs to need a second checkpoint page, which won't fit in a small job table. */
 const GROWN = 2_000;
 
 test("H2c: the backup of a grown cluster is restored with its limit, and only where there is room for it", async (t) => {

@@ -1,5 +1,5 @@
-// Only the leader knows how many runs are waiting. A follower asks it once for all concurrent callers, and reports the counts as unknown if
-// the request times out.
+// Only the leader knows how many runs are waiting. A follower sends the leader one request on behalf of all concurrent callers, and reports
+// the counts as unknown if that request times out.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -105,7 +105,7 @@ class Scenario {
     return new FollowUps(this.cluster.state, unused, unused, this.clock).alerts()[0] as AlertView;
   }
 
-  /** Asserts that each failure was delivered once, by name or in a count, and that nothing is left to send. */
+  /** Asserts that each failure was reported once, either by name or as part of a count, and that nothing is left to send. */
   assertAllArrived(): void {
     const named = this.arrived.flatMap(({ events }) => events.flatMap(({ jobId }) => jobId ?? []));
     const counted = this.arrived.reduce((sum, { more }) => sum + more, 0);

@@ -31,7 +31,7 @@ class FakeReplica {
     keepOffer(this.system, { node: "n", offer } as CoreOptions, () => (this.isOpen ? { state: this.machine.state, submit } : "ended"));
   }
 
-  /** Advances by `intervals` check intervals, and returns the number of changes submitted so far. */
+  /** Advances the clock by `intervals` times limits.offerMs, and returns the number of changes submitted so far. */
   after(intervals: number): number {
     this.system.advance(intervals * limits.offerMs);
     return this.changes.length;

@@ -46,7 +46,7 @@ const TEXTS = [
   "new", "no", "report night", "rep night", "repo pg_", "reps data", "uberblick", "job rep",
 ];
 
-/** The non-text filters of job lists and bulk operations. The time ranges separate jobs due in an hour from those due in a day. */
+/** Filters other than text search. The time ranges distinguish jobs that are due in an hour from jobs that are due in a day. */
 const SELECTORS: readonly JobFilter[] = [
   { owner: "Reps" },
   { owner: "reps" },

@@ -74,7 +74,7 @@ export class BrowserPage extends Page {
 /** A simulated DOM for machines without a browser. It renders nothing. */
 export async function pageWithoutBrowser(t: TestContext, api: string): Promise<Page> {
   const { Browser } = await import("happy-dom");
-  // happy-dom lacks TextDecoderStream. Without it the page reads no live updates, and disables its buttons after a few seconds.
+  // Add TextDecoderStream, which happy-dom lacks. Otherwise the page gets no live updates and soon disables its buttons.
   const navigation = { beforeContentCallback: (window: object): void => void Object.assign(window, { TextDecoderStream }) };
   const settings = { navigation, enableJavaScriptEvaluation: true, suppressInsecureJavaScriptEnvironmentWarning: true };
   const browser = new Browser({ settings });

@@ -1,4 +1,4 @@
-// For a job with several upstreams, the dashboard shows which run of the root job it awaits, and which run each execution belongs to.
+// The dashboard shows which run of a chain's root job a join is waiting for, and which of those runs each execution belongs to.
 
 import type { Client } from "../../src/client/index.ts";
 import { until } from "../support/processes.ts";

@@ -1,4 +1,4 @@
-// The dashboard's forms in a real browser whose zone is Berlin: unsaved input, wrong input, and what an edit leaves alone.
+// Tests the dashboard's forms in a real browser on Berlin time: unsaved input, invalid input, and fields that an edit must not change.
 
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";

@@ -55,7 +55,7 @@ export async function connection(t: TestContext, { page: { tab }, nodes, client 
   await page.sees(/once was updated/);
   assert.equal((await client.jobs.get("once")).revision, 2);
 
-  // Wait for both runs and revisions before measuring: they load separately, and each makes the page longer.
+  // Wait until the runs and the revisions are shown before measuring. The two lists load separately, and each lengthens the page.
   await page.sees(/Live.*started manually.*2 runs completed.*created it/);
   await page.sees(/changed it · revision 2/);
   const before = await positions(page);

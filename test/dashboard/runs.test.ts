@@ -1,4 +1,4 @@
-// Starting, watching, stopping and understanding runs on the pages of a job and of an execution, in a real browser.
+// Tests starting, watching, stopping and diagnosing runs from the job and execution pages, in a real browser.
 
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
@@ -167,7 +167,7 @@ async function sortedBy(page: BrowserPage, name: string, direction: "ascending" 
 }
 
 async function showOrder(page: BrowserPage, client: Client): Promise<void> {
-  // The job that failed first also fails last, and the run that was due first ends last.
+  // To expose a wrong sort order, make the first job that failed fail again, and make the run with the earliest due time end last.
   await runToEnd(client, "backup");
   await runToEnd(client, "yearly");
   await client.jobs.backfill("yearly", { from: "2019-01-01T00:00:00Z", to: "2019-06-01T00:00:00Z" });

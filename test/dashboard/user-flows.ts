@@ -154,7 +154,7 @@ export async function manageAlert(page: Page): Promise<void> {
   await page.sees(/tell-me was deleted/);
 }
 
-/** Sets a queue's limit, then pauses the queue, a node and the cluster. Each must show who paused it, why, and what waits. */
+/** Limits a queue, then pauses it, a node and the cluster. Each pause must show its author, its reason and the waiting work. */
 export async function limitAndPause(page: Page, client: Client): Promise<void> {
   await client.queues.set("a-queue", { weight: 2 });
   await page.open("/queues");
@@ -202,8 +202,8 @@ export async function limitAndPause(page: Page, client: Client): Promise<void> {
 const MANY = 120;
 
 /**
- * With more than a page of jobs due at once, the forecast suggests jitter commands. Bulk pause and delete work, and their results still
- * show after a reload.
+ * Checks that the forecast suggests commands to add jitter when more than a page of jobs is due at once. Also checks that bulk pause and
+ * delete work, and that their results are still shown after a reload.
  */
 export async function bulkActions(page: BrowserPage, client: Client): Promise<void> {
   const cron = `7 ${(new Date().getUTCHours() + 6) % 24} * * *`;

@@ -4,7 +4,7 @@ import { AxeBuilder } from "@axe-core/playwright";
 import type { BrowserPage } from "./browsing.ts";
 
 const DESKTOP = { width: 1280, height: 900 };
-/** Two phones, a 1,280 px window at 200% zoom, and wider windows, including the narrowest that shows table columns. */
+/** Viewport widths: two phones, a 1,280 px window at 200% zoom, then larger windows (one just wide enough for table columns). */
 const WIDTHS_PX = [320, 390, 640, 721, 861, 1024, 1360];
 /** The top bar may take up two rows. */
 const BAR_MAX_PX = 100;
@@ -12,7 +12,7 @@ const BAR_MAX_PX = 100;
 const MOVING = `[...document.querySelectorAll("*")].map((each) => getComputedStyle(each))
   .filter(({ transitionDuration: time, animationName: name }) => /[1-9]/.test(time) || name !== "none").length`;
 
-/** Selects the top bar unless it shows "Not live". That notice adds a third row on phones, and a busy machine can trigger it. */
+/** Selects the top bar, except while it shows "Not live". That notice can appear on a busy machine and adds a row on phones. */
 const BAR = `document.querySelector(".bar:not(:has(.tools .down))")`;
 const SIZES = `[document.documentElement.scrollWidth - innerWidth, ${BAR}?.offsetHeight ?? 0]`;
 

@@ -1,4 +1,4 @@
-// Job definitions as version 2 stored and returned them. Members on different versions must produce the same bytes.
+// Checks that job definitions are stored and returned as in version 2, since members on different versions must produce the same bytes.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

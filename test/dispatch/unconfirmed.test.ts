@@ -1,4 +1,4 @@
-// Tests starts that a worker may never have received, when the worker goes silent but doesn't count as lost yet.
+// Tests what happens to attempts that may never have reached a worker, while that worker is silent but not yet considered lost.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

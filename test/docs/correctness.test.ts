@@ -1,4 +1,4 @@
-// Checks that docs/correctness.md defines every cited rule, and lists exactly the interleavings that need mutants.
+// Checks that docs/correctness.md defines every cited rule, and that its interleavings match the list in test/mutants/rules.ts.
 
 import assert from "node:assert/strict";
 import { readFileSync, readdirSync } from "node:fs";

@@ -21,7 +21,7 @@ const SERVERS: readonly (readonly [RegExp, string])[] = [
   [/^pawl worker$/, `test "$(pawl node ls | grep -c ' up ')" = 4`],
   [/^python3 app\.py/, "curl -s 127.0.0.1:8000"],
 ];
-/** Read-only commands are retried until the cluster catches up, because a test types faster than a reader. */
+/** Verbs of read-only commands. These commands are retried until the cluster catches up, as a test types faster than a person. */
 const VERBS = "logs|history|why|ls|get|show|graph|status|health|demand|audit";
 const READ_ONLY = new RegExp(`^(?:ssh [^|;&]*)?(?:pawl (?:[a-z-]+ )?(?:${VERBS})\\b|grep |journalctl|curl (?!.* -[dX] ))`, "s");
 
@@ -70,7 +70,7 @@ test("output comparison ignores times and ids, but nothing else", () => {
   assert.ok(matchesOutput("token pawl_x7Yq\n", "token pawl_…\n") && !matchesOutput("token pawl_x\nmore\n", "token pawl_…\n"));
 });
 
-// Most of a page's time is spent waiting for elections and jobs. The slowest pages are near the end of the manual, so start there.
+// Test pages concurrently, since they mostly wait for elections and jobs. Start from the manual's end, where the slowest ones are.
 describe("each page works as it is written", { concurrency: 4 }, () => {
   for (const page of pages.toReversed().filter(({ path }) => chosen?.includes(basename(path, ".md")) ?? true)) {
     test(page.path, async (t) => {

@@ -84,7 +84,7 @@ test("members keep their names, and take them from workers", () => {
   assert.equal(machine.state.nodes.find("n1")?.session, member);
   machine.attach({ connection: 2 ** 40 });
   machine.run("job");
-  // Attaching a worker must not record an incarnation, or peer links could refuse a later member of that name for having a lower one.
+  // A worker must not record an incarnation. If it did, peer links could reject a later member with the same name as outdated.
   assert.equal(machine.state.nodes.incarnationOf("w"), undefined);
   machine.up("w", { incarnation: 1 });
   assert.equal(machine.state.nodes.incarnationOf("w"), 1);

@@ -1,5 +1,5 @@
-// Runs random dependency graphs against the simulator's checker. No cluster is simulated, which leaves time for many more graphs. Covers
-// slow branches, failures, manual runs, pauses and a replica that keeps restarting. PAWL_SEED replays one graph.
+// Checks random dependency graphs with the simulator's checker, but without a simulated cluster, so that many more graphs can be tried.
+// Covers slow branches, failures, manual runs, pauses and a replica that keeps restarting. PAWL_SEED replays one graph.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// Fixture for job chains: a state machine in which the test starts and ends each run. The first job's runs are numbered 1, 2, 3.
+// Fixture for job chains: a state machine in which the test starts and ends each run. Runs of the root job are numbered from 1.
 
 import assert from "node:assert/strict";
 import type { CountingEnd, JobSpec } from "../../src/definition/spec.ts";
@@ -93,8 +93,8 @@ export class ChainPlay {
   }
 
   /**
-   * Runs the job, or returns "waits" if it isn't due. The result says which runs of the chain's root job were covered. For example, "3: 2-3
-   * 3" means that this job covered root run 3, while its two upstream jobs covered root runs 2-3 and root run 3.
+   * Runs the job and returns the numbers of the root job's runs that it covered, or returns "waits" if the job isn't due. For example, "3:
+   * 2-3 3" means that the job covered root run 3, its first upstream job covered root runs 2-3, and its second covered root run 3.
    */
   report(jobId = "report"): string {
     if (!this.isDue(jobId)) return "waits";
@@ -105,7 +105,7 @@ export class ChainPlay {
     return `${this.spanText(sequence)}: ${named.join(" ")}`;
   }
 
-  /** Formats the range of runs of the chain's first job that this run covers, or "?" if the range is unknown. */
+  /** Describes which of the root job's runs are covered by run `sequence`. Returns "?" if that is unknown. */
   private spanText(sequence: number): string {
     const { from, to } = extrasOf(this.machine.state, sequence)?.spans?.[0] ?? { from: sequence, to: sequence };
     if (!this.firstRuns.includes(to)) return "?";

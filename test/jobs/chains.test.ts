@@ -1,4 +1,4 @@
-// Tests which run of the first job each run in a chain belongs to, and when a job with several upstream jobs is ready.
+// Tests how each run in a chain is traced back to a run of the root job, and when a job with several upstream jobs is ready.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -58,7 +58,7 @@ export class Play {
     return order === undefined ? [] : [{ kind: "copies", text: JSON.stringify(order) }];
   }
 
-  /** Lets the leader update the per-node copies until none needs work, then checks that a restarted replica has the same state. */
+  /** Lets the leader bring all per-node copies up to date, then checks that a restarted replica has the same state. */
   keep(): void {
     for (let left = 5; this.order().length > 0; left--) {
       assert.ok(left > 0, "the leader comes to no end");
@@ -111,7 +111,7 @@ export class Play {
       .toSorted();
   }
 
-  /** Returns each history record as scheduled hour and outcome, like "13 completed". A record of several runs adds their count. */
+  /** Formats each history record as its scheduled hour and outcome ("13 completed"), plus a count if it covers several runs. */
   records(jobId: string): string[] {
     const { state, history } = this.machine;
     const job = this.machine.job(jobId);

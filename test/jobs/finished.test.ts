@@ -1,5 +1,5 @@
-// Tests that callers can't distinguish a finished one-off job from an archived one. The reference model is a replica that archives each job
-// as soon as the job ends. The test forces this by giving that replica results without job ids.
+// Tests that a finished one-off job looks the same to callers before and after it is archived. The reference model is a replica that
+// receives results without job ids, which forces it to archive each job as soon as the job ends.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

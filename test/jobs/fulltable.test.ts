@@ -1,4 +1,4 @@
-// Creating a job reloads its failed upstream job into the table. Tests that nodes don't crash if the new job took the last free row.
+// Tests that nodes don't crash when a new job takes the job table's last free row, leaving no room to reload its failed upstream job.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -98,7 +98,7 @@ test("jobs with the highest numbers are found, fired, recorded and cancelled", (
   grow(machine, limits.jobsGrownMax);
   const { state, wheel } = machine;
   const numbers = [2 ** 24, 2 ** 26 + 1, limits.jobsGrownMax];
-  // Mock the pool, because allocating the hundred million lower numbers would be slow.
+  // Mock the pool to get high job numbers, because allocating a hundred million lower numbers first would be slow.
   const left = [...numbers];
   t.mock.method(state.jobs.pool, "take", () => {
     const job = left.shift() as number;

@@ -1,4 +1,4 @@
-// When many sessions end together, one scan finds their runs and releases them in the same order as if each session had ended in turn.
+// Tests that ending many sessions in a single scan releases their runs in the same order as ending the sessions one by one.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -8,7 +8,7 @@ import { at, Machine, NOON, planOf, spec } from "./machine.ts";
 const NODES = 200;
 const JOBS = 600;
 
-/** Gives each session three executions, far apart in the table. `ended` collects the stopped ones, in order. */
+/** Gives each session three executions, far apart in the table. `ended` lists executions in the order they are stopped. */
 function busy(): { readonly machine: Machine; readonly sessions: readonly number[]; readonly ended: number[] } {
   const machine = new Machine({ jobsMax: JOBS + 1, liveMax: JOBS + 1 });
   machine.entry([{ kind: "raiseVersion", to: 2 }]);

@@ -1,4 +1,4 @@
-// The rules and the dashboard use only metrics, labels and label values that a node reports, and the manual lists every rule.
+// Tests that the alert rules and the dashboard use only real metrics, labels and label values, and that the manual lists every rule.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -16,7 +16,7 @@ const PROMQL = new Set("absent and by count histogram_quantile increase max min 
 const samplesOf = (metric: string): string[] => lines.filter((line) => line.startsWith(`${metric} `) || line.startsWith(`${metric}{`));
 const captured = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map(([, found = ""]) => found);
 
-/** Returns the unknown metrics, labels and label values that a query or its text template refers to. */
+/** Returns any metrics, labels and label values that appear in the query `expr` or the template `text` but don't exist. */
 function unknownIn(expr: string, text = ""): string[] {
   const grouping = /\b(?:by|on) \(([^)]*)\)/g;
   const bare = expr.replaceAll(grouping, "").replaceAll(/\[\w+\]/g, "");

@@ -1,5 +1,5 @@
-// Validates the monitoring files with promtool, and evaluates the rules, with their real `for` durations, against synthetic series for
-// three nodes. trial.ts does the same with real nodes.
+// Validates the monitoring files with promtool, and evaluates the alert rules against synthetic series for three nodes. The rules keep
+// their real `for` durations. trial.ts tests the rules against real nodes.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -13,7 +13,7 @@ import { folder } from "../cli/helpers.ts";
 import { queriesIn, rulesIn } from "./files.ts";
 import { installed, requires } from "../support/requires.ts";
 
-/** One value per minute for each series, in promtool's notation: an array per node, or one string for all. Node a is the leader. */
+/** Each series' values by minute, in promtool's notation: one string per node, or one for all nodes. Node "a" is the leader. */
 type Nodes = Readonly<Record<string, string | readonly string[]>>;
 type Case = { readonly name: string; readonly series: Nodes; readonly fires: readonly string[]; readonly at?: string };
 

@@ -61,7 +61,7 @@ export class Rig {
     return stdout;
   }
 
-  /** Starts Prometheus with the generated files, but with shorter `for` durations and scrape and evaluation intervals. */
+  /** Starts Prometheus with the generated files, after shortening the `for` durations, scrape interval and evaluation interval. */
   async startPrometheus(): Promise<void> {
     const output = await this.pawl("install", "--for", "prometheus");
     await this.pawl(...(/pawl (token add .*)/.exec(output)?.[1] ?? "").replaceAll("'", "").split(" "));

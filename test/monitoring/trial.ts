@@ -18,7 +18,7 @@ const FAILING = 4;
 const seen = new Set<string>();
 const everySecond = { schedule: { every: "PT1S" } };
 
-/** Waits for exactly one alert of each name. Fails if a rule fires before the test has provoked it. */
+/** Waits until each rule in `expected` has exactly one alert. Fails if any rule fires before the test has provoked it. */
 async function fires(rig: Rig, expected: Readonly<Record<string, RegExp>>): Promise<void> {
   const names = Object.keys(expected);
   const firing = await until(`${names.join(", ")} fires`, 90_000, async () => {

@@ -1,4 +1,4 @@
-// Mutants for remote workers: attaching, the member that serves them, and how the state machine handles both.
+// Mutants for remote workers: how they attach, how a member serves them, and how the state machine tracks them.
 
 import { mutant, type Mutant } from "./mutant.ts";
 

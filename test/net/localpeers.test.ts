@@ -1,5 +1,5 @@
-// Tests which local processes are trusted as peers without TLS. Uses the OS connection table, or fakes the peer's user where no second user
-// is available.
+// Tests which local processes are trusted as peers without TLS. The tests look up the peer's user in the OS connection table, or fake that
+// user if the machine has no second account available.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";

@@ -179,7 +179,7 @@ export class Churn {
     this.compare();
   }
 
-  /** Picks random maintenance commands. History is dropped up to tomorrow, so that every finished job counts as expired. */
+  /** Picks random maintenance commands. The history cutoff is set to tomorrow, so that every finished job counts as expired. */
   private upkeep(): Command[] {
     const { random, state, nowMs } = this;
     const draw = random(400);
@@ -202,7 +202,7 @@ export class Churn {
     return [{ kind: "nodeUp", node, incarnation: ++this.incarnation, slots: pick(random, [1, 4, 50]), tags, held }];
   }
 
-  /** Picks random results. They may repeat results in flight, as when a node resends for lack of an acknowledgement. */
+  /** Picks random results. Some may duplicate a result in flight, as happens when a node resends an unacknowledged result. */
   private results(oneIn: number, always?: "completed"): Uint8Array | undefined {
     const { random, state, nowMs } = this;
     const { live } = state;
@@ -240,7 +240,7 @@ export class Churn {
     for (const kind of ["nodes", "operations", "alerts", "namespaces"] as const) await queries.answer({ kind });
   }
 
-  /** Compares the replicas. Also checks the counters against a restart, which recomputes them from the rows. */
+  /** Compares the replicas. Also checks that the counters are the same after a restart, which recomputes them from the rows. */
   private compare(): void {
     const { state } = this.witness;
     assert.deepEqual(this.state.hash(), state.hash());
@@ -260,7 +260,7 @@ export class Churn {
     this.apply(entryOf([...nodes, ...queues, put(settingNames.halt, "")], this.nowMs));
   }
 
-  /** Pauses every job without a failover. All live executions must then finish, which proves that the planner lost none. */
+  /** Pauses every job and requires all live executions to finish without a failover. This proves that the planner lost none. */
   private drain(): void {
     this.openAll();
     // Allow plenty of entries, because executions that share a key run one after another.

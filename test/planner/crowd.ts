@@ -9,7 +9,7 @@ import { at, Machine, spec } from "../jobs/machine.ts";
 import { Turns } from "../sim/turns.ts";
 import { Leader } from "./leader.ts";
 
-/** A source of load that keeps `waiting` runs due, up to `total` in all. With `isTriggered`, it triggers a single job. */
+/** A source of up to `total` runs, of which `waiting` are kept due. With `isTriggered`, all are manual runs of one job. */
 export type Stream = {
   readonly policy: Partial<ClassSpec>;
   readonly runMs: () => number;
@@ -68,7 +68,7 @@ export class Crowd {
     for (let left = ms; left > 0; left -= STEP_MS) this.step();
   }
 
-  /** Runs until `stream` starts a run. Returns the time taken (Infinity if over `maxMs`) and the other streams' starts. */
+  /** Waits for `stream` to start a run. Returns the wait (Infinity if over `maxMs`) and what other streams started meanwhile. */
   until(stream: string, maxMs: number): { readonly waitedMs: number; readonly others: readonly Start[] } {
     const [fromMs, from] = [this.machine.clockMs, this.starts.length];
     const found = (): number => this.starts.findIndex((start, i) => i >= from && start.stream === stream);

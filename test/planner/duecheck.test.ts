@@ -23,7 +23,7 @@ const daily = (zone: string, hour = 2): ScheduleSpec => ({
   overlap: "first",
 });
 
-/** Returns a schedule book that substitutes `of` for the schedule of job "a", to mimic a leader with other zone data. */
+/** Mimics a leader with different time zone data, by returning a schedule book in which job "a" has the schedule `of`. */
 function bookOf(machine: Machine, of: ScheduleSpec): ScheduleBook {
   const { schedules, jobs } = machine.state;
   const own = jobs.schedule[machine.job("a")] as number;

@@ -1,5 +1,5 @@
-// Tests that when the table of live executions is full, a dependant that is ready to run stays due, and that the planner doesn't keep
-// proposing it.
+// Tests what happens to a ready dependent job when the table of live executions is full: the job must stay due, and the planner must not
+// keep proposing to start it.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

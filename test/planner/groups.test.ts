@@ -1,4 +1,4 @@
-// Tests that OIDC users have exactly their groups' grants, and that a changed mapping takes effect in the same log entry (H19f).
+// Tests that OIDC users have exactly their groups' grants, starting with the very log entry that changes a group mapping (H19f).
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

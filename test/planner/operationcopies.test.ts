@@ -1,4 +1,4 @@
-// Tests bulk operations on every-node jobs: each listed copy is counted, and changed exactly once.
+// Tests bulk operations on every-node jobs: each selected per-node copy is counted and is changed exactly once.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -235,7 +235,7 @@ test("job why reports who paused a job in bulk, for as long as history is kept",
   assert.match(why("job-1", 145), /^not_due: /);
   assert.match(why("job-5", 30), /^not_due: /);
   assert.equal(why("job-5", 145), "paused: It was paused by alice from 14:20 until 14:30.");
-  // An operation is listed for only a day, but `why` can still cite it until the history from that time expires.
+  // An operation is listed for only a day, but `pawl why` can cite it for as long as run history of the same age is kept.
   machine.clockMs = NOON + 10 * limits.operationShownMs;
   cluster.begin({ action: "pause", select: {}, isDry: true });
   assert.match(why("job-1", 60), /by alice from 12:10 until 14:10/);
@@ -331,7 +331,7 @@ test("a backfill runs each scheduled time that has no completed or live run once
     if (turns === 2) cluster.runner = cluster.elected();
     const step = (await cluster.step()) ?? [];
     cluster.apply(step);
-    // Neither a repeated step nor one that exceeds the concurrency limit has any effect.
+    // A step has no effect if it was already applied or if it exceeds the concurrency limit.
     const greedy = { kind: "step", number, at: cluster.of(number).at, next: "", isLast: true, rights: 0, items: Uint8Array.of(9) } as const;
     cluster.machine.entry([...step, greedy]);
     const due = cluster.complete();

@@ -1,4 +1,4 @@
-// Tests which session gets the next run and how many comparisons that takes, both in isolation and through the planner.
+// Tests which session is chosen for the next run, and how many comparisons the choice takes, with and without the planner.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -246,7 +246,7 @@ test("resources: a node gets no more than it offers, and nothing until it makes 
   assert.equal(play.started.length, 3);
 });
 
-/** Simulates an outage of `awayMs`, and returns how a ten-second interval job catches up. Runs end before the next plan. */
+/** Returns how a job that runs every ten seconds catches up after an outage of `awayMs`. Each run finishes immediately. */
 function catchUp(misfire: ClassSpec["misfire"], awayMs: number): { ran: number; records: string[] } {
   const play = new Play();
   play.add("a", everyTen, { overlap: "skip", misfire });

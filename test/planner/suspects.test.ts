@@ -7,7 +7,7 @@ import { limits } from "../../src/limits.ts";
 import { at, HOUR, Machine, NOON, spec } from "../jobs/machine.ts";
 import { Leader } from "./leader.ts";
 
-/** How many steps of `limits.rereadMs` it takes a culprit job to crash its worker, and a healthy job to finish. */
+/** How long a culprit job takes to crash its worker, and a healthy job takes to finish, in steps of `limits.rereadMs`. */
 const STEPS = { culprit: 3, healthy: 30 };
 
 class Crashes extends Leader {

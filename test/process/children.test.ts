@@ -25,10 +25,10 @@ import { installed, requires, rootUser } from "../support/requires.ts";
 
 const skip = process.platform !== "linux";
 const isRoot = process.getuid?.() === 0;
-/** Lists the shell's descriptors. `true` keeps the shell from exec'ing `ls`, which would add a descriptor of its own. */
+/** Lists the shell's file descriptors. Without `true`, the shell would exec `ls`, and the list would include one opened by `ls`. */
 const LIST = "ls -m /proc/$$/fd; true";
 const STREAMS = "0, 1, 2";
-/** A descriptor to leak on purpose. It is high because Node.js already hides the first few from its child processes. */
+/** A file descriptor to leak on purpose. Its number is high because Node.js already hides low ones from child processes. */
 const LEFT_OPEN_FD = 200;
 /** Gives a child process its own timeout, because the test's timeout can't interrupt a blocking call or kill a child. */
 const bounded = { timeout: underLoad(240_000), killSignal: "SIGKILL" } as const;

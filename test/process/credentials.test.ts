@@ -1,5 +1,5 @@
-// Checks each row of the credentials table in docs/access.md on three real nodes: who the audit log names, what revokes the credential, and
-// whether a restored cluster accepts it. Expiry is tested with a fake clock in test/api/.
+// Checks each row of the credentials table in docs/access.md on three real nodes: which user appears in the audit log, what revokes the
+// credential, and whether a restored cluster accepts the credential. Expiry is tested with a fake clock in test/api/.
 
 import assert from "node:assert/strict";
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -64,7 +64,7 @@ class AuthFixture {
     return (await this.done({}, "POST /auth/login", await this.link(by))).cookie;
   }
 
-  /** Asserts that every node, once caught up, authenticates the credentials as `wanted`, or rejects them if `wanted` is 401. */
+  /** Waits for each node to catch up, then asserts that the credentials yield `wanted`: either a caller's name or status 401. */
   async expect(wanted: string | 401, ...credentials: readonly Credential[]): Promise<void> {
     for (const node of this.cluster.nodes) {
       await until(`${node.id} has caught up`, 30_000, async () => (await this.ask(admin, "GET /users", undefined, node)).status === 200);
@@ -148,7 +148,7 @@ async function checkAdminToken(fixture: AuthFixture): Promise<void> {
   await fixture.endWith("admin", [bearer(second)], () => write(TOKEN, 401));
 }
 
-/** Replaces all three nodes with a cluster restored from the backup, with the same keys. Returns what the command printed. */
+/** Replaces the cluster with one that is restored from the backup and uses the same keys. Returns the restore's output. */
 async function restore({ cluster: { nodes, folder, client }, first }: AuthFixture, backup: string): Promise<string> {
   const key = join(folder, "cluster.key");
   copyFileSync(join(first.dataDir, "cluster.key"), key);

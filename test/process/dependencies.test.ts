@@ -1,5 +1,5 @@
-// Kills the leader of three real nodes after an upstream job ends, during the fan-out, and while an alert collects failures. Each dependant
-// must run once, and each failure must be reported once.
+// Kills the leader of a real three-node cluster at three points: after an upstream job ends, during the fan-out, and while an alert is
+// collecting failures. Each dependent job must run once, and each failure must be reported once.
 
 import assert from "node:assert/strict";
 import { createServer } from "node:http";

@@ -1,4 +1,4 @@
-// Runs a job that uses secrets, then searches the cluster's responses, logs and files for leaks. For tests that already have a cluster.
+// A helper for tests that already have a cluster. It runs a job that uses secrets, then searches responses, logs and files for leaks.
 
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
@@ -15,7 +15,7 @@ const HIDDEN = [VALUE, KEY, encodeURIComponent(VALUE), Buffer.from(VALUE).toStri
 
 type SeenRequest = { readonly headers: IncomingHttpHeaders; readonly body: string; readonly verified: readonly boolean[] };
 
-/** Starts a target that fails the first request and accepts the second. Each time, it verifies all fencing tokens seen so far. */
+/** Starts an HTTP target that fails once, then succeeds. On each request, it verifies all fencing tokens seen so far. */
 async function target(t: TestContext, client: Client): Promise<{ readonly url: string; readonly asked: SeenRequest[] }> {
   const asked: SeenRequest[] = [];
   const server = createServer(
@@ -35,7 +35,7 @@ async function target(t: TestContext, client: Client): Promise<{ readonly url: s
   return { url: `http://127.0.0.1:${address.port}/`, asked };
 }
 
-/** Runs a job with secrets that succeeds on its retry. The values must appear only in the job's HTTP requests. */
+/** Runs a job that uses secrets and needs one retry. The secret values must appear only in the job's HTTP requests. */
 export async function useSecrets(t: TestContext, { client, nodes }: RealCluster): Promise<void> {
   const { url, asked } = await target(t, client);
   // Retry, because members only get the cluster key shortly after they connect.

@@ -37,7 +37,7 @@ async function runImport(project: Project, code: number, ...flags: readonly stri
   return ran.stdout + ran.stderr;
 }
 
-/** Updates a job through every version, and checks each time that it equals a newly created one. */
+/** Updates a job to each definition in `versions`, and checks that it equals a new job created from the same definition. */
 async function throughVersions(project: Project, id: string, sync: () => Promise<void>): Promise<void> {
   const { jobs } = project.client;
   const fetchDefinition = async (jobId: string): Promise<object> => ({ ...definitionOf(await jobs.get(jobId)), job_id: id });
@@ -100,7 +100,7 @@ async function chainsAndEveryNode(project: Project): Promise<void> {
   await jobs.submit(everywhere("theirs") as NewJob);
   project.has(yearly("top"), after("below", "top"), everywhere("all"));
   await project.apply(0, "--yes");
-  // Apply must refuse each of these upstream jobs, or it would delete the job "below" and then fail to recreate it.
+  // `pawl apply` must reject these invalid dependencies up front, or it would delete the job "below" and fail to recreate it.
   for (const upstream of ["all", "theirs", "theirs@a"]) {
     project.has(yearly("top"), after("below", upstream), everywhere("all"));
     assert.match(await project.apply(1, "--yes"), /job below: .*nothing was changed/s);

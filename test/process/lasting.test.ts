@@ -1,4 +1,4 @@
-// A node or worker keeps running until it is told to stop: through signals, closed terminals, broken logs and full disks.
+// Tests that a node or worker survives signals, closed terminals, broken logs and full disks, and stops only when told to.
 
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";

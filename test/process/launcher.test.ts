@@ -1,5 +1,5 @@
-// Tests bin/pawl on a Node.js that is too old. Checks its messages, both when installed and in a clone, and that the child process that
-// runs the pinned Node.js exits when the launcher does.
+// Tests the bin/pawl launcher on a Node.js that is too old. Checks the launcher's messages in an installed package and in a git clone. Also
+// checks that its child process, which runs the pinned Node.js, exits when the launcher does.
 
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
@@ -8,7 +8,7 @@ import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { freePorts, processesNaming, root, temporaryFolder, until } from "../support/processes.ts";
 
-/** A preload script that fakes Node.js 20 in the launcher. It skips the launcher's child, which has PAWL_LAUNCHED set. */
+/** A preload script that makes the launcher see Node.js 20. It doesn't affect the launcher's child, where PAWL_LAUNCHED is set. */
 const OLD = `if (!process.env.PAWL_LAUNCHED) {
   Object.defineProperty(process, "versions", { value: { ...process.versions, node: "20.20.2" } });
   Object.defineProperty(process, "version", { value: "v20.20.2" });

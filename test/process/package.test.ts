@@ -1,5 +1,5 @@
-// Tests the output of `npm pack` in an empty project, from the CLI, ES modules, CommonJS and TypeScript. Its dependencies are symlinked
-// from this repository.
+// Installs the output of `npm pack` in an empty project, and uses it from the CLI, ES modules, CommonJS and TypeScript. The package's
+// dependencies are symlinked from this repository.
 
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
@@ -45,7 +45,7 @@ function unexpectedFiles(pawl: string): string[] {
   );
 }
 
-/** Runs a program until its output matches, then signals it. It must exit with 0 and print nothing to stderr. */
+/** Runs a program and sends `signal` once its output matches `wanted`. The program must exit with 0 and leave stderr empty. */
 async function assertRuns(t: TestContext, project: string, args: readonly string[], wanted: RegExp, signal: NodeJS.Signals): Promise<void> {
   const env = { ...process.env, HOME: project, TMPDIR: project };
   const child = spawn(process.execPath, args, { cwd: project, env, stdio: ["ignore", "pipe", "pipe"] });
@@ -100,7 +100,7 @@ test("a clone that was never built builds itself before it is packed", async (t)
 test("`npm install --global .` in a fresh clone installs the clone's packages", async (t) => {
   const [clone, tools] = [temporaryFolder(t), temporaryFolder(t)];
   for (const name of ["bin", "package.json", "package-lock.json"]) cpSync(join(root, name), join(clone, name), { recursive: true });
-  // The test runs the real npm, but stubs the npm that the install calls in turn, which would download packages.
+  // The install uses the real npm, but any nested call to npm gets this stub, so that no packages are downloaded.
   writeFileSync(join(tools, "npm"), '#!/bin/sh\necho "asked for npm $*" >&2; exit 1\n', { mode: 0o755 });
   const script = 'real=$(command -v npm); PATH="$0:$PATH" "$real" install --global --offline .';
   const env = { PATH: process.env["PATH"], HOME: tools, npm_config_prefix: tools };

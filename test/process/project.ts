@@ -17,7 +17,7 @@ export function after(id: string, upstream: string): object {
   return { job_id: id, job_type: "noop", depends_on: [{ job_id: upstream }] };
 }
 
-/** A folder of job files. `pawl apply` uses the folder's name as the name of the apply. */
+/** A folder of job files. `pawl apply` names the set of managed jobs after the folder. */
 export class Project {
   readonly path: string;
   readonly client: Client;
@@ -78,7 +78,7 @@ export class Project {
     return { code: await run(["apply", this.path, ...flags], io, { onSignal: none, onInputEnd: none, exitNow: none }), said };
   }
 
-  /** Installs a fake `git` that reports a single commit, with a hash made from `digit` and a time of `seconds`. */
+  /** Installs a fake `git` that reports a single commit. `digit` determines the commit's hash, and `seconds` is its timestamp. */
   isAt(digit: string, seconds: number): void {
     const bin = this.env["PATH"] as string;
     mkdirSync(bin, { recursive: true });

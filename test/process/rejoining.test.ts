@@ -1,4 +1,4 @@
-// A node that joins a restored cluster may first get the state from before the restore, which has the old cluster's id.
+// Tests joining a restored cluster. The new node may first receive state from before the restore, which has the old cluster's id.
 
 import assert from "node:assert/strict";
 import { readFileSync, rmSync } from "node:fs";

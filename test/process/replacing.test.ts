@@ -65,7 +65,7 @@ async function arrangements(project: Project): Promise<void> {
   assert.match(await project.apply(0, "--dry-run"), /loses: 1 planned skip; any waiting run/);
 }
 
-/** Checks that apply reports the jobs it deleted but couldn't recreate, when a namespace fills up after planning. */
+/** Fills a namespace after `pawl apply` has planned, and checks that jobs which were deleted but not recreated are reported. */
 async function missingJobs(project: Project): Promise<void> {
   const { client } = project;
   project.has(yearly("head"), after("tail", "head"));
@@ -99,7 +99,7 @@ async function skipsOfOneNode(project: Project): Promise<void> {
 
 /**
  * Checks that `pawl apply` flushes its warning before deleting jobs, because output stuck behind a full pipe is lost if the process is
- * killed. It must also call `outliveOutput`, or a closed pipe would make it exit with code 0.
+ * killed. The command must also call `outliveOutput`, or it would exit with code 0 as soon as the pipe closed.
  */
 async function slowReader(project: Project): Promise<void> {
   project.has(yearly("front"), after("back", "front"));

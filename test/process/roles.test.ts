@@ -1,5 +1,5 @@
-// Checks every route against the table below. Each is called anonymously, with each role (granted in one namespace, then in all), and by a
-// user who is viewer in one namespace and admin in another. A route that is missing from the table fails the test.
+// Checks every route against the table below, and fails if a route is missing from it. Each route is called anonymously, with each role in
+// one namespace, with each role in all namespaces, and by a user who is a viewer in one namespace and an admin in another.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,5 +1,5 @@
-// Runs the commands of docs/three-machines.md on empty machines with real systemd, and compares the output with the page. Then checks the
-// page's other promises. The machines and the stubs for ssh, scp and sudo are in test/support/lan.
+// Runs the commands in docs/three-machines.md on fresh machines with real systemd, and checks that the output and the behavior match that
+// page. The machines and the stubs for ssh, scp and sudo are in test/support/lan.
 
 import assert from "node:assert/strict";
 import { copyFileSync, mkdirSync, readFileSync } from "node:fs";
@@ -104,7 +104,7 @@ async function checkLostDisk(lan: Lan): Promise<void> {
 
 async function checkFailover(lan: Lan): Promise<void> {
   const leader = (await statusOf(lan)).leader_id ?? assert.fail("no leader");
-  // Replace the alert from the manual with a new one, because it would delay its second message by five minutes.
+  // The alert from the manual would delay its second message by five minutes, so replace it with a new alert.
   await runOn(lan, ADMIN, "pawl alert rm alert-email && pawl alert add again --on failed --email ops@example.com");
   lan.pullPlug(leader);
   await until("another machine leads", 60_000, async () => {

@@ -1,5 +1,5 @@
-// Tests remote workers with three real nodes. A worker takes work, fails over when its member is killed, and leaves nothing behind however
-// it exits.
+// Tests remote workers with three real nodes. A worker must take work, and fail over when the member that serves it is killed. No matter
+// how the worker exits, it must leave nothing behind.
 
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
@@ -21,7 +21,7 @@ async function checkBadToken(t: TestContext, folder: string, api: string): Promi
   assert.match(stranger.stderr, /this token is unknown, expired or revoked/);
 }
 
-/** Checks that an alert running on a worker can ask the worker's member where a failed run ran and what it printed. */
+/** Checks that an alert running on a worker can fetch a failed run's node and output from the member serving that worker. */
 async function checkAlert(client: Client, api: string): Promise<void> {
   let details: string | undefined;
   const worker = await createWorker({

@@ -44,7 +44,7 @@ const names: Readonly<Record<string, readonly string[]>> = {
   "POST /cluster/members/{member_id}/demote": ["cluster.demote"],
   "GET /openapi.json": ["openapi"],
   ...Object.fromEntries(["events", "live", "activity", "forecast", "metrics", "livez", "readyz"].map((name) => [`GET /${name}`, [name]])),
-  // No method: this is the internal WebSocket of `pawl worker`, and its protocol changes between versions.
+  // This route gets no Python method: it is the internal WebSocket of `pawl worker`, whose protocol changes between versions.
   "GET /workers/connect": [],
   // No methods for OIDC login, because it needs a person with a browser. Programs use tokens.
   "GET /auth/company": [],
@@ -52,7 +52,7 @@ const names: Readonly<Record<string, readonly string[]>> = {
   "POST /auth/company/finish": [],
 };
 
-/** Maps streaming methods to handwritten functions in _streams.py, because the OpenAPI document omits stream items. */
+/** Maps streaming methods to functions in _streams.py, handwritten because the OpenAPI document doesn't describe stream items. */
 const streams: Readonly<Record<string, string>> = { events: "events", live: "live", "executions.follow": "output" };
 const verbs: Readonly<Record<string, string>> = { POST: "create", PUT: "set", DELETE: "remove" };
 /** Parameters that the client sets itself, so they don't become method arguments. */

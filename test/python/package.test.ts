@@ -1,4 +1,4 @@
-// Tests that the Python package installs offline, and that it and the manual's examples pass a strict type check.
+// Tests that the Python package installs offline, and that both the package and the manual's examples pass a strict type check.
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";

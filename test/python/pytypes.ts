@@ -1,4 +1,4 @@
-// Turns the JSON schemas of the OpenAPI document into Python 3.9 types. Each object becomes a TypedDict, and equal shapes share one.
+// Turns the OpenAPI document's JSON schemas into Python 3.9 types, with one TypedDict for each distinct object shape.
 
 import assert from "node:assert/strict";
 
@@ -58,7 +58,7 @@ export class PythonTypes {
     for (const name of Object.keys(components)) this.component(name);
   }
 
-  /** Returns the Python type annotation for a schema. An object type that has no name yet is defined as `name`. */
+  /** Returns the Python type annotation for a schema. If a new object type has to be defined, it is called `name`. */
   of(schema: JsonSchema, name: string): string {
     if (schema.$ref !== undefined) return this.component(schema.$ref.slice(schema.$ref.lastIndexOf("/") + 1));
     if (schema.enum !== undefined) return `Literal[${schema.enum.map(literal).join(", ")}]`;

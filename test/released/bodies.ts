@@ -1,5 +1,5 @@
-// Job bodies that cover every field and schedule kind of version 2, with default and unusual values. definitions.ts records the release's
-// output for them, and fill.ts adds them to the release's data directory.
+// Request bodies for jobs, covering every field and schedule kind of version 2 with both default and unusual values. definitions.ts records
+// what version 2 produces for each body, and fill.ts creates the jobs in a release's data directory.
 
 export type Body = { readonly job_id: string } & Readonly<Record<string, unknown>>;
 type Bodies = Readonly<Record<string, object>>;

@@ -27,7 +27,7 @@ test("responses match released versions, apart from added fields", async (t) => 
   assert.deepEqual(unknown, [], "corrected.ts names calls that there are");
 });
 
-// For routes and functions added after version 1, only the names are recorded. commands.test.ts covers newer commands.
+// Only version 1 needs full coverage here. Newer routes and functions are checked by name, and newer commands in commands.test.ts.
 test("every route, command and client function of version 1 is called", () => {
   const [version] = versions as [Version];
   const calls = Object.keys(recorded(version, "answers") as Answers);

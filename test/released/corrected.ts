@@ -28,7 +28,7 @@ function nowExits(version: number, code: number, why: string, calls: readonly st
   return calls.map((call) => ({ version, call, at: [], now: { code }, why }));
 }
 
-/** Corrections for calls on which two releases disagree. A script that succeeded on either release must still succeed. */
+/** Corrections for calls whose results differ between two releases. A script that succeeded on either must still succeed. */
 const contradictions: readonly Corrected[] = [
   ...nowExits(3, 0, "an empty file was an error, which broke `generate-jobs | pawl job import -` on a day without jobs", [
     "$ pawl job import -",

@@ -1,5 +1,5 @@
-// Records the stored form and the response that version 2 produces for each job body. It calls that release's functions directly, so that a
-// test can compare their output with that of the current functions without starting a node.
+// Records the stored form and the API response that version 2 produces for each job body. This script calls version 2's functions directly,
+// so that a test can compare them with the current functions without starting a node.
 
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";

@@ -78,7 +78,7 @@ async function fillDefinitions(filler: Filler, age: Age): Promise<void> {
   await filler.send("PUT", `/jobs/${age}-merged`, { resources: { cpu: null }, schedule: { jitter: null }, overlap: "cancel_running" });
 }
 
-/** Adds a diamond-shaped chain, and a join of two unrelated jobs. Each join still waits for one of its two upstream jobs. */
+/** Adds two joins: one ends a diamond-shaped chain, and one follows two unrelated jobs. Each is left waiting for one job. */
 async function fillChains(filler: Filler, age: Age): Promise<void> {
   const after = (...names: readonly string[]): object => ({ depends_on: names.map((name) => ({ job_id: `${age}-${name}` })) });
   const joining = returning('echo "$PAWL_UPSTREAM"');
@@ -129,7 +129,7 @@ async function fillOperations(filler: Filler, age: Age): Promise<void> {
   await filler.send("POST", `/operations/${abandoned.operation_id}/cancel`);
 }
 
-/** Leaves a running attempt that has saved a checkpoint, and pauses its queue. The next attempt returns the checkpoint. */
+/** Leaves an attempt running with a saved checkpoint, and pauses its queue. A retry will return that checkpoint as its result. */
 async function fillCheckpoint(filler: Filler, age: Age): Promise<void> {
   await add(filler, age, { saving: { ...now, ...returning('cat "$PAWL_CHECKPOINT" || sleep 600'), queue: `${age}-held` } });
   await filler.see({ [`${age}-saving`]: "running" });

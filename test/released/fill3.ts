@@ -7,7 +7,7 @@ import { later, now, type Filler } from "./filler.ts";
 
 const YEARLY = { schedule: { cron: "0 12 1 1 *" } };
 
-/** Returns the items that `pawl apply` manages under the name `age` ("early" or "late"). */
+/** Returns the items of a set that `pawl apply` manages. `age` ("early" or "late") is the set's name. */
 export function appliedItems(age: Age): readonly object[] {
   const job = (name: string, rest: object): object => ({
     kind: "job",

@@ -24,7 +24,7 @@ export class Filler {
     return response.body as T;
   }
 
-  /** Waits until each job has runs with the given status: "failed" waits for one, and "failed 2" for two. */
+  /** Waits until each job has runs with the given status. For example, "failed" means one failed run, and "failed 2" means two. */
   async see(wanted: Readonly<Record<string, string>>): Promise<void> {
     for (const [id, words] of Object.entries(wanted)) {
       const [status, count = "1"] = words.split(" ");

@@ -21,7 +21,7 @@ export function differences(was: unknown, now: unknown, at: readonly string[] = 
   return names.flatMap((name) => differences(was[name], now[name], [...at, name]));
 }
 
-/** Returns a copy with the value at the path replaced, or removed if `now` is undefined. */
+/** Returns a copy of `response` in which the value at the given path is set to `now`, or removed if `now` is undefined. */
 export function replaceAt(response: unknown, [name, ...rest]: readonly string[], now: unknown): unknown {
   if (name === undefined) return now;
   assert.ok(isObject(response), `test/released/corrected.ts: there is no place ${name}`);

@@ -1,4 +1,4 @@
-// Unpacks a release's data and opens it with a node of any build. The expected results come from running this on the release itself.
+// Unpacks a release's data and opens it with a node of any build. The expected results are recorded with the release's own build.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -46,7 +46,7 @@ export async function openAlone(node: DatedNode): Promise<Opened> {
 
 const laterMs = Date.parse("2041-05-05T06:01:00Z");
 
-/** Opens the data years later. Once all missed runs are handled, returns a snapshot and each job's next run. */
+/** Opens the data with the clock years ahead. Once all missed runs are handled, returns a snapshot and the jobs' next run times. */
 export async function openLater(
   node: DatedNode,
 ): Promise<{ readonly seen: ApiSnapshot; readonly next: Readonly<Record<string, unknown>> }> {

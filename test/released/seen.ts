@@ -33,7 +33,7 @@ export async function takeSnapshot(node: DatedNode): Promise<ApiSnapshot> {
   return { jobs: Object.fromEntries(jobs), executions: Object.fromEntries(executions), cluster: await one("cluster") };
 }
 
-/** Strips what changes with each start: recent timestamps and values derived from them, tokens, log positions and addresses. */
+/** Strips what varies between node startups: tokens, log positions, addresses, and anything based on a recent timestamp. */
 export function stableSnapshot({ jobs, executions, cluster }: ApiSnapshot, startedAtMs: number): ApiSnapshot {
   const isNew = (value: unknown): boolean => {
     const sinceMs = typeof value === "string" && /^\d{4}-\d\d-\d\dT/.test(value) ? Date.parse(value) - startedAtMs : -1;

@@ -1,5 +1,5 @@
-// Checks random cron day fields against a slow reference: each generated term has its own predicate, which is evaluated for every day of
-// forty years. PAWL_SEED picks another seed.
+// Checks random cron day fields against a slow reference implementation, which evaluates each term of a field separately for every day in a
+// forty-year span. PAWL_SEED picks another seed.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,5 +1,5 @@
-// The cron parser from before state version 2: the cron-parser package plus validation. Clusters still store expressions that this parser
-// accepted, and their run times must not change.
+// The cron parser used before state version 2: the cron-parser package plus validation. It is kept as a reference, because clusters still
+// store expressions that it accepted, and the run times of those expressions must not change.
 
 import { CronExpressionParser } from "cron-parser";
 import { noDays } from "../../src/schedule/days.ts";

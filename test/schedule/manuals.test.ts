@@ -6,11 +6,11 @@ import { describe, test } from "node:test";
 import { hashText } from "../../src/base/checksum.ts";
 import { compileSchedule, parseCron } from "../../src/schedule/schedule.ts";
 
-/** The default time after which runs are listed: a Tuesday, in a month that begins on a Sunday. */
+/** By default, runs are listed starting after this time. It falls on a Tuesday, in a month that begins on a Sunday. */
 const AFTER = "2026-03-03 00:00";
 type Row = readonly [expression: string, due: readonly string[], timezone?: string | undefined, after?: string];
 
-/** Tests each row. `due` times are in UTC, and may omit leading parts, such as the year, that match the previous time. */
+/** Tests each row. Times in `due` are UTC. If a time omits leading parts such as the year, they come from the previous time. */
 function check(rows: readonly Row[]): void {
   for (const [expression, due, timezone, after = AFTER] of rows) {
     test(expression, () => {
@@ -54,7 +54,7 @@ describe("crontab(5)", () => {
   checkRefusals([["@reboot", /@reboot/]]);
 });
 
-// A fixed-time job runs once, and if DST skips its time, it runs right after the gap. Wildcard schedules follow the wall clock.
+// A fixed-time job runs once if DST repeats its time, and right after the gap if DST skips it. Wildcards follow the wall clock.
 describe("cron(8), across DST changes", () => {
   const [spring, autumn] = ["2026-03-28 12:00", "2026-10-24 12:00"];
   check([
@@ -107,7 +107,7 @@ describe("Kubernetes, CronJob", () => {
 
 describe("Jenkins, Build periodically help: H is a fixed number for each job", () => {
   const ids = Array.from({ length: 40 }, (_, at) => `job-${at}`);
-  /** Each predicate must hold for any job's runs over `days` days, starting on a Monday. */
+  /** `isRight` gets a job's run times for `days` days, starting on a Monday. It must return true whatever the job's id is. */
   const rows: readonly (readonly [expression: string, days: number, isRight: (times: readonly Date[]) => boolean])[] = [
     ["H/15 * * * *", 1, (times) => times.length === 96 && areApart(times, 15)],
     ["H(0-29)/10 * * * *", 1, (times) => times.length === 72 && times.every((time) => time.getUTCMinutes() < 30)],

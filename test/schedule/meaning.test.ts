@@ -197,7 +197,7 @@ test(`changing a word of an accepted phrase changes the schedule or is refused, 
     fc.constantFrom(" ", ", ", "; "),
     fc.array(fc.nat(59), { minLength: 12, maxLength: 12 }),
   );
-  // Some clauses are invalid on their own, so also pair each clause with every partner clause to make sure that it is tested.
+  // Some clauses are invalid on their own. To test those too, pair every clause with each of `PARTNERS`.
   const pairs = CLAUSES.flatMap((clause) => PARTNERS.map((partner): [string[], string, number[]] => [[partner, clause], ", ", []]));
   const unused = new Set(CLAUSES);
   for (const [clauses, separator, picks] of [...pairs, ...fc.sample(phrases, { seed, numRuns: sized(400, 5_000) })]) {

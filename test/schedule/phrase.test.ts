@@ -253,7 +253,7 @@ test(`the words for any cron expression read back as the same times (seed ${SEED
     const text = scheduleInWords(spec);
     const typed = scheduleSpecOf({ when: text });
     assert.ok(typed.kind === "cron" && typed.timezone === timezone, `${cron}: ${text}`);
-    // Ignore `elapsed`, which only matters at a DST change: a phrase doesn't show whether the cron times were a list or a step.
+    // Ignore `elapsed`, which only matters at DST changes. It depends on whether cron used a list or a step, which phrases don't show.
     const isSame = sameTimes({ ...fieldsOf(typed), elapsed: true }, { ...fieldsOf(spec), elapsed: true });
     assert.ok(isSame, `${cron}: ${text}: ${typed.expression}`);
   }

@@ -1,5 +1,5 @@
-// Compares the legacy and current cron parsers. An expression stored without the `days` marker must keep its times, and the marker is
-// omitted only if older members would parse the expression the same way (H14). PAWL_SEED picks another seed.
+// Compares the legacy and current cron parsers. Both must give the same run times for an expression stored without the `days` marker. Pawl
+// may omit that marker only if older members would parse the expression the same way (H14). PAWL_SEED picks another seed.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -28,8 +28,8 @@ const APPLIERS = 3;
 const FAR_MS = Date.UTC(2300, 0, 1);
 
 /**
- * Picks an apply's next change. For the checker, it stores the apply's id in the job's description, and the version that the apply was
- * planned against in `commit.atMs`.
+ * Picks the next change for a simulated `pawl apply`. Changes carry two values for the checker: a job's description holds the apply's id,
+ * and `commit.atMs` holds the version that the apply was planned against.
  */
 function nextChange({ world }: Simulation, state: State, apply: number): Change {
   if (apply === 0 || world.chance(0.15)) {
@@ -99,7 +99,7 @@ type PreservedState = {
   readonly jobId: string;
   readonly spec: JobSpec;
   readonly arrange?: Change;
-  /** The value that a replacement must preserve. It should never decrease in this simulation. */
+  /** Reads the value that must survive when the job is replaced. The value should never decrease in this simulation. */
   amount(state: State, job: number): number;
 };
 

@@ -1,5 +1,5 @@
-// Simulated HTTP workers that follow docs/http-workers.md, and get killed, go silent or leave. Each request goes to a random member.
-// Requests and responses are dropped, duplicated, delayed and reordered. Every start is reported to the invariant checker.
+// Simulated HTTP workers that follow docs/http-workers.md. They may be killed, go silent or leave. Each request goes to a random member.
+// Messages are dropped, duplicated, delayed and reordered. The invariant checker is told whenever an attempt starts.
 
 import { resultOutcome } from "../../src/jobs/items.ts";
 import { splitWarned } from "../../src/jobs/warnings.ts";

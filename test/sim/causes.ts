@@ -46,9 +46,9 @@ export class Causes {
     this.state = state;
   }
 
-  /** Registers a new job. `isWhole` means that the state records all its changes, which needs version 2. */
+  /** Starts tracking a new job. `isWhole` is true if the job's change history is complete, which requires state version 2. */
   made(key: string, id: string, uid: number, atMs: number): void {
-    // A job that is created, deleted and recreated in one entry reuses its uid. Only the last one can be queried.
+    // A job that is created, deleted and recreated in one entry reuses its uid. Forget the deleted job, which can't be queried.
     for (const [other, tracked] of this.jobs) if (tracked.uid === uid && tracked.id === id) this.jobs.delete(other);
     const expected = [{ atMs: atMs - 1, code: "not_made" } as const];
     this.jobs.set(key, { id, uid, expected, rows: [], isWhole: this.state.version > 1 });
@@ -56,7 +56,7 @@ export class Causes {
 
   expect(key: string, expected: Expected, row?: HistoryRow): void {
     const tracked = this.jobs.get(key);
-    // If a run that fell in a pause is later recorded as missed, the pause is still the cause.
+    // If a run was due during a pause and is later recorded as missed, the expected cause is still the pause.
     const pause = tracked?.expected.findIndex(({ atMs, code }) => code === "paused" && atMs === expected.atMs) ?? -1;
     if (tracked === undefined || (pause >= 0 && expected.code === "missed")) return;
     // If a resumed one-off job is skipped because an earlier run is unfinished, the cause is the skip rather than the pause.
@@ -84,7 +84,7 @@ export class Causes {
     }
   }
 
-  /** Returns undefined if the job has been forgotten, or its id now belongs to another job. */
+  /** Returns the job's view, or undefined if the state no longer knows the job or its id now belongs to another job. */
   private view({ id, uid }: TrackedJob): JobView | undefined {
     const { state } = this;
     const job = findJob(state, id);

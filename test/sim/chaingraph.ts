@@ -27,7 +27,7 @@ export function drawGraph(random: () => number, sizeMax: number, everyMs: number
     const ids = [...graph.keys()];
     const drawn = Array.from({ length: at < 3 ? 1 : pick(random, [1, 2, 2, 3]) }, () => pick(random, ids.slice(-4)));
     const upstreams = [...new Set(at === size - 1 ? [...drawn, ...ids.slice(-2)] : drawn)].map((jobId): UpstreamSpec => {
-      // Never depend on the root's failure: a join that needs it both to succeed and to fail follows a different rule.
+      // Never depend on the root job's failure. A join could then need the root to both succeed and fail, which is a special case.
       const rare = jobId === FIRST_JOB ? (["completion"] as const) : (["completion", "failure"] as const);
       return { jobId, on: random() < 0.8 ? "success" : pick(random, rare) };
     });
@@ -51,7 +51,7 @@ function randomSpec(random: () => number, schedule: WhenSpec): JobSpec {
   return { schedule, class: policy, payload: null, namespace: "default", description: "", labels: {}, paused: false };
 }
 
-/** Creates the graph, then triggers, redrives, pauses and resumes its jobs at any node, until `isOver`. */
+/** Creates the graph's jobs, then sends trigger, redrive, pause and resume requests to random nodes until `isOver` returns true. */
 export function playChain(world: World, nodes: readonly SimNode[], state: State, graph: Graph, isOver: () => boolean): void {
   if (isOver()) return;
   const up = nodes.filter((node) => node.up && node.assembled !== undefined);

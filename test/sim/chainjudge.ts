@@ -38,7 +38,7 @@ export class ChainJudge {
     this.graph = graph;
   }
 
-  /** Called after each entry. `recordOf` returns the history record for an event about an ended, skipped or missed run. */
+  /** Called after each log entry. `recordOf` maps an event to its history record, if the run ended, was skipped or was missed. */
   entry(events: readonly StoredEvent[], recordOf: (event: StoredEvent) => HistoryRow | undefined): void {
     if (events.some(({ type }) => type === "job.submitted")) this.findJobs();
     for (const event of events) {
@@ -108,7 +108,7 @@ export class ChainJudge {
     return { from: job.skippedFrom === 0 ? from : Math.min(from, job.skippedFrom), to };
   }
 
-  /** Returns the root runs that this job is ready for, oldest first. 0 stands for manual runs that follow no root run. */
+  /** Lists the runs of the root job that this job is ready to follow, oldest first. 0 means a manual run started mid-chain. */
   private readyRuns({ inputs, done }: Job): number[] {
     if (inputs.length === 0 || inputs.some(({ unused }) => unused.length === 0)) return [];
     const runs = [0, ...this.firstRuns].filter((run) => inputs.length === 1 || run > done || done === 0);
@@ -133,7 +133,7 @@ export class ChainJudge {
     const bare = isJoin && isDue && end.to !== 0 ? input.unused.filter(({ to }) => to === 0) : [];
     const all = [...input.unused.filter(({ to }) => to !== 0), end].sort((one, other) => one.to - other.to);
     const kept: RunOutcome[] = [];
-    // Go from newest to oldest. Merge an outcome into the next newer one if they share a root run or the list is full.
+    // Going from newest to oldest, merge each outcome into its newer neighbor if both cover the same root run or `kept` is full.
     for (const each of all.toReversed()) {
       const newer = kept[0];
       const isFolded = newer !== undefined && (newer.to === each.to || kept.length === (isJoin ? limits.endsPerDependencyMax : 1));

@@ -1,5 +1,5 @@
-// Checks progress checkpoints (I15): on any node, an attempt starts with a checkpoint at least as new as the last one acknowledged to an
-// earlier attempt.
+// Checks progress checkpoints (I15). Once a checkpoint is acknowledged, every later attempt must start from that checkpoint or a newer one,
+// no matter which node runs the attempt.
 
 import type { StartSeen } from "./face.ts";
 import { demand } from "./oracle.ts";

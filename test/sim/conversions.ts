@@ -68,7 +68,7 @@ export class Conversions {
   private readonly names = new Map<string, string>();
   /** When each node's current uninterrupted session began. */
   private readonly upSinceMs = new Map<string, number>();
-  /** When each node was drained or went down. Runs are tolerated for one more second, as they may already be planned. */
+  /** When each node was drained or went down. The node may get runs for one more second, because they may already be planned. */
   private readonly awaySinceMs = new Map<string, number>();
   private made = 0;
   private tidyRounds = 0;
@@ -81,7 +81,7 @@ export class Conversions {
     const up = nodes.filter(({ up: isUp, assembled }) => isUp && assembled !== undefined);
     const changes = isOver() ? this.tidying() : this.state.version < 4 ? [] : [this.next(world)];
     for (const change of up.length > 0 ? changes : []) world.pick(up).assembled?.replica.submit(change, undefined, 200, () => undefined);
-    // Keep cleaning up for a while, because a drain may still be in flight when the faults stop.
+    // Keep cleaning up for a few more rounds, because a request to drain a node may still be in flight when the faults stop.
     if (!isOver() || changes.length > 0 || this.tidyRounds++ < TIDY_ROUNDS)
       world.at(REQUEST_GAP_MS, () => this.begin(world, nodes, isOver));
   }
@@ -102,7 +102,7 @@ export class Conversions {
     const [jobId, node] = [world.pick(live), world.pick(members)];
     const anyId = world.pick([...this.accounts.keys()].slice(-4));
     const update = (patch: JobPatch): Change => ({ kind: "update", jobId, patch });
-    // Favor converting a job between its first and last run, which would rarely happen by chance.
+    // Prefer to convert a job that has done some but not all of its runs, because random choice would rarely hit that case.
     const { runs, isOneOff } = this.accounts.get(jobId) as Account;
     if (!isOneOff && runs.size === 1 && runs.has(PLAIN) && world.chance(0.7)) return update({ class: { everyNode: true } });
     const halt = { by: "operator", atMs: this.state.clockMs, reason: "" };

@@ -1,4 +1,4 @@
-// Tests that the simulator's disk damage can be detected when the data is opened, because simulations expect nodes to detect it.
+// Tests that the disk damage injected by the simulator is detectable when a node opens its data. Simulations rely on that.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

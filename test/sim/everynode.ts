@@ -57,7 +57,7 @@ export class EveryNode {
   /** The periods in which the recurring job existed and wasn't paused. */
   private readonly active: Span[] = [];
   private readonly names = new Map<string, string>();
-  /** Whether the job table was ever nearly full, in which case a node may have had to wait for its copy. */
+  /** Whether the job table was ever nearly full, which may have delayed creating a node's copy of an every-node job. */
   private wasFull = false;
   /** Whether the current log entry has changed a job. */
   private hasChanged = false;
@@ -163,7 +163,7 @@ export class EveryNode {
     const firstMs = (Math.floor(this.active[0].fromMs / EVERY_MS) + 1) * EVERY_MS;
     for (const [name, { there, records, boots, bootRuns }] of this.machines) {
       for (let dueMs = firstMs; dueMs <= untilMs; dueMs += EVERY_MS) {
-        // Check a member only from its first record on, because it gets its copy late if it was down when the job was created.
+        // Expect no runs before a member's first record: a member that was down when the job was created gets its copy late.
         const isOwed = within(this.active, dueMs) && within(there, dueMs) && (name.startsWith("w") || dueMs >= Math.min(...records));
         demand(!isOwed || records.has(dueMs), "I23", `${name} has no record for ${dueMs}`);
         this.counts.required += Number(isOwed);

@@ -1,4 +1,4 @@
-// Tests how quickly a killed leader is replaced, and that a live one isn't (H24), in simulated clusters with all invariant checks.
+// Tests that a killed leader is replaced quickly and a live leader isn't replaced (H24), in simulations with all invariant checks.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -111,7 +111,7 @@ test("a forwarder that ends while the leader lives costs one election, and the o
 });
 
 // oxfmt-ignore
-/** Disturbances that must not depose the leader, and whether a node has reason to suspect that it exited. */
+/** Disturbances that must not depose the leader. `isSuspected` is true if a node will have reason to think the leader exited. */
 const harmless: readonly (readonly [name: string, isSuspected: boolean, disturb: (cluster: Cluster) => void])[] = [
   ["busy machines whose links break", false, (cluster): void => {
     for (const node of cluster.nodes) node.slow(0.3);

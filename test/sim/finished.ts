@@ -1,4 +1,4 @@
-// I21: every query sees a finished one-off job as ended, even though it hasn't been archived yet.
+// Checks I21: every query reports a finished one-off job as ended, even before the job is archived.
 
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import type { State } from "../../src/jobs/state.ts";

@@ -21,7 +21,7 @@ import { demand } from "./oracle.ts";
 export const ALERT = "watch";
 
 type End = { readonly ordinal: number; readonly how: string };
-/** A dependent job. `usedUpTo` is the history's position when the job was created or last consumed its upstream runs. */
+/** A dependent job. `usedUpTo` is the history position at which it last consumed upstream runs, or else at which it was created. */
 type Follower = { readonly upstreams: readonly UpstreamSpec[]; readonly named: Set<number>; usedUpTo: number; isJoin: boolean };
 
 const failures = new Set(["failed", "unknown"]);

@@ -1,5 +1,5 @@
-// Simulates group mappings and OIDC logins. I29: after every entry, each OIDC user has exactly the grants of their groups. Every replica is
-// compared with the reference, so this also holds after restarts and snapshot installs.
+// Simulates group mappings and OIDC logins, and checks I29: after every entry, each OIDC user has exactly their groups' grants. Every
+// replica is compared with the reference state, so I29 is also checked after restarts and snapshot installs.
 
 import { rowNameOfGroup } from "../../src/jobs/companygroups.ts";
 import type { State } from "../../src/jobs/state.ts";
@@ -11,7 +11,7 @@ import type { World } from "./world.ts";
 const GROUPS = ["data", "ops"] as const;
 const GRANTS = ["admin@*", "admin@reports", "viewer@*"] as const;
 
-/** Returns a random mapping, login or removal, based on possibly stale state. Logins carry grants that Pawl must ignore. */
+/** Returns a random mapping, login or removal. `state` may be stale. Logins include grants, to check that Pawl ignores them. */
 export function groupChange(world: World, state: State | undefined): Change {
   const [grants, person] = [[world.pick(GRANTS)], world.pick(["anna", "ben"])];
   const value: PrincipalFields = world.chance(0.6)

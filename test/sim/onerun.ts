@@ -1,4 +1,4 @@
-// Sends skip, trigger, pause and redrive requests for two jobs to random nodes of a simulated cluster, and checks:
+// Sends requests to random nodes of a simulated cluster to skip, trigger, pause and redrive two jobs. Checks two invariants:
 // I25: a run is recorded as "skipped on request" if and only if the log has a skip for it. That record is never merged with others.
 // I26: a job with an after-end schedule has no due time while it has a live run. At all other times, it is due exactly one interval after
 // its timer last restarted.
@@ -48,7 +48,7 @@ export class OneRun {
   /** The number of runs that were skipped on request. */
   skipped = 0;
   private readonly state: State;
-  /** The times that the fixed-interval job was set to skip, before the latest entry was applied. */
+  /** The fixed-interval job's pending skips (as scheduled times), as they were before the latest entry was applied. */
   private standing: readonly number[] = [];
   private dueMs = 0;
 
@@ -96,7 +96,7 @@ export class OneRun {
     this.standing = state.skips.of(job).map(({ atMs }) => atMs);
   }
 
-  /** Checks a record against the skips from earlier entries. Its own entry can only add or undo skips for future times. */
+  /** Checks a history record against the skips requested in earlier entries. The current entry can only affect future skips. */
   private checkRecord({ scheduledAtMs: fromMs, rangeToMs: toMs, ending, note }: HistoryRow): void {
     const isRequested = this.standing.some((atMs) => atMs >= fromMs && atMs <= toMs);
     const isSkip = ending === SKIPPED && isSkipNote(note) && fromMs === toMs;
@@ -110,7 +110,7 @@ export class OneRun {
     const [dueMs, before] = [jobs.dueAtMs[job] as number, this.dueMs];
     this.dueMs = dueMs;
     const message = `${AFTER_END} is due at ${dueMs}, at ${clockMs} with ${jobs.liveCount[job]} live; before it was ${before}`;
-    // A redrive keeps an overdue scheduled time, because that time still needs a history record.
+    // An overdue time may remain set after a redrive, because the run that was due then still needs a history record.
     const isOwed = dueMs === before && dueMs !== 0 && dueMs <= clockMs;
     if (!jobs.enabled(job) || jobs.liveCount[job] !== 0) return demand(dueMs === 0 || isOwed, "I26", message);
     const hasRecord = records.some((record) => record.job === job);

@@ -1,5 +1,5 @@
-// Checks limits by recounting the rows (I10, I12). No start exceeds a job, key, queue or rate limit, nothing starts while paused or on a
-// drained node, and the state's counters match its rows after every entry.
+// Checks limits by recounting the rows (I10, I12). Starting a run never exceeds a job, key, queue or rate limit. Nothing starts during a
+// pause or on a drained node. After every entry, the state's counters match its rows.
 
 import { ownMax } from "../../src/definition/spec.ts";
 import { ignoring, type State } from "../../src/jobs/state.ts";

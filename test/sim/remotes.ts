@@ -1,6 +1,6 @@
-// Simulated remote workers: the real `Attachment` and `MemberConnection` on a fake process, clock and connection. They are randomly killed,
-// paused, cut off, stopped cleanly and restarted, sometimes while another process still has their name. Every start is reported to the
-// invariant checker.
+// Simulated remote workers: the real `Attachment` and `MemberConnection` on a fake process, clock and connection. The workers are randomly
+// killed, paused, cut off, stopped cleanly and restarted. A new process sometimes starts while the old one is still using the worker's
+// name. The invariant checker is told whenever an attempt starts.
 
 import { limits } from "../../src/limits.ts";
 import { Attachment } from "../../src/worker/remote/attachment.ts";
@@ -191,7 +191,7 @@ export class Remotes {
     const bootId = `${name}-${this.boots.get(name) ?? 0}`;
     const worker = new SimWorker(name, bootId, this.around, (connection) => void this.connections.set(connection.id, connection));
     this.workers.push(worker);
-    // A worker that is slow to shut down may be replaced after the faults end, so tell its replacement the current members.
+    // Give the new worker the current members' addresses if the faults have ended, which can happen during a slow shutdown.
     if (!this.around.storming) worker.findMembers();
   }
 

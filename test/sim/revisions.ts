@@ -1,4 +1,4 @@
-// I30: each stored revision matches the job as it was then, and exactly the right number of revisions is kept (H23e).
+// Checks I30: each stored revision matches the job's definition at that revision, and the right number of revisions is kept (H23e).
 
 import { storedRevisions, specOfRevision } from "../../src/api/revisions/history.ts";
 import { specText } from "../../src/definition/stored.ts";

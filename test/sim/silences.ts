@@ -1,5 +1,5 @@
-// Checks that when a worker becomes unreachable, attempts that it never received are reassigned quickly, while its running attempts get
-// more time (H6m). Only attempts sent by the current leader are checked, since a leader can't know whether its predecessor's arrived.
+// Checks that when a worker becomes unreachable, its undelivered attempts are reassigned quickly, while its running attempts get more time
+// (H6m). Attempts sent by an earlier leader aren't checked, because the current leader can't know whether they were delivered.
 
 import { limits } from "../../src/limits.ts";
 import { demand } from "./oracle.ts";
@@ -28,7 +28,7 @@ export class Silences {
   private readonly away: () => readonly UnreachableWorker[];
   private leader = "";
   private sinceMs = 0;
-  /** The newest fencing token as of `SETTLED_MS` after the last election. The current leader issued all higher tokens. */
+  /** All fencing tokens above this one were issued by the current leader. It is sampled `SETTLED_MS` after each election. */
   private firstToken = Number.POSITIVE_INFINITY;
 
   constructor(around: Context, away: () => readonly UnreachableWorker[]) {

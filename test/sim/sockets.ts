@@ -15,7 +15,7 @@ export type Exit = "killed" | "killed behind a proxy" | "vanished";
 export type DialFailure = "ECONNREFUSED" | "ECONNRESET" | "ETIMEDOUT" | "EHOSTUNREACH";
 
 type Connection = { readonly from: Endpoint; readonly to: Endpoint };
-/** The last frame received from a leader, and whether there has been evidence of its exit since. */
+/** When a node last heard from its leader. `isDoubted` is true if the node has since seen evidence that the leader exited. */
 type LeaderContact = { readonly raft: Raft; readonly leader: string; readonly term: number; readonly atMs: number; isDoubted: boolean };
 
 /** A node's process and its knowledge of each peer, keyed by peer id. */

@@ -1,4 +1,4 @@
-// Checks I14 from the reference audit log: no node applies a change made with a revoked token, and every change is audited.
+// Checks I14 using the reference state's audit log: no node applies a change made with a revoked token, and every change is audited.
 
 import { utf8Text } from "../../src/base/bytes.ts";
 import type { State } from "../../src/jobs/state.ts";

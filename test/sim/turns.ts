@@ -1,5 +1,5 @@
-// Checks the limit on how many later runs may overtake a waiting run (I18, docs/sharing.md). The limit protects the oldest run that is
-// waiting only for a concurrency key, or for capacity on the one node that can run it.
+// Checks the limit on how many later runs may overtake a waiting run (I18, docs/sharing.md). The limit protects the oldest run that lacks
+// nothing but a concurrency key, or nothing but capacity on its only eligible node.
 
 import { hasRoom, isFull, runsMost, sharedObstacle } from "../../src/jobs/apply/admission.ts";
 import type { State } from "../../src/jobs/state.ts";
@@ -14,7 +14,7 @@ import { demand } from "./oracle.ts";
 export type Waiter = { readonly name: string; readonly sinceMs: number; readonly shared: ShardClass };
 type Oldest = Waiter & { readonly firstAtMs: number; overtakes: number };
 
-/** A grace period, because the leader checks claims only ten times a second, and runs already proposed still start. */
+/** A grace period for overtaking: the leader checks reservations only every 100 ms, and can't withdraw runs it has proposed. */
 const SLACK_MS = 1_500;
 const IN_FLIGHT_MAX = 4;
 
@@ -50,7 +50,7 @@ export class Turns {
     this.state = state;
   }
 
-  /** Resets the counts on failover, because claims exist only in the leader's memory. */
+  /** Resets the overtake counts on failover, because reservations for waiting runs exist only in the leader's memory. */
   forget(): void {
     this.oldest.clear();
   }

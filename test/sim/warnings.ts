@@ -1,5 +1,5 @@
 // Checks I27: despite resends and failovers, a completed run has a warning if and only if its last attempt warned, and an attempt that gave
-// up is never retried. Whether an attempt warns or gives up is derived from its fencing token, to leave the random sequence unchanged.
+// up is never retried. An attempt's fencing token decides whether it warns or gives up, so that no random numbers are consumed.
 
 import type { HistoryRow } from "../../src/jobs/history.ts";
 import { lastErrorOf } from "../../src/jobs/apply/messages.ts";
@@ -23,7 +23,7 @@ export function judged(token: number, outcome: number, text: string): readonly [
 }
 
 export class Warnings {
-  /** The first fencing token for which warnings are required. Before state version 3, the leader drops them. */
+  /** Warnings must be recorded from this fencing token on. Earlier ones may be lost, as leaders drop them before state version 3. */
   private sureFromToken = Number.POSITIVE_INFINITY;
   private announced = 0;
 

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DirectorySync } from "../../src/storage/disk/directorysync.ts";
 
-/** Returns whether each write synced the directory, given the directory timestamp that each write saw. */
+/** Simulates one write for each directory timestamp in `seen`, and returns whether each write synced the directory. */
 function synced(openedAt: bigint, seen: readonly bigint[]): boolean[] {
   const sync = new DirectorySync(openedAt);
   return seen.map((changedNs) => {

@@ -34,7 +34,7 @@ const valueOf = (bytes: number, at: number): Uint8Array => new Uint8Array(bytes)
 const put = (kv: Kv, key: string, value: Uint8Array): Promise<void> => finished((done) => kv.write([{ put: key, value }], done));
 const fileOf = (name: string): string => join(root, name, readdirSync(join(root, name)).find((file) => file.endsWith(".log")) ?? "");
 
-/** Truncates the file to see whether reads depend on it. An open database would still read from memory. */
+/** Truncates the write-ahead file to see whether reads depend on it. A database that is still open reads from memory instead. */
 function readsFromFile(kv: Kv, key: string): boolean {
   truncateSync(fileOf("db"), 0);
   return kv.get(key) === undefined;

@@ -2,7 +2,7 @@
 
 import { availableParallelism, loadavg } from "node:os";
 
-/** Returns `idleMs` times (1 + load per core). Call it again while waiting, because the load changes. */
+/** Scales the timeout `idleMs` by (1 + load per core). The load changes, so call this repeatedly during a long wait. */
 export function underLoad(idleMs: number): number {
   const [lastMinute = 0] = loadavg();
   return Math.ceil(idleMs * (1 + lastMinute / availableParallelism()));

@@ -14,7 +14,7 @@ export function installed(program: string): Requirement {
   return { name: program, isMet: spawnSync("/bin/sh", ["-c", 'command -v "$0"', program]).status === 0 };
 }
 
-/** Returns a requirement that is met if `obstacle`, a description of what this machine lacks, is undefined. */
+/** Returns a requirement that is met if `obstacle` is undefined. Otherwise, `obstacle` says what this machine lacks. */
 export function noObstacle(obstacle: string | undefined): Requirement {
   return { name: `another machine (${obstacle})`, isMet: obstacle === undefined };
 }

@@ -1,4 +1,4 @@
-// Tests the `jobs` function of `simulate`: which time it sees, and that it can't hang the test.
+// Tests the `jobs` callback of `simulate`: what the clock shows inside the callback, and that the callback can't hang a test.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

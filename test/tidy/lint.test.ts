@@ -15,7 +15,7 @@ const ORIGINAL_SHA256 = "51ed4a6c18cd5816ef3aabc3ec3ffc329d603d36e032b9d76ed95dc
 
 type Entry = { readonly from: string; readonly now: string | undefined };
 
-/** Parses the exempt list. An entry is "/PATH", "# from PATH" followed by "/PATH" for a moved file, or "# gone: PATH". */
+/** Parses the list of exempt files. Each entry is "/PATH" or "# gone: PATH". A moved file has "# from PATH" above its entry. */
 function entriesOf(text: string): Entry[] {
   const found: Entry[] = [];
   let from: string | undefined;

@@ -1,4 +1,4 @@
-// Tests the wording of alert messages, and that they are escaped wherever a payload has a placeholder.
+// Tests the wording of alert messages, and that a message is escaped when it replaces a placeholder in a payload.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,5 +1,5 @@
-// Checks alert requests against the fields, types and length limits that each service documents. A local server stands in for all the
-// services and rejects anything else.
+// Checks alert requests against each service's documented fields, types and length limits. A local server stands in for all the services
+// and rejects any request that doesn't conform.
 
 import assert from "node:assert/strict";
 import http from "node:http";

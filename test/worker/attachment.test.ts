@@ -1,4 +1,4 @@
-// Tests the worker's side of an attachment: its hello, which attempts it starts and keeps, and when it disconnects from a member.
+// Tests a worker's side of its connection to a member: the hello message, which attempts it starts and keeps, and when it disconnects.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -30,7 +30,7 @@ function tempFolder(): string {
   return folder;
 }
 
-/** Real randomness gives each data directory its own owner id. The fake clock makes engine calls take no time, even under load. */
+/** Real randomness gives each data directory a unique owner id. The clock is fake, so machine load cannot skew timings. */
 class RandomSystem extends ProcessSystem {
   override monotonicMs(): number {
     return this.now;

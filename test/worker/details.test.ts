@@ -139,7 +139,7 @@ type Cluster = {
   readonly includesOutput?: boolean;
 };
 
-/** Fetches the details of run x-1 for alert run x-9, on member "a". Returns the details, then the members queried. */
+/** Has alert run x-9 on member "a" fetch the details of run x-1. Returns the details, followed by the members that were asked. */
 async function fetchDetails({ ranOn = "b", job = {}, kept = {}, includesOutput = true }: Cluster): Promise<[FailedRun?, ...string[]]> {
   const { namespace = "ops", createdAtMs = 0 } = job;
   const queried: string[] = [];

@@ -1,4 +1,4 @@
-// Tests how DNS lookups queue when some are slow (N1 to N3), and that the helper process resolves names like the system.
+// Tests how DNS lookups are queued when some are slow (N1 to N3), and that the helper process agrees with the system resolver.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -11,7 +11,7 @@ import { TestSystem } from "./fixtures.ts";
 const OWN_MAX = 2;
 const found: LookupAddress[] = [{ address: "127.0.0.1", family: 4 }];
 
-/** Fake lookups that the test completes, either in this process (`here`) or in helper processes (`apart`). */
+/** Fakes DNS lookups, which the test completes by hand. `here` is for in-process lookups, and `apart` for helper processes. */
 class Fixture {
   readonly system = new TestSystem();
   readonly here = new Map<string, ResolveCallback>();

@@ -74,7 +74,7 @@ test("expired output is removed from memory and disk, even without further write
 
 test("order and expiry survive a restart, even for output read back into memory", async (t) => {
   const first = nodeIn(t);
-  // Writing x-0 first makes the later output of x-1 land in a lower-numbered file than its earlier output.
+  // Write x-0 first, so that x-1's second write goes to a lower-numbered file than its first write.
   await first.write("x-0", "other", 1.5 * HOUR);
   await first.write("x-1", "early ", HOUR);
   await first.pass(HOUR / 2);

@@ -1,4 +1,5 @@
-// Tests that every log line about a run has `jobId` and `executionId`. plugin.test.ts and outlive.test.ts cover orphaned commands.
+// Tests that every log line about a run has `jobId` and `executionId`. Lines about orphaned commands are tested in plugin.test.ts and
+// outlive.test.ts instead.
 
 import assert from "node:assert/strict";
 import { readFileSync, readdirSync } from "node:fs";

@@ -1,5 +1,5 @@
 // Tests that a command's processes are all gone when its attempt ends (S2, S3), or when the node restarts after kill -9 (H6h). Uses real
-// processes that escape their group, session and parent. Runs without cgroups, and also with them where available.
+// processes that escape their group, session and parent. The tests run without cgroups, and again with cgroups if available.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";

@@ -26,7 +26,7 @@ test("containers are polled in turn, and a slow engine is polled less often", as
     system.advance(500);
     await settled();
   }
-  // The poll at 10000 was scheduled before "b" was added. Polling "b" takes one second, which causes a ten-second pause.
+  // Adding "b" doesn't move the poll already scheduled for 10000. Polling "b" takes 1 s, so the timer then backs off for 10 s.
   assert.deepEqual(polls, ["a 5000", "a 10000", "b 12500", "a 23500"]);
   rounds.remove(a);
   rounds.remove(b);

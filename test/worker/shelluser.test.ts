@@ -17,7 +17,7 @@ import { commandContext, journalIn } from "./shellparts.ts";
 
 type CommandResult = { readonly outcome: RunOutcome; readonly stdout: string; readonly stderr: string };
 
-/** Returns a function that runs commands as `nobody` with a fake data directory, or undefined if not run as root on Linux. */
+/** Returns a function that runs commands as `nobody` with a fake data directory. Returns undefined unless run as root on Linux. */
 function asNobody(t: TestContext): ((payload: object, more?: Partial<RunContext>) => Promise<CommandResult>) | undefined {
   if (!requires(t, linux, rootUser)) return undefined;
   const data = fs.mkdtempSync(path.join(os.tmpdir(), "pawl-shelluser-"));

@@ -1,4 +1,4 @@
-// Tests that a worker's output survives a switch of members, and that its buffer is bounded while it is disconnected.
+// Tests that no output is lost when a worker switches to another member, and that a disconnected worker's buffer is bounded.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

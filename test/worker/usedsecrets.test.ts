@@ -1,4 +1,4 @@
-// Tests that an attempt gets the secrets it refers to, that the error names any missing secret, and that outcomes never reveal secrets.
+// Tests that an attempt gets the secrets it refers to, that a missing secret is reported by name, and that outcomes never leak secrets.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -99,7 +99,7 @@ class RequestGuard {
     if ((site !== undefined || origin !== undefined) && (caller.isBrowser || isChange)) {
       refuseCrossSite({ site: [site].flat()[0], origin, host: request.host });
     }
-    // A node that is behind may have missed a logout, so it must catch up first. The leader rechecks only permissions.
+    // Require this node to be caught up, or it could miss a logout. The leader rechecks permissions, but not logins.
     if (isChange && caller.login !== undefined) this.callers.needCaughtUp();
     this.rates.take(caller);
     const owner = this.callers.people.of(caller.number)?.owner;
@@ -126,7 +126,7 @@ class RequestGuard {
   }
 }
 
-/** Wraps a route so its errors don't reveal what exists to a caller who was admitted only for an Idempotency-Key (D2). */
+/** Hides a route's error details from callers who lack permission and were admitted only to retry an Idempotency-Key (D2). */
 export function discreet(route: Route): Route {
   if (route.audit !== "command" || route.reach !== "cluster") return route;
   const handle: Route["handle"] = async (call) => {

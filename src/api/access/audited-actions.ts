@@ -1,6 +1,6 @@
-// Writes an audit record before membership, leadership, clock and backup actions, which, unlike log commands, aren't audited otherwise.
-// (R1) If an older member doesn't support audit records, the action runs without one.
-// (R2) An admin may need a backup because quorum is lost, so the backup doesn't wait for a quorum. The node logs it locally instead.
+// Writes an audit record before each membership, leadership, clock or backup action. Only log commands are audited automatically.
+// (R1) If an older member doesn't support audit records, the action runs without a record.
+// (R2) An admin may need a backup when quorum is lost. If the audit write fails, the backup proceeds and is logged locally.
 
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";

@@ -100,7 +100,7 @@ export class Callers {
     return this.adminPositionOf(token) >= 0;
   }
 
-  /** Starts a browser session with the credential's identity, expiring no later. Returns undefined for an invalid credential. */
+  /** Starts a browser session for the credential's owner, or returns undefined. The session can't outlive the credential. */
   sessionFrom(credential: Credential): NamedSession | undefined {
     const caller = this.find(credential);
     if (caller === undefined) return undefined;

@@ -20,7 +20,7 @@ export class BackOff {
     this.system = system;
   }
 
-  /** Counts a login attempt, or throws during backoff. Returns a callback for success. Unguessable codes need no `name`. */
+  /** Counts an attempt as failed until the returned function is called. Throws during backoff. Omit `name` for unguessable codes. */
   begin(name: string | undefined, address: string): () => void {
     const from = networkOf(address);
     const nameKey = name === undefined ? undefined : `${from} ${name}`;

@@ -1,5 +1,5 @@
-// Picks the default namespace for new jobs, and authorizes each line of a batch, because the core would reject the whole batch for one
-// forbidden line. Single jobs are authorized by the core.
+// Picks the default namespace for new jobs, and authorizes each line of a batch. Single jobs are left for the core to authorize, but the
+// core would reject a whole batch for one forbidden line.
 
 import { PawlError } from "../../base/errors.ts";
 import { runsPrograms, type Permission } from "../../jobs/access.ts";
@@ -17,7 +17,7 @@ export function placed<Body extends { readonly namespace?: string | undefined }>
   return namespace === DEFAULT ? body : { ...body, namespace };
 }
 
-/** Returns the only namespace where the caller has this permission, or `default`. Throws "unprocessable" if ambiguous. */
+/** Picks `default` if the caller has the permission there, or else their only permitted namespace. Throws if there are several. */
 export function defaultNamespace({ rights }: RightsHolder, permission: Permission): string {
   const where = rights.where(permission);
   if (where === undefined || where.has(DEFAULT)) return DEFAULT;
@@ -27,14 +27,14 @@ export function defaultNamespace({ rights }: RightsHolder, permission: Permissio
   throw new PawlError("unprocessable", `${field}: is required; choose one of ${[only, ...others].join(", ")}`, { field });
 }
 
-/** An alert without a namespace filter covers all namespaces, or only its own if the caller can't read them all. */
+/** Limits an alert with no namespace filter to the alert's own namespace, unless the caller can read all namespaces. */
 export function scoped<Spec extends Pick<JobPatch, "schedule">>(spec: Spec, namespace: string, { rights }: RightsHolder): Spec {
   const { schedule } = spec;
   if (schedule?.kind !== "alert" || schedule.match.namespace !== undefined || rights.may("jobs:read", "*")) return spec;
   return { ...spec, schedule: { ...schedule, match: { ...schedule.match, namespace } } };
 }
 
-/** Throws if an alert would lose the filter for its own namespace. An admin's apply could otherwise widen it to all teams. */
+/** Throws if an alert would lose the filter for its own namespace, so an admin's `pawl apply` can't widen it to all teams. */
 export function checkNotWidened(own: string, covered: string | undefined, wanted: string | undefined): void {
   if (covered !== own || wanted !== undefined) return;
   const field = "alert.match.namespace";

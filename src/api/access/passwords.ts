@@ -30,7 +30,7 @@ export class Passwords {
   private readonly workers = new Map<HashPriority, Worker>();
   private readonly waiting = new Map<number, PendingHash>();
   private lastId = 0;
-  /** Requests moved to higher priority after waiting too long. Each stays here until the idle-priority thread reaches it. */
+  /** Requests that waited too long and were resent at higher priority, but are still queued on the idle-priority thread. */
   private readonly starved = new Set<number>();
   private readonly system: Pick<System, "after">;
 

@@ -31,7 +31,7 @@ const GUESSES_MIN = 1e6;
 if (process.platform === "linux") setPriority(0, NICE);
 if (process.platform === "linux" && (workerData as HashPriority) === "left_over") setIdlePriority();
 
-/** With SCHED_IDLE, unlike a high nice value, other threads preempt this one at once. Node.js has no API for it, so use chrt. */
+/** Sets SCHED_IDLE through chrt, since Node has no API for it. Unlike nice, it makes this thread yield the CPU immediately. */
 function setIdlePriority(): void {
   const thread = readlinkSync("/proc/thread-self").split("/").at(-1) ?? "";
   try {

@@ -12,7 +12,7 @@ export type KnownPrincipal = {
   readonly scope: string;
 };
 
-/** Grants for a personal token with all of its owner's rights. A token's grants are always intersected with its owner's. */
+/** The grants of a token that inherits all its owner's rights. "admin@*" is safe, since a token can't exceed those rights. */
 export const INHERIT_ALL: readonly string[] = ["admin@*"];
 
 export function grantsOf({ row, owner }: Pick<KnownPrincipal, "row" | "owner">): readonly string[] {

@@ -7,7 +7,7 @@ import { HttpRefusal, problems } from "../problem.ts";
 import type { Credential, Requester } from "./authentication.ts";
 import { HOUR_MS } from "../../base/duration.ts";
 
-/** A used code is kept for an hour without its credential, so it still counts toward the hourly limit. */
+/** When a code is used, its credential is cleared. The entry stays for an hour, so it still counts toward the hourly limit. */
 type Code = { readonly maker: string; readonly madeAtMs: number; readonly expiresAtMs: number; credential: Credential | undefined };
 
 export class SignInCodes {

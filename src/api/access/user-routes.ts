@@ -138,7 +138,7 @@ function withRate(fields: PrincipalFields, rate: number | null | undefined): Pri
   return rate === undefined ? fields : { ...fields, rate: rate ?? undefined };
 }
 
-/** If the Idempotency-Key was used before, the original code still applies and can't be shown again, so `code` is null. */
+/** Responds with a null `code` if the Idempotency-Key is reused, since the original code is in effect but can't be recovered. */
 function presentCode({ people }: PrincipalRows, name: string, code: string, hash: string): Json {
   const stored = people.named(name)?.code;
   return { name, code: stored?.hash === hash ? code : null, expires_at: formatInstant(stored?.expiresAtMs ?? 0) };
@@ -165,7 +165,7 @@ export function canSee(caller: Requester, row: Principal): boolean {
   return caller.rights.may("access:admin", "*") || visibleGrants(caller, row).length > 0;
 }
 
-/** Rejects tokens, which are looked up by the same names as users but have no password. */
+/** Throws if the row is a token. A lookup by name can find either a user or a token, but only users have passwords. */
 function requireUser(row: Principal): Principal {
   if (row.kind === "user") return row;
   throw unknownName(row.name);

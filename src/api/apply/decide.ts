@@ -76,7 +76,7 @@ function tiesOf(current: JobSpec, job: ManagedJobState): Partial<PlannedItem> {
   return { ...after, ...(followers > 0 && { followers }), ...freedBy(current, job) };
 }
 
-/** Builds the change that deletes an item, or sets a non-job item. A deleted job's active runs are left to finish. */
+/** Builds the change that deletes a job, or that sets or deletes any other item. A deleted job's active runs may finish. */
 function changeTo({ kind, name }: ApplyItem, text: string | undefined): StepChange {
   if (kind === "job") return { kind: "cancel", jobId: name, running: "leave" };
   const value = text === undefined ? undefined : (JSON.parse(text) as object);
@@ -116,7 +116,7 @@ function decideJob(input: ItemCase, wanted: WantedItem, spec: JobSpec): ItemDeci
   const reason = job.hasEnded && !hasRun ? "it has finished, and its schedule changed" : whyReplaced(current, spec, changes, job);
   const isReplaced = reason !== undefined || item.replace === true;
   if ((isRetimed || isReplaced) && isTimed(spec.schedule)) checkFuture(spec.schedule, item.name, nowMs);
-  // An every-node job counts runs per node, and a copy that has reached the limit simply finishes.
+  // Skip the run limit check when rescheduling an every-node job: each copy counts its own runs, and finishes at the limit.
   const isCounted = isReplaced || (isRetimed && spec.class.everyNode !== true);
   checkStorable(spec, wanted.text, isCounted ? (job.arranged?.runCount ?? 0) : 0);
   const paused = wanted.paused ?? (applied?.paused === true ? false : job.isPaused);
@@ -141,7 +141,7 @@ function decideJob(input: ItemCase, wanted: WantedItem, spec: JobSpec): ItemDeci
   return { plan, namespace: spec.namespace, changes: paused ? [...toggle, ...update] : [...update, ...toggle], row: "write" };
 }
 
-/** Rejects an implicit namespace change. The default varies by caller, so an admin's apply could otherwise move a team's jobs. */
+/** Rejects an implicit namespace change. The default namespace varies by caller, so an admin could move jobs by accident. */
 function checkNamespace({ definition }: ApplyItem, { namespace }: JobSpec, wanted: JobSpec): void {
   if (namespace === wanted.namespace || (definition as FieldValues)["namespace"] !== undefined) return;
   const hint = `write \`namespace: ${namespace}\` to keep it there, or \`namespace: ${wanted.namespace}\` to move it`;

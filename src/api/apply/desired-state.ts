@@ -25,7 +25,7 @@ import { bodyCheck } from "../validation.ts";
 export type WantedItem = {
   readonly text: string;
   readonly spec?: JobSpec | undefined;
-  /** Undefined unless the definition sets it, so a manually paused job stays paused. */
+  /** Undefined if the definition omits `paused`, so that applying it doesn't resume a manually paused job. */
   readonly paused?: boolean | undefined;
 };
 
@@ -77,7 +77,7 @@ export function parseSpec(text: string): JobSpec {
   return specFrom(utf8Bytes(text));
 }
 
-/** Returns the API fields that trigger the job. Upstream jobs are sorted, because their order doesn't matter. */
+/** Returns the API fields that say when the job runs. Sorts the upstream jobs, so reordering them isn't seen as a change. */
 function whenFields({ schedule }: JobSpec): FieldValues {
   if (schedule.kind === "at") return { schedule_time: formatInstant(schedule.atMs) };
   if (schedule.kind !== "after") return {};

@@ -1,4 +1,4 @@
-// Plan details for creating, replacing or removing a job: predictable errors, state that is lost, and the capacity needed.
+// Predicts the effects of creating, replacing or removing a job: the errors, the state that is lost, and the capacity needed.
 
 import { utf8Bytes } from "../../base/bytes.ts";
 import { PawlError } from "../../base/errors.ts";
@@ -7,7 +7,7 @@ import { isTimed, type JobSpec } from "../../definition/spec.ts";
 import { whyTooLargeToCopy } from "../../jobs/everynode.ts";
 import type { ManagedJobState } from "../../jobs/managed.ts";
 
-/** `text` is `spec` in stored form. `runCount` is the run count of the job being updated or replaced. */
+/** Throws if `text` (the stored spec) is too large for an every-node job, or if `runCount` has reached max_executions. */
 export function checkStorable(spec: JobSpec, text: string, runCount: number): void {
   const tooLarge = spec.class.everyNode === true ? whyTooLargeToCopy(utf8Bytes(text).length) : undefined;
   if (tooLarge !== undefined) throw new PawlError("unprocessable", tooLarge, { field: "every_node" });
@@ -62,7 +62,7 @@ export function freedBy(current: JobSpec, { arranged }: ManagedJobState): Pick<P
   return arranged === undefined ? {} : { frees: capacityUse(current, arranged.rowCount) };
 }
 
-/** Counts the rows for a job and its per-node copies. If the job eventually finishes, its copies can take turns in one row. */
+/** Counts the rows needed by a job and its per-node copies. Copies that eventually finish can reuse one row in turn. */
 export function rowsNeeded(spec: JobSpec, copies: number): number {
   const ends = spec.schedule.kind === "at" || runsMaxOf(spec) !== undefined;
   return 1 + (spec.class.everyNode === true ? Math.max(1, ends ? 1 : copies) : 0);

@@ -150,7 +150,7 @@ function hiddenError({ kind }: ApplyItem): PawlError {
 
 /** Only the first read must be linearizable, because later reads on this node are at least as fresh. */
 async function lookUpItems({ backend, caller, set }: ApplyContext, readable: readonly ReadItem<ApplyItem>[]): Promise<ItemLookup[]> {
-  // Don't match on the definition text if the job should be paused, because a bulk resume leaves that text unchanged.
+  // Force a full comparison if the job should be paused, because a bulk resume doesn't change the definition text.
   const items = readable.map(({ item: { kind, name, replace }, wanted }) => {
     return { kind, id: name, text: replace === true || wanted === undefined || wanted.paused === true ? "" : wanted.text };
   });
@@ -211,7 +211,7 @@ function resultOf(examined: Examined<ApplyItem>, caller: Requester): PlanResult 
   return { at, plan };
 }
 
-/** The leader authorizes each step. Checking early keeps an apply from stopping partway, especially in mid-replacement. */
+/** Checks permissions up front, so the leader won't reject a step partway through an apply, especially during a replacement. */
 function checkAllowed({ item: { kind }, wanted, decision: { plan, namespace, changes } }: Decided<ApplyItem>, caller: Requester): void {
   need(caller, kind === "job" ? "jobs:write" : kind === "namespace" ? "access:admin" : "settings:write", namespace);
   if (wanted?.spec === undefined) return;

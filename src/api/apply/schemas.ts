@@ -8,7 +8,7 @@ import { closed, count, input, text } from "../schema-parts.ts";
 
 /** What a cluster can do once all its members are upgraded. */
 export const applyFeatures = ["atomic_replace", "commit_details"] as const;
-/** "record": the cluster already matches, so only the last-applied definition is updated. "none": no change, only a note. */
+/** "record" only saves the last-applied definition, because the cluster already matches it. "none" only shows a note. */
 const planActions = ["create", "update", "replace", "remove", "adopt", "record", "none"] as const;
 
 const kind = Type.Enum([...itemKinds]);

@@ -38,7 +38,7 @@ function endValue(container: Container, text: string, end: number): void {
   container.values.set(key, written);
 }
 
-/** An upper bound on the key count, cheap enough for every request: counts colons after whitespace or an unescaped quote. */
+/** Returns a cheap upper bound on the number of keys, by counting the colons that follow whitespace or an unescaped quote. */
 function keysAtMost(text: string): number {
   let count = 0;
   for (let at = text.indexOf(":"); at >= 0; at = text.indexOf(":", at + 1)) {

@@ -18,7 +18,7 @@ export function linger(request: object, system: System): void {
     Reflect.deleteProperty(socket, "destroySoon");
     if (socket.writableEnded) socket.destroySoon();
   };
-  // Node calls this after a "Connection: close" response. Only half-close the socket until the body has ended.
+  // Node calls this after a "Connection: close" response. Half-close instead, so the rest of the body can still be read.
   socket.destroySoon = (): void => void socket.end();
   socket.once("close", done);
   request.once("end", done).on("data", () => {

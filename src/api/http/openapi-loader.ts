@@ -1,4 +1,4 @@
-// Generates the OpenAPI document on first request, by lazily loading @fastify/swagger into a server that never listens.
+// Generates the OpenAPI document when it is first requested, using @fastify/swagger on a separate server that never listens.
 
 import { fastify } from "fastify";
 import type { Member } from "../backend.ts";

@@ -1,4 +1,4 @@
-// Adapts the generated OpenAPI document for client generators: adds named schemas in place of repeats, headers and the server URL.
+// Adapts the OpenAPI document for client generators. Replaces repeated schemas with named ones, and adds headers and the server URL.
 
 import type { TSchema } from "typebox";
 import { payloadForms } from "../../worker/payload-schemas.ts";

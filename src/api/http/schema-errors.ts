@@ -44,7 +44,7 @@ const aliases: Readonly<Record<string, string>> = {
 
 const SHOWN_CHARS = 40;
 
-/** Returns the invalid fields, up to one more than the display limit (A14). `what` names the whole value in messages. */
+/** Returns the invalid fields, stopping once the display limit is exceeded (A14). `what` is the value's name in messages. */
 export function mismatches(schema: TSchema, value: unknown, what: string): FieldError[] {
   const root = schema as SchemaNode;
   const errors: FieldError[] = [];

@@ -9,7 +9,7 @@ import type { System } from "../../system.ts";
 
 export type Session = { readonly expiresAtMs: number; readonly cookie: string };
 
-/** Marks the cookie Secure, without renaming it, if the origin is https. Behind a TLS proxy, that is the only sign of TLS. */
+/** Marks the cookie Secure if the origin is https, which is the only sign of TLS behind a proxy. Keeps the cookie's name. */
 export function securedFor(origin: string | undefined, cookie: string): string {
   return origin?.startsWith("https://") === true && !cookie.endsWith("; Secure") ? `${cookie}; Secure` : cookie;
 }
@@ -47,7 +47,7 @@ export class Sessions {
     return this.cookie("", 0);
   }
 
-  /** Parses the logins in a Cookie header, current key first. A browser may still have a cookie from before a token rotation. */
+  /** Parses the logins in a Cookie header. There can be several after a token rotation, so the current key's login comes first. */
   of(header = ""): Login[] {
     const cookies = header.split(/; ?/);
     return this.signers.all().flatMap((signer) => {

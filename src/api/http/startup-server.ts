@@ -1,4 +1,4 @@
-// A placeholder that answers liveness checks and reports "starting". It ignores listen errors, so the real server can report them.
+// A placeholder server that answers liveness checks during startup. It leaves listen errors for the real server to report.
 
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { PawlError } from "../../base/errors.ts";

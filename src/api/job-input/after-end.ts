@@ -1,4 +1,4 @@
-// Validates and applies the `after_end` schedule option, and provides its note for previews.
+// Validates and applies the `after_end` schedule option. Also provides the note that explains the option in previews.
 
 import { PawlError } from "../../base/errors.ts";
 import type { RuleSpec } from "../../definition/spec.ts";

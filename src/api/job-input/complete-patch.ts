@@ -6,7 +6,7 @@ import type { JobChangeBody } from "../schemas.ts";
 
 /** True if the update can be applied without reading the job (M1). */
 export function isCompletePatch({ schedule, overlap, ...change }: JobChangeBody): boolean {
-  // Read the job if the update has an immutable field to compare, or an alert, which is too rare to be worth optimizing.
+  // Immutable fields must be compared with the stored job. Alert updates also read the job, as they are too rare to optimize.
   if (change.depends_on !== undefined || change.alert !== undefined || change.every_node !== undefined) return false;
   const areComplete = allFields.every(({ name, parts }) => {
     const given = (change as FieldValues)[name];

@@ -1,4 +1,4 @@
-// Reconciles a container job's `resources` with memory_mb and cpu in its payload. Either one sets both placement and container limits.
+// Reconciles a container job's `resources` with its payload's memory_mb and cpu. Both forms control placement and container limits.
 
 import { PawlError } from "../../base/errors.ts";
 import type { JobSpec } from "../../definition/spec.ts";
@@ -28,7 +28,7 @@ function payloadResources(payload: unknown): ResourcesBody {
   return Object.fromEntries(names.flatMap((name) => (typeof fields[name] === "number" ? [[name, fields[name]]] : [])));
 }
 
-/** Returns an updated job's resources, or undefined if unchanged. Limits set by the old payload are dropped along with it. */
+/** Returns an updated job's resources, or undefined if unchanged. Replacing a payload drops the limits that came from it. */
 export function changedNeeds(change: WholeChange, current: JobSpec | undefined): WholeChange["resources"] {
   const { job_type: jobType = current?.class.jobType, payload, resources } = change;
   if (jobType !== "container" || (payload === undefined && resources === undefined)) return resources;

@@ -13,7 +13,7 @@ export function bootSpecOf(body: ScheduleBody): BootSpec {
   throw new PawlError("invalid", `${field}: a job that runs at boot can't have other times; remove this`, { field });
 }
 
-/** Validates `every_node` against the schedule. `requested` is the request's value, and `current` is the job's. */
+/** Validates `every_node` against the schedule. `requested` comes from the request, and `current` from the stored job. */
 export function everyNodeOf(when: WhenSpec | undefined, requested: boolean | null | undefined, current?: boolean): boolean | undefined {
   const isRequested = requested === null ? false : requested;
   if (when?.kind === "boot") {
@@ -31,7 +31,7 @@ function refusal(why: string): PawlError {
   return new PawlError("unprocessable", `every_node: ${why}`, { field: "every_node" });
 }
 
-/** A copy can't be changed directly, because syncing with its parent would undo the change. */
+/** Throws if the job is a copy of an every-node job, because the next sync with its parent would undo any direct change. */
 export function refuseCopy(jobId: string, verb: "change" | "delete"): void {
   const copy = splitCopyId(jobId);
   if (copy === undefined) return;

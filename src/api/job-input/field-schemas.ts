@@ -32,7 +32,7 @@ const integer: Shaper = ({ schema }) => Type.Integer(schema);
 const number: Shaper = ({ schema }) => Type.Number(schema);
 const count: Shaper = () => Type.Integer({ minimum: 0 });
 
-/** The request and response schema for each field kind. Responses have no limits, since a later release may raise them. */
+/** Schema builders for each field kind: [request, response]. Response schemas omit limits, which a later release may raise. */
 const shapers: Readonly<Record<FieldKind, readonly [Shaper, Shaper]>> = {
   word: [({ words = [] }) => Type.Enum([...words]), () => text],
   text: [({ schema }) => Type.String(schema), () => text],

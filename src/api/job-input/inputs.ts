@@ -1,4 +1,4 @@
-// Validates the inputs that a job declares and the values that a trigger passes. The state machine checks that the names match.
+// Validates a job's declared inputs and a trigger's input values. The state machine checks that each value is for a declared input.
 
 import { PawlError } from "../../base/errors.ts";
 import { declarationProblem, valueProblem, type InputValues } from "../../definition/inputs.ts";

@@ -26,7 +26,7 @@ type AlertPart = NonNullable<JobChangeBody["alert"]>;
 /** Fills in omitted fields from the job. Without a job, they get the same defaults as a new job. */
 export function mergedChange(change: JobChangeBody, job: Mergeable | undefined): WholeChange {
   const { schedule, ...rest } = change;
-  // A null schedule clears the time only if schedule_time is absent, because GET returns both fields for a one-off job.
+  // A null schedule clears the run time, unless schedule_time is also given, as it is in the GET response for a one-off job.
   const unscheduled = schedule === null && rest.schedule_time === undefined ? { schedule_time: null } : {};
   const objects = Object.entries(completed(change, job ?? {})).filter(([name, part]) => name !== "schedule" || part !== null);
   const whole = objects.map(([name, part]) => [name, name === "alert" && part === null ? null : withoutNulls(part ?? {})]);
@@ -39,7 +39,7 @@ function withoutNulls(part: object): object {
   return Object.fromEntries(fields.map(([name, field]) => [name, isObject(field) ? withoutNulls(field) : field]));
 }
 
-/** Merges each nested object with the job's. Keeps nulls, which mark fields to reset. */
+/** Merges each nested object in the update with the job's current value. Keeps nulls, because they mark the fields to reset. */
 export function completed(change: Pick<JobChangeBody, keyof Mergeable>, job: Partial<Mergeable>): typeof change {
   const { schedule, retry: retryPart, alert: alertPart } = change;
   const groups = groupNames.flatMap((name) => {
@@ -78,7 +78,7 @@ function mergeAlert(part: AlertPart, current: AlertBody | undefined): AlertPart 
   return { ...rest, ...(isOverdue && after !== undefined ? { after } : {}), ...part, ...match };
 }
 
-/** Drops the inherited max_delay if the new initial_delay exceeds it, so it defaults as in a new job. */
+/** Merges retry settings. If the new initial_delay exceeds the inherited max_delay, max_delay reverts to its default. */
 function mergeRetry(part: RetryPart, current: NonNullable<GroupFields["retry"]>): RetryPart {
   const { max_delay: longest, ...rest } = current;
   const first = part.initial_delay;

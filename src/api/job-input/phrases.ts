@@ -21,7 +21,7 @@ export function withoutPhrase(body: ScheduleBody, context: Omit<PhraseContext, "
   return { ...others, ...parsed, any_of: parsed.any_of.map((rule) => (rule.timezone === undefined ? rule : { ...rule, dst })) };
 }
 
-/** In an update, a phrase replaces the job's times. Like a new cron expression, it keeps the job's zone, window and calendar. */
+/** Expands a schedule phrase in an update. The phrase replaces the run times, but the job keeps its zone, window and calendar. */
 export function expandPatchPhrase(part: SchedulePart, current: ScheduleBody | null | undefined, nowMs: number): SchedulePart {
   if (typeof part.when !== "string") return part;
   const given = Object.fromEntries(Object.entries(part).filter(([, value]) => value !== null)) as ScheduleBody;

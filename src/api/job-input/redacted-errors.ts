@@ -1,4 +1,4 @@
-// Hides error details about a stored payload from callers without jobs:payload, since they can quote a field, address or secret name.
+// Redacts errors about a stored payload for callers without jobs:payload. Such errors can quote a field, address or secret name.
 
 import { PawlError } from "../../base/errors.ts";
 import type { Rights } from "../../jobs/access.ts";

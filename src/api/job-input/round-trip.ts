@@ -11,7 +11,7 @@ function isResponse(value: unknown): value is Readonly<Record<string, unknown>> 
 /** Response fields that an update can't set. */
 const readOnlyFields: ReadonlySet<string> = new Set([...stateFields, "namespace", "paused"]);
 
-/** Converts an edited response into an update based on its revision. Returns undefined for other values (A16). */
+/** Converts an edited response into an update, keeping `revision` as a precondition. Returns undefined for other values (A16). */
 export function changeIn(value: unknown): unknown {
   if (!isResponse(value)) return undefined;
   const unused = unusedFields(value);

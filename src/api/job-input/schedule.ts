@@ -13,7 +13,7 @@ import { withoutPhrase } from "./phrases.ts";
 import type { RuleBody, ScheduleBody } from "../schemas.ts";
 import { checkAfterEnd, withAfterEnd } from "./after-end.ts";
 
-/** Throws "invalid" or "unprocessable" with a field under "schedule". Pass `jobId` if the schedule is for a specific job. */
+/** Parses a schedule, or throws "invalid" or "unprocessable" naming the bad field. Pass `jobId` if it is for a specific job. */
 export function scheduleSpecOf(given: ScheduleBody, jobId?: string, nowMs?: number): ScheduleSpec {
   const body = withoutPhrase(given, { nowMs });
   const kinds = (["cron", "every", "at", "any_of"] as const).filter((name) => body[name] !== undefined);
@@ -127,7 +127,7 @@ function parseJitter(text: string): number {
   throw fieldError("schedule.jitter", `must be ${range}, not ${text}; omit it for no jitter`, "unprocessable");
 }
 
-/** Throws if the window contains no run. `firstMs` is its first due time, if any. */
+/** Throws if no run falls between the schedule's start and end. `firstMs` is the schedule's first due time, if any. */
 function checkWindow(spec: AnySpec, firstMs: number | undefined): void {
   const { startMs, endMs } = spec;
   if (endMs === undefined || firstMs !== undefined) return;

@@ -1,4 +1,4 @@
-// During a rolling upgrade, rejects the batch lines that need a newer version, each with its reason, and keeps the rest.
+// During a rolling upgrade, rejects only those lines of a batch that need a newer version, and gives a reason for each.
 
 import { Bulk, BulkWriter } from "../../jobs/bulk.ts";
 import { neededBy, upgradePending } from "../../jobs/versions.ts";

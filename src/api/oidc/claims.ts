@@ -18,7 +18,7 @@ function claimAt(claims: Claims, path: string): unknown {
   return value;
 }
 
-/** Providers send a list, a single name, or an object whose keys are the names. Undefined if the claim is absent. */
+/** Returns the group names, or undefined if the claim is absent. Accepts a list, a single name, or an object keyed by name. */
 export function groupsIn(claims: Claims, { groupsClaim }: Pick<CompanySettings, "groupsClaim">): readonly string[] | undefined {
   const value = claimAt(claims, groupsClaim);
   if (typeof value === "string") return [value];
@@ -29,7 +29,7 @@ export function groupsIn(claims: Claims, { groupsClaim }: Pick<CompanySettings, 
     .map(([name]) => name);
 }
 
-/** With more than 200 groups, Entra ID replaces the claim with a link to its own API. */
+/** True if Entra ID replaced the groups claim with a link to its API, which it does for users in more than 200 groups. */
 export function hasTooManyGroups(claims: Claims, { groupsClaim }: Pick<CompanySettings, "groupsClaim">): boolean {
   return claimAt(claims, `_claim_names.${groupsClaim}`) !== undefined || (groupsClaim === "groups" && claims["hasgroups"] === true);
 }

@@ -36,7 +36,7 @@ const ADVICE: ReadonlyMap<string, string> = new Map([
   ["unauthorized_client", "allow this kind of login for Pawl's client at the provider"],
 ]);
 
-/** Entra ID uses one OAuth error for many causes, each with its own number. `client` is the prefix of the client's settings. */
+/** Returns advice for an Entra ID error number, which is more specific than the OAuth error. `client` is a settings prefix. */
 function entraAdvice(number: string, client: string): string | undefined {
   return {
     AADSTS7000222: `the client secret has expired, so create a new one and set ${client}_secret`,

@@ -26,7 +26,7 @@ type Begin = Call<Static<typeof forms.begin>, unknown>;
 type Finish = Call<Static<typeof forms.finish>, unknown>;
 
 const DEVICE_INTERVAL_SECONDS = 5;
-/** Matches a local path. Rejects a leading "//" or "/\" (another host), and tabs and line breaks, which browsers strip. */
+/** Matches a local path. Rejects a leading "//" or "/\", which names a host. Rejects tabs and newlines, which browsers strip. */
 const OWN_PATH = /^\/(?![/\\])[!-~]*$/;
 
 const random = (): string => randomBytes(32).toString("base64url");
@@ -106,7 +106,7 @@ export class Flows {
     this.rates.take({ name: `for company logins, ${from}`, number: from, rate: limits.companyStepsPerSecond });
   }
 
-  /** A pending dashboard login is accepted only from its cookie, and a CLI login only from the body. */
+  /** Reads the pending login. The dashboard must send it in a cookie, and the CLI must send it in the request body. */
   private pendingOf({ body, header }: Finish): PendingLogin {
     const sealed = body.pending ?? this.cookies.find(new URLSearchParams(body.answer).get("state") ?? "", header("cookie"));
     const pending = openPending(this.parts.callers.signers, sealed ?? "", this.parts.system.wallMs());

@@ -69,7 +69,7 @@ export function groupRoutes(rows: PrincipalRows): readonly Route[] {
   ];
 }
 
-/** Throws unless the caller may give all of the group's grants. The leader's own check could name a hidden grant in its error. */
+/** Throws unless the caller may give all the group's grants. Checked here because the leader's error could leak a hidden grant. */
 function checkChangeable(row: Principal, { name, rights }: Requester): void {
   if (row.grants.every((grant) => rights.mayGrant(grant))) return;
   throw new PawlError("forbidden", `the group ${groupOfRow(row)} has grants that ${name} can't give; ask an admin of all namespaces`);

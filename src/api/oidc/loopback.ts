@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 
 export type LoginListener = {
   readonly port: number;
-  /** Resolves with the first query string that has this state. The browser waits until `reply` is called. */
+  /** Resolves with the first query string whose `state` parameter matches. The browser waits until `reply` is called. */
   answer(state: string): Promise<{ readonly query: string; readonly reply: (text: string) => Promise<void> }>;
   close(): void;
 };

@@ -45,7 +45,7 @@ function decrypt(key: Buffer, bytes: Buffer): PendingLogin | undefined {
   }
 }
 
-/** Each login has its own cookie, named after its state, because several tabs renew their session at the same moment. */
+/** Keeps one cookie per pending login, named after its OAuth `state`, because several tabs may renew their session at once. */
 export class PendingCookies {
   private readonly prefix: string;
   private readonly attributes: string;
@@ -55,7 +55,7 @@ export class PendingCookies {
     this.attributes = `; Path=/; HttpOnly; SameSite=Strict${isSecure ? "; Secure" : ""}`;
   }
 
-  /** Returns Set-Cookie values. They also clear the oldest abandoned logins, to stay within the header size limit. */
+  /** Returns Set-Cookie values that add this login and clear the oldest abandoned logins, to stay within the header size limit. */
   add(state: string, sealed: string, header: string | undefined): string[] {
     const names = this.in(header).map(([name]) => name);
     const dropped = names.slice(0, Math.max(0, names.length + 1 - limits.companyPendingCookiesMax));

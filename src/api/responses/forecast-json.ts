@@ -1,4 +1,4 @@
-// Writes a forecast's JSON straight to a buffer, one day per event loop turn. Building 10,000 step objects would block the loop.
+// Writes a forecast's JSON straight to a buffer, yielding after each day of data. Building 10,000 objects would block the event loop.
 
 import { MINUTE_MS } from "../../base/duration.ts";
 import { formatInstant, formatDuration } from "../../base/time.ts";
@@ -40,7 +40,7 @@ export async function writeForecast(forecast: ForecastView, toMs: number, system
 /** Writes steps in ascending order, omitting those with a count of 0. */
 class StepWriter {
   private readonly room: Buffer;
-  /** A reusable template for a step's JSON up to its count. It holds the previous step's timestamp. */
+  /** The JSON that precedes a step's count. The buffer is reused, so it still holds the previous step's timestamp. */
   private readonly step = Buffer.from(`${AT}${formatInstant(0)}"${COUNT}`);
   private readonly minuteAt = this.step.length - COUNT.length - 1 - AFTER_MINUTES.length - 2;
   private hour = Number.NaN;
@@ -78,7 +78,7 @@ class StepWriter {
 const AROUND = 30;
 /** A minute with fewer runs than this isn't worth spreading. */
 const SPIKE_MIN_RUNS = 10;
-/** A minute is a spike if it has this many times the average runs of nearby minutes. */
+/** A minute is a spike if its run count is this many times the average for nearby minutes. */
 const SPIKE_FACTOR = 3;
 const MINUTES = [2, 5, 10, 15, 30, 60, 120];
 

@@ -1,4 +1,4 @@
-// Rewords stored batch and operation errors for responses. The stored text can't change, because all versions must store the same bytes.
+// Rewords stored batch and operation errors when building a response, because every version must still store the same text.
 
 export const REWORDINGS: readonly (readonly [stored: RegExp, shown: string])[] = [
   [/^(depends_on: there is no job \S+); make it first$/, "$1; create it first"],

@@ -87,7 +87,7 @@ async function readJob(backend: Backend, reader: Reader, jobId: string, consiste
   return { job, headers: { ...headers, etag: etagOf(job) } };
 }
 
-/** Jobs don't store their creator, so this checks the audit log. Stale reads are fine, because the job was just read. */
+/** Finds the job's creator, which only the audit log records. A stale read is enough, because this node just read the job. */
 async function creatorOf(backend: Backend, job: JobView): Promise<Pick<JobRevision, "by" | "apply">> {
   const { jobId, uid, createdAtMs, managedBy } = job;
   const request = { kind: "audit", book: "work", atMs: createdAtMs, limit: RECORDS_SEARCHED } as const;
@@ -98,7 +98,7 @@ async function creatorOf(backend: Backend, job: JobView): Promise<Pick<JobRevisi
     return { by: record.principal, ...(name !== undefined && { apply: { name, commit } }) };
   }
   if (managedBy === undefined) return { by: await batchCreatorOf(backend, job) };
-  // The audit log has only a job count for a large apply. Fall back on the managed set's row, which records its latest apply.
+  // A large `pawl apply` isn't audited per job, so fall back on the managed set's row, which records the latest apply.
   const { row } = (await read(backend, "itself", { kind: "managed_set", set: managedBy, limit: 1 }, "stale")).answer;
   if (row === undefined || uid < row.apply) return { by: await batchCreatorOf(backend, job) };
   return { by: row.by, apply: { name: managedBy, commit: ownCommit(row) ?? null } };
@@ -119,7 +119,7 @@ async function driftOf(backend: Backend, { jobId, managedBy: name }: JobView, se
   if (typeof item !== "object" || item.row === undefined || item.text === undefined) return { name, changes: [] };
   const applied = parseSpec(item.row.text);
   const drift = changesBetween(applied, parseSpec(item.text), seesPayload);
-  // Report a manual resume as drift, but not a manual pause, because an explicit `paused: false` in the file isn't stored.
+  // A manual resume counts as drift. A manual pause doesn't, since `paused: false` is stored the same as omitting `paused`.
   const isResumed = applied.paused && item.job?.isPaused === false && !item.job.hasEnded;
   return { name, ...drift, changes: isResumed ? [...drift.changes, { field: "paused", from: true, to: false }] : drift.changes };
 }
@@ -149,7 +149,7 @@ async function rollBack(backend: Backend, system: System, call: Call<{ readonly 
   throw new PawlError("conflict", `${jobId} keeps changing; retry the rollback`);
 }
 
-/** Revalidates the old revision, because its job type may now be disabled, a secret deleted, or its schedule over. */
+/** Revalidates the old revision, in case its job type has been disabled, a secret has been deleted, or its schedule has ended. */
 async function rollbackPatch(backend: Backend, caller: Requester, job: JobView, to: number, nowMs: number): Promise<JobPatch> {
   const wanted = specOfRevision(job, to, "to");
   const { schedule, payload } = wanted;

@@ -114,7 +114,7 @@ async function awaitRefresh(backend: Backend, name: string, reader: Reader, syst
   let calendar = await getCalendar(backend, name, reader);
   while (calendar.isRefreshing && system.monotonicMs() < untilMs) {
     await new Promise<void>((resolve) => void system.after(POLL_MS, resolve));
-    // A stale read is enough, since this node has applied the change. It throws if the calendar was deleted meanwhile.
+    // A stale read is enough, since this node has applied the change. The read throws if the calendar has since been deleted.
     calendar = await getCalendar(backend, name, reader, "stale");
   }
   return calendar;

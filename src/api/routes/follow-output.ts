@@ -34,7 +34,7 @@ export class FollowedOutputs {
     }
     const follower = new Follower(this.backend, this.system, execution);
     const frames = follower.frames();
-    // Wrap the generator, because it can't notice that the reader has left while it is sleeping.
+    // Stop the follower explicitly when the reader disconnects, because a sleeping generator wouldn't notice.
     const reading = {
       next: () => frames.next(),
       return: () => {
@@ -54,7 +54,7 @@ export class FollowedOutputs {
   }
 }
 
-/** Gives each part a unique key. A worker starts a new part whenever it switches members, even to one it has used before. */
+/** Gives each output part a unique key. One member can hold several parts if a worker leaves that member and later returns. */
 function indexParts(parts: readonly OutputPart[]): Map<string, OutputPart> {
   const byKey = new Map<string, OutputPart>();
   for (const part of parts) {

@@ -23,7 +23,7 @@ export const wholeMail = Type.Object({ ...heading, text, truncated: Type.Boolean
 const listQuery = input({ after: Type.Optional(Type.Integer({ minimum: 0, description: "Only emails with a higher mail_id" })) });
 
 export function inboxRoutes(inbox: MailSource): readonly Route[] {
-  // Requires jobs:payload everywhere, because emails reveal payloads and the inbox mixes all namespaces.
+  // These routes require jobs:payload in all namespaces, because the inbox is shared and its emails reveal payloads.
   return [
     route({
       ...reads("GET", `${PREFIX}/inbox`, "jobs:payload", "cluster"),

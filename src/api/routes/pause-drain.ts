@@ -1,4 +1,4 @@
-// Routes to drain a node, pause the cluster, and resume either. Running attempts aren't affected.
+// Routes to drain or resume a node, and to pause or resume the cluster. Attempts that are already running aren't affected.
 
 import { PawlError } from "../../base/errors.ts";
 import { settingNames } from "../../jobs/tables/settings.ts";

@@ -110,7 +110,7 @@ function presentSecret(backend: Backend, { namespace, name, revision, atMs, by, 
   return { name, namespace, revision, readable, updated_at: formatInstant(atMs), updated_by: by };
 }
 
-/** Throws if a secret is missing. Callers without write access are left for the leader to reject, so they can't probe names. */
+/** Throws if a secret is missing. To prevent name probing, skips callers without write access, whom the leader rejects anyway. */
 export async function checkSecrets(
   backend: Backend,
   rights: Rights,

@@ -49,7 +49,7 @@ export function signInRoutes(parts: SignInParts): readonly Route[] {
         const { code, expiresAtMs } = codes.make(caller, credentialOf(call), (body.valid_minutes ?? limits.signInCodeMinutes) * MINUTE_MS);
         const action = "dashboard.code";
         const by = trustedOrigin(caller.name, origin, caller.via);
-        // Don't require the audit write to succeed: the dashboard matters most without a quorum, and a code grants no new rights.
+        // Continue if the audit write fails. The code grants no new rights, and users need the dashboard most when quorum is lost.
         await waitForAudit(backend.change({ kind: "record", action, permission: "cluster:read" }, by), { action, by }, system, warn);
         return { status: 201, body: { code, expires_at: formatInstant(expiresAtMs) } };
       },

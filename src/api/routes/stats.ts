@@ -164,7 +164,7 @@ class StatsPoller {
     this.timer = this.system.after(limits.liveStepMs, () => this.look());
     read(this.backend, "itself", { kind: "cluster", namespaces: this.namespaces, withHeldBack: true }, "stale").then(
       ({ answer }) => this.tell(`event: live\ndata: ${JSON.stringify(this.frame(answer.cluster))}\n\n`),
-      // On error, send only a comment and stay connected. The page shows that its data is getting old.
+      // On error, send an SSE comment instead of data, and stay connected. The dashboard then shows that its data is stale.
       (error: unknown) => this.tell(`: ${messageOf(error).replaceAll("\n", " ")}\n\n`),
     );
   }

@@ -71,7 +71,7 @@ export async function updateJob(backend: Backend, system: System, call: Call<Job
   }
 }
 
-/** True if the update depends on fields that it omits, so the job must be read first. */
+/** True if the job must be read first, because the update depends on fields that aren't in the request. */
 function needsJob(body: JobChangeBody): boolean {
   if (body.job_type === undefined && (body.exit_codes || body.status_codes)) return true;
   if (body.inputs != null) return true;
@@ -80,7 +80,7 @@ function needsJob(body: JobChangeBody): boolean {
   );
 }
 
-/** Returns errors instead of throwing, since the caller may replace them (U2). Doesn't check that the job exists. */
+/** Returns errors instead of throwing, so the Idempotency-Key can be checked first (U2). Doesn't check that the job exists. */
 function buildPatch(
   backend: Backend,
   body: JobChangeBody,
@@ -129,7 +129,7 @@ function checkPayload(backend: Backend, { job_type, payload }: JobChangeBody, jo
 export async function firstAnswer(backend: Backend, origin: ChangeOrigin, refusal: unknown): Promise<Result> {
   if (origin.key === undefined) throw refusal;
   try {
-    // Look up the Idempotency-Key with a dummy update. No job has an empty id, so it succeeds only if the key was used before.
+    // Look up the Idempotency-Key with a dummy update. No job has an empty id, so the update fails unless the key was used before.
     return await changed(backend, { kind: "update", jobId: "", patch: {} }, origin);
   } catch (error) {
     throw isNotFound(error) ? refusal : error;

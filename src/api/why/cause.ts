@@ -17,7 +17,7 @@ import { explainEnded, explainRunLimit } from "./window.ts";
 import { afterEndOf } from "../../definition/afterend.ts";
 import { explainAfterEnd, explainPlannedSkip, onlyAt } from "./skips.ts";
 
-/** Returns the history range to search. Uses the exact due time if known, so a nearby manual run isn't mistaken for it. */
+/** Returns the history range to search, narrowed to the exact due time if known, so that nearby manual runs are excluded. */
 export function searchRange(facts: Omit<Facts, "runs">, { fromMs, toMs }: Moment): { readonly fromMs: number; readonly toMs: number } {
   const { schedule, isKnown } = stateAt(facts, fromMs);
   if (afterEndOf(schedule) !== undefined) return { fromMs, toMs };
@@ -70,7 +70,7 @@ function causeIn(facts: Facts, { fromMs, toMs }: Moment): Cause {
   return explainUnrecorded(facts, then, dueAtMs);
 }
 
-/** Prefers the scheduled run to a manual one. A record that covers a range counts only if the job was due at that time. */
+/** Picks the run to explain, preferring scheduled to manual. Ignores records that span a time range unless the job was due. */
 function pickRun(runs: readonly ExecutionView[], dueAtMs: number | undefined): ExecutionView | undefined {
   const fits = runs.filter(({ rangeToMs, scheduledAtMs }) => (rangeToMs ?? scheduledAtMs) === scheduledAtMs || dueAtMs !== undefined);
   return fits.findLast(({ kind }) => kind === "scheduled") ?? fits.at(-1);
@@ -92,7 +92,7 @@ function explainEnd(facts: Facts, atMs: number): Cause | undefined {
   if (atMs < overMs) return undefined;
   const next = `\`pawl job history ${jobId}\` shows its runs; to run it again, create it again`;
   const by = deleted?.by === undefined ? "" : ` by ${deleted.by}`;
-  // A one-off job shows "cancelled" whether it was deleted or its run was cancelled. Only a deletion is in the change history.
+  // A "cancelled" one-off job was either deleted or had its run cancelled. The change history tells which: it records deletions.
   const isRunCancelled = deleted === undefined && past !== undefined && schedule.kind === "at" && job.execution?.status === "cancelled";
   if (isRunCancelled) return explainRun(facts, job.execution, job.execution.scheduledAtMs);
   if (isDeleted) return { code: "deleted", text: `It was deleted at ${clock.at(overMs)}${by}.`, next };
@@ -184,7 +184,7 @@ function ownCauseNow(facts: Facts): Cause {
   return { code: "not_due", text: trouble ? `${trouble.text} ${text}` : text, next: trouble?.next ?? runNow(jobId), dueAtMs: nextDueAtMs };
 }
 
-/** Describes a last run that is failed, cancelled or unknown. Doesn't suggest a trigger, which could repeat that run's work. */
+/** Describes a failed, cancelled or unknown outcome of the last run. Doesn't suggest rerunning, which could repeat work. */
 function lastRunProblem({ status, executionId: id, jobId, error = "" }: ExecutionView): Pick<Cause, "text" | "next"> | undefined {
   if (status === "failed") return { text: `Its last run failed: ${error}.`, next: `\`pawl execution logs ${id}\` shows its output` };
   if (status !== "cancelled" && status !== "unknown") return undefined;

@@ -1,4 +1,4 @@
-// Explains an every-node job. It has no runs of its own, so the explanation summarizes those of its copies.
+// Explains an every-node job by summarizing the runs of its per-node copies, since the job itself never runs.
 
 import { limits } from "../../limits.ts";
 import type { JobView } from "../../jobs/views.ts";
@@ -17,7 +17,7 @@ export function explainCopiesNow({ copies }: JobView, own: Cause): Cause {
   return { ...own, text: summary, next: outlier === undefined || own.code === "paused" ? own.next : nextFor(outlier) };
 }
 
-/** Combines each copy's cause at the requested time. Only completed runs count as successful. */
+/** Combines the per-node copies' explanations for the requested time. Only runs with status "completed" count as successful. */
 export function explainCopiesAt(causes: readonly (readonly [CopyView, Cause])[]): Cause | undefined {
   const [first] = causes;
   if (first === undefined) return undefined;

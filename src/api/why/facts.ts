@@ -19,7 +19,7 @@ export type Facts = {
   readonly past: ChangeHistory | undefined;
   readonly nowMs: number;
   readonly clock: TimeFormatter;
-  /** History in the `searchRange` range, newest first. If a run was skipped for overlap, `beside` is the run that blocked it. */
+  /** The runs within `searchRange`, newest first. If a run was skipped for overlap, `beside` is the run that blocked it. */
   readonly runs: readonly ExecutionView[];
   readonly beside?: ExecutionView | undefined;
   /** True if the history search stopped early, so there may be more runs. */

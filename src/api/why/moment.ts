@@ -12,7 +12,7 @@ const FIELD = "at";
 export type Moment = {
   readonly fromMs: number;
   readonly toMs: number;
-  /** The requested local time, if DST skipped it. The interval then starts at the DST transition. */
+  /** Set to the requested local time if DST skipped that time. In that case, `fromMs` is the instant of the DST transition. */
   readonly skipped?: string | undefined;
 };
 
@@ -61,7 +61,7 @@ export function checkZone(timezone: string): void {
   }
 }
 
-/** Formats instants in local time, omitting the date if it is the same day as `referenceMs`. */
+/** Formats instants in local time. Omits the date for instants on the same day as `referenceMs`. */
 export class TimeFormatter {
   private readonly timezone: string;
   private readonly day: string;

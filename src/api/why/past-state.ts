@@ -8,7 +8,7 @@ import type { JobView } from "../../jobs/views.ts";
 
 export type CurrentState = { readonly schedule: WhenSpec; readonly paused: boolean };
 export type PastState = CurrentState & {
-  /** False if the change history doesn't go back that far, so the state may have been different. */
+  /** False if the requested time predates the change history, in which case the actual state may have been different. */
   readonly isKnown: boolean;
   /** The changes that started and ended the pause. */
   readonly pause?: Turn | undefined;
@@ -21,7 +21,7 @@ export function fullHistory(job: JobView): ChangeHistory | undefined {
   const { byMany = [] } = job;
   const [first] = byMany;
   if (first === undefined) return own;
-  // A job with no history was never changed individually, because every version with bulk operations records such changes.
+  // Treat a missing history as empty. Any version that supports bulk operations would have recorded a change to this job.
   const { sinceMs, turns } = own ?? { sinceMs: first.atMs, turns: [] };
   const all = [...turns, ...byMany.filter(({ atMs }) => atMs >= sinceMs)].sort((a, b) => a.atMs - b.atMs);
   let paused = false;
@@ -35,7 +35,7 @@ export function fullHistory(job: JobView): ChangeHistory | undefined {
   return { sinceMs, turns: kept };
 }
 
-/** Returns the job's current or final state. An ended job's spec doesn't record a pause, so that comes from its history. */
+/** Returns the job's current or final state. For an ended job, `paused` comes from the history, because the spec omits it. */
 export function currentState({ spec: { schedule, paused }, status, endedAtMs }: JobView, past: ChangeHistory | undefined): CurrentState {
   const last = past?.turns.findLast(({ did }) => did === "pause" || did === "resume");
   if (endedAtMs !== undefined && last !== undefined) return { schedule, paused: last.did === "pause" };
@@ -56,7 +56,7 @@ export function rewindState(current: CurrentState, past: ChangeHistory | undefin
     resume = turn;
   }
   const isKnown = atMs > sinceMs;
-  // A later resume doesn't prove that the job was paused before its known history began.
+  // For a time before the known history, don't infer a pause from a later resume: the pause may have begun after that time.
   if (!paused || (!isKnown && resume !== undefined)) return { schedule, paused: false, isKnown };
   return { schedule, paused, isKnown, pause: turns.slice(0, left).findLast(({ did }) => did === "pause"), resume };
 }

@@ -17,7 +17,7 @@ export function explainRun(facts: Facts, run: ExecutionView, dueAtMs: number): C
   return { ...withRerun(explainStatus(facts, run), facts, run, dueAtMs), dueAtMs, run };
 }
 
-/** Mentions a later backfill or redrive, so the user isn't advised to repeat its work. */
+/** Mentions any later backfill or redrive of the run, so the user isn't advised to run it yet again. */
 function withRerun(first: Explanation, { runs }: Facts, run: ExecutionView, dueAtMs: number): Explanation {
   const reruns = runs.filter((each) => each !== run && each.scheduledAtMs === dueAtMs && ["backfill", "redrive"].includes(each.kind));
   const rerun = reruns.find(({ status }) => status === "completed") ?? reruns[0];

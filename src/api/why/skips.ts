@@ -1,4 +1,4 @@
-// Explains manually skipped runs, and intervals that count from the end of the previous run.
+// Explains runs that were skipped manually, and after_end schedules, whose interval starts when the previous run ends.
 
 import { afterEndOf } from "../../definition/afterend.ts";
 import { isTimed } from "../../definition/spec.ts";
@@ -29,7 +29,7 @@ function sentence(text: string): string {
   return /[.!?]$/.test(text) ? text : `${text}.`;
 }
 
-/** A schedule with at most one due time. For an after_end interval, only the next one is known. */
+/** Returns a schedule with at most one due time. Used for after_end intervals, where only the next due time is known. */
 export function onlyAt(dueAtMs: number | undefined): DueTimes {
   return { nextAfter: (afterMs) => (dueAtMs !== undefined && dueAtMs > afterMs ? dueAtMs : undefined) };
 }

@@ -36,7 +36,7 @@ export class TakeCalls {
   private readonly door: WorkerDoor;
   private readonly core: CallDoor;
   private readonly waiting = new Map<number, (verdict: CallVerdict) => void>();
-  /** Output sinks by fencing token, least recently used first. They are reused because each new sink starts a new output part. */
+  /** Output sinks by fencing token, least recently used first. Cached so that each call doesn't start a new output part. */
   private readonly sinks = new Map<number, OutputSink>();
   private lastId = 0;
   private openCount = 0;
@@ -98,7 +98,7 @@ export class TakeCalls {
     return request;
   }
 
-  /** Sends a message to the core, and throws if it is rejected. Catches up before concluding that a token was never issued. */
+  /** Sends a message to the core, and throws on rejection. If a fencing token looks too new, this node catches up and retries. */
   private async ask(request: Request, message: CallMessage): Promise<CallVerdict> {
     let verdict = await this.send(request, message);
     if (verdict.kind === "ahead") {
@@ -159,7 +159,7 @@ export class TakeCalls {
   private async store(worker: string, own: OwnAttempt, { output, checkpoint, result }: Progress): Promise<void> {
     const { executionId, token } = own;
     const write: OutputSink["write"] = (...written) => this.sinkOf(own).write(...written);
-    // Forward the heartbeat, so another member that gets the worker's next call doesn't think the attempt has stalled.
+    // Forward the heartbeat. Otherwise, if the worker calls a different member next, the attempt would look stalled there.
     if (own.needsHeartbeats) await this.parts.backend.heartbeat(worker, executionId, token);
     if (checkpoint !== undefined) {
       try {

@@ -268,7 +268,7 @@ export class WorkerSockets {
     }
   }
 
-  /** Prefetches member addresses once per burst of connections, so a welcome message isn't delayed until after a job's start. */
+  /** Prefetches member addresses, once per burst of connections, so that a worker gets its welcome message before any job. */
   private async learnServers(): Promise<void> {
     const nowMs = this.system.monotonicMs();
     if (nowMs - this.serversAtMs < limits.workerWelcomeMs) return;

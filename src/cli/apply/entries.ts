@@ -1,4 +1,4 @@
-// Parses an apply's files into entries. Any read error blocks the whole apply, because a missing entry would look like a deletion.
+// Parses the files for `pawl apply` into entries. A read error stops the command, because a missing entry would look like a deletion.
 
 import { readFileSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
@@ -210,7 +210,7 @@ function textUpTo(file: string, maxBytes: number): string | undefined {
     : undefined;
 }
 
-/** Throws for an empty file, which is likely a failed command's output. A file of only comments counts as deliberate. */
+/** True if the file has only comments, which is allowed. Throws if it is empty, since a failed command probably wrote it. */
 function hasOnlyComments(file: string, text: string): boolean {
   if (!/\S/.test(text)) throw new PawlError("config", `${file} is empty; delete it, or add a comment to it`);
   return !/\.(?:json|ndjson|jsonl)$/i.test(file) && !/^[ \t]*(?!#|---[ \t]*$)\S/m.test(text);

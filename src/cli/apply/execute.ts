@@ -36,11 +36,11 @@ const fatalCodes: readonly string[] = ["superseded", "unauthorized", "no_quorum"
 
 export type StepWatch = {
   advanced(steps: number): void;
-  /** Tracks jobs that may have been deleted for replacement and aren't yet known to be recreated. */
+  /** Jobs whose replacement is unfinished: the old job may have been deleted, and the new job isn't confirmed yet. */
   readonly missing: Set<string>;
 };
 
-/** Returns the steps that failed. After a failure, it only recreates the jobs that were deleted for replacement. */
+/** Returns the steps that failed. After a failure, the only steps that still run are those that finish replacing a job. */
 export async function executePlan(
   { apply }: Client,
   order: PlanInput,

@@ -1,4 +1,4 @@
-// Reads plain YAML with js-yaml, over ten times faster than the import parser, which still handles invalid or ambiguous files.
+// Reads plain YAML with js-yaml, which is over ten times faster than the import parser. Invalid or ambiguous files go to that parser.
 
 import { EVENT_ID, SCALAR_STYLE, YAMLException, constructFromEvents, parseEvents, type Event } from "js-yaml";
 import { isObject } from "../../base/values.ts";

@@ -1,4 +1,4 @@
-// Compares the git commit of the applied files with the last one applied. Without a commit, applies are ordered by start time.
+// Compares the files' git commit with the last commit that was applied. If there is no commit, start times decide which apply is newer.
 
 import { spawnSync } from "node:child_process";
 import { realpathSync, statSync } from "node:fs";
@@ -28,7 +28,7 @@ export function headCommit(git: RunGit): ApplyCommit | undefined {
   return id === undefined ? undefined : { id, committed_at: formatInstant(1_000 * Number(seconds)) };
 }
 
-/** Checks `path` for uncommitted changes. The origin URL may contain a password, so only a hash of its host and path is sent. */
+/** Returns whether `path` has uncommitted changes, and a hash of the origin's host and path (the full URL may hold a password). */
 export function commitDetails(git: RunGit, path: string): Pick<ApplyCommit, "dirty" | "repository"> {
   const dirty = (git("status", "--porcelain", "--", realpathSync(path)) ?? "") !== "";
   const origin = git("config", "--get", "remote.origin.url")?.trim().toLowerCase();
@@ -40,7 +40,7 @@ export function commitDetails(git: RunGit, path: string): Pick<ApplyCommit, "dir
   return { ...(dirty && { dirty }), ...(place !== undefined && { repository: sourceDigest(place) }) };
 }
 
-/** True if the last apply came from another repository. False if this clone has the applied commit, even if the origins differ. */
+/** True if the last applied commit is from another repository. A clone that has the commit is related, whatever its origin. */
 export function isUnrelated(own: ApplyCommit | undefined, applied: ApplyCommit | null | undefined, git: RunGit): boolean {
   if (own === undefined || applied === undefined || applied === null) return false;
   if (git("cat-file", "-e", `${applied.id}^{commit}`) !== undefined) return false;

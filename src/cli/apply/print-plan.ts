@@ -82,7 +82,7 @@ export function changeText({ field, from, to }: FieldChange): string {
 
 function valueText(value: unknown): string {
   const text = JSON.stringify(value) ?? "(not set)";
-  // This limit never cuts a value that the server has already shortened, even if every character is escaped.
+  // The limit is doubled to allow for escaping, so a value that the server has already shortened isn't cut again.
   const max = 2 * limits.applyValueMaxChars;
   return text.length > max ? `${text.slice(0, max).toWellFormed()}...` : text;
 }

@@ -28,7 +28,7 @@ function jobsIn(uses: readonly (RoomUse | undefined)[]): Map<string, number> {
   return sums;
 }
 
-/** Returns the jobs to replace in one step. Excludes a job if its upstream is deleted or converted, or others need its capacity. */
+/** Returns the jobs that can be replaced in one step: no upstream change or shortage of capacity requires deleting them first. */
 export function atomicReplacements(wanted: readonly PlanEntry[], deleted: readonly PlanEntry[], limits: NewLimits): Set<PlanEntry> {
   const changing = new Set([...deleted, ...wanted.filter(({ plan }) => plan.followers !== undefined)].map(({ name }) => name));
   const needed = jobsIn(wanted.map(({ plan }) => plan.needs));

@@ -77,7 +77,7 @@ class ApplyRun {
   private readonly commit: ApplyCommit | undefined;
   private readonly flags: ApplyFlags;
   private readonly context: Context;
-  /** The id of the last apply as of startup, and later of this command's own apply. Any other id means a concurrent apply. */
+  /** The id that the cluster's latest apply should have. Read at startup and updated by our own apply, to detect concurrent ones. */
   private knownApply: number | undefined;
   private hasBegun = false;
   private readonly missing = new Set<string>();
@@ -162,7 +162,7 @@ class ApplyRun {
     return isNewCommit || wanted.some(({ plan }) => plan.action === "record");
   }
 
-  /** Rejects a default name that another repository uses. The default is the folder's name, and many folders are called "jobs". */
+  /** Throws if --name is omitted and another repository uses the same default, which is the folder's name (often just "jobs"). */
   private checkRepository({ name, left, last_apply: last }: FullPlan): void {
     if (this.flags.name !== undefined || left.length === 0 || !isUnrelated(this.commit, last?.commit, this.git)) return;
     const other = `${name} was last applied from a commit that this repository doesn't have, and manages items that these files lack`;
@@ -170,7 +170,7 @@ class ApplyRun {
     throw new PawlError("conflict", `${other}; ${this.soFar}. ${hint}`);
   }
 
-  /** A cluster that isn't fully upgraded can't store commit details, so a dirty commit is omitted rather than recorded as clean. */
+  /** Omits a commit with local edits if the cluster is too old to store the `dirty` flag, since the commit would look clean. */
   private commitFor({ features }: FullPlan): ApplyCommit | undefined {
     const { commit } = this;
     if (commit === undefined || features?.includes("commit_details") === true) return commit;
@@ -195,7 +195,7 @@ class ApplyRun {
     if (denied.length > 0) throw refusal("forbidden", denied, this.soFar, this.flags, this.context);
   }
 
-  /** Rejects excessive pruning. --prune=N is a maximum, not an exact count, so rerunning it can finish an interrupted apply. */
+  /** Throws if too many items would be deleted. --prune=N also allows fewer than N, so an interrupted command can be rerun as is. */
   private checkPruning({ name, left: { length: count }, managedCount }: FullPlan): void {
     const { prune } = this.flags;
     if (prune === undefined || count <= (typeof prune === "string" ? Number(prune) : managedCount / 2)) return;

@@ -6,7 +6,7 @@ import type { Io } from "../output.ts";
 
 const OTHERS_READ = 0o004;
 
-/** Replaces `file` with the output of `fill`, which runs only after the temporary file has been created. */
+/** Atomically replaces `file` with a private file that `fill` writes. If the new file can't be created, `fill` isn't called. */
 export async function writePrivately<T>(file: string, fill: (write: (text: string) => void) => Promise<T>, flag = "--out"): Promise<T> {
   const part = `${file}.part`;
   try {

@@ -93,7 +93,7 @@ async function verifyCluster({ auth, audit }: Client, book: Book, head: Head | u
   return seesAll ? found : { ...found, partial: true };
 }
 
-/** Verifies the hash chain, newest first. With `hasGaps` (other namespaces omitted), only consecutive records are compared. */
+/** Verifies the hash chain, newest first. `hasGaps` means some namespaces are filtered out, so links across gaps aren't checked. */
 export async function verifyChain(
   records: AsyncIterable<AuditRecord> | Iterable<AuditRecord>,
   head: Head | undefined,
@@ -163,7 +163,7 @@ function tableOf(records: readonly AuditRecord[], { time }: Display): TableView 
   return { head: ["TIME", "BY", "VIA", "FROM", "ACTION", "TARGET", "NAMESPACE", "CHANGE"], rows };
 }
 
-/** Formats a change. Records of settings don't store the old value, so only the new value is shown for them. */
+/** Formats a change. For a setting, shows only the new value, because its audit record doesn't store the old value. */
 function changeTexts(action: string, name: string, before: unknown, after: unknown): string[] {
   if (before !== null || !/\.(?:set|delete)$/.test(action)) return [`${name} ${formatValue(before)} -> ${formatValue(after)}`];
   if (after === null) return [];

@@ -10,7 +10,7 @@ import type { Context, GlobalOptions } from "../context.ts";
 /** A marker that tells the shell to use its own file name completion. */
 const FILES = ":files";
 
-/** Bash splits words at : and =, which job ids may contain. So the script trims suggestions up to the last : or = typed. */
+/** The script strips each suggestion's prefix up to the last : or = typed, because Bash splits job ids at those characters. */
 const bash = `_pawl() {
   local -a words
   read -ra words <<< "\${COMP_LINE:0:COMP_POINT}"

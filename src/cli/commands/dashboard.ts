@@ -1,4 +1,4 @@
-// `pawl dashboard`: prints a sign-in link. The code is in the URL fragment, which browsers don't send, so it stays out of logs.
+// `pawl dashboard`: prints a link with a sign-in code. To stay out of logs, the code is in the URL fragment, which browsers don't send.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";

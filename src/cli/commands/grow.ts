@@ -29,7 +29,7 @@ export function parseJobCount(text: string): number {
   throw new PawlError("invalid", `--jobs: expected a number of jobs ${range}, like 50M or 50000000, not ${JSON.stringify(text)}`);
 }
 
-/** Returns undefined for an older server. Lists each member's capacity only if one of them differs from the cluster's limit. */
+/** Formats the job count and limit, if the server reports them. Adds the members' capacities if any differs from that limit. */
 export function jobsLine({ jobs, jobs_max: max, members }: Cluster): string | undefined {
   if (jobs === undefined || max === undefined) return undefined;
   const capacities = members.flatMap(({ id, job_capacity: room }) => (typeof room === "number" ? [{ id, room }] : []));

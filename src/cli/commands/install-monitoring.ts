@@ -70,7 +70,7 @@ async function clusterOf(options: Options, context: Parts): Promise<ScrapedClust
   return { members: members.map(({ id, api }) => ({ id, address: addressOf(api) })), hasTls, ca: hasTls ? certificatesIn(ca) : undefined };
 }
 
-/** Extracts only the certificates from a CA file, which may also hold a private key. The result goes in a world-readable file. */
+/** Extracts only the certificates, because the CA file may also hold a private key and the result will be world-readable. */
 function certificatesIn(pem: string | undefined): string | undefined {
   return pem
     ?.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)

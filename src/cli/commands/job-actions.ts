@@ -1,4 +1,4 @@
-// Commands that act on named or filtered jobs. Named jobs are handled in order, continuing past errors that affect only one job.
+// Commands that act on jobs chosen by name or filter. Named jobs are handled in order; an error specific to one doesn't stop the rest.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";

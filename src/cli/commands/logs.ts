@@ -65,7 +65,7 @@ async function jobLogs(id: string, options: Options, context: Context): Promise<
   });
 }
 
-/** If no job has this id, tries it as a run id, which people paste from `pawl job trigger`. Rethrows `error` if that fails too. */
+/** Looks up an unknown job id as a run id, since people paste those from `pawl job trigger`. Throws `error` if no run matches. */
 async function runNamed(id: string, { executions }: Client, error: unknown): Promise<Run> {
   if (!(error instanceof PawlError) || error.code !== "not_found") throw error;
   const run = await executions.get(id).catch(() => Promise.reject(error));
@@ -93,7 +93,7 @@ function canRun({ status }: Job): boolean {
   return ["scheduled", "waiting", "queued", "running"].includes(status);
 }
 
-/** Ignores missed and skipped runs, which have no output. A queued run is followed only if nothing is running. */
+/** Returns the newest run that has started. With `isFollowed`, prefers a queued run if nothing is running. */
 async function newestRun(id: string, { executions }: Client, isFollowed: boolean): Promise<Run | undefined> {
   let queued: Run | undefined;
   let scanned = 0;

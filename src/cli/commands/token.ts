@@ -1,4 +1,4 @@
-// `pawl token`: manages service and personal tokens. A new token goes to a private file, or is the only output on stdout.
+// `pawl token`: manages service and personal tokens. A new token is written to a private file, or printed by itself on stdout.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";

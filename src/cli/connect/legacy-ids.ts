@@ -1,4 +1,4 @@
-// Resolves the legacy ids of imported cron jobs (`cron-6edcc5` for `backup-6edcc5`). Exact matches win, and ambiguous ids match nothing.
+// Maps an imported cron job's legacy id, like `cron-6edcc5`, to its current id, `backup-6edcc5`, unless the id exists or is ambiguous.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";

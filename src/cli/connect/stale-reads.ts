@@ -80,7 +80,7 @@ export class StaleAnswers implements StaleReads {
     this.io.stderr.write(`warning: this may be out of date: it is ${known}\n`);
   }
 
-  /** Rewords an error for the CLI. Without a majority, "not found" reflects only one node's view. */
+  /** Rewords an error for the CLI. After a stale read, "not found" gets a caveat, because it reflects only one node's view. */
   explain(error: unknown): unknown {
     if (!(error instanceof PawlError)) return error;
     if (this.isWanted() && error.code === "not_found") {

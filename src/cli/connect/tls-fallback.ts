@@ -1,4 +1,4 @@
-// For a remote server given without a scheme, tries TLS, then plain HTTP (the old default) if the server doesn't speak TLS. A bad
+// If a remote server's address has no scheme, tries TLS first, and uses plain HTTP (the old default) if the server doesn't speak TLS. A bad
 // certificate is an error, and nothing is sent. This file also explains scheme, port and CA mistakes.
 
 import { TransportError, type Transport } from "../../client/transport.ts";
@@ -26,7 +26,7 @@ export function withAdvice(message: string): string {
   });
 }
 
-/** `guessed` lists the origins where https was assumed. `warn` is called once for each that falls back to HTTP. */
+/** Adds an HTTP fallback for the `guessed` origins, where https was assumed. Calls `warn` once per origin that falls back. */
 export function clearTextToo(transport: Transport, guessed: readonly string[], warn: (server: string) => void): Transport {
   const clear = new Set<string>();
   const toHttp = (server: string): string => server.replace(/^https:/, "http:");

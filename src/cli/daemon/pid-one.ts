@@ -1,4 +1,4 @@
-// PID 1 must reap orphans, but Node reaps only its own children. So as PID 1, Pawl execs a shell, which runs Pawl as its child.
+// When Pawl is PID 1, it restarts as the child of a shell, because PID 1 must reap orphans and Node reaps only its own children.
 // (I1) The shell passes signals, standard input and the exit code through.
 
 import { existsSync } from "node:fs";

@@ -2,7 +2,7 @@
 
 import type { Context } from "../context.ts";
 
-/** Sent by log rotators. If unhandled, SIGHUP and SIGUSR2 end the process, and SIGUSR1 opens the debugger to all users. */
+/** Log rotators send these. Without handlers, they would end the process or, for SIGUSR1, open the debugger to all users. */
 export const harmlessSignals: readonly NodeJS.Signals[] = ["SIGHUP", "SIGUSR1", "SIGUSR2"];
 
 /** Calls `stop` for each SIGTERM and SIGINT, and when the terminal that shows the output is closed. */

@@ -1,4 +1,4 @@
-// Handles paths like `./hello.sh`, which nodes can't find. With `pawl dev`, the job runs in the current folder; otherwise the CLI warns.
+// Nodes can't resolve relative paths like `./hello.sh`. So the CLI warns or, with `pawl dev`, runs the job in the current folder.
 
 import { statSync } from "node:fs";
 import { isAbsolute } from "node:path";
@@ -27,7 +27,7 @@ export function withLocalFiles(
   return { job: { ...job, payload: { ...payload, cwd } }, note };
 }
 
-/** Whether the word is a relative path to a local file. A program name without a slash isn't: it is looked up in the PATH. */
+/** Whether the word is a relative path to a local file. False for a program name without a slash, which is found via the PATH. */
 function isLocalFile(word: string, at: number): boolean {
   if (isAbsolute(word) || (at === 0 && !word.includes("/"))) return false;
   try {

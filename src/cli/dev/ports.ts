@@ -30,7 +30,7 @@ const ANY = 0;
 /** Throws a "config" error if a required port is in use. */
 export async function choosePorts({ nodes, port, before, ranges = RANGES }: PortOptions): Promise<ChosenPorts> {
   const from = (first: number): number[] => Array.from({ length: nodes }, (_, at) => (first === ANY ? ANY : first + at));
-  // Reuse previous ports only if they were custom, since scripts may rely on them. Otherwise start from the first range.
+  // If the previous ports were custom, try them first, since scripts may rely on them. Otherwise start from the first range.
   const kept = before === undefined || ranges.includes(before[0]?.api ?? ANY) ? [] : [before.map(({ api }) => api)];
   const usual = [...kept, ...ranges.map(from), from(ANY)];
   const candidates = port === undefined ? usual : [from(port)];

@@ -27,7 +27,7 @@ export function copyRows({ text, nodes = [] }: JobCopies): string[][] {
   return [["copies", plain(text)], ...each];
 }
 
-/** Returns a hint that an every-node job's runs belong to its copies, or undefined for other jobs. */
+/** For an every-node job, returns a hint that its runs are listed under its per-node copies. Undefined for other jobs. */
 export function runsAreOnNodes({ job_id: id, copies }: Job, verb: "history" | "logs"): string | undefined {
   if (copies === undefined) return undefined;
   const copy = copies.nodes?.find(({ status }) => status === "failed") ?? copies.nodes?.[0];

@@ -3,7 +3,7 @@
 import { PawlError } from "../../base/errors.ts";
 import { recordOf, type JobBody } from "./payload.ts";
 
-/** Resets the field at `path` by setting it to null. For a key in labels, inputs or payload, resends the object without the key. */
+/** Unsets `path` by sending null. To remove a key from labels, inputs or payload, sends the whole object without that key. */
 export function takenBack(body: JobBody, current: JobBody, path: string): JobBody {
   const [name = ""] = path.split(".", 1);
   const inner = path.slice(name.length + 1);

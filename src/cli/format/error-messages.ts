@@ -69,7 +69,7 @@ function withFlags(message: string, { command, argv }: Invocation): string {
     return flags.find((flag) => typed.includes(flag)) ?? (namesFields || field === "job_id" ? undefined : flags[0]);
   };
   const mention = (field: string): string | undefined => (namesFields ? undefined : flagsOf(field).slice(0, 1).find(has));
-  // Drop the "job_type:" prefix unless the user set the type, which is usually implied by the command or the URL.
+  // Drop the "job_type:" prefix unless the user set the type explicitly. Usually the type is inferred from the command or URL.
   const text = namesFields || typed.includes("--type") ? message : message.replace(/^job_type: /, "");
   return text.replace(QUOTED_OR_FIELD, (found, first?: string, later?: string) => {
     return (first === undefined ? undefined : subject(first)) ?? (later === undefined ? undefined : mention(later)) ?? found;

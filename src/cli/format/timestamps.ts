@@ -3,7 +3,7 @@
 import { DAY_MS } from "../../base/duration.ts";
 import { roughDuration } from "../durations.ts";
 
-/** `piped` overrides the default text for a pipe, which looks like "2026-11-21 09:30:00Z". */
+/** Formats a time. If output is piped, returns `piped`, which defaults to text like "2026-11-21 09:30:00Z". */
 export type ShowTime = (instant: string | null | undefined, piped?: string) => string;
 
 type Env = Readonly<Record<string, string | undefined>>;
@@ -33,7 +33,7 @@ function partsOf(atMs: number, timeZone: string | undefined, locale: string): Pa
   return Object.fromEntries(format.formatToParts(atMs).map(({ type, value }) => [type, value]));
 }
 
-/** Returns undefined if this machine doesn't know the zone. Defaults to the system's zone. */
+/** Converts `instant` to `zone`, which defaults to the system's zone. Returns undefined if this machine doesn't know the zone. */
 function localTime(instant: string, zone: string | undefined): LocalTime | undefined {
   const atMs = Date.parse(instant);
   try {

@@ -33,7 +33,7 @@ export function normalizeJob(text: string, nowMs: number, rights: Rights = every
   return given.paused === undefined ? whole : { ...whole, paused: given.paused };
 }
 
-/** Returns the optional fields that are explicitly set to empty. Responses omit these. */
+/** Returns the optional fields that are explicitly set to an empty value, which the server leaves out of its responses. */
 function emptyFields(body: FieldValues): FieldValues {
   const fields = allFields.filter(({ name, optional, omitted }) => optional && body[name] === omitted);
   return Object.fromEntries(fields.map(({ name, omitted }) => [name, omitted]));

@@ -44,7 +44,7 @@ export async function mapWithExisting<Line extends { readonly text: string }, Re
     await forEachLimited(batch, limits.importLooksAtOnce / limits.findRequestsAtOnce, async ({ at, line, job }) => {
       const current = existing?.get(idOf(job) ?? "");
       const isElsewhere = client !== undefined && current !== undefined && current.namespace !== (job as NewJob).namespace;
-      // The default namespace depends on the caller, so reparse the line with their rights.
+      // The default namespace depends on the user's permissions, so fetch them and parse the line again.
       const rights = isElsewhere ? await (cachedRights ??= client.auth.me().then(({ grants }) => new Rights(grants))) : undefined;
       results[at] = await visit(line, rights === undefined ? job : jobOf(line.text, nowMs, rights), current);
     });

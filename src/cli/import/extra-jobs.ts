@@ -1,5 +1,5 @@
-// Reports jobs that were removed from an import file, since --update leaves them running. Jobs don't record which file they came from, so
-// this module guesses from their namespace. For a crontab or timer, it also compares id prefix, type and placement.
+// Reports jobs that were removed from an import file, since --update leaves them running. Jobs don't record their source file, so this
+// module guesses it from their namespace and, for a crontab or timer, from their id prefix, type and placement.
 
 import { typeable } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";

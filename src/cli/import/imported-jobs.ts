@@ -22,7 +22,7 @@ export type ImportedFile = {
   readonly formerIdsAt?: (line: number) => readonly string[];
 };
 
-/** Rejects a whole file. `readable` holds the parts that did parse, only so their problems can be reported too. */
+/** An error that rejects a whole file. `readable` holds the parts that did parse, so their problems can be reported too. */
 export class RefusedFile extends PawlError {
   readonly readable: ImportedFile;
 

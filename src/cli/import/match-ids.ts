@@ -1,11 +1,11 @@
-// Cluster checks before an import: which lines already exist and under which ids, and whether any node matches their placement.
+// Queries the cluster before an import, to find the ids of jobs that already exist and to check that each placement matches a node.
 
 import { PawlError } from "../../base/errors.ts";
 import type { Client } from "../../client/index.ts";
 import type { ImportedFile, ImportedJob, RefusedEntry } from "./imported-jobs.ts";
 import { nodeIn, tagsOf, type ImportPlace } from "./placement.ts";
 
-/** Reuses legacy ids. Rejects a line already imported from another machine, since an update would move that machine's job. */
+/** Gives each line its existing job's id. Rejects the line if that job runs on another node, since an update would move the job. */
 export async function matchedWithCluster(imported: ImportedFile, client: Client): Promise<ImportedFile> {
   const idsOf = ({ job, line }: ImportedJob): string[] => [job.job_id ?? "", ...(imported.formerIdsAt?.(line) ?? [])];
   const existing = await ifPermitted(client.jobs.find(imported.jobs.flatMap(idsOf).filter((id) => /^[\w.:-]{1,128}$/.test(id))));
@@ -27,7 +27,7 @@ export async function matchedWithCluster(imported: ImportedFile, client: Client)
   return { ...imported, jobs, refused };
 }
 
-/** Returns a note for each placement, from the flags or the file, that no node matches. */
+/** Returns a note for each placement that matches no node. Placements come from both the flags and the file. */
 export async function placeNotes(place: ImportPlace | undefined, jobs: readonly ImportedJob[], client: Client): Promise<string[]> {
   const inFile = jobs.filter(({ job }) => job.placement?.mode !== "any").map(({ job }) => tagsOf(job));
   const given = place?.tags ?? [];

@@ -28,7 +28,7 @@ export function importPlaceOf({ node, everyNode = false, tag }: ReadingFlags): I
   return tags.length === 0 && !everyNode ? undefined : { tags, isEveryNode: everyNode };
 }
 
-/** Applies the placement, except to non-job entries and jobs with their own tags. Alerts never run on every node. */
+/** Applies the placement to a job, unless the job has its own tags. `isEveryNode` is ignored for alerts. */
 export function placedJob<Job extends Fields>(job: Job, { tags, isEveryNode }: ImportPlace): Job {
   if (!("job_type" in job) || tagsOf(job).length > 0) return job;
   return { ...job, ...(tags.length === 0 ? {} : { placement: { tags } }), ...(isEveryNode && !job["alert"] ? { every_node: true } : {}) };
@@ -61,7 +61,7 @@ export function recursWithOverlap(job: Fields): boolean {
   return job["overlap"] === "allow" && (isRecurring || job["depends_on"] !== undefined);
 }
 
-/** Warns that, unlike in cron, runs pile up while their node is down (H9). Every-node jobs miss those runs instead (H26c). */
+/** Warns that runs pile up while their node is down (H9), unlike in cron. Every-node jobs just miss such runs (H26c). */
 export function pileUpNotes(jobs: readonly Fields[]): string[] {
   const count = jobs.filter((job) => recursWithOverlap(job) && tagsOf(job).length > 0 && !runsOnEveryNode(job)).length;
   if (count === 0) return [];

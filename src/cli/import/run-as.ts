@@ -8,7 +8,7 @@ export const RUN_AS_ADVICE = "commands run as the node's user, unless you add --
 
 /** Never ask for a password; keep the job's environment variables and secrets; use the user's own HOME. */
 const SUDO = ["sudo", "-nEH"] as const;
-/** Variables that sudo drops even with -E. Only these go on the command line, which is visible in `ps` and the system log. */
+/** Variables that sudo drops even with -E, so they are passed as arguments. Others aren't, since `ps` and logs show arguments. */
 const DROPPED = new RegExp(
   "^(?:PATH|HOME|SHELL|IFS|CDPATH|ENV|BASH_ENV|ZDOTDIR|TMPDIR|TMPPREFIX|NLSPATH|TERMINFO(?:_DIRS)?|JAVA_TOOL_OPTIONS|LD_\\w+" +
     "|PERL5?LIB|PERL5OPT|PYTHON(?:HOME|PATH|USERBASE)|RUBY(?:LIB|OPT)|NODE_(?:OPTIONS|PATH))$",

@@ -29,7 +29,7 @@ type FileFormat = "lines" | "values" | "crontab" | "anacrontab" | "units" | "doc
 /** Jobs in API format, one per line. `lineOf` maps a line back to the input file. `bytes` is the total size, if known. */
 export type ListedSource = { readonly text: Chunks; readonly bytes: number | undefined; readonly lineOf: (line: number) => number };
 
-/** `isCrontab` also covers anacrontabs and systemd timers. `isEmpty` means only blank lines and comments. */
+/** `isCrontab` is also true for anacrontabs and systemd timers. `isEmpty` means the file has only blank lines and comments. */
 export type Source =
   | { readonly listed: ListedSource }
   | { readonly brought: ImportedFile; readonly isCrontab: boolean; readonly isEmpty?: boolean };
@@ -80,7 +80,7 @@ export async function sourceOf(file: string, crontab: boolean, options: SourceOp
   return { ...source, brought: { ...source.brought, jobs, notes: [...notes, ...pileUpNotes(jobs.map(({ job }) => job))] } };
 }
 
-/** Whether --run-as applies to this source. The Dkron reader has already wrapped its commands by this point. */
+/** Whether --run-as applies to this source. For a Dkron file, the reader has already wrapped the commands in sudo. */
 function takesRunAs(source: Source): boolean {
   if ("listed" in source) return false;
   const {
@@ -90,7 +90,7 @@ function takesRunAs(source: Source): boolean {
   return isOfMachine || jobs.length === 0 || jobs.some(({ job }) => runAsText(listIn(recordIn(job, "payload"), "argv")) !== undefined);
 }
 
-/** Skips queues and calendars. Malformed labels are left for the server to reject. */
+/** Applies the options to a job, but not to a queue or calendar. Malformed labels are left for the server to reject. */
 function applyJobOptions<Job extends Fields>(job: Job, { labels, namespace, overlap, isAtMostOnce }: SourceOptions): Job {
   if (!("job_type" in job)) return job;
   const own = job["labels"] ?? {};
@@ -222,7 +222,7 @@ async function* readChunks(file: string): AsyncGenerator<Uint8Array, void, undef
   }
 }
 
-/** Returns the size of a regular file, or undefined for anything else, such as a pipe, which can't be read twice. */
+/** Returns the size of a regular file. Returns undefined for input that can't be read twice, such as a pipe. */
 function sizeOf(file: string): number | undefined {
   const found = statSync(file, { throwIfNoEntry: false });
   return found?.isFile() === true ? found.size : undefined;

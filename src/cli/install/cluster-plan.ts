@@ -41,7 +41,7 @@ export type ClusterPlan = {
 /** The files that `pawl install --from` copies from a machine's folder. */
 export const INSTALLED_FILES = ["pawl.toml", "environment", "admin.token", "ca.pem", "node.pem", "node-key.pem"];
 
-/** Lists every machine's URL, one per line. Written to a machine's folder after a membership change, but never installed (P1). */
+/** The file that lists all machines' URLs. It is added to a machine's folder when membership changes, but never installed (P1). */
 export const SERVERS_FILE = "servers";
 
 export function serversOf({ machines, apiPort }: ClusterPlan): readonly string[] {
@@ -123,7 +123,7 @@ function formatToml(plan: ClusterPlan, own: PlannedMachine): string {
   set("node.id", own.id);
   set("node.data_dir", places.data);
   set("auth.admin_token_file", places.token);
-  // Many systems resolve their own host name to a loopback address, where no other machine would reach the node.
+  // Listen on all interfaces, because many systems resolve their own host name to loopback, which other machines can't reach.
   if (isIP(own.host) === 0 && own.host !== "localhost") {
     set("api.listen", `0.0.0.0:${apiPort}`);
     set("peer.listen", `0.0.0.0:${peerPort}`);

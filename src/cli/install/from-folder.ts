@@ -66,7 +66,7 @@ export function readFolder(path: string, nowMs: number): MachineFolder {
         .split("\n")
         .filter((line) => URL.canParse(line))
     : [];
-  // Validate the settings as a node would, although the data directory and the account for shell jobs don't exist yet.
+  // Validate the settings as a node would, but override the data directory and disable shell jobs, as neither is set up yet.
   const dataDir = mkdtempSync(join(tmpdir(), "pawl-install-"));
   try {
     symlinkSync(path, join(dataDir, "tls"));
@@ -182,7 +182,7 @@ export function fileSteps(wanted: WantedFile, receipt: Receipt | undefined, mach
   return [];
 }
 
-/** Installing from an old folder must not overwrite certificates that have since been renewed. */
+/** Returns the steps that install the folder's certificates, or no steps if the machine already has a newer certificate. */
 function certificateSteps({ tls }: MachineFolder, machine: Machine, left: string[]): readonly InstallStep[] {
   const existing = machine.read(`${TLS}/node.pem`);
   const issuedAtMs = (text: string): number => Date.parse(new X509Certificate(text).validFrom);
@@ -194,7 +194,7 @@ function certificateSteps({ tls }: MachineFolder, machine: Machine, left: string
   const ca = machine.read(`${TLS}/ca.pem`) ?? tls.ca;
   const files = [
     { file: `${TLS}/ca.pem`, text: ca, mode: 0o644 },
-    // Copy only the certificates, because the node's user could have linked ca.pem to any file.
+    // Copy only the certificates, because the node's user could have made ca.pem a link to a secret file.
     { file: places.authority, text: ca.match(CERTIFICATE)?.join("") ?? "", mode: 0o644 },
     { file: `${TLS}/node-key.pem`, text: tls.key, mode: 0o600 },
     { file: `${TLS}/node.pem`, text: tls.cert, mode: 0o644 },
@@ -203,7 +203,7 @@ function certificateSteps({ tls }: MachineFolder, machine: Machine, left: string
   return [...folder, ...files.filter(({ file, text }) => machine.read(file) !== text).map((each) => writeStep(machine, each))];
 }
 
-/** Upgrades have their own procedure, so the installed program is never replaced. */
+/** Returns the steps that install the program. An existing copy is never replaced, because upgrades have their own procedure. */
 export function executableSteps(machine: Machine, receipt: Receipt | undefined, left: string[]): readonly InstallStep[] {
   const { program } = places;
   if (!machine.program.isPacked) return programSteps(machine);

@@ -1,4 +1,4 @@
-// Checks that a new node has joined. Waits only for machines that respond, so the first install can finish before the others exist.
+// Checks that a new node has joined. Doesn't wait for unreachable machines, so the first machine can be installed before the others.
 
 import { PawlError } from "../../base/errors.ts";
 import { textOf } from "../../client/caller.ts";
@@ -63,7 +63,7 @@ export function listedServers({ config: { node, cluster } }: MachineFolder): rea
   return cluster.members.filter(({ id }) => id !== node.id).map(({ api }) => `https://${api}`);
 }
 
-/** Returns the URL of a peer that has seen this node running. A node that has run before must not vote with an empty disk. */
+/** Returns the URL of a peer that has seen this node run before. If there is one, this node must not vote with an empty disk. */
 export async function findWitness(folder: MachineFolder): Promise<string | undefined> {
   const {
     config: { node },

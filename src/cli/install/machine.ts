@@ -107,7 +107,7 @@ export class Machine {
     return wrapFileErrors(path, "read", () => fs.readFileSync(this.at(path)).equals(fs.readFileSync(this.program.argv[0] as string)));
   }
 
-  /** Avoids copyFile, which preserves the owner and so would let the user who uploaded the program change what root runs. */
+  /** Avoids copyFile, because it preserves the owner. The user who uploaded the program could then modify a file that root runs. */
   copyProgram(path: string): void {
     const source = this.program.argv[0] as string;
     const self = { uid: process.geteuid?.() ?? 0, gid: process.getegid?.() ?? 0 };

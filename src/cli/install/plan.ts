@@ -1,4 +1,4 @@
-// Plans a service install, creating whatever is missing. Existing files are never overwritten; a service file that differs is reported.
+// Plans a service install, which only creates what is missing. If the existing service file differs, it is reported, not overwritten.
 
 import { PawlError } from "../../base/errors.ts";
 import { dockerForm } from "./docker.ts";

@@ -71,7 +71,7 @@ function jobsUserOf({ shell, shellUser: user = places.jobsUser }: ServiceWorker,
   throw new PawlError("config", `--shell-user: ${user} can read the worker's token; use a dedicated user like ${places.jobsUser}`);
 }
 
-/** Returns the group that gives the service access to the socket. Under OpenRC, the service runs as root instead. */
+/** Returns the id of the group that may use the container socket. Under OpenRC, the service gets access by running as root. */
 function findSocketGroup(socket: string, kind: ManagerKind, machine: Machine): number {
   const stats = machine.has(socket) ? statSync(machine.at(socket)) : undefined;
   if (stats?.isSocket() !== true) {
@@ -88,7 +88,7 @@ function findSocketGroup(socket: string, kind: ManagerKind, machine: Machine): n
   throw new PawlError("config", `--container: the service can't use ${socket}. ${how}`);
 }
 
-/** Makes the path absolute, since the service has another working directory. Rejects paths it can't use, like home folders. */
+/** Makes a plugin's path absolute, as the service runs in another folder. Rejects paths that the service can't read. */
 function resolvePluginPath(module: string, machine: Machine): string {
   if (!/^[./]/.test(module)) return module;
   const path = pathFrom(".", module);

@@ -8,7 +8,7 @@ export function inProgressText(count: number): string {
   return count === 1 ? "1 run is still in progress" : `${count} runs are still in progress`;
 }
 
-/** Waits up to `waitMs` for the runs on one node, or on all, to finish. Returns how many are left. */
+/** Waits up to `waitMs` for runs to finish on node `id` (by default, on every node). Returns the number still running. */
 export async function runsLeft(client: Client, waitMs: number, { io: { system } }: Context, id?: string): Promise<number> {
   for (let waitedMs = 0; ; waitedMs += limits.memberPollMs) {
     const nodes = (await client.nodes.list()).filter((each: Node) => id === undefined || each.node_id === id);

@@ -1,4 +1,4 @@
-// Lazily loads the command group that a command line needs, because loading them all takes longer than most commands.
+// Loads only the command group that a command line needs, because loading every group takes longer than running most commands.
 
 import type { Command } from "commander";
 import type { Context } from "../context.ts";

@@ -99,7 +99,7 @@ export function reworded(root: Command, line: TypedLine): { readonly command: Co
   return { command, argv };
 }
 
-/** Rejects two habits from other tools: `delete jobs --namespace a`, which deletes nothing in those tools, and `run -- date`. */
+/** Rejects `run -- date`. Also rejects `delete jobs` without job names, because in other tools that command deletes nothing. */
 function checkUnnamed(command: Command, argv: Words, literal: Words): void {
   const path = commandPath(command);
   if (path === "job trigger" && literal.length > 1) {
@@ -203,7 +203,7 @@ function checkCommandOption(command: Command, flag: string, operands: Words, pre
   throw new PawlError("invalid", `the command and its options go after --: pawl ${commandPath(command)} ${example} -- COMMAND`);
 }
 
-/** Commands with --all accept no option synonyms, because their options, like --namespace, select which jobs to change. */
+/** Resolves an option synonym, except on commands that support --all, where a wrong guess could change the wrong jobs. */
 function synonymOf(command: Command, flag: string): Option | undefined {
   if (findOption(command, "--all") !== undefined) return undefined;
   return options

@@ -103,7 +103,7 @@ export const formatOptions: readonly string[] = ["-o", "--output", "--format"];
 /** `ls` ignores these options, because it already lists everything. */
 export const everythingOptions: readonly string[] = ["-a", "-A", "--all", "--all-namespaces"];
 
-/** Hints override synonyms. An option is listed after its command or group ("job -e"). NAME matches an unexpected argument. */
+/** Hints override synonyms. In the values, "job -e" means -e on any `job` command, and NAME means any unexpected argument. */
 export const hints = invertTable({
   "To stop a run: pawl execution cancel ID. To stop scheduling a job: pawl job pause JOB. To delete it: pawl job rm JOB":
     "stop, kill, cancel, job stop, job kill, job cancel, execution stop, execution kill, execution rm, execution delete",

@@ -13,7 +13,7 @@ const STILL_BEHIND =
 const TOO_SLOW = "its runs are too slow to catch up, so the ones that it skipped meanwhile stay skipped; see `pawl job history`";
 const SKIPPED_IN_CHAIN = "it was busy when an upstream job finished, and skipped that run; see `pawl job history`";
 
-/** `jobs` are those for which gap-filler.ts has already added the runs that were due between the pause and the restore. */
+/** Expects that gap-filler.ts has already handled `jobs`, adding the runs that were due between the pause and the restore. */
 export async function catchUp(jobs: readonly ListedJob[], adder: RunAdder, takeover: Takeover): Promise<void> {
   const { client, context, report } = takeover;
   const { system } = context.io;
@@ -47,7 +47,7 @@ async function historyOf({ job_id: id }: ListedJob, { client }: Takeover): Promi
   return history;
 }
 
-/** Backfills runs skipped during catch-up. True if the job is still behind, or a new backfill may cause more skips. */
+/** Backfills the runs skipped during catch-up. Returns true if the job is still behind or the backfill may cause more skips. */
 async function fillDisplaced(job: ListedJob, history: readonly Execution[], adder: RunAdder, takeover: Takeover): Promise<boolean> {
   const { client, report } = takeover;
   const { job_id: id, max_concurrent: runsAtOnce } = job;
@@ -68,7 +68,7 @@ async function fillDisplaced(job: ListedJob, history: readonly Execution[], adde
   return isBehind;
 }
 
-/** Reports the skipped runs of chained jobs, which can't be backfilled. Runs merged by `overlap: queue` leave nothing to report. */
+/** Reports the chained jobs that skipped a run because of an overlap, since chained jobs can't be backfilled. */
 async function reportChains(chained: readonly ListedJob[], { client, report }: Takeover): Promise<void> {
   await forEachLimited(chained, limits.backfillJobsAtOnce, async ({ job_id: id }) => {
     for await (const { reason } of client.executions.list({ job_id: id, status: "skipped" })) {

@@ -27,7 +27,7 @@ export function findDisplaced(history: readonly Execution[], maxConcurrent: numb
   return { periods, isTooSlow: periods.length > 0 && busyMs / ran.length / maxConcurrent >= meanIntervalMs(history) };
 }
 
-/** Checks the status rather than the start time, because a cancelled or lost run may have started before the restore. */
+/** Whether the run started after the restore. Uses the status, as a cancelled or lost run may have an older start time. */
 function hasRun({ status }: Execution): boolean {
   return status === "running" || status === "completed" || status === "failed";
 }

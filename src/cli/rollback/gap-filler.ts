@@ -25,7 +25,7 @@ export class GapFiller {
     this.report = takeover.report;
   }
 
-  /** Adds each job's missing runs, which are known only once its schedule has advanced past the pause. Returns the jobs handled. */
+  /** Waits for each job's schedule to advance past the pause, then adds the runs that the job missed. Returns the jobs handled. */
   async fillAll(pending: ReadonlyMap<string, PendingWork>): Promise<ListedJob[]> {
     const {
       adder,

@@ -1,4 +1,4 @@
-// Adds runs to a restored cluster and counts them. Each has an idempotency key, so repeating the command creates no duplicates.
+// Adds runs to a restored cluster and counts them. Requests carry idempotency keys, so repeating the command creates no duplicates.
 
 import { hash } from "node:crypto";
 import type { Client } from "../../client/index.ts";
@@ -30,7 +30,7 @@ export class RunAdder {
     return this.clockAt;
   }
 
-  /** Reads the cluster's clock once. It needs an existing job, because older releases only report the time in job responses. */
+  /** Reads the cluster's clock once. `id` must be an existing job, because older releases report the time only in job responses. */
   async readClock(id: string): Promise<void> {
     this.clockAt ||= (await this.takeover.client.jobs.why(id)).at;
   }

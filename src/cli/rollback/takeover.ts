@@ -63,7 +63,7 @@ async function stopRepeats(backlog: Backlog, restoredAt: string, client: Client,
   for (const { operation_id: id, status, began_at: at } of await client.operations.list()) {
     if (status === "running" && at < restoredAt) await client.operations.cancel(id);
   }
-  // If a run is unfinished in the backup but wasn't waiting when the old cluster was paused, it finished in between.
+  // A run that is unfinished in the backup but absent from the backlog must have finished before the old cluster was paused.
   const kept = new Set(backlog.waiting.map(({ execution_id: id }) => id));
   const isFinished = ({ execution_id: id, scheduled_at: at }: WaitingRun): boolean => !kept.has(id) && at < restoredAt;
   const interrupted = new Set((await waitingRuns(client)).filter(isFinished).map(({ job_id: id }) => id));
@@ -78,7 +78,7 @@ async function stopRepeats(backlog: Backlog, restoredAt: string, client: Client,
       report(id, text);
     } catch (error) {
       if (!isPerJobError(error)) throw error;
-      // Ignore the error if the job is no longer active: a pause first records overdue runs, which can finish the job.
+      // Ignore the error if the job has finished. Pausing a job records its overdue runs first, and those may have been its last.
       if (isActiveJob(await client.jobs.get(id))) throw error;
     }
   }

@@ -1,5 +1,5 @@
-// Rebuilds an execution's attempts from this node's event ring buffer, so attempts that are old or predate a restart may be missing. Errors
-// also come from events, except that the single error stored in the state is used if it is known to belong to the last attempt.
+// Rebuilds an execution's attempts from this node's event ring buffer, so old attempts and those from before a restart may be missing.
+// Errors also come from events. The last attempt uses the error in the state instead, if that error is known to be its own.
 
 import { parseExecutionId, tokenText } from "../../base/token.ts";
 import type { StoredEvent } from "../../jobs/tables/eventlog.ts";
@@ -17,7 +17,7 @@ const endings: Readonly<Partial<Record<StoredEvent["type"], AttemptView["status"
   "execution.unknown": "unknown",
 };
 
-/** Replaces the last attempt's times, which come from log entries, with the times that its node measured, to match list responses. */
+/** Replaces the last attempt's log timestamps with the times that its node measured, which list responses also show. */
 function withRecordedTimes(attempt: AttemptView, { attempt: last, startAtMs, endAtMs }: ExecutionView): AttemptView {
   const isRecorded = attempt.attempt === last && attempt.status !== "retried" && attempt.status !== "running";
   return isRecorded && startAtMs !== undefined && endAtMs !== undefined ? { ...attempt, startAtMs, endAtMs } : attempt;

@@ -1,4 +1,4 @@
-// Caches an expensive query's result. The slower the query, the longer it is cached, so it uses only a small share of the core thread.
+// Caches an expensive query's result. Slower queries are cached for longer, which limits their share of the core thread's time.
 
 import type { System } from "../../system.ts";
 

@@ -1,4 +1,4 @@
-// Builds calendar responses, which name any jobs that the calendar leaves with no future runs. A list shows only the next few days off.
+// Builds calendar responses, which name the jobs that a calendar leaves with no future runs. Listings show only the next few days off.
 
 import { calendarIn, isStopped } from "../../jobs/refresh.ts";
 import type { State } from "../../jobs/state.ts";

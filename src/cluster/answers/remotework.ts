@@ -96,7 +96,7 @@ type ReplicaView = {
   readonly raft: { circle(): { readonly ids: ReadonlySet<string> } };
 };
 
-/** Returns the send function for `passBeat`. A worker may be attached to any member, so heartbeats for it go to all members. */
+/** Returns the send function for `passBeat`. Heartbeats for a worker go to all members, as it may be attached to any of them. */
 export function reaching(
   { transport, post }: { readonly transport: PeerTransport; post(message: CoreToFace): void },
   replica: ReplicaView | undefined,

@@ -38,7 +38,7 @@ export class Archiving {
     return { kind: "archive", most: Math.min(2 * results + backlog, limits.archiveJobsMax) };
   }
 
-  /** Called for each proposed entry. Many starts and results, or a large batch of new jobs, count as peak load. */
+  /** Called for each proposed entry. An entry with many starts and results, or a large batch of new jobs, indicates peak load. */
   proposed(nowMs: number, { planItems, changeBytes, archived }: EntryStats): void {
     if (planItems >= this.pace.archiveBusyItems || changeBytes >= limits.archiveBusyBytes) this.busyAtMs = nowMs;
     if (archived !== undefined) this.entriesInFlight++;

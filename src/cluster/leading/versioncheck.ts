@@ -1,7 +1,7 @@
 // Rejects changes that an older version of Pawl on another member couldn't handle.
 // - The node that receives a change checks it, because an older leader would exit on an unknown change or silently drop it.
 // - An empty state has no version yet, so a change is forwarded if the leader supports it, and rechecked once the cluster starts.
-// (G3) A job that defaults to its namespace's queue is accepted with the queue removed, so its bytes match what an older member writes.
+// (G3) In a version 1 cluster, a job's default queue is stripped rather than rejected, so that old and new members write the same bytes.
 
 import { Bulk, BulkWriter } from "../../jobs/bulk.ts";
 import type { State } from "../../jobs/state.ts";

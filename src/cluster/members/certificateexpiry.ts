@@ -1,4 +1,4 @@
-// Tracks when each member's certificate expires. The date is kept after a member disconnects, as an expired certificate may be the cause.
+// Tracks when each member's certificate expires. The date is kept for disconnected members, since expiry may be why they can't connect.
 
 import type { CertificateEnd } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";

@@ -43,7 +43,7 @@ export type ClusterKeyParts = {
 
 type Done = (error?: PawlError) => void;
 type Offer = { readonly key: string; readonly from: string; readonly by: Set<string>; isOrdered: boolean; done?: Done };
-/** `forgotten` lists the fingerprints of keys to delete. Deleting all inactive keys could lose a key still being distributed. */
+/** `forgotten` lists the keys to delete, by fingerprint. It is explicit so that a key still being distributed isn't deleted. */
 type KeySetting = { readonly fingerprint: string; readonly forgotten?: readonly string[] };
 
 export function fingerprintOf(key: string): string {
@@ -152,7 +152,7 @@ export class ClusterKey {
   /** Sends the key to every member, then proposes its fingerprint once all of them have stored the key (K1, K2). */
   private offer(replica: ReplicaView, offer: Offer): void {
     const { key, from, by } = offer;
-    // Check for a conflict only before proposing. Later, our own proposal may have changed the key, so we rely on its response.
+    // Check for a conflict only before proposing. Afterward, a changed key setting may be the result of our own proposal.
     if (!offer.isOrdered && replica.state.settings.get(settingNames.key) !== from) {
       this.offered = undefined;
       return offer.done?.(new PawlError("conflict", "someone else replaced the key in the meantime"));
@@ -164,7 +164,7 @@ export class ClusterKey {
     this.order(replica, { fingerprint: fingerprintOf(key) }, from, (error) => offer.done?.(error));
   }
 
-  /** Proposes the key setting. Calls `done` only once it is applied here, so that the main thread already uses the new key. */
+  /** Proposes the key setting. Calls `done` only after this node applies it, so the main thread has the new key by then. */
   private order(replica: ReplicaView, value: KeySetting, from: string, done: Done): void {
     replica.submit({ kind: "set", name: settingNames.key, value, what: "secrets", from }, undefined, 0, (outcome) => {
       this.offered = undefined;

@@ -1,6 +1,6 @@
 // Checks whether members can hold as many jobs as the cluster's job limit allows. Each member reports its capacity when it connects.
-// (R1) The limit is raised only if all members, including learners, are connected and have the capacity. A member that lacks it would exit.
-// (R2) A new member with too little capacity is never promoted. It exits when it learns the limit, so the cluster would lose a voter.
+// (R1) A member exits if the limit exceeds its capacity, so raising the limit requires all voters and learners to be online and have room.
+// (R2) A new member with too little capacity is never promoted, because it would exit and the cluster would lose a voter.
 
 import { PawlError } from "../../base/errors.ts";
 import { CAPACITY_SETTING, roomIn } from "../../jobs/capacity.ts";

@@ -203,7 +203,7 @@ export class OperationRunner {
     this.waits.set(number, nowMs + limits.operationWaitMs);
   }
 
-  /** The maximum number of jobs in a step. A rate-limited operation gets as many as its rate allows in a tenth of a second. */
+  /** Returns the maximum number of jobs in a step. With a rate limit, a step holds at most a tenth of a second's worth of jobs. */
   private mostOf({ action, isDry, rate = Number.POSITIVE_INFINITY }: OperationRow): number {
     const max = isDry === true ? limits.countedPerStepMax : perStep[action];
     return Math.min(max, Math.max(1, Math.floor(rate / limits.operationStepsPerSecond)));
@@ -246,7 +246,7 @@ export class OperationRunner {
         runs.add(job, state.jobs.generation[job] as number, state.jobs.revision[job] as number, dueMs, isForbidden);
         if (!isForbidden && operation.isDry !== true) jobs.push(job);
       }
-      // Check the deadline early if `search.step()` was slow: finding nothing means a long scan, and text searches read definitions.
+      // Check the deadline early after a slow step. A step is slow if it scanned without a match or had to search text.
       const wasLong = job === 0 || selector.filter.search !== undefined;
       if (job < checkAt && !wasLong) continue;
       if (this.system.monotonicMs() >= untilMs) break;
@@ -343,7 +343,7 @@ class JobSelector {
     };
   }
 
-  /** Runs the remaining checks on a job found by the table search, which checks only the columns and the filter's first label. */
+  /** Checks a job against the rest of the filter. The table search has checked only the columns and the filter's first label. */
   fits(job: number): boolean {
     const { jobs } = this.state;
     const { action, index } = this.operation;
@@ -352,7 +352,7 @@ class JobSelector {
     if (action === "resume" && !jobs.has(job, jobFlags.paused)) return false;
     const { namespaces } = this.filter;
     if (namespaces !== undefined && !namespaces.includes(this.state.spaceOf(job).name)) return false;
-    // Rows are allocated lowest first, so within the scanned range only a reused row can hold a job newer than the operation.
+    // Exclude jobs created after the operation began. Rows are allocated lowest first, so the scan meets them only in reused rows.
     const isReused = (jobs.generation[job] as number) !== 1;
     if (!isReused && this.moreLabels.length === 0) return true;
     const definition = this.walk.of(job);

@@ -1,4 +1,4 @@
-// Publishes this node's capacity so that the state machine can check starts against it. Polls to catch changes and retry failed writes.
+// Publishes this node's capacity, which the state machine checks before starting a run. Polls to catch changes and retry failed writes.
 
 import type { KeyUse } from "../../jobs/command.ts";
 import type { State } from "../../jobs/state.ts";

@@ -48,7 +48,7 @@ function targetPath(action: string, target: string): readonly string[] | undefin
   return page === undefined ? undefined : [page];
 }
 
-/** Splits the description around its target, so the target can be a link. Undefined if it has no page, like "500 jobs". */
+/** Splits the description so that its target can be a link. Returns undefined for a target with no page, like "500 jobs". */
 export function linkedDescription(record: AuditRecord): LinkedText | undefined {
   const { action, target = "", namespace } = record;
   const path = target === "" || /^\d+ jobs$/.test(target) ? undefined : targetPath(action, target);

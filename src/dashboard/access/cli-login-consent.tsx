@@ -1,5 +1,5 @@
-// Asks for consent before passing the OIDC response to `pawl login`. Otherwise an attacker on the same computer could start a login, send
-// its link to a signed-in user, and collect the response on the attacker's own port, since the provider doesn't prompt signed-in users.
+// Asks for consent before passing the OIDC response to `pawl login`, because the provider doesn't prompt signed-in users. Without this
+// step, an attacker on the same computer could send such a user a login link and collect the response on the attacker's own port.
 
 import { useEffect, useRef } from "preact/hooks";
 

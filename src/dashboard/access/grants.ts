@@ -35,7 +35,7 @@ function requireName(name: string): string {
 
 const SECRET_NAME = /^[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$/;
 
-/** Validated here because the name goes into a URL path, where an invalid one would only produce "not found". */
+/** Validates a secret's name in the browser. The name goes into a URL path, so the server would only answer "not found". */
 export function secretName(input: string): string {
   const name = requireName(input);
   if (!SECRET_NAME.test(name)) throw new Error("Name: use up to 63 letters, digits and . _ -, starting and ending with a letter or digit");

@@ -6,11 +6,11 @@ import { writeStored, readStored } from "../app/preferences.ts";
 import type { Me } from "../app/types.ts";
 
 const RETURN_PATH = "/login/company";
-/** This URL fragment starts an OIDC login. It is used to continue at the dashboard's canonical URL, or in a new tab. */
+/** This URL fragment starts an OIDC login, which lets a login move to the dashboard's canonical URL or to a new tab. */
 const START = "#company";
 /** Storage key for the OIDC session's expiry time, by the node's clock. Cleared on logout. */
 const EXPIRES = "pawl.company";
-/** If a session ends earlier than its expiry by more than this margin, someone ended it deliberately, so it isn't renewed. */
+/** A session that ends more than this many milliseconds before its expiry was ended deliberately, so it isn't renewed. */
 const CLOCK_SLACK_MS = 60_000;
 const BACK_MAX_CHARS = 512;
 
@@ -73,7 +73,7 @@ export function isBackFromProvider(): boolean {
   return location.pathname === RETURN_PATH;
 }
 
-/** Removes the provider's response from the URL and redeems it. Returns false if it is for `pawl login` (see `cliCallbackUrl`). */
+/** Redeems the provider's response and clears it from the URL. Returns false if the response is meant for `pawl login`. */
 export async function finishOidcLogin(): Promise<boolean> {
   const answer = location.search;
   history.replaceState(null, "", "/");

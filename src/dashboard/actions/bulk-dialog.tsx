@@ -1,4 +1,4 @@
-// Confirms a bulk operation. It can't start until a dry run has counted the jobs, and risky actions require typing that number.
+// The confirmation dialog for a bulk operation. A dry run counts the jobs first, and for risky actions the user must type that count.
 
 import { useEffect, useState } from "preact/hooks";
 import type { Action } from "./actions.ts";

@@ -41,7 +41,7 @@ export function namedFilters(filters: Filters, nowMs: number): Readonly<Record<s
   return Object.fromEntries(Object.entries(named).filter(([, value]) => value !== ""));
 }
 
-/** Returns undefined for a label without a value, which operations don't support. Only a hand-edited URL can contain one. */
+/** Returns undefined if the label filter has no value (only possible in a hand-edited URL), as bulk operations need a value. */
 export function selectionOf(filters: Filters, nowMs: number): Selection | undefined {
   const { label, ...others } = namedFilters(filters, nowMs);
   if (label === undefined) return others;
@@ -119,7 +119,7 @@ export function describeOperation(operation: Operation): Readonly<Record<"state"
 const SHOWN_MS = 600_000;
 const PROBLEM_SHOWN_MS = 86_400_000;
 
-/** Keeps running and recently finished operations. Those that had rejections or ended early are kept for a day. */
+/** Returns running and recently finished operations. An operation that had rejections or ended early stays visible for a day. */
 export function visibleOperations(operations: readonly Operation[], nowMs: number, hidden: ReadonlySet<string>): readonly Operation[] {
   return operations.filter((operation) => {
     const { dry_run: isDry, status, ended_at: end, refused, reason } = operation;

@@ -27,7 +27,7 @@ export type OperationsState = {
   readonly hide: (operation: Operation) => void;
 };
 
-/** Other users' operations don't appear or disappear while the pointer is over the job list, so its rows don't shift. */
+/** Tracks bulk operations. To keep rows still, other users' operations aren't added or removed while the job list is hovered. */
 export function useOperations(): OperationsState {
   const [isFast, setFast] = useState(false);
   const [hidden, setHidden] = useState(() => (readStored(HIDDEN) ?? "").split(" "));

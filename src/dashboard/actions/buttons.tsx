@@ -25,7 +25,7 @@ export function ActionButton({ action, ids, after, look = "", label = action.lab
   const why = over ?? disabledReason(action, spaces);
   const title = why ?? (ids.length === 1 ? commandText(action, ids[0] ?? "") : `For each: ${commandText(action, "JOB")}`);
   const press = (): void => {
-    // Touch screens have no tooltips, so a disabled button shows its reason as a notice.
+    // Touch screens have no tooltips, so pressing a disabled button shows a notice that explains why it is disabled.
     if (why === undefined) start(action, ids, after);
     else notice.value = { text: `${label}: ${why}.` };
   };

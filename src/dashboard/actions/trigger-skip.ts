@@ -12,7 +12,7 @@ export function setOptions(values: readonly (readonly [string, string])[]): read
   return values.flatMap((pair) => ["--set", pair.join("=")]);
 }
 
-/** Returns undefined if the job has no inputs. `earlier` prefills the values from a previous run. */
+/** Builds the action that runs a job with custom inputs, if the job has any. `earlier` prefills a previous run's values. */
 export function runWith({ inputs = {} }: Pick<Job, "inputs">, earlier: Job["inputs"] = {}): Action | undefined {
   const declared = Object.entries(inputs);
   if (declared.length === 0) return undefined;

@@ -12,7 +12,7 @@ export function Undelivered({ alerts }: { readonly alerts: readonly Alert[] }) {
 }
 
 function Stuck({ job_id: id, error, undelivered }: Alert) {
-  // While a message is still being retried, link to the alert's own page, since the failures page doesn't list it yet.
+  // Link to the alert's own page while its message is being retried, because the failures page doesn't list the message yet.
   const address = undelivered === undefined ? to(["failures"], { q: id, job: id }) : to(["jobs", id]);
   return (
     <p class="why">

@@ -11,7 +11,7 @@ const RETRY_FOR_MS = 5 * 60_000;
 const RETRY_MIN_MS = 500;
 const RETRY_MAX_MS = 4_000;
 const SLOW_MS = 2_000;
-/** The number of retries for a change that finds no leader. Their combined delay is longer than an election. */
+/** How many times to retry a change while there is no leader. Together, the retries take longer than an election. */
 const ELECTION_RETRIES = 4;
 
 export class Problem extends Error {
@@ -104,7 +104,7 @@ async function fetchOnce<T>(path: string, { method = "GET", body, headers = {}, 
     signal: stop === undefined ? timeout : AbortSignal.any([stop, timeout]),
     credentials: "same-origin",
   });
-  // An error response may have no JSON body, but a truncated success response counts as a failure.
+  // Tolerate invalid JSON in an error response. In a success response it means that the body was truncated, so throw.
   const parsed = (await response.json().catch((error: unknown) => {
     if (response.ok) throw error;
     return {};
@@ -156,7 +156,7 @@ export async function change<T>(
         isMaybeDone ||= !(error instanceof Problem) || error.isUnknown;
         const isTransient = !(error instanceof Problem) || error.isUnknown || TRANSIENT_CODES.has(error.code);
         const awaitsLeader = error instanceof Problem && ["no_quorum", "not_leader"].includes(error.code) && retries < ELECTION_RETRIES;
-        // Retry a transient error if an earlier attempt may have succeeded: the node failed before checking the idempotency key.
+        // If an earlier attempt may have succeeded, retry after a transient error, which says nothing about that attempt's outcome.
         if (!(isMaybeDone && isTransient) && !awaitsLeader) {
           pendingKeys.delete(name);
           throw error;

@@ -1,4 +1,4 @@
-// The Ctrl-K search palette. Enter only opens pages. Actions are regular buttons, with the usual permission checks and confirmations.
+// The Ctrl-K search palette. The Enter key only opens pages. Actions have buttons, with the usual permission checks and confirmations.
 
 import { render } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
@@ -80,7 +80,7 @@ function Palette({ pages, close }: { readonly pages: readonly Hit[]; readonly cl
   useEffect(() => document.getElementById(`hit-${at}`)?.scrollIntoView({ block: "nearest" }), [at]);
   useEffect(() => {
     if (!isEntered || (isStale && chosen === undefined)) return;
-    // Defer opening the result, which unmounts the palette, because Preact may run this effect in the middle of a render.
+    // Opening a result unmounts the palette. Defer the call, because Preact may run this effect in the middle of a render.
     if (hit !== undefined) queueMicrotask(() => open(hit));
     else if (isDone) setEntered(false);
   }, [isEntered, isStale, isDone, hit]);
@@ -160,7 +160,7 @@ function refresh(): void {
   refreshCount.value++;
 }
 
-/** Every button closes the palette, which would otherwise cover the action's dialog or result. */
+/** A search result's action buttons. Each closes the palette, which would otherwise cover the action's dialog or notice. */
 function Buttons({ hit, close }: { readonly hit: Hit | undefined; readonly close: () => void }) {
   const { name = "", namespace, actions = [] } = hit ?? {};
   const onClick = ({ target }: Event): void => void (target instanceof HTMLButtonElement && close());

@@ -39,7 +39,7 @@ function move(by: number): void {
   next?.querySelector<HTMLElement>("a")?.focus();
 }
 
-/** Clicks the element bound to `key`. Elements in a row only count if that row has focus, and an ambiguous key does nothing. */
+/** Clicks the element bound to `key`, unless several match. An element inside a row matches only if that row has focus. */
 function press(tag: "a" | "button", key: string): boolean {
   const all = [...document.querySelectorAll<HTMLElement>(`${tag}[data-key="${CSS.escape(key)}"]`)];
   const inRow = all.filter((each) => each.closest("tr, li")?.contains(document.activeElement) === true);

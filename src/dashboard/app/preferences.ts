@@ -7,7 +7,7 @@ export type Theme = "system" | "light" | "dark";
 /** "job" means the open job's time zone, or UTC if no job is open. */
 export type ZoneChoice = "UTC" | "local" | "job";
 
-/** Browsers can block local storage, in which case preferences only last until the page is reloaded. */
+/** Reads a preference from local storage. If the browser blocks storage, preferences last only until the page is reloaded. */
 export function readStored(name: string): string | null {
   try {
     return localStorage.getItem(name);
@@ -24,7 +24,7 @@ export function writeStored(name: string, value: string): void {
   }
 }
 
-/** Falls back to the old key "pawl.zone", but ignores UTC there: earlier versions stored it even if the user chose nothing. */
+/** Falls back to the old key "pawl.zone", unless its value is UTC, which earlier versions stored without the user choosing it. */
 const storedZone = readStored("pawl.times") ?? (readStored("pawl.zone") === "job" ? "job" : "local");
 export const zoneChoice = signal<ZoneChoice>(storedZone === "UTC" || storedZone === "job" ? storedZone : "local");
 const browserZone = Intl.DateTimeFormat().resolvedOptions().timeZone;

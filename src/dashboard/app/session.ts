@@ -1,4 +1,4 @@
-// The current user and their permissions. A one-time login code in the URL fragment is removed before anything else runs.
+// The current user and their permissions. On startup, any one-time login code is first removed from the URL fragment.
 
 import { computed, signal } from "@preact/signals";
 import { Problem, fetchApi, signedOut, errorMessage } from "./api.ts";
@@ -82,7 +82,7 @@ export async function signIn(credentials: SignInRequest): Promise<void> {
       failure = undefined;
     }
   }
-  // Check for a session even if a login link was rejected, since the user may still be logged in from its first use.
+  // Check for a session even if a login link was rejected, since the user may already have logged in with that link.
   if (failure === undefined || ("code" in credentials && !("password" in credentials))) await whoAmI();
   const needsLogin = me.value === undefined || signedOut.value || invitation.value !== undefined;
   if (failure !== undefined && needsLogin) loginError.value = failure;

@@ -3,7 +3,7 @@
 export type KeyPress = Readonly<Record<"key" | "code", string> & Record<"ctrlKey" | "metaKey" | "altKey" | "shiftKey", boolean>>;
 export type Shortcut = { readonly kind: "find" | "act" | "single" | "escape"; readonly key: string };
 
-/** With Option on a Mac, or on a non-Latin layout, the letter can only be derived from the physical key. */
+/** Returns the letter pressed. Falls back to the physical key, which is needed for non-Latin layouts and the Mac's Option key. */
 function letterOf({ key, code }: KeyPress): string {
   return (/^[a-z]$/i.test(key) ? key : (/^Key([A-Z])$/.exec(code)?.[1] ?? "")).toLowerCase();
 }

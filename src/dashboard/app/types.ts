@@ -19,7 +19,7 @@ export type Forecast = Static<typeof answers.forecast>;
 export type Occurrences = Static<typeof answers.occurrences>;
 /** Why a job did or did not run at some time. */
 export type Why = Static<typeof answers.why>;
-/** A job whose last execution failed or has an unknown outcome, and hasn't been redriven or set aside. */
+/** A job whose last execution failed or has an unknown outcome. Redriving it or setting it aside clears the dead letter. */
 export type DeadLetter = Static<typeof answers.deadLetters>[number];
 export type DeadErrors = Static<typeof answers.errors>;
 export type Alert = Static<typeof answers.alerts>[number];

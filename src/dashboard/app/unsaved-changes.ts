@@ -40,7 +40,7 @@ export function confirmLeaving(leave: () => void, { within = document.getElement
   render(h(Discard, { answer }), box);
 }
 
-/** The confirmation dialog. It avoids JSX because Node.js, which can't parse JSX, also loads this file through the router. */
+/** The confirmation dialog. It avoids JSX because Node.js also loads this file (through the router) and can't parse JSX. */
 function Discard({ answer }: { readonly answer: (isLeaving: boolean) => void }): ComponentChildren {
   const dialog = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => dialog.current?.showModal(), []);

@@ -14,7 +14,7 @@ export type QueryResult<T> = {
 };
 
 const POLL_MS = 5_000;
-/** The maximum cache age as a fraction of the poll interval, so a cached response is still newer than the previous one. */
+/** The maximum cache age, as a fraction of the poll interval. It is below 1 so that each poll gets newer data than the last. */
 const MAX_AGE_RATIO = 0.8;
 
 type QueryState<T> = { path: string | undefined; answer?: FetchResult<T>; error?: string; status?: number };
@@ -59,7 +59,7 @@ export function useQuery<T>(path: string | undefined, pollMs = POLL_MS, keepPrev
   return { body, next, etag, error: current?.error, status: current?.status, again: () => refetch.current() };
 }
 
-/** Starts `work` after a delay. Returns an effect's cleanup, which cancels or aborts it. */
+/** Starts `work` after a delay. Returns a cleanup function for useEffect, which cancels the timer and aborts the work. */
 export function abortableAfter(delayMs: number, work: (signal: AbortSignal) => void): () => void {
   const stop = new AbortController();
   const timer = setTimeout(() => work(stop.signal), delayMs);

@@ -42,7 +42,7 @@ const KINDS = ["cron", "every", "any_of", "when", "at_boot"];
 export function rebaseDraft(original: Fields, mine: Fields, theirs: Fields): Fields {
   const kindOf = ({ schedule }: Fields): unknown => isObject(schedule) && KINDS.find((name) => name in schedule);
   const differs = (of: (fields: Fields) => unknown): boolean => of(mine) !== of(theirs);
-  // Different schedule kinds, or payloads of different job types, can't be merged key by key.
+  // If the two sides differ in schedule kind or job type, treat the related fields as a unit instead of merging them key by key.
   const groups = [
     ...(differs(kindOf) ? [["schedule", "schedule_time"]] : []),
     ...(differs((fields) => fields["job_type"]) ? [["job_type", "payload"]] : []),
@@ -89,7 +89,7 @@ export function isJobId(text: string): boolean {
   return /^(?!\.{1,2}$)[\w.:-]{1,128}$/.test(text);
 }
 
-/** Returns the HTTP method, by default POST if there is a body. Alerts always have a body, even if the payload defines none. */
+/** Returns the HTTP method. The default is POST if a body is sent, which is always the case for an alert. */
 export function methodOf({ payload, alert }: { readonly payload?: unknown; readonly alert?: unknown }): string {
   const hasBody = alert !== undefined || (isObject(payload) && (payload["body"] ?? undefined) !== undefined);
   return textIn(payload, "method").toUpperCase() || (hasBody ? "POST" : "GET");

@@ -1,4 +1,4 @@
-// The form field for a job's rules on exit codes or HTTP statuses. Also displays those rules and how long output is kept.
+// The form field for a job's exit code or HTTP status rules, and components that display those rules and the output retention.
 
 import { codeFields } from "../../definition/codes.ts";
 import { textIn, type Fields } from "./draft.ts";

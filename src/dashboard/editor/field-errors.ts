@@ -42,7 +42,7 @@ function reword(field: string, detail: string, name: string, labels: FieldLabels
     return labels.has(word) ? `“${labels.get(word)}”` : formatIsoDuration(word);
   });
   const part = field.startsWith(`${name}.`) ? field.slice(name.length + 1) : "";
-  // Prefix the message with the header, label or input name, but not with a list index.
+  // If the error is about a named header, label or input, prefix the message with that name. List indexes aren't shown.
   if (/^\D/.test(part) && !name.startsWith("schedule")) return `${part}: ${text}`;
   if (text === "is required" || text === "is empty") return "This can't be empty";
   if (field === "retry.max_delay" && text.startsWith("is less"))

@@ -18,7 +18,7 @@ export function Request({ fields, change }: { readonly fields: Fields; readonly 
     (name: string) =>
     (text: string): void =>
       change({ payload: withField(payload, name, text) });
-  // Set the method explicitly, or clearing the body would switch the job from POST to GET.
+  // Set the method explicitly. Otherwise, clearing the body would switch the job from POST to GET.
   const putBody = (text: string): void => change({ payload: withField({ method, ...payload }, "body", text) });
   const putHeaders = (headers: Fields): void => {
     const { headers: _, ...others } = payload;

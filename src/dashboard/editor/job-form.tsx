@@ -77,7 +77,7 @@ function FieldColumns({ children }: { readonly children: ComponentChildren }) {
   return <ErrorText error="The fields can't show this definition. Correct it under “All fields as JSON”." />;
 }
 
-/** The default is the user's only writable namespace if there is exactly one, and otherwise `default`. */
+/** Returns the user's writable namespace if there is exactly one, and otherwise the namespace named "default". */
 function impliedNamespace(): string {
   const [first = "default", ...others] = rights.value.where("jobs:write") ?? [];
   return others.length === 0 ? first : "default";

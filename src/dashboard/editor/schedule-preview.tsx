@@ -55,7 +55,7 @@ export function NextTimes(props: NextTimesProps) {
 function Preview({ schedule, job, hasWords = false, mark }: NextTimesProps) {
   const key = JSON.stringify([schedule, job]);
   const named = schedule.timezone ?? schedule.any_of?.find(({ timezone }) => timezone !== undefined)?.timezone ?? "UTC";
-  // Fall back to UTC while a zone name is half typed, because formatting the times still on screen would throw.
+  // Fall back to UTC while the user is still typing a zone name, because formatting times in an invalid zone would throw.
   const zone = isZone(named) ? named : "UTC";
   const [times, setTimes] = useState<Times>();
   // Refetch once the earliest previewed run time has passed.

@@ -33,7 +33,7 @@ export function fieldErrorsOf(failure: unknown): readonly FieldRefusal[] {
   return failure.errors ?? [{ field: failure.field ?? "", detail }];
 }
 
-/** Shows each error at its field and focuses the first. Returns a summary that includes errors with no field. */
+/** Shows each error at its field and focuses the first such field. Returns a summary, including errors that match no field. */
 export function showFieldErrors(errors: readonly FieldRefusal[]): string | undefined {
   const { placed, others } = onScreen(errors);
   serverErrors.value = placed;
@@ -68,7 +68,7 @@ function focusField(element: HTMLElement | null): void {
   element?.focus();
 }
 
-/** Keeps the text as typed, unless the value is changed elsewhere. `read` returns undefined for invalid text. */
+/** Holds a field's text as typed, and replaces it only if `value` changes elsewhere. `read` returns undefined for invalid text. */
 export function useFieldText<T>(value: T | undefined, write: (value: T) => string, read: (text: string) => T | undefined) {
   const formatted = value === undefined ? "" : write(value);
   const [text, type] = useState(formatted);
@@ -137,7 +137,7 @@ export function Text({ value, set, hint, list, type = "text", odd, isHidden = fa
   // Browsers report an empty value for a date without a time, so track that case separately.
   const [isPartial, setPartial] = useState(false);
   const shared = {
-    // Match the browser's format: setting different text for the same time would reset a partly typed year.
+    // Drop zero seconds, as the browser does. If our text differed from the browser's, a partly typed year would be reset.
     value: type === "datetime-local" ? value.replace(/^(.{16}):00$/, "$1") : value,
     placeholder: hint,
     spellcheck: false,

@@ -83,7 +83,7 @@ function zoneWords({ timezone }: Schedule): string {
   return timezone === undefined || timezone === "UTC" ? "" : `, ${timezone.replace(/^.*\//, "").replaceAll("_", " ")}`;
 }
 
-/** Describes a cron expression. Undefined if older versions parse it differently, as job lists don't say which parser applies. */
+/** Describes a cron expression only if the old and new parsers agree on it, as the job list omits which parser a job uses. */
 export function cronSummary(expression: string): string | undefined {
   try {
     const [fields, legacy] = [parseFields(expression), firstReading(expression)];

@@ -1,9 +1,9 @@
-// Keeps a large graph readable by collapsing jobs into shared boxes: jobs with the same dependencies, and jobs that are too far away.
+// Keeps a large graph readable. Jobs with the same dependencies are collapsed into one box, as are jobs far from the current job.
 
 import { neighbours, sidesFrom, type Side } from "./ranks.ts";
 import type { Graph } from "../app/types.ts";
 
-/** One or more jobs in a box, named after the first. `isFar` marks the box for all jobs beyond the visible ranks. */
+/** A box of one or more jobs, named after its first job. `isFar` marks the box that holds all jobs beyond the visible ranks. */
 export type JobGroup = { readonly ids: readonly string[]; readonly rank: number; readonly side: Side; readonly isFar: boolean };
 export type GridSize = { readonly ranks: number; readonly abreast: number };
 

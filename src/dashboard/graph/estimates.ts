@@ -13,7 +13,7 @@ export type JobTime = {
   readonly isRunning: boolean;
   readonly usual: TypicalDuration | undefined;
 };
-/** `isUnderWay` means this job or an upstream job is running. `overdue` is the id of such a job that is slower than usual. */
+/** `isUnderWay` means this job or an upstream job is running. `overdue` names the running job if it is slower than usual. */
 export type Estimate = { readonly id: string; readonly atMs: number; readonly isUnderWay: boolean; readonly overdue: string | undefined };
 type Jobs = ReadonlyMap<string, ChainJob>;
 
@@ -76,7 +76,7 @@ function estimator({ edges }: Graph, jobs: Jobs, nowMs: number): (id: string) =>
     for (const { from, on } of before.filter(({ met }) => !met)) {
       const end = endOf(from);
       if (end === undefined || on === "failure") return undefined;
-      // The job is blocked until someone handles the upstream failure, which can't be predicted.
+      // Give no estimate, because the job is blocked until someone handles the upstream failure.
       if (on === "success" && !end.isUnderWay && jobs.get(from)?.recent?.slice(0, 1).some(isBad) === true) return undefined;
       const latest = end.atMs >= start.atMs ? end : start;
       start = { ...latest, isUnderWay: start.isUnderWay || end.isUnderWay };

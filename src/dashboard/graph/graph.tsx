@@ -109,7 +109,7 @@ function JobBox({ box: { ids, side, isFar }, of, choose }: Choosing & { readonly
   const own = ids.flatMap((each) => of.get(each) ?? []);
   const status = ids.length === 1 ? own[0] : combineStatuses(own);
   const look = `box ${status?.state ?? ""}`;
-  // A collapsed box shows the name and time of a failed job, or otherwise of its slowest job.
+  // A collapsed box shows one job's name and duration: a failed job if there is one, and otherwise the slowest job.
   const hasFailed = status?.state === "failed" || status?.state === "unknown";
   const time = hasFailed ? own[0]?.time : slowestOf(own.flatMap((each) => each.time ?? []));
   const state = (

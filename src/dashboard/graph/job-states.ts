@@ -23,7 +23,7 @@ export function blockedBy(failed: readonly string[], { edges }: Pick<Graph, "edg
     ({ from }) => from,
   );
   for (const [id, blocker] of found) {
-    // A job that runs on failure isn't blocked: it has already run and is waiting for the next failure.
+    // A failed job blocks only the dependents that need it to succeed. The others have already run in response to the failure.
     const waiting = (open.get(id) ?? []).filter(({ on }) => blocker !== "" || on === "success");
     for (const { to } of waiting) if (!found.has(to)) found.set(to, id);
   }

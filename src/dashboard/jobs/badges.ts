@@ -1,4 +1,4 @@
-// Badges for the job list, and the bulk action warning about jobs that `pawl apply` manages.
+// Badges for the job list, and the warning shown when a bulk action affects jobs managed by `pawl apply`.
 
 import type { ListedJob } from "../app/types.ts";
 

@@ -32,7 +32,7 @@ export function lastRun(job: Pick<ListedJob, "status" | "detail" | "running" | "
   return newest === undefined ? { state: "scheduled", word: "Not yet run" } : { state: newest.detail ?? newest.status };
 }
 
-/** Whether the wait is worth showing: it is unexpected, or the job has no runs to show instead. */
+/** Whether to show that a job is waiting. A normal wait for upstream jobs is shown only if the job has no recent runs. */
 export function isHeldUp({ waiting_for: wait, recent = [] }: Pick<ListedJob, "waiting_for" | "recent">): boolean {
   return wait !== undefined && (wait.reason !== "upstream" || recent.length === 0 || wait.text.includes(", which "));
 }

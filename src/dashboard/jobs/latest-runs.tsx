@@ -1,4 +1,4 @@
-// A job's latest runs, with one shown in detail. A newer run only replaces the detailed one if the user started it.
+// Lists a job's latest runs and shows one in detail. The detail view switches to a newer run only if the user started that run.
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";

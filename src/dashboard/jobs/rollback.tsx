@@ -43,7 +43,7 @@ export function Compare({ job, numbers }: { readonly job: Job; readonly numbers:
 
 type RollbackProps = { readonly job: Job; readonly to: number; readonly close: () => void };
 
-/** The rollback dialog. Its request fails if the job has changed since it opened, so only the diff shown can be applied. */
+/** The rollback dialog. Rollback fails if the job changed after the dialog opened, so only the displayed diff can be applied. */
 export function Rollback({ job, to, close }: RollbackProps): ComponentChildren {
   const [from] = useState(job.revision);
   const [isBusy, setBusy] = useState(false);

@@ -51,7 +51,7 @@ export async function idsWithSchedule(id: string): Promise<readonly string[]> {
 }
 
 export type Listing = Partial<JobResults> & {
-  /** Changes when the user filters, loads more or runs an action, which is when the rows may be replaced. */
+  /** A key that changes when the user filters, loads more jobs or runs an action. Only then may the rows be replaced. */
   readonly turn: string;
   /** The jobs still belong to the previous filters. */
   readonly isStale: boolean;

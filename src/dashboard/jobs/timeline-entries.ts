@@ -41,7 +41,7 @@ export function describeAuthor({ by, apply }: Revision): string {
   return `pawl apply --name ${apply.name}${about === "" ? "" : ` (${about})`}`;
 }
 
-/** Returns when a run's definition was chosen: its due time, or its start time for a backfill, which is due in the past. */
+/** Returns when a run's definition was chosen: its due time, or for a backfill (which is due in the past) its start time. */
 function timeOf({ kind, scheduled_at: due, start_time: start }: Execution): string {
   return kind === "backfill" ? (start ?? due) : due;
 }
@@ -50,7 +50,7 @@ export function runTime({ newest }: RunRow): string {
   return timeOf(newest);
 }
 
-/** Newest first. API timestamps all have the same format, so they can be compared as strings. */
+/** Merges revisions and runs, newest first. API timestamps all have the same format, so they are compared as strings. */
 export function timelineEntries(revisions: readonly Revision[], runs: readonly Execution[]): TimelineEntry[] {
   const left = [...revisions];
   const lines: TimelineEntry[] = [];
@@ -72,7 +72,7 @@ export function lastDecisiveRun(runs: readonly Execution[]): Execution | undefin
   return runs.find((run) => !isOpen(run) && (isBad(run) || run.status === "completed"));
 }
 
-/** Returns the risky changes since the run `good` started, oldest first. Empty if the history no longer reaches back that far. */
+/** Returns the risky changes made since `good` started, oldest first, or none if the revision history doesn't go back that far. */
 export function changesSince(revisions: readonly Revision[], good: Execution): Revision[] {
   const since = revisions.filter(({ at }) => at === null || at > (good.start_time ?? good.scheduled_at));
   if (since.some(({ at, truncated }) => truncated === true && at !== null)) return [];
@@ -82,7 +82,7 @@ export function changesSince(revisions: readonly Revision[], good: Execution): R
 /** Finds the newest run that matches the query and has the status completed, failed or unknown. */
 export type FindRun = (query: Readonly<Record<string, string>>) => Promise<Execution | undefined>;
 
-/** Returns the changes that may have broken the job, oldest first. Empty if it was already failing before the earliest change. */
+/** Returns the changes that may have broken the job, oldest first, or none if the job was already failing before them. */
 export async function suspectChanges(revisions: readonly Revision[], newest: Execution, find: FindRun): Promise<Revision[]> {
   const good = newest.status === "failed" ? await find({ status: "completed" }) : undefined;
   const changes = good === undefined ? [] : changesSince(revisions, good);

@@ -76,7 +76,7 @@ export function Timeline({ job, runs = [], again }: TimelineProps & { readonly a
   const numbers = revisions.flatMap(({ revision }) => revision ?? []);
   const why = disabledReason({ permission: "jobs:write" }, job.namespace);
   const canChange = actionsOf(job).length > 0 && job.copy_of === undefined;
-  // Revisions since the last field change match the current job, so there is nothing to roll back to.
+  // Find the last revision that changed a field. It and all later revisions match the current job, so they offer no rollback.
   const changedIn = revisions.find(({ changes }) => changes.length > 0)?.revision ?? 0;
   const button = ({ revision, action, truncated }: Revision): ComponentChildren =>
     canChange &&

@@ -52,7 +52,7 @@ export function SkippedRuns({ job, again }: JobProps) {
   );
 }
 
-/** An interval that counts from the end of each run has at most one known next time. */
+/** Shows only the next run of an `after_end` schedule, because each later run depends on when the previous run ends. */
 export function NextAfterEnd({ job: { next_run: next, schedule_text: text, status } }: Pick<JobProps, "job">) {
   if (next === null) return <p class="note soft">{status === "scheduled" ? `Due again ${text}.` : "None."}</p>;
   return (

@@ -29,7 +29,7 @@ export function useActivityChart(defaultSpan: SpanName): ChartData {
   const from = new Date(scale.fromMs).toISOString();
   const { body: activity, error } = useQuery<Activity>(`/activity?from=${from}&step_minutes=${scale.stepMs / 60_000}`, 5_000, true);
   const { body: forecast } = useQuery<Forecast>(`/forecast?to=${new Date(scale.toMs).toISOString()}`, 15_000, true);
-  // Take the start time from the response, which may still be for a shorter span that was selected earlier.
+  // Use the response's start time, not the scale's: just after the user picks a longer span, the data still covers the old span.
   const since = activity && (activity.from > activity.counted_since ? activity.from : activity.counted_since);
   return { scale, chosen, steps: stepsOf(scale, activity, forecast), forecast, since: error === undefined ? since : undefined };
 }

@@ -1,4 +1,4 @@
-// Finds the jobs that need attention: their last run failed or has an unknown outcome, and hasn't been handled.
+// Finds the jobs that need attention: their last run failed or has an unknown outcome, and nobody has dealt with that run.
 
 import { fetchApi, askPages, allowCached } from "../app/api.ts";
 import { failureStreak, isBad } from "../jobs/last-run.ts";
@@ -26,7 +26,7 @@ export async function findUnhandled(signal: AbortSignal, maxAgeS: number): Promi
   return found.sort((a, b) => order.indexOf(a.job_id) - order.indexOf(b.job_id));
 }
 
-/** Finds failing jobs by status. Used while any member runs an older version, when dead letters aren't available. */
+/** Finds failing jobs by status. This is the fallback while dead letters are unavailable because a member runs an older version. */
 export async function findFailing(signal: AbortSignal, maxAgeS: number): Promise<readonly ListedJob[]> {
   const found = await Promise.all(["unknown", "failed"].map((status) => jobsWithStatus(status, signal, maxAgeS)));
   const endedMs = ({ end_time: end }: ListedJob): number => (end === null ? Date.now() : Date.parse(end));

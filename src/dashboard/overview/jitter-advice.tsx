@@ -1,4 +1,4 @@
-// Suggests jitter commands to spread out a busy minute. Each job needs its own command, so long lists load on request.
+// Suggests commands that add jitter to the jobs in a busy minute. There is one command per job, so a long list loads only on request.
 
 import { useState } from "preact/hooks";
 import { typeable } from "../../base/values.ts";

@@ -14,7 +14,7 @@ const POLL_MS = 60_000;
 /** The minimum time between refreshes, however often jobs fail or recover. */
 const POLL_MIN_MS = 10_000;
 const RUNS_MAX = 2_000;
-/** The maximum number of jobs checked for recovery, since their ids must fit in one request. */
+/** The maximum number of failed jobs to check for recovery. All their ids must fit in one request. */
 const CHECKED_MAX = 30;
 const NAMED_MAX = 3;
 const OTHERS = { unknown: "had a run with an unknown outcome", missed: "missed a run", warned: "had a warning" };

@@ -53,7 +53,7 @@ export function Alerts() {
 
 type AlertDefinition = { readonly namespace: string; readonly payload?: unknown };
 
-/** Fetches the alerts' definitions for their recipients and namespaces. These rarely change, so there is no polling. */
+/** Fetches each alert's definition to get its recipient and namespace. Definitions rarely change, so they aren't polled. */
 function useDefinitions(ids: string): ReadonlyMap<string, AlertDefinition> {
   const [defined, setDefined] = useState<ReadonlyMap<string, AlertDefinition>>(new Map());
   useEffect(() => {
@@ -61,7 +61,7 @@ function useDefinitions(ids: string): ReadonlyMap<string, AlertDefinition> {
     const stop = new AbortController();
     fetchPages(`/jobs?payload=true&job_ids=${encodeURIComponent(ids)}`, ids.split(",").length, { signal: stop.signal }).then(
       (jobs) => setDefined(new Map(jobs.map((job) => [job.job_id, job]))),
-      // On error, rows show the job type instead. The connection banner reports network errors.
+      // Ignore errors: rows then show the job type instead of the recipient, and the connection banner reports network failures.
       () => undefined,
     );
     return () => stop.abort();

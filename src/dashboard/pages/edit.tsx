@@ -1,4 +1,4 @@
-// The pages for creating and editing a job. Updates are conditional on the loaded revision, and a conflict shows both versions.
+// The pages for creating and editing a job. If the job has changed since it was loaded, saving fails and both versions are shown.
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { runsPrograms } from "../../jobs/access.ts";
@@ -21,7 +21,7 @@ type Base = { readonly was: Fields; readonly etag: string | undefined; readonly 
 
 const EMPTY: Fields = { job_type: "http", schedule: { cron: "0 * * * *", timezone: localZone }, payload: { method: "GET", url: "" } };
 const needsWrite = { permission: "jobs:write" } as const;
-/** Editing a command needs its own permission, because a command can do anything that the OS user running it can. */
+/** Editing a job's command needs a separate permission, because the command runs with all the privileges of its OS user. */
 const needsShell = { permission: "shell:write" } as const;
 const COMMAND_FIELDS = ["job_type", "payload"];
 
@@ -255,7 +255,7 @@ function Changes({ title, was, now }: { readonly title: string; readonly was: Fi
 }
 
 function CliCommand({ words, body }: { readonly words: readonly string[]; readonly body: Fields }) {
-  // Hand-edited JSON can have any shape, and an exception here would crash the whole form.
+  // Catch errors, because hand-edited JSON can have any shape and an exception here would crash the whole form.
   let text: string;
   try {
     text = definitionCommand(words, body);

@@ -92,7 +92,7 @@ function hasTimes({ schedule }: Definition): boolean {
 const CHAIN_POLL_MS = 5_000;
 const ALONE_POLL_MS = 60_000;
 
-/** Returns the job's dependency graph: undefined while loading, or null if it has no edges or the request failed. */
+/** Returns the job's dependency graph, or undefined while loading. Returns null if there are no edges or the request failed. */
 function useChain(path: string): Graph | null | undefined {
   const [isAlone, setAlone] = useState(false);
   const { body, error } = useQuery<Graph>(`${path}/graph`, isAlone ? ALONE_POLL_MS : CHAIN_POLL_MS);

@@ -151,7 +151,7 @@ const NOTES = [
   { state: "paused", filter: "status", words: "paused" },
 ] as const;
 
-/** Pressing Enter in the search field focuses the first result once it has loaded. */
+/** Returns a handler for Enter in the search field. It waits for the results to load, then focuses the first result. */
 function useFocusFirst(isStale: boolean): (event: Event) => void {
   const isWanted = useRef(false);
   const follow = (): void => {

@@ -1,4 +1,4 @@
-// A timeline of an execution's attempts, as far as this node remembers them, including the next retry.
+// A timeline of an execution's attempts and its next retry. Only the attempts that this node still remembers are shown.
 
 import { nowMs } from "../app/live-stats.ts";
 import type { Execution } from "../app/types.ts";

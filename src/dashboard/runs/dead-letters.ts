@@ -1,5 +1,5 @@
 // Queries dead letters and redrives them in bulk.
-// (D8) Dismissing a failure or redriving a run with an unknown outcome is a decision about one run, so the request has its execution id. A
+// (D8) A request to dismiss a failure, or to redrive a run with an unknown outcome, concerns one run, so it includes the execution id. A
 //      request to redrive an ordinary failure omits the id, because the redrive is still wanted if the job has failed again.
 
 import { askPages, change, errorMessage } from "../app/api.ts";
@@ -10,7 +10,7 @@ export type LetterFilters = { readonly prefix: string; readonly error: string; r
 const SELECT_MAX = 10_000;
 const PAGE = 1_000;
 
-/** Returns the longest number-free part of an error, for finding similar errors. HTTP statuses and exit codes count as text. */
+/** Returns text for finding similar errors: the longest part that has no numbers other than HTTP statuses and exit codes. */
 export function errorSearchText(error: string): string {
   const parts = error.split(/(?<!(?:HTTP|exit code) \d*)(?:[0-9a-f]{8,}|\d+)/i).map((part) => part.trim());
   return parts.reduce((longest, part) => (part.length > longest.length ? part : longest), "") || error;

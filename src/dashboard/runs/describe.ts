@@ -9,7 +9,7 @@ const LINE_MAX_CHARS = 200;
 /** ANSI escape sequences, control characters and bidirectional marks. */
 const UNPRINTABLE = /\p{Cc}\[[\d;?]*[A-Za-z]|[\p{Cc}\p{Bidi_Control}]/gu;
 
-/** Returns an attempt's last output line, preferring stderr, where errors go. Uses the latest attempt with output by default. */
+/** Returns an attempt's last output line, preferring stderr. `attempt` defaults to the latest attempt that has output. */
 export function lastLineOf(pieces: readonly OutputPiece[], attempt = Math.max(...pieces.map((piece) => piece.attempt))): string {
   const [error, other] = ["stderr", "stdout"].map((stream) => {
     const text = pieces.flatMap((piece) => (piece.attempt === attempt && piece.stream === stream ? piece.text : [])).join("");
@@ -31,7 +31,7 @@ export function isForPast({ kind }: Pick<Execution, "kind">): boolean {
   return kind === "backfill" || kind === "redrive";
 }
 
-/** Returns the earlier run that caused an overlap skip, if that run was still waiting to start at the time. */
+/** For a run skipped because of overlap, returns the earlier run that blocked it, but only if that run hadn't started yet. */
 export function unstartedBefore(skipped: Execution, runs: readonly Execution[]): Execution | undefined {
   if (skipped.reason !== "overlap") return undefined;
   const dueMs = Date.parse(skipped.scheduled_at);

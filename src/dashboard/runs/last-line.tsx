@@ -1,4 +1,4 @@
-// Shows a failed command's last line of output after its exit code. Lines load when visible, two at a time, and are cached.
+// Shows a failed command's last output line next to its exit code. Lines are fetched as they become visible, two at a time, and cached.
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
@@ -21,7 +21,7 @@ type LastLineProps = {
   readonly lead?: ComponentChildren;
 };
 
-/** Whether to add the last output line. Only exit codes need it: other errors are clear, and an HTTP body's end rarely helps. */
+/** Whether to add the last output line to an error. Only a bare exit code needs it, since other errors explain themselves. */
 export function wantsLine(error: string | null | undefined): boolean {
   return /^exit code \d+$/.test(error ?? "") && rights.value.mayAnywhere("logs:read");
 }

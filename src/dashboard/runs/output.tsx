@@ -26,7 +26,7 @@ function append({ pieces, isWhole, isCut }: Output, { attempt, stream, text }: C
 
 const EMPTY: Output = { pieces: [], isWhole: false, isCut: false };
 
-/** Streams the output, which arrives all at once for a finished run. Without EventSource, it is fetched once. */
+/** Streams a run's output, or fetches it once if EventSource is unavailable. A finished run's output arrives all at once. */
 function useOutput(id: string): Output {
   const [output, setOutput] = useState(EMPTY);
   const canStream = typeof EventSource !== "undefined";

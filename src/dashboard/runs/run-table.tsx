@@ -41,7 +41,7 @@ type RunTableProps = {
 };
 
 export function RunTable({ held: { rows = [], fresh, gone, show }, by, ofJob = false, most = Infinity, timesOf }: RunTableProps) {
-  // Old runs drop off the end of the list all the time, so only unfinished runs that disappeared count as stale.
+  // A run that has left the list counts as stale only if it was unfinished, because finished runs routinely drop off the end.
   const stale = rows.filter((run) => isOpen(run) && gone.has(runId(run)));
   const shared = { rows, ofJob, hasEnd: by === "Ended" };
   return (

@@ -12,7 +12,7 @@ type SlowBadgeProps = { readonly run: Execution; readonly times: readonly TimedR
 
 export function SlowBadge({ run, times }: SlowBadgeProps): ComponentChildren {
   const usual = typicalDuration(times, run.execution_id);
-  // A lost run's end time is when its node was declared dead, so its duration is meaningless.
+  // Never mark a lost run as slow: its end time only shows when its node was declared dead.
   if (usual === undefined || run.status === "unknown" || !isSlow(tookMs(run, nowMs.value), usual)) return null;
   return (
     <span class="slower">

@@ -29,7 +29,7 @@ export function FormDialog({ title, children, error, command, label, isReady, su
     event.preventDefault();
     confirmLeaving(() => dialog.current?.close(), { within: dialog.current });
   };
-  // Handle the Escape key directly too: on a second press in a row, browsers close the dialog even if `cancel` is prevented.
+  // Handle keydown as well as `cancel`, because browsers close the dialog on a second Escape press even if `cancel` is prevented.
   const escape = (event: KeyboardEvent): void => {
     if (event.key === "Escape" && !event.isComposing) cancel(event);
   };

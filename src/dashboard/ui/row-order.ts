@@ -7,7 +7,7 @@ import type { Execution } from "../app/types.ts";
 const dueMs = ({ scheduled_at: due }: Execution): number => Date.parse(due);
 const endMs = (run: Execution): number => (isOpen(run) ? Number.MAX_SAFE_INTEGER : endedMs(run));
 
-/** Unfinished runs first, then by end time and due time, newest first. The API's order only approximates this. */
+/** Sorts unfinished runs first, then by end time and due time, newest first. The API returns runs only roughly in this order. */
 export function latestFirst(runs: readonly Execution[] | undefined): readonly Execution[] | undefined {
   return runs?.toSorted((a, b) => endMs(b) - endMs(a) || dueMs(b) - dueMs(a));
 }

@@ -96,7 +96,7 @@ export function ticksOf({ fromMs, toMs, tickMs }: Scale, offsetMs = 0): readonly
 
 type Placed = { readonly from: number; readonly wide: number };
 
-/** Packs labels into up to `maxLines` lines, dropping later ones that don't fit. `from` and `wide` are fractions of the width. */
+/** Packs labels in order into up to `maxLines` lines, dropping any that don't fit. Positions and sizes are fractions of a line. */
 export function packLabels<T extends Placed>(texts: readonly T[], maxLines: number): readonly (readonly T[])[] {
   const lines: T[][] = [];
   for (const text of texts) {

@@ -44,7 +44,7 @@ export function runningOf(state: State, job: number): number {
   return running;
 }
 
-/** For a copy of an every-node job, counts the parent's live runs, which date from when the parent was an ordinary job. */
+/** For a copy of an every-node job, counts its parent's live runs. Such runs began while the parent was still an ordinary job. */
 export function runsOfParent({ version, everyNode, jobs }: State, job: number, spec: ClassSpec): number {
   const parent = spec.everyNode === true && version > 3 ? everyNode.copies.get(job)?.parent : undefined;
   return parent === undefined ? 0 : (jobs.liveCount[parent] as number);

@@ -23,7 +23,7 @@ export function awaitsEnd(state: State, job: number): boolean {
   return state.afterEndSchedules > 0 && state.jobs.liveCount[job] !== 0 && dueFromNow(state, job) !== 0;
 }
 
-/** Starts the interval, unless the job has a due time or other live executions. `ending` is 1 if an execution is ending now. */
+/** Starts the interval unless the job has a due time or a live execution. If `ending` is 1, the execution now ending is ignored. */
 export function startInterval(state: State, job: number, ending: 0 | 1): void {
   const { jobs } = state;
   if (state.afterEndSchedules === 0 || jobs.liveCount[job] !== ending || jobs.dueAtMs[job] !== 0) return;

@@ -29,7 +29,7 @@ export function applyAs(
   state.changedBy = actor.principal;
   const reply = apply(kind, new ByteReader(inner), inner.length);
   state.changedBy = undefined;
-  // Audit only changes made by this entry. The reply to a repeated request has the original entry's index, so it is skipped.
+  // Don't audit a repeated request, which changes nothing. Its reply carries the original entry's index rather than this entry's.
   if (reply?.kind !== "done" || reply.index !== index) return reply;
   const { principal, via, from, node } = actor;
   const { book, ...what } = event;
@@ -106,7 +106,7 @@ export function applyPrincipal(state: State, body: ByteReader, index: number): R
   return done;
 }
 
-/** Syncs OIDC users' grants with their groups (H19f). Updating a user's `index` gets their pending changes reauthorized (A1). */
+/** Syncs OIDC users' grants with their groups (H19f). Also updates `index`, so their pending changes must be reauthorized (A1). */
 function regrant({ principals }: State, index: number): void {
   const grantsOf = groupGrantsIn(principals.rows.values());
   for (const row of principals.rows.values()) {

@@ -39,7 +39,7 @@ export function calendarProblem({ calendars, everyNode }: State, scheduleText: s
   return refusedField("schedule.calendar", `no due time is left: all are on days off of ${name}`);
 }
 
-/** Sets recomputed due times (0 for none). Skips jobs that changed since the leader read them, and times already recorded (H1). */
+/** Sets recomputed due times (0 for none), unless the job changed after the leader read it or the time is already recorded (H1). */
 export function applyRefresh(state: State, body: ByteReader): void {
   const name = body.string();
   const [index, from, next] = [body.u48(), body.u32(), body.u32()];

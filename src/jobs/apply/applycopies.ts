@@ -26,7 +26,7 @@ export function nodeChanged(state: State, node: NodeRow, isBack: boolean): void 
   }
 }
 
-/** Updates a node's copies after one of its settings changes, such as its offer with the boot id. `before` is the old value. */
+/** Updates a node's copies when its pause state or its offer (which holds the boot id) changes. `before` is the old value. */
 export function settingChanged(state: State, name: string, before: string): void {
   const node = state.everyNode.isEmpty ? undefined : state.nodes.find(name.slice(name.indexOf("/") + 1));
   if (node === undefined) return;
@@ -43,7 +43,7 @@ export function noteBoot(state: State, node: NodeRow, before: NodeOffer | undefi
   for (const parent of everyNode.sortedParents()) {
     const copy = everyNode.parents.get(parent)?.isAtBoot === true ? everyNode.copyOn(parent, node.id) : 0;
     if (copy === 0 || !jobs.enabled(copy) || jobs.dueAtMs[copy] !== 0 || !selectsNode(state.classOf(parent).spec, node)) continue;
-    // Skip jobs created after the node got its session: the node was already up then, even though it reports the boot only now.
+    // Skip jobs created after the node got its session. The boot happened before those jobs existed, though it is reported only now.
     if (everyNode.copies.get(copy)?.backAtMs === 0) continue;
     makeDue(state, copy, Math.max(clockMs, (jobs.lastAtMs[copy] as number) + 1));
   }

@@ -71,7 +71,7 @@ export function redrive(state: State, jobId: string, requested: number, index: n
   return { kind: "done", status: "redriven", jobId, sequence, index };
 }
 
-/** Refuses to redrive a parent, or a copy that no longer has a parent. State version 3 could leave dead letters for both. */
+/** Refuses to redrive an every-node parent or an orphaned copy. State version 3 could leave dead letters for both. */
 function everyNodeProblem(state: State, jobId: string, ended: Ended | undefined): Reply | undefined {
   if (state.version < 4) return undefined;
   const aside = "set the dead letter aside instead";

@@ -157,7 +157,7 @@ class Step {
     return true;
   }
 
-  /** A successful pause or resume returns undefined, to avoid building a reply for each of millions of jobs. */
+  /** Applies the operation to one job. A successful pause or resume returns undefined, to avoid building millions of replies. */
   private changeJob(ref: JobRef, dueMs: number): Reply | undefined {
     const {
       state,

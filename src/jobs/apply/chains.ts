@@ -1,5 +1,5 @@
-// Tracks each chain's root job and each run's span: the range of the root job's runs that it covers (spans.ts). Since state version 3. A
-// run with no upstream covers only itself, so its span isn't stored. Other runs store their span in their `about` row.
+// Tracks each chain's root job and each run's span, which is the range of root runs that the run covers (spans.ts). Spans are stored in the
+// `about` row, except for runs with no upstream, which cover only themselves. Since state version 3.
 
 import { decodeAbout, encodeAbout, type About } from "../about.ts";
 import { unnumbered, type DueSpan } from "../spans.ts";
@@ -26,10 +26,10 @@ export function chainOf(state: State, job: number): Chain | undefined {
   return follower.chain;
 }
 
-/** The condition bits of a chain that needs the same run of its root job to both succeed and fail, which is impossible. */
+/** The condition bits that mark an impossible chain, in which the same run of the root job must both succeed and fail. */
 const CONTRADICTION = (1 << countingEnds.indexOf("success")) | (1 << countingEnds.indexOf("failure"));
 
-/** Builds a job's chain. An upstream job that has already ended contributes no root, because its outcome matches any run. */
+/** Builds a job's chain. Finished upstream jobs don't affect the choice of root, because their outcomes match any root run. */
 export function newChain(state: State, edges: readonly Edge[]): Chain {
   const roots = new Set(edges.map(({ upstream }) => (upstream === 0 ? "" : rootKey(state, upstream))));
   const asks = edges.reduce((bits, { upstream, on }) => bits | (chainOf(state, upstream)?.asks || 1 << on), 0);

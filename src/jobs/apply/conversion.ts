@@ -1,5 +1,5 @@
-// Converts a job when `every_node` is set or unset, or refuses until that is safe (H26). Different table rows run the job afterwards, so
-// its last due time, run count and runs in progress, which are tracked per row, must be carried over. Since state version 4.
+// Converts a job when `every_node` is set or unset, and refuses while conversion is unsafe (H26). The job's runs move between its own row
+// and its copies' rows, so the last due time, run count and runs in progress must be carried over. Since state version 4.
 
 import { copyId } from "../../definition/copies.ts";
 import { ownMax, type ClassSpec } from "../../definition/spec.ts";
@@ -55,7 +55,7 @@ export function runsOfCopies(state: State, parent: number): number {
   return Math.max(row.earlierRuns ?? 0, ...ofLive, ...(row.runCounts ?? []).map(([, count]) => count));
 }
 
-/** Gives a parent its copies' last due time and run count when it becomes an ordinary job. Call it before dropping the copies. */
+/** When a parent becomes an ordinary job, gives it the copies' last due time and run count. Call before dropping the copies. */
 export function takeOverFromCopies(state: State, parent: number): void {
   const { jobs, clockMs } = state;
   jobs.lastAtMs[parent] = Math.max(jobs.lastAtMs[parent] as number, Math.min(clockMs, lastDueOfCopies(state, parent)));

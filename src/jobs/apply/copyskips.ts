@@ -29,13 +29,13 @@ export class CopyTimes {
     return atMs === NEXT_RUN ? atMs : atMs + this.shiftOf(copy);
   }
 
-  /** The cutoff up to which the parent's due times have passed for every possible copy, whatever the copy's jitter. */
+  /** If a due time of the parent is at or before this cutoff, it has passed for every copy, whatever the copy's jitter. */
   get passedMs(): number {
     return this.state.clockMs + this.ownDelayMs - this.jitterMs;
   }
 }
 
-/** The time up to which a job's due times are recorded. An overdue job still needs its skips after this time, even past ones. */
+/** The time up to which a job's due times are recorded. Later skips must be kept even if past, as an overdue job needs them. */
 export function recordedUntilMs({ version, jobs, clockMs }: State, job: number): number {
   return version < 4 ? clockMs : Math.min(clockMs, ((jobs.dueAtMs[job] as number) || Number.POSITIVE_INFINITY) - 1);
 }
@@ -52,7 +52,7 @@ export function passSkipOn(state: State, parent: number, atMs: number, skip: Ski
   }
 }
 
-/** Gives a new copy its parent's skips, except a "next run" skip, which applies only to the nodes present when it was requested. */
+/** Gives a new copy its parent's skips. Omits a "next run" skip, which covers only the nodes present when it was requested. */
 export function inheritSkips(state: State, parent: number, copy: number): void {
   const { skips } = state;
   if (!skips.has(parent)) return;

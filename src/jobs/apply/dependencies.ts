@@ -57,13 +57,13 @@ export function hear(state: State, follower: number, job: number, end: End, isNe
   if (!wasReleased && isReady(row)) release(state, follower);
 }
 
-/** Keeps the newest matching outcome. A mismatch resets the dependency, unless the job is already released (F1). */
+/** Keeps the newest outcome that meets the condition. One that fails it resets the dependency, unless the job is released (F1). */
 function newestOf(ends: readonly End[], end: End, isGood: boolean | undefined, isReleased: boolean): readonly End[] {
   if (isGood) return [ends[0] === undefined ? end : mergeEnds(ends[0], end)];
   return isGood === undefined || isReleased ? ends : noEnds;
 }
 
-/** Adds an outcome to a join. If its root run is known, drops outcomes whose root run isn't, unless the join is released (F1). */
+/** Adds an outcome to a join. Until the join is released (F1), an outcome with a known root run evicts outcomes without one. */
 function endsOfJoin({ links }: State, ends: readonly End[], end: End, isReleased: boolean): readonly End[] {
   const numbered = ends.filter(({ to }) => to !== 0);
   if (end.to === 0) return numbered.length === 0 ? [end] : ends;
@@ -71,7 +71,7 @@ function endsOfJoin({ links }: State, ends: readonly End[], end: End, isReleased
   return [...ends.filter(({ to }) => to === 0 && isReleased), ...withEnd(numbered, end, hasRoom)];
 }
 
-/** Whether a dependency waits for a redrive of the upstream's final run (F2). It may wait even if it holds an earlier outcome. */
+/** Whether a dependency waits for a redrive of the upstream job's final run (F2). Can be true even if an earlier run met it. */
 function awaitsRedrive({ jobs, version }: State, { upstream, on, ends }: Edge): boolean {
   return jobs.has(upstream, jobFlags.dead) && (ends.length === 0 || (version > 2 && satisfies(on, FAILED) === false));
 }

@@ -71,7 +71,7 @@ export class Copier {
     const { ended, waiting }: Pick<ParentRow, "ended" | "waiting"> = isRescheduled ? { ended: [] } : before;
     everyNode.putParent(job, { schedule: text, isAtBoot: schedule.kind === "boot", ended, waiting, runCounts, earlierRuns });
     if (state.version > 3 && state.jobs.has(job, jobFlags.dead)) {
-      // The job is now a parent, so drop its dead letter: a parent has no runs that could clear it later.
+      // The job is now a parent, so drop its dead letter. A parent never runs, so nothing would clear the dead letter later.
       dropDeadLetter(state, definitionOf(state, job).jobId);
       state.jobs.mark(job, jobFlags.dead, false);
     }
@@ -83,7 +83,7 @@ export class Copier {
     if (skipOfNext !== undefined) passSkipOn(state, job, NEXT_RUN, skipOfNext);
   }
 
-  /** Adds a node's copy. If there is no capacity for it, the node counts as absent until the leader retries successfully. */
+  /** Adds a node's copy. If there is no capacity for the copy, the node is treated as absent until the leader manages to add it. */
   addCopy(state: State, parent: number, node: string, backAtMs = 0): void {
     const { everyNode, clockMs } = state;
     const row = everyNode.parents.get(parent) as ParentRow;
@@ -149,7 +149,7 @@ export class Copier {
     everyNode.removeParent(job);
   }
 
-  /** Deletes a parent's finished copies so that they can't be redriven, and any copies that a redrive has already brought back. */
+  /** Deletes a parent's finished copies so that they can't be redriven. Also deletes copies that a redrive has already revived. */
   dropFinished(state: State, parentId: string, cancelRunning: boolean): void {
     for (const node of state.version < 4 ? [] : state.nodes.rows) {
       const jobId = copyId(parentId, node.id);
@@ -215,7 +215,7 @@ export function noteWaiting(state: State, parent: number, node: string, sinceMs 
   everyNode.changeParent(parent, { waiting: withValueOn(waiting, node, sinceMs) });
 }
 
-/** Stops a node from waiting for a copy if the parent no longer selects that node, so that it accrues no missed runs. */
+/** Takes a node off the waiting list for a copy if the parent no longer selects it, so that the node accrues no missed runs. */
 export function endWaiting(state: State, parent: number, node: NodeRow): void {
   const { waiting } = state.everyNode.parents.get(parent) as ParentRow;
   if (valueOn(waiting, node.id) === undefined || selectsNode(state.classOf(parent).spec, node)) return;

@@ -38,7 +38,7 @@ function noteDelivered({ alerts, record, clockMs }: State, job: number, news: Ne
   const sinceMs = news.events[0]?.atMs ?? clockMs;
   const waitedMs = Math.max(0, clockMs - sinceMs);
   alerts.late++;
-  // Keep the longer delay on record if this message was only late because it queued behind another late message.
+  // If this message was late only because it queued behind another late message, keep that other message's longer delay on record.
   if (alert.late !== undefined && alert.late.atMs >= sinceMs && alert.late.waitedMs >= waitedMs) return;
   alerts.set(job, { ...alert, late: { atMs: clockMs, waitedMs, error } });
 }
@@ -57,7 +57,7 @@ function putBack(state: State, job: number, news: News, error: string): void {
   alerts.putBack(job, news, error, state, Math.max(clockMs + waitMs, toldAtMs + spec.everyMs));
 }
 
-/** Whether a failed execution's events went back to its alert (M1). `sequence` is 0 if a restore left it unknown whether it ran. */
+/** Whether a failed execution's events returned to the alert (M1). `sequence` is 0 for a run that a restore marked as unknown. */
 export function wasPutBack(state: State, job: number, sequence: number): boolean {
   return state.version > 2 && state.alerts.rows.has(job) && (sequence === 0 || messageOf(state, sequence) !== undefined);
 }

@@ -1,4 +1,4 @@
-// Bulk operations count each copy of an every-node job as one job, as lists do. A copy is changed through its parent if both are selected.
+// Bulk operations count each copy of an every-node job as one job. If a copy's parent is also selected, the parent passes the change on.
 
 import { splitCopyId } from "../../definition/copies.ts";
 import { refused, type Reply } from "../reply.ts";

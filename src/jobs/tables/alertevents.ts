@@ -36,7 +36,7 @@ export function mergeEvents(older: Listing, newer: Listing): Listing {
   return events.reduce(withEvent, { events: [], more: older.more + newer.more, counted });
 }
 
-/** The index of the last event that has the same subject as a later event. With `isRepeat`, their kinds must match too. */
+/** The index of the last event whose subject recurs in a later event. With `isRepeat`, both events must be of the same kind. */
 function lastSuperseded(events: readonly StoredNewsEvent[], isRepeat: boolean): number | undefined {
   for (let at = events.length - 2; at >= 0; at--) {
     const first = events[at] as StoredNewsEvent;

@@ -9,7 +9,7 @@ export type ShardClass = {
   readonly queue: QueueRow;
   readonly key: ConcurrencyKey | undefined;
   readonly space: Space;
-  /** Whether the job's concurrency limit, ownMax(), also covers triggered runs. Users who set a limit expect that it does. */
+  /** Whether the job's concurrency limit, ownMax(), also applies to triggered runs, as users expect when they set a limit. */
   readonly isStrict: boolean;
   readonly runs: ClassRunStats;
 };

@@ -1,4 +1,4 @@
-// Dead letters, by job id. If a job's newest execution failed permanently or has an unknown outcome, it stays here until it is handled.
+// Dead letters, by job id. A job whose newest execution failed permanently or has an unknown outcome stays here until it is handled.
 // - A job in the job table has the `dead` flag if and only if it has a row here.
 // - Jobs that failed in state version 1 get no dead letter until they fail again.
 

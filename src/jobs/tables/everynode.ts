@@ -26,7 +26,7 @@ export function valueOn(list: ByNode | undefined, node: string): number | undefi
   return list?.find(([each]) => each === node)?.[1];
 }
 
-/** Sets a node's value, or removes it if undefined. Keeps only the newest entries, as workers keep appearing under new names. */
+/** Sets a node's value, or removes it if `value` is undefined. Evicts old entries, as workers keep appearing under new names. */
 export function withValueOn(list: ByNode | undefined, node: string, value: number | undefined): ByNode | undefined {
   const others = (list ?? []).filter(([each]) => each !== node);
   const all = value === undefined ? others : [...others, [node, value] as const].slice(-limits.copiesPerJobMax);

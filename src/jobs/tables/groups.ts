@@ -30,7 +30,7 @@ export class QueueRow {
     this.name = name;
   }
 
-  /** The earliest time that the rate limit lets a run start. `before` is the number of runs that start ahead of it, at `nowMs`. */
+  /** The earliest time at which the rate limit lets a run start, assuming that `before` other runs start first, at `nowMs`. */
   opensAtMs(before = 0, nowMs = 0): number {
     const rate = this.settings?.rate;
     if (rate === undefined) return 0;

@@ -13,7 +13,7 @@ export class FirstSpaces {
   private readonly jobsMax: number;
   private readonly nowhere = new Space("", 0);
   private readonly spaces: Space[] = [this.nowhere];
-  /** Per job: an index into `spaces`, packed with the job's generation. 0 means the class's namespace. Allocated on first use. */
+  /** Each job's index into `spaces`, packed with its generation, or 0 to use the namespace of its class. Allocated lazily. */
   private places: Uint32Array | undefined;
 
   constructor(jobsMax: number) {

@@ -21,7 +21,7 @@ export class LinkTable {
   private readonly rows = new Map<number, FollowerRow>();
   private readonly followers = new Map<number, SortedNumbers>();
   readonly tellings = new Map<number, FanOut>();
-  /** Caches the spans of live executions whose jobs have dependents. May lack those up to `unnotedSequence`. Not replicated. */
+  /** A local cache of the spans of live executions that have dependents. Executions up to `unnotedSequence` may be missing. */
   readonly spans = new Map<number, DueSpan>();
   unnotedSequence = 0;
   count = 0;
@@ -64,7 +64,7 @@ export class LinkTable {
     return this.rows.keys();
   }
 
-  /** Whether every upstream job has a matching outcome. For a join, they must all be for the same root run. */
+  /** Whether every upstream job has an outcome that this job accepts. For a join, the outcomes must cover the same root run. */
   isReleased(job: number): boolean {
     return isReady(this.rows.get(job) ?? unlinked);
   }
@@ -96,7 +96,7 @@ export class LinkTable {
     this.cold.put(coldKeys.after(job), encodeFollower(this.rows.get(job) ?? unlinked));
   }
 
-  /** Consumes the upstream outcomes that made a job ready. If `isRun` is false, they carry over to the job's next run. */
+  /** Consumes the upstream outcomes that made a job ready. If `isRun` is false, the job's next run also covers their span. */
   use(job: number, isRun: boolean): ConsumedEnds {
     const follower = this.rows.get(job) ?? unlinked;
     const { edges, chain } = follower;

@@ -46,7 +46,7 @@ export function putItem({ cold }: State, item: ManagedItem, row: ItemRow, source
   cold[write](listKey(row.set, item), utf8Bytes(row.mark === undefined ? "" : JSON.stringify([source, row.mark])));
 }
 
-/** A fingerprint of the job's row. Undefined if the job has no row, has ended, or differs from the spec `text` in `paused`. */
+/** A fingerprint of the job's row. Undefined if the job has no row or has ended, or if row and `text` disagree on `paused`. */
 export function markOf({ jobs }: State, job: number, text: string): JobMark | undefined {
   if (job === 0 || jobs.has(job, jobFlags.held)) return undefined;
   if (jobs.has(job, jobFlags.paused) !== (text.includes('"paused":true') && specFrom(utf8Bytes(text)).paused)) return undefined;
@@ -76,7 +76,7 @@ export function managerOf(state: State, jobId: string, uid: number): string | un
   return row?.uid === uid ? row.set : undefined;
 }
 
-/** Whether an ended job counts as done, so `pawl apply` won't rerun it. A one-off job deleted after its due time is done too. */
+/** Whether `pawl apply` treats an ended job as done and won't rerun it. This includes a one-off job deleted after its due time. */
 export function hasRunOut({ status, lastScheduledAtMs, endedAtMs }: Ended, specJson: Uint8Array): boolean {
   if (status !== "cancelled") return true;
   const {

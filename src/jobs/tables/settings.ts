@@ -74,7 +74,7 @@ export class Settings {
     if (text !== "" && resumedIn(JSON.parse(text)) === 0) this.put(name, resumedText(atMs));
   }
 
-  /** When a queue was last resumed, or 0 if it wasn't paused. Runs due during the pause are handled as after an outage. */
+  /** When a queue was last resumed, or 0 if it wasn't paused. The misfire policy handles runs that fell due during the pause. */
   resumedAtMsOf(queue: string): number {
     return this.resumed.get(queue) ?? 0;
   }

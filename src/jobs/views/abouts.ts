@@ -37,7 +37,7 @@ export function startAbout(state: State, slot: number, definition: Definition | 
 /** A definition below this size can list only a few upstream jobs, so their combined results are no larger than two payloads. */
 const WIDE_SPEC_BYTES = 2_048;
 
-/** The size of startAbout()'s JSON for a job with many upstream jobs, where it can reach megabytes. Returns 0 for other jobs. */
+/** The size of startAbout()'s JSON, which can reach megabytes. Returns 0 unless the job has many upstream jobs. */
 export function fanInBytes(state: State, slot: number, definition: Definition | undefined, recordOf: RecordOf): number {
   const isWide = definition !== undefined && definition.specJson.length > WIDE_SPEC_BYTES && isUntimed(definition.specJson);
   return isWide ? startAbout(state, slot, definition, recordOf).length : 0;
@@ -79,7 +79,7 @@ function upstreamRuns(state: State, definition: Definition, after: NonNullable<A
     const result = sequence === 0 || ending < KEPT ? undefined : extrasOf(state, sequence)?.result;
     if (result !== undefined) return [{ ...run, result }];
     if (run.status !== "completed") return [run];
-    // Without the record, a result may be lost. We can't be sure, as `KEPT` is always set if this job was added after its upstream ended.
+    // If the record is missing, trust `KEPT` that there was a result. The flag is only a guess for a job added after its upstream ended.
     const isLost = record === undefined && ending >= KEPT;
     const resultOmitted = isLost ? "its run is no longer, or not yet, in this node's history" : omissionIn(record?.note ?? "");
     return [resultOmitted === undefined ? run : { ...run, resultOmitted }];

@@ -95,7 +95,7 @@ function statusOf({ jobs }: State, parent: number, copy: number, { session, halt
   return endings[jobs.lastEnding(copy)] ?? (jobs.liveCount[copy] === 0 ? "scheduled" : "running");
 }
 
-/** An ended copy's status. Undefined if it never ran, was dropped from a recurring job, or its parent's id was since reused. */
+/** An ended copy's status. Undefined if the copy never ran, was dropped from a recurring job, or predates the current parent. */
 function endedStatus(state: State, jobId: string, { uid, spec }: JobView): CopyStatus | undefined {
   if (findJob(state, jobId) !== 0) return "running";
   const ended = findEnded(state, jobId);
@@ -126,7 +126,7 @@ function listOf(names: readonly string[]): string {
   return shown.length === 0 ? `${last}` : `${shown.join(", ")} and ${last}`;
 }
 
-/** What blocks an every-node job. The usual placement blockers are replaced, because it needs copies rather than a free node. */
+/** What blocks an every-node job. Such a job needs copies rather than a free node, so it gets its own placement blockers. */
 export function parentBlockers({ spec, copies }: JobView, others: readonly Blocker[]): Blocker[] {
   const blockers = others.filter(({ kind }) => kind !== "placement");
   const { nodes = [] } = copies ?? {};

@@ -52,7 +52,7 @@ function letterError(state: State, job: number): string | undefined {
   return state.jobs.has(job, jobFlags.dead) ? findDeadLetter(state, definitionOf(state, job).jobId)?.error : undefined;
 }
 
-/** Why no attempt to send the alert's message can start. A short wait for a slot isn't reported. */
+/** Explains why the alert can't start sending its message. A short wait for a slot isn't reported. */
 function obstacle(state: State, job: number, messages: readonly Message[]): string | undefined {
   const oldest = messages.at(-1)?.slot;
   const dueMs = (oldest === undefined ? state.jobs.dueAtMs[job] : state.live.scheduledAtMs[oldest]) as number;

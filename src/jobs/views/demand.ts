@@ -28,7 +28,7 @@ export type DemandView = {
   readonly wanted: number;
 };
 
-/** Whether a job's type and tags match the filter `wanted`. If either side has no tags, the other must have none too. */
+/** Whether a job's type and tags match the filter `wanted`. An empty tag list matches only another empty tag list. */
 export function matchesDemand({ tags, mode, jobType }: Omit<WorkerNeed, "count">, wanted: Wanted): boolean {
   if (wanted.types !== undefined && !wanted.types.includes(jobType)) return false;
   if (tags.length === 0 || wanted.tags.length === 0) return tags.length === wanted.tags.length;

@@ -5,7 +5,7 @@ import { DEFAULT_QUEUE } from "../../definition/spec.ts";
 import { QueueRow } from "../tables/groups.ts";
 import type { Page, Query, QueueView, QueueWaits, WaitReason, Waits } from "../views.ts";
 
-/** `waits` is undefined if unknown. If `visible` is given, only the queues in it are listed, with the running counts it holds. */
+/** Lists queues. `visible`, if given, maps the queues to show to their running counts. `waits` is undefined if unknown. */
 export function queuesIn(
   state: Pick<State, "groups">,
   waits: Waits | undefined,

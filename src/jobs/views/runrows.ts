@@ -1,4 +1,4 @@
-// Packs recent runs into a flat array, because sending them to the main thread as objects took most of the time to serve a page.
+// Packs recent runs into a flat array for the main thread. Sending them as objects was the main cost of serving a page.
 
 import { executionId } from "../../base/token.ts";
 import { endings, type HistoryRow } from "../history.ts";

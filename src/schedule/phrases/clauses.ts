@@ -21,7 +21,7 @@ import {
 
 /** A local date and time, as if its zone were UTC. */
 export type PhraseMoment = { readonly localMs: number; readonly hasTime: boolean; readonly zone: string | undefined };
-/** `isOnlyBound` marks the "from ... on" form that Pawl prints, which starts the window but doesn't anchor an interval. */
+/** `isOnlyBound` is set for Pawl's own wording, "from <date> on", which sets the schedule's start but not an interval's anchor. */
 export type PhraseStart = PhraseMoment & { readonly isOnlyBound: boolean };
 
 export type ParsedPhrase = {
@@ -66,7 +66,7 @@ type Clause = readonly [pattern: string, read: (...groups: string[]) => ClauseFi
 
 const ON = "(?:on )?(?:the )?";
 const ZONE = "(?:[a-z]+(?:/[\\w+-]+)+|utc|(?:est|mst|hst) \\(utc-\\d+ all year\\))";
-/** An arbitrary word counts as a time zone only at the end of a part, where Pawl prints one. */
+/** Accepts an unrecognized word as a time zone only at the end of a phrase's part, which is where Pawl prints the zone. */
 const MOMENT = `(?:(${WEEKDAY}) )?(${DATE})(?:(?: at |[ T])(${TIME})(?: (${ZONE}|(?!on$)[\\w+-]+(?=(?: on)?$)))?)?`;
 const NTH_WEEKDAYS = `(${listOf(NTH)}) (${listOf(WEEKDAY)})${OF_MONTH}`;
 const FROM_END = `(?:last day|(${ORDINAL}(?= day before)|(?:${ORDINAL}|second|third)(?: to |[ -]|-to-)last)(?: day before the last| day))`;

@@ -19,7 +19,7 @@ export function instantOf({ localMs, zone }: PhraseMoment, defaultZone: string |
   return formatInstant(instantOfLocal(localMs, zone ?? defaultZone ?? "UTC"));
 }
 
-/** `zone` is the phrase's time zone, or else the one given with it. `start` applies to the whole phrase. */
+/** `zone` is the time zone named in the phrase, or else the zone that was given separately. `start` applies to the whole phrase. */
 export function rulesOf(stated: ParsedPhrase, zone: string | undefined, start: PhraseStart | undefined): PhraseRule[] {
   const first = start?.isOnlyBound === false ? start : undefined;
   return byMonth(stated).flatMap((each) => rulesOfDays(each, zone, first));
@@ -131,7 +131,7 @@ function dayFields({ dates, weekdays, months, join, period, repeats, isShownForm
   if (dates === undefined || weekdays === undefined) return `${date} ${month} ${weekday}`;
   if (join === "either") return [date, weekday].includes("*") ? `* ${month} *` : `${date} ${month} ${weekday}`;
   if (join === undefined) throw phraseError('write "the 1st, and every Monday" for either day, or "the first Monday of the month"');
-  // Cron requires both day fields to match only if one begins with a star, and a star always includes the 1st or Sunday.
+  // Cron ANDs the two day fields only if one begins with a star. Adding a star is harmless if the field has the 1st or Sunday.
   if ([date, weekday].includes("*")) return `${date} ${month} ${weekday}`;
   if (dates.includes("1")) return `*/31,${date} ${month} ${weekday}`;
   if (weekdays.includes("0")) return `${date} ${month} */7,${weekday}`;
@@ -204,7 +204,7 @@ function unevenInterval(): Error {
   return phraseError("that interval doesn't divide a day evenly, so it can't be combined with days or times");
 }
 
-/** Hours with the same minutes share an expression. Steps follow elapsed time across DST changes; lists are fixed times of day. */
+/** Builds cron time fields, grouping hours with the same minutes. Steps (`hasSteps`) follow elapsed time across DST changes. */
 function fieldsOf(second: string, ofDay: readonly number[], hasSteps: boolean): string[] {
   const hoursByMinutes = new Map<string, number[]>();
   for (let hour = 0; hour < 24; hour++) {

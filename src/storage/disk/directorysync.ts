@@ -1,6 +1,6 @@
 // Uses a directory's change time to decide whether the directory must be synced after a write.
-// (Y1) File system timestamps advance only every few milliseconds, so a second change may leave the timestamp as it was. The directory is
-//      therefore synced twice: after the write that sees a new timestamp, and after the next write, in case that made such a hidden change.
+// (Y1) File system timestamps advance only every few milliseconds, so a second change may leave the timestamp as it was. To cover such a
+//      hidden change, the directory is synced twice: after the write that sees a new timestamp, and again after the next write.
 
 export class DirectorySync {
   private changedNs: bigint;

@@ -19,7 +19,7 @@ const BATCH_HEAD_BYTES = 13;
 
 export type Put = Extract<KvOp, { put: string }>;
 
-/** A part of the file that is read at once: about one block's worth of consecutive batches, or a single large batch. */
+/** The part of the file that one read fetches: about one block's worth of consecutive batches, or a single large batch. */
 type Span = { readonly firstKey: string; readonly offset: number };
 
 /** Tracks a database's writes and computes their offsets in its write-ahead file. */

@@ -8,7 +8,7 @@ import { limits } from "../../limits.ts";
 /** The first and last deleted key, and the total size of the deleted keys and values. */
 export type DeadRange = { readonly from: string; readonly to: string; readonly bytes: number };
 
-/** How many characters after the table name identify a key's region. For a hex timestamp, four make a region span fifty days. */
+/** How many characters after the table name identify a key's region. With hex timestamps as keys, a region covers fifty days. */
 const PREFIX_CHARS = 4;
 
 export class DeadRanges {

@@ -7,7 +7,7 @@ import { limits } from "../../limits.ts";
 export type FailedRun = {
   readonly executionId: string;
   readonly nodeId?: string | undefined;
-  /** The last lines, safe to show (output-tail.ts). Empty if the run wrote nothing; absent if there is an error or the setting is off. */
+  /** The sanitized last lines of output (output-tail.ts). Empty if the run wrote nothing; absent if unavailable or turned off. */
   readonly output?: string | undefined;
   /** Why there is no output, phrased to complete the sentence "The output ...". */
   readonly outputError?: string | undefined;
@@ -37,7 +37,7 @@ export function isRunProblem({ event }: StoredNewsEvent): boolean {
   return event === "failed" || event === "warned";
 }
 
-/** The runs that get details: the first one of each job, for the first few jobs. Failures go before warnings. */
+/** Picks the runs to describe in detail: the first run of each of the first few jobs. Failures go before warnings. */
 export function detailedEvents({ events }: News): readonly FailedEvent[] {
   const failed = events
     .filter((each): each is FailedEvent => {
@@ -57,7 +57,7 @@ type SendTiming = { readonly nowMs: number; readonly dueAtMs: number; readonly e
 
 /**
  * Returns how late a message is, or undefined if it only waited for the alert's interval. Lateness is measured from the oldest event,
- * because even a promptly sent message can carry old events if it was redriven or took them over from an undelivered message.
+ * because even a promptly sent message can carry old events, either after a redrive or inherited from an undelivered message.
  */
 export function latenessOf({ events }: News, { nowMs, dueAtMs, everyMs, attempt }: SendTiming): Late | undefined {
   const firstAtMs = Math.min(dueAtMs, ...events.map(({ atMs }) => atMs));

@@ -22,7 +22,7 @@ export const plainStyle: TextStyle = {
 
 export const slackStyle: TextStyle = { ...plainStyle, maxChars: limits.slackTextMaxChars };
 
-/** Discord renders Markdown, except in a code block. Angle brackets keep it from fetching a preview of a link. */
+/** Discord renders Markdown everywhere except in code blocks. Angle brackets around a link stop Discord from fetching a preview. */
 export const discordStyle: TextStyle = {
   maxChars: limits.discordTextMaxChars,
   escape: (text) => text.replace(/[\\`*_~|[\]<>]|:(?=\/\/)/g, "\\$&"),
@@ -94,7 +94,7 @@ function headline(event: StoredNewsEvent, { timeZone = "UTC" }: Briefing, style:
   return style.escape(lineOf(event, (atMs) => readableTime(atMs, timeZone)));
 }
 
-/** For example, "03:10:00 CET on Sun 20 Dec 2026". Falls back to UTC if a worker doesn't know its member's time zone. */
+/** For example, "03:10:00 CET on Sun 20 Dec 2026". Falls back to UTC if this process doesn't recognize the time zone. */
 function readableTime(atMs: number, timeZone: string): string {
   const parts = (formatIn(timeZone) ?? formatIn("UTC"))?.formatToParts(atMs) ?? [];
   const named = Object.fromEntries(parts.map(({ type, value }) => [type, value]));

@@ -29,7 +29,7 @@ function lastLines(text: string): string[] {
   return trimmed === "" ? [] : trimmed.split("\n").slice(-limits.alertOutputLines);
 }
 
-/** A progress bar redraws its line after a carriage return, so only the last version counts. */
+/** Keeps only the text after the last carriage return, because progress bars use carriage returns to redraw a line. */
 function safeLine(line: string): string {
   const trimmed = line.trimEnd();
   const [first = "", ...rest] = trimmed.slice(trimmed.lastIndexOf("\r") + 1).split(ESC);

@@ -1,5 +1,5 @@
-// Reads a chat or paging service's response to find out why it rejected an alert. The reason becomes the attempt's error, which more people
-// can read than a payload or output, so it never includes the request's secrets or a run's output.
+// Reads a chat or paging service's response to find out why it rejected an alert. The reason becomes the attempt's error. Errors are more
+// widely visible than payloads or output, so the reason never includes the request's secrets or a run's output.
 
 import { limits } from "../../limits.ts";
 import { failedWith, type RunContext, type RunOutcome } from "../executor.ts";
@@ -46,7 +46,7 @@ function jsonIn(text: string): Readonly<Record<string, unknown>> | undefined {
   }
 }
 
-/** Discord uses `message`, PagerDuty also `errors`, Slack `error`, and Teams workflows `error.code` and `error.message`. */
+/** Reads the reason from `message` (Discord, PagerDuty), `errors` (PagerDuty), `error` (Slack) or an `error` object (Teams). */
 function reasonIn({ error, message, errors }: Readonly<Record<string, unknown>>): string {
   const nested = { ...(typeof error === "object" ? error : {}) } as Readonly<Record<string, unknown>>;
   return [error, nested["code"], nested["message"], message, errors]

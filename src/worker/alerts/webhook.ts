@@ -66,7 +66,7 @@ function valuesFor(url: string, body: unknown, news: Briefing, values: TemplateV
   return { ...values, text, details: detailedText(news, { ...discordStyle, maxChars: limits.alertTextMaxChars }) };
 }
 
-/** A JSON string is parsed before it is filled, so a quote in an error can't break it. */
+/** Fills the body's placeholders. A JSON string is parsed first, so that a quote in an error message can't break the JSON. */
 function fillBody(body: unknown, isFormBody: boolean, template: Template): unknown {
   if (typeof body !== "string") return template.fill(body);
   if (isFormBody) return template.fill(body, encodeURIComponent);

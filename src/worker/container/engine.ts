@@ -1,5 +1,5 @@
 // A client for the Docker Engine API on the Unix socket of the local Docker or Podman.
-// (N1) Each request uses its own connection, so none is lost on a connection the engine just closed, and none is sent twice.
+// (N1) Each request opens its own connection, so no request is sent twice, or lost on a connection that the engine has just closed.
 // (N2) Every request has a timeout, except those that last as long as the work: pull, attach and wait.
 
 import { Agent, request, type Dispatcher } from "undici";

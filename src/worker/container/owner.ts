@@ -86,8 +86,8 @@ function isOrphan(labels: Labels, own: Owner, mayBeCopy: boolean): boolean {
 type ContainerSummary = { readonly Id: string; readonly Labels: Labels | null };
 
 /**
- * Call before `own` starts any container. Returns the executions whose containers were removed. Set `mayBeCopy` if the directory could be a
- * copy of a running node's, and so share its id.
+ * Removes orphaned containers and returns their executions. Call this before `own` starts any container. Set `mayBeCopy` if the data
+ * directory may have been copied from a running node, in which case both directories have the same id.
  */
 export async function removeOrphans(engine: Engine, own: Owner, mayBeCopy = false): Promise<RunLogFields[]> {
   const filters = JSON.stringify({ label: [OWNER] });
@@ -107,7 +107,7 @@ export async function removeIfOwn(engine: Engine, name: string, own: Owner): Pro
   }
 }
 
-/** Kills the container if it is running. It isn't an error if it is already gone or being removed. */
+/** Removes the container, killing it if necessary. Also succeeds if the container is already gone or being removed. */
 export async function removeContainer(engine: Engine, name: string): Promise<void> {
   try {
     await engine.ask(`/containers/${name}`, { method: "DELETE", query: { force: "true", v: "true" } });

@@ -30,7 +30,7 @@ export function splitImage(image: string): { readonly name: string; readonly tag
   return { name: hasTag ? named.slice(0, at) : named, tag: digest ?? (hasTag ? named.slice(at + 1) : "latest") };
 }
 
-/** Encodes the credentials for the registry in the image name, or for Docker Hub if there is none. */
+/** Encodes the credentials for the image's registry, which is Docker Hub unless the image name specifies another. */
 function registryAuth({ user, password }: RegistryLogin, name: string): string {
   const [host = ""] = name.split("/");
   const isHost = name.includes("/") && (/[.:]/.test(host) || host === "localhost");

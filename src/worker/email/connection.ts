@@ -1,4 +1,4 @@
-// Connects to the mail server using the system resolver, because Nodemailer's own would query DNS before /etc/hosts.
+// Connects to the mail server using the system resolver, because Nodemailer's resolver would query DNS before /etc/hosts.
 
 import dns from "node:dns";
 import { connect, type LookupFunction, type Socket } from "node:net";
@@ -14,7 +14,7 @@ const ADDRESS_TIMEOUT_MS = limits.emailConnectTimeoutMs / 4;
 
 /** Errors use Nodemailer's codes so that failures.ts recognizes them. */
 export function connector({ host, port }: Address): (options: unknown, done: ConnectCallback) => void {
-  // A hung lookup ties up a thread in the pool that LevelDB uses, so allow only one at a time.
+  // Allow only one lookup at a time, because a hung lookup ties up a thread in the pool that LevelDB uses.
   const names = new NameResolver({ system: realSystem, resolve: dns.lookup, ownMax: 1 });
   const lookup: LookupFunction = (name, options, found) => {
     names.find(name, { ...options, all: true }, (error, addresses) => found(error, error === null ? [...addresses] : []));

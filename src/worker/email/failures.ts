@@ -1,4 +1,4 @@
-// Error messages for undelivered mail. They quote the server's response, since only its operators may know what it means.
+// Error messages for undelivered mail. They quote the server's response, which may make sense only to the server's operators.
 
 import { describeNetworkError } from "../http/failures.ts";
 

@@ -45,7 +45,7 @@ export function buildEmail(context: RunContext, from: MailAddress): EmailMessage
   return { to: email.to, subject, text, messageId: `<${context.executionId}@${from.address.split("@")[1]}>` };
 }
 
-/** A missing subject or text defaults to the alert, the upstream outcomes or the due time, depending on the job. */
+/** Fills in a missing subject or text by describing the alert, the upstream outcomes or the due time, whichever applies. */
 function subjectAndText({ subject, text }: Email, context: RunContext): { subject: string; text: string } {
   const { jobId, news, upstream, scheduledAtMs, executionId } = context;
   if (news !== undefined) {

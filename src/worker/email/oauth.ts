@@ -39,7 +39,7 @@ export class AccessTokens {
     this.refreshToken = settings.refreshToken;
   }
 
-  /** Messages that are sent together share one request. Rejects with a TokenFailure. */
+  /** Returns an access token, or rejects with a TokenFailure. Concurrent callers share one token request. */
   get(): Promise<string> {
     if (this.cached !== undefined && this.system.monotonicMs() < this.cached.untilMs) return Promise.resolve(this.cached.token);
     this.fetching ??= this.fetch().finally(() => (this.fetching = undefined));

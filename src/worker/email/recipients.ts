@@ -1,5 +1,5 @@
-// Tracks which recipients already have a message, across attempts and nodes, in the execution's checkpoint. It stores indexes into
-// payload.to, because the addresses could be too long for a checkpoint or come from a secret.
+// Tracks which recipients have received a message, using the execution's checkpoint so that a retry on any node knows. The checkpoint holds
+// indexes into payload.to, because the addresses could be too long to store or could come from a secret.
 
 import { domainToASCII } from "node:url";
 import type { MailAddress } from "../../base/mailaddress.ts";

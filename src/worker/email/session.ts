@@ -5,13 +5,13 @@ import { domainToASCII } from "node:url";
 import { isLoopback } from "../../base/address.ts";
 import type { MailAddress } from "../../base/mailaddress.ts";
 
-/** Picks the host name, or the sender's domain if the host has no real one. Many servers refuse a greeting without a domain. */
+/** Picks the domain that many servers require in a greeting: the host name if fully qualified, else the sender's domain. */
 export function greetingName(hostname: string, from: MailAddress): string | undefined {
   const names = [hostname, from.address.split("@").at(-1) ?? ""].map((name) => domainToASCII(name));
   return names.find((name) => name.includes(".") && isIP(name) === 0 && !/^localhost\.|\.local(?:domain)?$/.test(name));
 }
 
-/** A login requires TLS, or an attacker on the network could strip the STARTTLS offer and read the credentials. */
+/** Logging in requires TLS. Otherwise an attacker on the network could strip the STARTTLS offer and read the credentials. */
 export function requiresTls({ host, tls }: { readonly host: string; readonly tls: string }, hasLogin: boolean): boolean {
   return tls === "required" || (tls === "offered" && hasLogin && !isLoopback(host));
 }

@@ -31,7 +31,7 @@ export class Circuits {
     this.system = system;
   }
 
-  /** Returns how long an attempt must wait. On 0, the caller must send the request, since it may be the probe (B2). */
+  /** Returns how long an attempt must wait. If that is 0, the caller must send the request, which may be the probe (B2). */
   restMs(origin: string): number {
     const circuit = this.circuits.get(origin);
     if (circuit === undefined || circuit.untilMs === 0) return 0;

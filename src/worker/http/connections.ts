@@ -19,7 +19,7 @@ export class KeptConnection {
   readonly client: Client;
   /** The latest socket, which may have closed. */
   private socket: Socket | undefined;
-  /** The already open socket that the current request reused, and how many bytes had been read from it before the request. */
+  /** The socket that the current request reused, if any. `readBytes` is how much had been read from it before the request. */
   private reused: Socket | undefined;
   private readBytes = 0;
 
@@ -75,7 +75,7 @@ export class KeptConnections {
     this.connect = connect;
   }
 
-  /** Calls `use` now or later (C3), unless aborted first. `use` must send one request, and call `discard()` if it is cut off. */
+  /** Calls `use` now or later (C3), unless aborted. `use` must send one request, and call `discard()` if the request is cut off. */
   lend(origin: string, signal: AbortSignal, use: QueuedRequest["use"]): void {
     const pool = this.lines.get(origin) ?? this.newLine(origin);
     const idle = pool.idle.pop();

@@ -134,7 +134,7 @@ export class NameResolver {
     this.getHelp();
   }
 
-  /** Starts a helper if the queue is stuck. A helper's exit doesn't trigger this, or a failing helper would restart forever. */
+  /** Starts a helper if the queue is stuck. Not called when a helper exits, since a failing helper would then restart forever. */
   private getHelp(): void {
     const isStuck = this.queue.length > 0 && (this.slowCount > 0 || this.queue[0]?.isSlow === true);
     if (isStuck && this.apart === undefined) this.startApart();

@@ -44,7 +44,7 @@ export function describeNetworkError(error: Error): string {
 }
 
 function detailOf(code: string, error: Error): string {
-  // This code means either an unknown CA or an incomplete chain, and we can't tell which.
+  // This code can mean an unknown CA or an incomplete certificate chain. We can't tell which, so the advice is conditional.
   if (code === "UNABLE_TO_VERIFY_LEAF_SIGNATURE") return "; if it is a public CA, the target isn't sending its full certificate chain";
   if (code !== "ERR_TLS_CERT_ALTNAME_INVALID" || !("cert" in error)) return "";
   const { subjectaltname = "" } = error.cert as { readonly subjectaltname?: string };

@@ -9,7 +9,7 @@ export type ResolveCallback = (error: Error | null, found: readonly dns.LookupAd
 export type Resolver = (hostname: string, options: dns.LookupAllOptions, done: ResolveCallback) => void;
 export type DnsHelper = { readonly find: Resolver; close(): void };
 
-/** An inline script, which halves startup time. It sends `null` when ready, after a first lookup has created its threads. */
+/** The helper's script, inlined to halve startup time. It does a lookup to create its threads, then sends `null` for "ready". */
 const PROGRAM = `
 process.title = "pawl-names";
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGUSR1", "SIGUSR2"]) process.on(signal, () => {});

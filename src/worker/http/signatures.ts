@@ -1,5 +1,5 @@
-// Signs requests according to Standard Webhooks, version 1. The standard signature omits the fencing token, so a second signature covers
-// it. The two can't be confused: the text signed by the second starts with "fence:" instead of an execution id, which never has a colon.
+// Signs requests according to Standard Webhooks, version 1. A second signature covers the fencing token, which the standard one omits.
+// Neither can pass for the other: one signed text starts with "fence:", and the other with an execution id, which has no colon.
 
 import { createHmac } from "node:crypto";
 import type { RunContext } from "../executor.ts";

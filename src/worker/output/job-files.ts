@@ -1,5 +1,5 @@
-// Interprets what a program wrote to $PAWL_RESULT and $PAWL_CHECKPOINT. An empty file is assumed to be mid-write.
-// (F1) An attempt reads exactly the checkpoint that the previous one wrote, apart from whitespace around JSON.
+// Interprets what a program wrote to $PAWL_RESULT and $PAWL_CHECKPOINT. An empty file is ignored, since a write may be in progress.
+// (F1) An attempt reads exactly the checkpoint that the previous attempt wrote, apart from whitespace around JSON.
 
 import { messageOf } from "../../base/errors.ts";
 import { checkpointText } from "../checkpoints.ts";
@@ -21,7 +21,7 @@ export class ProgressSaver {
     this.context = context;
   }
 
-  /** Saves the text that `read` returns as a checkpoint. A failure only logs a warning, and the attempt continues. */
+  /** Calls `read` and saves its text as a checkpoint. If that fails, a warning is logged and the attempt continues. */
   take(read: () => WrittenText): void {
     try {
       const written = read();

@@ -25,7 +25,7 @@ export function resultOmitted(why: string, { output }: Pick<RunContext, "output"
   return { ok: true, warning };
 }
 
-/** Parses JSON, and returns anything else as a string. Returns undefined for blank text. */
+/** Parses the text as JSON, or returns it unchanged if it isn't JSON. Returns undefined for blank text. */
 export function jsonOrText(text: string): unknown {
   if (text.trim() === "") return undefined;
   try {

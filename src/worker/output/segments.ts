@@ -63,7 +63,7 @@ export class OutputSegments {
     return this.timed[0]?.untilMs;
   }
 
-  /** Lists unexpired segments. An execution's frames stay in order: all are plain or all timed, and newer frames expire later. */
+  /** Lists unexpired segments. Each execution's frames stay in order, as they use one kind of segment and expire oldest first. */
   readable(nowMs: number): readonly OutputSegment[] {
     return [...this.plain, ...this.timed.filter(({ untilMs }) => untilMs > nowMs)];
   }

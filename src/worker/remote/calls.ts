@@ -40,7 +40,7 @@ export type CallMessage =
   | { readonly kind: "call"; readonly id: number; readonly call: TakeCall }
   /** The caller has disconnected, so its call no longer counts as a heartbeat. */
   | { readonly kind: "hang_up"; readonly id: number }
-  /** Asks which of these attempts belong to the worker. Sent before storing their output and checkpoints. */
+  /** Asks which of these attempts belong to the worker. The main thread asks before storing their output and checkpoints. */
   | { readonly kind: "describe"; readonly id: number; readonly worker: CallingWorker; readonly tokens: readonly number[] }
   /** A member has received a heartbeat for this attempt. */
   | { readonly kind: "alive"; readonly token: number }
@@ -60,7 +60,7 @@ export type CallVerdict =
   /** All of the call's results are committed or obsolete. `starts.notAfterMs` is relative to when the call was sent. */
   | { readonly kind: "taken"; readonly starts: StartBatch | undefined; readonly cancel: readonly number[]; readonly mayLeave: boolean }
   | { readonly kind: "described"; readonly attempts: readonly OwnAttempt[] }
-  /** The call names a token that this member hasn't applied: the member is behind, or the token is another cluster's. */
+  /** The call names a token that this member hasn't seen. Either the member is behind, or another cluster issued the token. */
   | { readonly kind: "ahead" }
   | { readonly kind: "refused"; readonly code: AttachRefusal["code"] | "unavailable"; readonly text: string };
 

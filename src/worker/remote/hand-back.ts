@@ -1,12 +1,12 @@
-// Hands back a run that this worker's settings forbid, without using up an attempt, since another node may allow the run. In case no node
-// allows it, the number of hand-backs is limited. After that, attempts fail with an error that says which worker option to change.
+// Hands back a run that this worker's settings forbid, without using up an attempt, since another node may allow the run. Hand-backs are
+// limited, in case no node does. At the limit, attempts fail with an error that says which worker option to change.
 
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import { failedWith, type Executor, type RunContext, type RunOutcome } from "../executor.ts";
 
-/** Pre-run errors caused by a setting, each reworded to name the worker option. Anchored so a target cannot fake a match. */
+/** Rewords errors caused by a setting so they name the worker's option. Patterns are anchored so a target can't fake a match. */
 const REMEDIES: readonly (readonly [onMember: RegExp, onWorker: string])[] = [
   [
     /^((?:HTTP jobs may not reach \S+|\S+ has an address that HTTP jobs may not reach): [\w, ]+) http\.allow_addresses/,

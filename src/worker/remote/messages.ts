@@ -28,7 +28,7 @@ export type FromWorker =
   /** `isOver` means the worker process is exiting, not just disconnecting. */
   | WithConnection<{ readonly kind: "gone"; readonly isOver: boolean }>;
 
-/** A heartbeat, timed by the worker's clocks. `leaving` means it takes no new work. `newest` is the highest token received. */
+/** A heartbeat, timed by the worker's clocks. A `leaving` worker takes no new work. `newest` is the highest token it has seen. */
 export type Beat = {
   readonly kind: "beat";
   readonly atMs: number;
@@ -53,7 +53,7 @@ export type WorkerFrame =
   | OutputFrame
   /** Saves a checkpoint. The response is "saved" with the same id. */
   | ({ readonly kind: "save"; readonly id: number; readonly executionId: string; readonly token: number } & SavedProgress)
-  /** Requests run details for an alert; the reply is "findings". A member without this feature rejects a worker that sends it. */
+  /** Requests an alert's run details, which arrive as "findings". Older members reject a worker that sends this request. */
   | { readonly kind: "investigate"; readonly id: number; readonly executionId: string; readonly withinMs: number }
   /** The worker process is exiting. */
   | { readonly kind: "bye" };

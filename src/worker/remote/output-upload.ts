@@ -16,7 +16,7 @@ export class OutputUploader {
   private readonly send: (outputs: readonly OutputFrame[], wantsAck: boolean) => void;
   private readonly store = new OutputStore();
   private readonly waiting = new Map<number, PendingOutput>();
-  /** True from when a batch is sent until `left()` reports that it was acknowledged. */
+  /** True while a batch of output awaits acknowledgement. `left()` clears the flag. */
   private isBusy = false;
 
   constructor(system: Pick<System, "soon">, send: (outputs: readonly OutputFrame[], wantsAck: boolean) => void) {

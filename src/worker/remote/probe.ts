@@ -1,4 +1,4 @@
-// Checks whether a worker could connect. It sends no hello, so the cluster neither lists a worker nor sends work.
+// Checks whether a worker could connect. The check sends no hello message, so the cluster doesn't register a worker or send it work.
 
 import { PawlError } from "../../base/errors.ts";
 import type { System } from "../../system.ts";

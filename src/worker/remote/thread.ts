@@ -55,7 +55,7 @@ const attachment = new Attachment({ ...about, birth: 1 + Math.floor(realSystem.r
   silent: () => connection.leaveMember(),
 });
 
-/** Switches members if a frame can't be decoded, rather than crashing the program that embeds this worker. */
+/** Decodes a frame. On failure, switches to another member rather than crashing the program that embeds this worker. */
 function tryDecode(data: Uint8Array): MemberFrame | undefined {
   try {
     return decodeMemberFrame(data);

@@ -4,7 +4,7 @@
 
 import type { OutputSink, OutputStream } from "../executor.ts";
 
-/** The longest prefix of a secret that may stay unmasked. So few characters reveal nothing useful. */
+/** How many leading characters of a secret may stay unmasked. A prefix this short reveals nothing useful. */
 const SHOWN_MAX_CHARS = 3;
 
 type Needle = { readonly text: string; readonly mask: string };

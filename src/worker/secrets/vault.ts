@@ -11,7 +11,7 @@ export const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 const FORMAT_VERSION = "1";
 
-/** `id` is a prefix of the key's fingerprint, which the state records. The state machine rejects secrets with another key id. */
+/** `id` is a prefix of the key's fingerprint. The state machine rejects a secret whose key id doesn't match the cluster's key. */
 type Key = { readonly id: string; readonly bytes: Uint8Array };
 
 export class Vault {

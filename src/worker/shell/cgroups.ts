@@ -75,7 +75,7 @@ export function cpuMsOf(group: string): number | undefined {
   return usec === undefined ? undefined : Math.round(Number(usec) / 1_000);
 }
 
-/** Removes a cgroup and any that the command nested inside it. A cgroup that still contains a process is left in place. */
+/** Removes a cgroup, including any child cgroups that the command created. A cgroup that still has a process is left in place. */
 export function removeCgroup(group: string): void {
   if (!OWN.test(group)) return;
   try {

@@ -35,7 +35,7 @@ export class CheckpointFile {
     this.watch();
   }
 
-  /** Removes the file. After a failure, first saves the last checkpoint for the next attempt. */
+  /** Removes the file. If the attempt failed, its last checkpoint is saved first, for the next attempt to use. */
   end(hasFailed: boolean): void {
     this.timer?.cancel();
     if (hasFailed) this.take();

@@ -65,7 +65,7 @@ export function processUser(): Pick<os.UserInfo<string>, "username" | "homedir">
   }
 }
 
-/** Returns undefined if the zone has no zoneinfo file, so that programs use their default instead. */
+/** Returns this process's time zone. If the zone has no zoneinfo file, returns undefined so that programs use their default. */
 function systemTimeZone(): string | undefined {
   const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
   return timeZone === "UTC" || fs.existsSync(`${ZONES}/${timeZone}`) ? timeZone : undefined;

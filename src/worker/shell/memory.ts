@@ -1,7 +1,7 @@
-// Enforces commands' memory limits by polling their cgroups. Having the kernel enforce them would require a cgroup tree that contains no
+// Enforces commands' memory limits by polling their cgroups. The kernel could enforce the limits only in a cgroup tree that contains no
 // other processes, not even Pawl's own.
 // (M1) Shared memory is counted once, using PSS. Reading PSS is slow, so it is read only when the RSS total exceeds the limit.
-// - All commands share one timer. A poll stops after a few milliseconds, and the next resumes where it left off.
+// - All commands share one timer. Each poll stops after a few milliseconds, and the next poll continues from there.
 
 import path from "node:path";
 import { limits } from "../../limits.ts";

@@ -13,7 +13,7 @@ import type { ProcessTable } from "./processes.ts";
 
 export type Leftovers = { readonly killed: readonly RunLogFields[]; readonly living: readonly RunLogFields[] };
 
-/** Kills the journal's commands, and removes the records of those that have ended. */
+/** Kills the commands listed in the journal, and removes each command's record once it has ended. */
 export function killLeftovers(journal: Journal, table: ProcessTable, system: System): Leftovers {
   const records = journal.records();
   if (records.length === 0) return { killed: [], living: [] };

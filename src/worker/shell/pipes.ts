@@ -99,14 +99,14 @@ export function removeResults(folder: string): void {
   if (fs.existsSync(note)) fs.rmSync(fs.readFileSync(note, "utf8"), { recursive: true, force: true });
 }
 
-/** systemd's runtime directory, if jobs can enter it. Preferred to /tmp, where an unlistable folder breaks a job's `find`. */
+/** Returns systemd's runtime directory, if jobs can enter it. A private folder in /tmp would make a job's `find /tmp` fail. */
 export function runtimeFolder(): string | undefined {
   const folder = process.env["RUNTIME_DIRECTORY"];
   const stats = folder ? fs.statSync(folder, { throwIfNoEntry: false }) : undefined;
   return stats !== undefined && stats.uid === process.geteuid?.() && (stats.mode & fs.constants.S_IXOTH) !== 0 ? folder : undefined;
 }
 
-/** Creates a folder that only the account's group can enter, since its file names are guessable. It is removed at exit. */
+/** Creates a results folder, removed at exit. Its file names are guessable, so only the account's group may enter it. */
 function folderFor({ name, gid }: Account): string {
   const folder = fs.mkdtempSync(path.join(runtimeFolder() ?? os.tmpdir(), "pawl-results-"));
   process.once("exit", () => fs.rmSync(folder, { recursive: true, force: true }));

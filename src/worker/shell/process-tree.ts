@@ -43,7 +43,7 @@ export class Families {
   private hasOneEnded = false;
   private isOneUntold = false;
 
-  /** `sought` is where to look for orphans. Use "everywhere" for an earlier node's orphans, which any process may have adopted. */
+  /** `sought` says where to look for orphans. Use "everywhere" after Pawl has died, as any process may have adopted them. */
   constructor(table: ProcessTable, system: System, sought: "here" | "everywhere" = "here") {
     this.table = table;
     this.system = system;
@@ -130,7 +130,7 @@ export class Families {
     return typeof ids === "object" ? this.byIds.get(runKey(ids)) : ids;
   }
 
-  /** Finds the run that owns a process's session. A session leader with the wrong start time reused the PID, so it has no run. */
+  /** Finds the run that owns a process's session. Ignores a session leader with the wrong start time, which means PID reuse. */
   private sessionOf(pid: number, { session, startedAt }: Process): Run | undefined {
     const run = this.bySession.get(session);
     if (run === undefined || pid !== session || startedAt === run.startedAt) return run;

@@ -8,7 +8,7 @@ export type Process = {
   readonly group: number;
   /** The session id, or the process group id if that isn't available. */
   readonly session: number;
-  /** In the OS's format (ticks since boot on Linux). Together with the PID, it is unique within a boot. */
+  /** The start time in the OS's format (ticks since boot on Linux). With the PID, it identifies a process until the next boot. */
   readonly startedAt: string;
   /** The process has exited, whether or not it has been reaped. */
   readonly hasEnded: boolean;
@@ -32,7 +32,7 @@ export function processTable(platform: NodeJS.Platform = process.platform): Proc
   return platform === "linux" ? procTable : new PsTable();
 }
 
-/** Field indexes in /proc/<pid>/stat, counted after the name, which is in parentheses and may contain anything. */
+/** Field indexes in /proc/<pid>/stat. Counting starts after the parenthesized process name, which may contain any character. */
 const field = { state: 0, parent: 1, group: 2, session: 3, flags: 6, threads: 17, startedAt: 19 } as const;
 const PF_KTHREAD = 0x20_0000;
 const EXECUTION = "\0PAWL_EXECUTION_ID=";
@@ -54,7 +54,7 @@ const procTable: ProcessTable = {
         group: Number(fields[field.group]),
         session: Number(fields[field.session]),
         startedAt: fields[field.startedAt] ?? "",
-        // A process whose main thread has exited looks like a zombie, even though other threads still run.
+        // Check the thread count too: a process whose main thread has exited looks like a zombie even if other threads still run.
         hasEnded: /[ZX]/.test(fields[field.state] ?? "") && Number(fields[field.threads]) <= 1,
       }
     );

@@ -1,4 +1,4 @@
-// An imported Dkron job keeps its command, schedule and placement. Any difference is rejected or noted.
+// An imported Dkron job keeps its command, schedule and placement, or is rejected. Other differences in behavior get a note.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

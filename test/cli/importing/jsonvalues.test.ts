@@ -1,4 +1,4 @@
-// JSON in any layout or chunking is split into one job per line. An unterminated value is reported with its line number.
+// JSON is converted to one job per line, however it is formatted or chunked. An unterminated value is reported with its line number.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// A Kubernetes CronJob becomes a container job. Any difference in behavior is rejected or noted.
+// A Kubernetes CronJob becomes a container job. If the job would behave differently, the import rejects it or adds a note.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -42,7 +42,7 @@ test("the command that an import suggests for Quartz and EventBridge", async (t)
   }
 });
 
-/** The times a user gets by typing this expression and, if it is rejected, following the error's advice. */
+/** Returns the run times for a cron expression. If the expression is rejected, follows the error's advice as a user would. */
 function timesIfTyped(cron: string, after: string): string | undefined {
   try {
     return nextTen({ cron }, after);

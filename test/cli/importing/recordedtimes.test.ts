@@ -37,7 +37,7 @@ test("a line of an anacrontab runs when anacron ran it on a machine that was alw
   for (const { text, from, times } of rows) {
     const [first] = readAnacrontab(text, options).jobs;
     const found = timesOf(first?.job.schedule, `${from.slice(0, 10)}T00:00`);
-    // Compare only three @monthly times, since anacron drifts to earlier days. The imported job stays on the 1st, as its note says.
+    // For @monthly, compare only the first three runs: anacron drifts to earlier days, while the imported job stays on the 1st.
     const count = text.startsWith("@monthly") ? 3 : TIMES_RECORDED;
     assert.deepEqual(found.slice(0, count), times.slice(0, count), text);
   }

@@ -25,7 +25,7 @@ export async function releasedBuild(folder: string): Promise<Build> {
   };
 }
 
-/** Returns a released build whose CLI runs in this process, to speed up long scripts. Its node is a separate process. */
+/** Returns a released build whose CLI runs in this process, to speed up long scripts. The Pawl node still runs separately. */
 export async function releasedBuildInProcess(folder: string): Promise<Build> {
   const url = pathToFileURL(join(folder, "dist", "cli", "program.js")).href;
   const { run: program } = (await import(url)) as { run: NonNullable<RunOptions["program"]> };

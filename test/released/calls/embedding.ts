@@ -1,4 +1,4 @@
-// A program that embeds a node using every option, a handler and a plugin. It was written for the first release, so never change it.
+// A program that embeds a node with every option, a handler and a plugin. Never change it: it represents users of the first release.
 
 import type { Client, ClientOptions, EmbeddedNode, EmbedOptions, ErrorCode, Handler, HandlerContext, Outcome, Plugin } from "pawl";
 

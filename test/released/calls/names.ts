@@ -20,7 +20,7 @@ async function helpOf(world: World, path: readonly string[]): Promise<string> {
   return stdout;
 }
 
-/** Maps each flag in a help text to "<" if its value is required, "[" if it is optional, or "" if it takes none. */
+/** Maps each flag in a help text to "<" (value required), "[" (value optional) or "" (no value). */
 function flagsIn(help: string): Fields {
   const flags = [...help.matchAll(/^ {2}(?:-\w, )?(--[a-z-]+)(?: ([<[]))?/gm)];
   return Object.fromEntries(flags.map(([, name, value = ""]) => [name, value]));

@@ -159,7 +159,7 @@ const others: readonly Row[] = [
   { call: "DELETE /api/v1/nodes" },
 ];
 
-/** Response headers whose values are recorded, because programs rely on them. `presenceHeaders` need only be present. */
+/** Response headers whose values are recorded, because programs rely on them. For `presenceHeaders`, only presence is recorded. */
 const valueHeaders = ["content-type", "link", "allow"];
 const presenceHeaders = ["pawl-applied-index", "pawl-staleness-ms", "retry-after", "www-authenticate"];
 

@@ -1,4 +1,4 @@
-// Passes each node setting in a file, as a flag and as an environment variable. Rejecting a bad value proves that the name is read.
+// Checks that a node reads each setting from a file, a flag and an environment variable, by passing a bad value and expecting an error.
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-// The environment for compatibility calls: a running node, the package and CLI of the same build, and the normalized responses so far.
+// The environment for compatibility calls. It holds one build's running node, package and CLI, and collects the normalized responses.
 
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";

@@ -55,7 +55,7 @@ function comparableOutput({ compare }: Call, { code, stdout, stderr }: CliOutput
   return { code, stdout: stable(jsonIn(stdout)), stderr: stable(jsonIn(stderr.trim().split("\n").at(-1) ?? "")) };
 }
 
-/** Creates home folders with the CLI's node discovery files. Only the first file in each folder points at the real node. */
+/** Creates home folders with the files that the CLI uses to find a node. If a folder has two files, the second is a decoy. */
 function writeHomes({ folder, node, target }: World): void {
   const own = { pid: process.pid, servers: [node.api], tokenFile: join(folder, "admin.token") };
   const other = { ...own, servers: [new URL(target.url()).origin], id: "other", members: [] };

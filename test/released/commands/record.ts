@@ -1,6 +1,6 @@
-// Records the output of a release's commands in its commands.json. Calls that are already recorded keep their output.
+// Records the output of a release's commands in that release's commands.json. Existing recordings aren't overwritten.
 // Usage: node test/released/commands/record.ts NUMBER CHECKOUT
-// NUMBER is a version from versions.ts, and CHECKOUT is a built checkout of its commit.
+// NUMBER is a version from versions.ts, and CHECKOUT is a built checkout of that version.
 
 import assert from "node:assert/strict";
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";

@@ -2,10 +2,10 @@
 // includes only the calls supported by that release. Add calls freely, but never change a recorded call.
 
 export type Call = {
-  /** The arguments after `pawl`, with single quotes for grouping. `{saved}` comes from `save`; see also `World.filled()`. */
+  /** The arguments after `pawl`. Single quotes group words. For placeholders, see the `save` field and `World.filled()`. */
   readonly line: string;
   readonly input?: string;
-  /** A job whose latest run must end before this call. Set this only on commands that every release has. */
+  /** Makes the call wait until this job's latest run has ended. Set it only on commands that exist in every release. */
   readonly after?: string;
   /** The output field to save. Later calls refer to its value as `{saved}`. */
   readonly save?: string;

@@ -58,7 +58,7 @@ class PowerCycles implements Fault {
     });
   }
 
-  /** Sets the clock for a boot. If the device is online, the network corrects it a few seconds later. */
+  /** Sets the time that the device's clock shows at boot. If the device is online, the clock is corrected a few seconds later. */
   private starts({ world }: Field, node: SimNode, offMs: number): void {
     node.setWall(clocks[this.clock](world.wallMs, offMs, world), 0);
     if (this.isOnline) world.at(world.between(0, 5_000), () => node.setWall(0, 0));
@@ -69,7 +69,7 @@ class PowerCycles implements Fault {
   }
 }
 
-/** Power cycles, sometimes combined with brief crashes at arbitrary disk operations. */
+/** Returns the faults of an edge device: power cuts, and sometimes also brief crashes during arbitrary disk operations. */
 export function edgeFaults(world: World): readonly Fault[] {
   return [new PowerCycles(world), ...[aimedCrashes, fuses, crashLoops].filter(() => world.chance(0.5)).map((each) => each.draw(world))];
 }

@@ -109,7 +109,7 @@ export class Lan {
   }
 
   async stop(): Promise<void> {
-    // The admin's computer has no PID 1 whose exit would kill its other processes, so kill them here.
+    // Kill the processes on the admin's computer explicitly. Unlike the other machines, it has no PID 1 whose exit kills them.
     const network = networkOf(String(this.pids.get(ADMIN)));
     if (network !== undefined && network !== networkOf("self")) {
       const left = readdirSync("/proc").filter((pid) => /^\d+$/.test(pid) && networkOf(pid) === network);

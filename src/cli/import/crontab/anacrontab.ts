@@ -14,7 +14,7 @@ import { idOfName } from "../derive-ids.ts";
 /** When anacron starts, in minutes after midnight, and the longest random delay. */
 type AnacronStart = { readonly startMinutes: number; readonly randomMinutes: number };
 
-/** Debian first starts anacron at 07:30. With START_HOURS_RANGE, cron.hourly starts it one minute into the range instead. */
+/** Debian starts anacron at 07:30. If START_HOURS_RANGE is set, cron.hourly instead starts it one minute after the range begins. */
 const USUAL_START_MINUTES = 7 * 60 + 30;
 const DAY_MINUTES = 24 * 60;
 /** Periods are measured from this fixed day, so the result doesn't depend on when a file is imported. */

@@ -93,7 +93,7 @@ class Reader {
     return { jobs, refused, notes: [...new Set(notes), ...(users.size === 0 ? [] : [asUser])], formerIdsAt };
   }
 
-  /** Ignores commented-out entries and column headers, since they don't describe the next line. */
+  /** Saves a comment as the next job's description, unless it is a commented-out entry or a column header. */
   private comment(text: string): void {
     if (!/\p{L}/u.test(text) || cronLineOf(text) !== undefined || /^m\s+h\s/.test(text)) this.remark = [];
     else this.remark.push(text);
@@ -149,7 +149,7 @@ class Reader {
     this.jobs.push({ ...origin, job, hasDefaultZone });
   }
 
-  /** Derives the id. For schedule kinds that older releases rejected, the kind is hashed too, to avoid clashing with existing ids. */
+  /** Derives the job id. Schedule kinds added in later releases are part of the hash, so their jobs can't take an existing id. */
   private idOf(time: readonly string[], user: string, written: string): string {
     const { run, input } = withInput(written);
     const kind = /^@(?:reboot$|every |(?=\d))/i.exec(time[0] ?? "")?.[0].toLowerCase() ?? (time.length > 5 ? "more fields" : "");

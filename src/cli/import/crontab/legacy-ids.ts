@@ -1,11 +1,11 @@
-// Computes legacy crontab ids, so a reimport adds no duplicates. Mirrors the parser of earlier releases, bugs included: don't change it.
+// Computes legacy crontab ids, so that reimporting adds no duplicates. Don't change this code: it must match old releases, bugs included.
 
 import { FIVE_FIELDS, firstWord, withInput } from "./line.ts";
 import { UniqueNames, firstWordOf } from "../derive-ids.ts";
 
 const FORMER_ENTRY = new RegExp(String.raw`^-?(@[A-Za-z_]+|${FIVE_FIELDS})\s+(.+)$`);
 
-/** Returns a lazy lookup of a line's legacy ids: first with the given user column setting, then with the opposite one. */
+/** Returns a function that lazily computes the legacy ids of a line: first for `userColumn`, then for `!userColumn`. */
 export function formerIdsIn(text: string, userColumn: boolean, prefix: string): (line: number) => string[] {
   let readings: readonly Map<number, string>[] | undefined;
   return (line) => {

@@ -13,7 +13,7 @@ const ENTRY = new RegExp(String.raw`^-?(@every\s+\S+|@\w+|${FIVE_FIELDS})\s+(.+)
 const WEEKDAY = "(?:sun|mon|tues?|wed(?:nes)?|thu(?:rs)?|fri|sat(?:ur)?)(?:day)?";
 const VALUE = String.raw`(?:\d+|${WEEKDAY})`;
 const ITEM = String.raw`(?:[*?]|\d*~\d*|${VALUE}(?:-${VALUE}|L|#\d)?)(?:/\d+)?`;
-/** Matches an extra time field (a weekday or year), which can't be mistaken for a command. */
+/** Matches a sixth or seventh time field (a weekday or year). No command looks like such a field. */
 const EXTRA_FIELD = new RegExp(`^${ITEM}(?:,${ITEM})*$`, "i");
 /** FreeBSD allows user:group/class. */
 const USER = /^[A-Za-z_][\w.@\\-]*\$?(?::[\w.-]+)?(?:\/[\w-]+)?$/;

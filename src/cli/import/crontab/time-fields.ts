@@ -61,7 +61,7 @@ export function wrapsAround(time: readonly string[]): boolean {
 function partsOf(time: readonly string[], sixth: SixthField | undefined): { readonly fields: readonly string[]; readonly year: string } {
   const hasYear = time.length === 7 || (time.length === 6 && sixth === "years");
   const fields = hasYear ? time.slice(0, -1) : time;
-  // Quartz numbers weekdays from 1, not 0. Add a seconds field, because the API checks for this ambiguity only with six fields.
+  // Add a seconds field so that the API checks for ambiguous weekday numbers: Quartz counts from 1, and cron from 0.
   const isQuartzLike = time.length === 6 && hasYear && fields.includes("?");
   return { fields: isQuartzLike ? ["0", ...fields] : fields, year: hasYear ? (time.at(-1) ?? "*") : "*" };
 }
@@ -131,7 +131,7 @@ function dstAffectedTimes([minute, hour]: readonly string[], timezone: string): 
   }
 }
 
-/** Expands a day field's leading "*" to a range, so a match on either day field is enough, as in six-field cron tools. */
+/** Rewrites a day field's leading "*" as a range, so that either the date or the weekday may match, as in six-field cron tools. */
 function withEitherDay(fields: readonly string[]): readonly string[] {
   const [date = "", month = "", weekday = ""] = fields.slice(-3);
   if ([date, weekday].some((field) => /^(?:[*?]|\*\/1)$/.test(field))) return fields;

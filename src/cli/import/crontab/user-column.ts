@@ -31,7 +31,7 @@ export function hasUserColumn(text: string): boolean {
   const rests = restsOf(text);
   const users = rests.filter((rest) => isUserName(firstWord(rest)) && /\s/.test(rest)).map(firstWord);
   if (users.length > 0 && NAMES_THE_COLUMN.test(text)) return true;
-  // Require most lines to match, because a user's crontab may have a command like `daemon --name x`.
+  // Most lines must seem to name a user, because a command like `daemon --name x` also starts with an account name.
   return users.length * 2 > rests.length && users.some((user) => accounts.has(user));
 }
 

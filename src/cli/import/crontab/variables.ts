@@ -50,7 +50,7 @@ export function endsInBackground(command: string): boolean {
   return /[^&\\>]&$/.test(command);
 }
 
-/** Pawl kills background processes when the shell exits. So this drops a lone & (keeping the exit code), or else adds `wait`. */
+/** Drops a trailing &, or adds `wait` if there are several, because Pawl kills background processes when the shell exits. */
 function inForeground(run: string): string {
   if (!endsInBackground(run)) return run;
   const rest = run.slice(0, -1).trimEnd();

@@ -64,7 +64,7 @@ function valuesIn(text: string, name: string): Values {
         try {
           return { line, value: plainValue(node.toJS(document, { maxAliasCount: ALIASES_MAX })) };
         } catch (error) {
-          // Bad merges and excess aliases only surface here. Skip unresolved aliases, which `check` has already reported.
+          // Only `toJS` detects bad merge keys and too many aliases. Don't report unresolved aliases, because `check` already has.
           const why = /alias count/.test(messageOf(error)) ? TOO_MANY_ALIASES : messageOf(error);
           if (check.problems.size === 0 || !why.startsWith("Unresolved alias")) check.refuse(node.range?.[0] ?? 0, why);
           return [];
@@ -75,7 +75,7 @@ function valuesIn(text: string, name: string): Values {
   return { values, notes: truncateList(check.notes), problems };
 }
 
-/** Returns a list's items, unwrapping Kubernetes and AWS CLI lists, or else the single value. Skips Helm's empty documents. */
+/** Returns the items of a plain, Kubernetes or AWS CLI list. Any other document is one item, unless empty (as Helm's can be). */
 function itemsOf({ contents }: Document): readonly Node[] {
   const wrapper = isMap(contents) ? contents : undefined;
   const kind = wrapper?.get("kind");

@@ -1,4 +1,4 @@
-// Fetches the calendars that a dry run's jobs use, to compute their due times and predict which jobs would be rejected.
+// Fetches the calendars needed for a dry run, to compute the jobs' due times and predict which jobs would be rejected.
 
 import { PawlError } from "../../../base/errors.ts";
 import { hashText } from "../../../base/checksum.ts";

@@ -1,4 +1,4 @@
-// `pawl job import --dry-run`: previews each job. If a cluster is available, it validates the jobs and reports which already exist.
+// `pawl job import --dry-run`: previews each job. The cluster, if available, validates the jobs and reports which ones already exist.
 
 import { typeable } from "../../../base/values.ts";
 import { utf8Bytes } from "../../../base/bytes.ts";

@@ -20,7 +20,7 @@ export function specOf({ schedule, schedule_time: time = "" }: NewJob): Schedule
   return schedule === undefined ? { kind: "at", atMs: parseInstant(time, "schedule_time") } : scheduleSpecOf(schedule);
 }
 
-/** `spec` includes its calendar's days, if known. `text` is the job's original JSON. */
+/** `spec` is the schedule, including its calendar's days if they are known. `text` is the job's original JSON. */
 export function timesOf(spec: ScheduleSpec, jobId: string | undefined, text: string, nowMs: number): Times {
   const compiled = scheduleOfJob(spec, hashText(jobId ?? ""));
   const found: number[] = [];

@@ -25,7 +25,7 @@ function upstreamsOf(job: Fields): Fields[] {
   return listIn(job, "depends_on").filter(isObject);
 }
 
-/** Checks that upstream jobs would exist. The server's dry run can't, because it doesn't store earlier lines. */
+/** Checks that upstream jobs would exist. The server can't check this, because a dry run doesn't create the file's earlier jobs. */
 export class KnownUpstreams {
   private readonly client: Client | undefined;
   /** Maps each job id in the file to whether the job runs on every node. */

@@ -1,4 +1,4 @@
-// Detects other schedulers' files by features that no Pawl job has, and suggests alternatives for unsupported formats.
+// Detects other schedulers' files by looking for features that Pawl jobs never have. Suggests alternatives for unsupported formats.
 
 import { isObject } from "../../../base/values.ts";
 import { PawlError } from "../../../base/errors.ts";

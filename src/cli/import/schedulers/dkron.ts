@@ -19,7 +19,7 @@ const READ = [
 /** Fields that Dkron computes or records itself. */
 const DERIVED = ["id", "success_count", "error_count", "last_success", "last_error", "dependent_jobs", "status", "next"];
 const BOUNDS = ["starts_at", "expires_at", "ephemeral"];
-/** The run time for @manually jobs, since every job needs one. A paused schedule wouldn't do: resuming would start the job. */
+/** The run time for @manually jobs, since Pawl requires a time. Pausing them instead would make them start when resumed. */
 const NEVER = "9999-01-01T00:00:00Z";
 const HTTP_TIMEOUT_SECONDS = 30;
 // oxfmt-ignore
@@ -115,7 +115,7 @@ function withHash(time: string, name: string): string {
     .join(" ");
 }
 
-/** Dkron runs a job on every node that has all the job's tags. A count, as in "web:1", caps the nodes; the lowest count wins. */
+/** Dkron runs a job on all nodes that have its tags. A tag like "web:1" limits the number of nodes; the lowest limit applies. */
 function placeOf(wanted: Fields, { isOneNode }: TranslationOptions, note: AddNote): Fields {
   const pairs = Object.keys(wanted).map((name) => {
     const [, value = "", count = "Infinity"] = /^(.*?)(?::(\d+))?$/s.exec(textIn(wanted, name) ?? "") ?? [];

@@ -75,7 +75,7 @@ function expressionOf(written: readonly string[], { tool, five, hasSeconds, libr
   const fields = items.map((own, at) => {
     const range = RANGES[at] as Range;
     if (at !== DATE && at !== WEEKDAY) return own.map((item) => withStep(item, range));
-    // Put the star first, because Pawl requires both day fields to match only if one of them starts with a star.
+    // Put the star first: without a leading star in a day field, Pawl would run when either the date or the weekday matches.
     if (mustBothMatch) return [...own.filter(isStar), ...own.filter((item) => !isStar(item)).map((item) => withStep(item, range))];
     return own.map((item) => withStep(item.replace(/^\*/, `${range[0]}-${range[1]}`), range));
   });

@@ -120,7 +120,7 @@ function registryOf(pod: Fields, note: AddNote): SecretReference | undefined {
   return { $secret: name };
 }
 
-/** Imports `limits`, not `requests`: Pawl's reservation is also a limit, so `requests` would kill runs that Kubernetes allowed. */
+/** Imports `limits`, not `requests`: Pawl kills a run that exceeds its reservation, while a pod may exceed its `requests`. */
 function resourcesOf(resources: Fields, note: AddNote): Fields | undefined {
   const limited = recordIn(resources, "limits");
   const device = Object.keys(limited).find((name) => name.includes("/"));

@@ -46,7 +46,7 @@ function pairsIn(value: unknown): Map<string, string> {
   return new Map(items.map((item) => [item.split("=", 1)[0] ?? "", item.replace(/^[^=]*=?/, "")]));
 }
 
-/** Also checks the image name, because ofelia's image has the ofelia.service and ofelia.enabled labels built in. */
+/** Whether the service is ofelia itself. The image name counts too, because that image has ofelia's labels built in. */
 function isOfelia({ fields, labels }: Service): boolean {
   return labels.get("ofelia.service") === "true" || /(?:^|\/)ofelia(?:[:@]|$)/.test(textIn(fields, "image") ?? "");
 }

@@ -1,4 +1,4 @@
-// Translates an ofelia job. A schedule that ofelia 0.3 and 0.4 read differently is rejected, unless the file shows the version.
+// Translates an ofelia job. If ofelia 0.3 and 0.4 disagree on the meaning of its schedule and the version is unknown, the job is rejected.
 
 import { isDeepStrictEqual } from "node:util";
 import type { Schedule } from "../../../client/index.ts";
@@ -127,11 +127,11 @@ function requiredWords(settings: OfeliaSettings): string[] {
   return unlessEmpty(wordsOf(last(settings, "command") ?? "")) ?? refuseEntry("it has no command");
 }
 
-/** Splits as ofelia does. Quotes count only at the start of a word, and a leading | < > or # makes the remainder one word. */
+/** Splits a command as ofelia does. Quotes work only at a word's start. A word that starts with | < > or # extends to the end. */
 function wordsOf(command: string): string[] {
   const words = command.matchAll(/(["'`])((?:\\.|(?!\1)[^\\])*)\1?|([|<>#].*)|((?:\\.|\S)+)/gs);
   return [...words].map(([, , quoted, rest, bare = ""]) => {
-    // ofelia also groups words in brackets, which isn't supported here. A bracket closed within one word is harmless.
+    // Reject brackets that span several words, because ofelia groups those words into one argument and this parser doesn't.
     if (/^[{[(]/.test(bare) && !/^(?:\{[^{[(]*\}|\[[^{[(]*\]|\([^{[(]*\))$/.test(bare)) {
       refuseEntry(`put the argument that starts with ${bare[0]} in single quotes`);
     }

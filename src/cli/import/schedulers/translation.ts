@@ -1,4 +1,4 @@
-// Helpers for the scheduler readers. They reject an entry if its work, timing or placement would change, and note other changes.
+// Helpers for the scheduler readers. An entry is rejected if its work, timing or placement would change. Other changes get a note.
 
 import { hash } from "node:crypto";
 import { isObject } from "../../../base/values.ts";
@@ -9,7 +9,7 @@ import { limits } from "../../../limits.ts";
 import type { ImportedFile, ImportedJob, RefusedEntry, SourceLine } from "../imported-jobs.ts";
 import { type Fields } from "../unknown-values.ts";
 
-/** Above this many lines, a note that applies to all jobs says "every job" instead of listing them. */
+/** If a note applies to all jobs and there are more than this many, it says "every job" instead of listing their lines. */
 const LINES_LISTED_MAX = 10;
 
 export type TranslationOptions = {

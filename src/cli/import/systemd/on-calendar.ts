@@ -133,9 +133,9 @@ function formatField(values: readonly number[], { lowest, highest }: Part): stri
 }
 
 /**
- * Builds cron's date and weekday fields. Cron requires both to match only if one starts with `*`, and such a field always includes the 1st
- * or Sunday. If the event includes neither day, the 1st is added to the dates, and the weekdays are limited to later weeks of the month so
- * that the 1st never matches.
+ * Builds cron's date and weekday fields so that both must match. For that, one field has to start with `*`, which always includes the 1st
+ * (as a date) or Sunday (as a weekday). If the event includes neither day, the 1st is added to the dates anyway, and the weekdays are
+ * limited to later weeks of the month so that the 1st never matches.
  */
 function dayFields(days: readonly number[], isFromEnd: boolean, weekdays: readonly number[]): readonly [dates: string, weekdays: string] {
   const nameOf = (weekday: number): string => weekdayNames[weekday] ?? "";

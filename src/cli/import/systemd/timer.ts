@@ -59,7 +59,7 @@ function convertTimer(units: TimerUnits, { timezone, prefix, place, runAs }: Cro
     const work = serviceFieldsOf(service, [...wait, ...timer.guards()], note);
     const isFirstOfKind = triggers.findIndex((each) => each.suffix === suffix) === at;
     const id = at === 0 ? jobId : `${jobId}-${isFirstOfKind ? suffix : at + 1}`;
-    // A delayed job gets a longer timeout to cover its sleep, and no concurrency key, so it can't block the timer's other jobs.
+    // A delayed job sleeps first. Extend its timeout, and omit the concurrency key so the sleep can't block the timer's other jobs.
     const own = delayMs === 0 ? isShared && { concurrency_key: jobId } : { timeout: extendTimeout(String(work["timeout"]), delayMs) };
     return { job: { job_id: id, ...work, ...fields, ...own, ...description } as NewJob, hasDefaultZone };
   });

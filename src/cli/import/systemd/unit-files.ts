@@ -51,7 +51,7 @@ export async function loadUnits(text: string, file: string, read: ReadText): Pro
     name: isOnDisk ? basename(file).replace(/(?:\.timer)?(?:\.\w+)?$/, ".timer") : "",
     isOfUser: USER_UNIT_PATH.test(folders.join()),
   };
-  // A single heading may be a hand-written path comment rather than `systemctl cat` output.
+  // `systemctl cat` puts a path comment above each unit. A .timer file with just one may be hand-written, so treat it as plain.
   const isPlain = printed.length === 0 || (isOnDisk && file.endsWith(".timer") && printed.length === 1);
   const units = isPlain ? split({ ...own, settings: parseSettings(text, 0) }) : printed;
   const timers = units.filter(({ settings }) => settings.some(({ section }) => section === "Timer"));

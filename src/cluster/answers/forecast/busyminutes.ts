@@ -36,7 +36,7 @@ export class BusyMinutes {
     return busiest;
   }
 
-  /** Lists the jobs due in the given minute. A single job that runs every minute can't cause a peak, so it is only a fallback. */
+  /** Lists the jobs due in the given minute. A lone job that runs every minute causes no peak, so it is listed as a last resort. */
   private async jobsAt(slices: Slices, atMs: number): Promise<BusyMinute["jobs"]> {
     const { largest, examples, steadyExample, fromMs } = this.forecast;
     const due: BusyMinute["jobs"][number][] = [];
@@ -53,7 +53,7 @@ export class BusyMinutes {
         if (isSteady) steady = job;
         const jobId = isSteady ? undefined : this.nameOf(job);
         if (jobId === undefined) continue;
-        // If the group has only downstream jobs (say, when filtering by queue), omit `gapMs`: they have no schedule to spread out.
+        // A queue filter can leave a group with only downstream jobs. They have no schedule of their own, so omit `gapMs`.
         if (followers === count) due.push({ jobId, count });
         else due.push({ jobId, count: count - followers, ...(followers > 0 && { followers }), ...(gapMs !== 0 && { gapMs }) });
       }

@@ -1,5 +1,5 @@
 // Finds the scheduled job at the head of a dependent job's chain, for forecasts.
-// - Jobs that only run on failure are left out, because forecasts assume that runs succeed. Jobs downstream of a paused job are too.
+// - Jobs downstream of a paused job are left out. So are jobs that only run on failure, because forecasts assume that runs succeed.
 // - If a job has several heads, the head that is due last is used, since it usually runs least often.
 
 import { countingEnds } from "../../../definition/spec.ts";

@@ -21,7 +21,7 @@ const STEP_TIMES = 8;
 const STEP_CRONS = 2;
 const STEP_MINUTES = 256;
 const STEP_GROUPS = 128;
-/** A step follows up to `STEP_EDGES` dependency edges per job. A dependent job counts as `FOLLOWER_ROWS` rows of the budget. */
+/** A step follows up to `STEP_EDGES` dependency edges per job. Each dependent job uses `FOLLOWER_ROWS` of the step's rows. */
 const STEP_EDGES = 16;
 const FOLLOWER_ROWS = 8;
 const LARGEST = 256;
@@ -37,7 +37,7 @@ export type ComputedForecast = {
   readonly isWhole: boolean;
   /** The largest groups in descending order, used to explain busy minutes. */
   readonly largest: readonly ScheduleGroup[];
-  /** For each minute, one job that is due then, or 0. Covers the one-off jobs, intervals and rare expressions that `largest` omits. */
+  /** For each minute, one job that is due then, or 0. Provides examples of the jobs that `largest` omits, such as one-off jobs. */
   readonly examples: Uint32Array;
   /** A job with an interval below a minute, or 0. */
   readonly steadyExample: number;
@@ -55,7 +55,7 @@ export class ForecastBuilder {
   private readonly steady: Float64Array;
   /** Counts for jittered jobs, stored as deltas from one minute to the next. */
   private readonly spread: Float64Array;
-  /** Per cron expression: job count, example job and next due time. Typed arrays, because growing a Map would block the loop. */
+  /** Each cron expression's job count, example job and next due time. A Map would block the event loop while it grows. */
   private readonly counts: Uint32Array;
   private readonly examples: Uint32Array;
   private readonly followers: Uint32Array;

@@ -1,5 +1,5 @@
-// Per-minute counts of the executions started and ended in each active namespace, for callers who can only see some namespaces.
-// (S2) Total storage is bounded, so more active namespaces mean a shorter history.
+// Counts how many executions start and end per minute in each active namespace, for callers who can only see some namespaces.
+// (S2) Total storage is bounded, so the more namespaces are active, the shorter the history.
 
 import type { Space } from "../../../jobs/tables/groups.ts";
 import { limits } from "../../../limits.ts";

@@ -1,4 +1,4 @@
-// Counts each namespace's running, retrying and failing jobs, for callers limited to some namespaces. They share one cached table scan.
+// Counts each namespace's running, retrying and failing jobs in one cached table scan, for callers limited to some namespaces.
 
 import type { State } from "../../../jobs/state.ts";
 import { liveState } from "../../../jobs/tables/livetable.ts";

@@ -83,7 +83,7 @@ function withSearchRights<Asked extends Query>(state: State, query: Asked): Aske
   return { ...query, filter: { ...filter, ...searchBy(filter.search, rights, state.version >= WORDS_VERSION) } };
 }
 
-/** Masks other users' search terms. A term may be a URL or command, and the match count would reveal whether any job contains it. */
+/** Masks other users' search terms, since a term and its match count could reveal a URL or command in a job's payload. */
 function withoutSearches(operations: readonly OperationView[], reader: number): OperationView[] {
   return operations.map((each) => {
     return each.select.search === undefined || each.by.number === reader ? each : { ...each, select: { ...each.select, search: "***" } };
@@ -148,7 +148,7 @@ class VisibilityFilter {
     }
   }
 
-  /** Removes hidden jobs from `stopped` (the jobs that the calendar leaves with no future runs), and from the count of those jobs. */
+  /** Removes the jobs that the caller can't see from the calendar's `stopped` list, and lowers the count to match. */
   private calendarOf(calendar: CalendarView): CalendarView {
     const stopped = this.seen(calendar.stopped);
     return { ...calendar, stopped, stoppedCount: stopped.length };

@@ -64,7 +64,7 @@ export class EndedRange {
     this.learned = { filters, writes };
   }
 
-  /** Caches a result. `ids` must be all of the range's matches as of write count `writes`. */
+  /** Caches a search result. `ids` must list every job in the range that matched when the write counter was at `writes`. */
   found({ search, scope }: EndedQuery, ids: readonly string[], writes: number): void {
     const others = this.findings.filter((each) => each.scope !== scope || !isWithin(search, each.search) || !isWithin(each.search, search));
     if (ids.length <= FOUND_IDS_MAX) this.findings = [{ search, scope, ids, writes }, ...others].slice(0, RESULTS_KEPT);

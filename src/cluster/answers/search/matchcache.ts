@@ -93,7 +93,7 @@ export class SearchMatches {
     this.empty[part] = (this.parts.defined[part] as number) + 1;
   }
 
-  /** Records that rows [from, to) of one part were scanned (F2). If `isLast` is set, only the last row matched; if not, none did. */
+  /** Records that rows [from, to) of one part were scanned (F2). None of them matched, except the last row if `isLast` is set. */
   looked(from: number, to: number, isLast: boolean): void {
     const part = partOf(from);
     if (this.last?.part !== part || this.last.upTo !== from) this.last = this.begun(part, from);

@@ -150,7 +150,7 @@ export function requiredHashes({ prefix = "", label, owner }: JobFilter): NameHa
   return label === undefined ? hashes : [...hashes, labelHash(label.key, label.value)];
 }
 
-/** Checks whether a job may have labels or an owner, without parsing its spec. The JSON has those keys only if they aren't empty. */
+/** A quick check for labels or an owner: searches the spec's raw JSON for those keys, which are omitted when empty. */
 export function mayHaveTraits({ specJson }: Definition): boolean {
   const text = Buffer.from(specJson.buffer, specJson.byteOffset, specJson.byteLength);
   return TRAIT_KEYS.some((key) => text.includes(key));

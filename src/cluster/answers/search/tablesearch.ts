@@ -21,7 +21,7 @@ const STEP_PARTS = 128;
 const FEW_ROWS = 4;
 const HIDDEN = jobFlags.used | jobFlags.deleted;
 
-/** `lasting` is a scan that checks only the columns that can't change unless the job's definition does. */
+/** `lasting` is a scan of only those columns that stay constant until the job is redefined, so its results can be cached. */
 type TextCriteria = { readonly search: Search; readonly hashes: NameHashes; readonly withPayloads: boolean; readonly lasting: JobScan };
 type Criteria = {
   readonly prefix: string;

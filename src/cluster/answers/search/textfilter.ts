@@ -3,13 +3,13 @@
 import { requiredTexts, type Search } from "../../../jobs/views/searchtext.ts";
 import { limits } from "../../../limits.ts";
 
-/** The longest text that is indexed. Indexing more would block the event loop, so a longer text makes the filter match any search. */
+/** The maximum length of an indexed text. Longer texts would block the event loop, so the filter matches everything instead. */
 const TEXT_MAX_CHARS = 16_384;
 /** A filter is shrunk by merging its two halves, but only if at most 1/SPARSE of the resulting bits would be set. */
 const SPARSE = 8;
 const HASH_SHIFT = 16;
 
-/** Writes four hashes for the n-grams that end with `third`. The trigram gets two, because it is the most selective. */
+/** Writes four hashes for the n-grams that end with `third`: one each for lengths 1 and 2, two for the more selective trigram. */
 function hashInto(hashes: Uint32Array, first: number, second: number, third: number): void {
   const one = Math.imul(third + 1, 0x9e3779b1);
   const two = Math.imul(one ^ (one >>> 15) ^ second, 0x85ebca6b);

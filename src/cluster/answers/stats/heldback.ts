@@ -75,7 +75,7 @@ export class HeldBack {
       allFreeFromMs = Math.max(allFreeFromMs, freeFromMs(queue));
     }
     const isFree = (job: number, dueMs: number): boolean => {
-      // An ended job's queue is unknown, so count its run only if no queue could have delayed that run.
+      // The job has ended, so its queue is unknown. Count the run only if none of the queues could have delayed it.
       if (!state.jobs.pool.has(job)) return dueMs > allFreeFromMs;
       const { queue, key, spec } = state.classOf(job);
       return key === undefined && spec.overlap !== "queue" && dueMs > freeFromMs(queue);

@@ -1,5 +1,5 @@
-// Lazily rebuilds the activity counts from before startup by reading the history backward, as far as time and memory limits allow. Only
-// records that were in the node's state at startup are counted. The ring buffer in activity.ts counts everything applied after that.
+// Lazily rebuilds the activity counts from before startup by reading the history backward, as far as time and memory limits allow. Counts
+// only the records that the node already had at startup. Later records are counted by the ring buffer in activity.ts.
 
 import { DAY_MS, MINUTE_MS } from "../../../base/duration.ts";
 import { PawlError } from "../../../base/errors.ts";
@@ -91,7 +91,7 @@ export class PastActivity {
     return { sinceMs, steps: [...sums].sort(([a], [b]) => a - b).map(([atMs, sum]) => countsOf(atMs, sum)) };
   }
 
-  /** Reads more history. The first caller waits until one read's time budget is spent, and the rest is read in the background. */
+  /** Reads more history. The first caller waits only as long as a normal read may take; reading then goes on in the background. */
   private async readOn(): Promise<void> {
     if (this.reading !== undefined || this.below === undefined) return;
     const first = this.readShare();

@@ -53,7 +53,7 @@ function cronTimes({ text, zone, from }: RecordedRow): number[] {
   return [...printed.matchAll(/^fork (\d+)$/gm)].map(([, second]) => Number(second) * 1000);
 }
 
-/** Runs anacron daily at the time of `from`, as on an always-on machine, and adds the delay that it prints. */
+/** Returns anacron's run times on an always-on machine: starts it every 24 hours from `from`, and adds the delay it reports. */
 function anacronTimes({ text, zone, from }: RecordedRow): number[] {
   const [table, spool] = [join(folder, "anacrontab"), join(folder, "spool")];
   rmSync(spool, { recursive: true, force: true });
