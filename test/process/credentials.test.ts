@@ -23,7 +23,15 @@ class AuthFixture {
     this.first = cluster.nodes[0] as RealNode;
   }
 
-  async ask(by: Credential, request: string, body?: object, node = this.first): Promise<ApiResult> {
+  /** A busy machine can stall the majority for a moment. Like the real client, this retries a request that was rejected for that. */
+  ask(by: Credential, request: string, body?: object, node = this.first): Promise<ApiResult> {
+    return until(`a majority answers ${request}`, 30_000, async () => {
+      const result = await this.askOnce(by, request, body, node);
+      return (result.body["code"] !== "no_quorum" || result.body["outcome"] === "unknown") && result;
+    });
+  }
+
+  private async askOnce(by: Credential, request: string, body: object | undefined, node: RealNode): Promise<ApiResult> {
     const [method = "", path = ""] = request.split(" ");
     const sent = body && { headers: { ...by, "content-type": "application/json" }, body: JSON.stringify(body) };
     const response = await fetch(`${node.api}/api/v1${path}`, { method, headers: by, ...sent }).catch((cause: unknown) => {
