@@ -21,6 +21,7 @@ export const parts = {
   example: ["example/"],
   released: ["released/"],
   bench: under("bench", "smoke peers application"),
+  engines: ["engines/kubernetes/", "engines/docker/"],
 };
 
 /** `npm test` runs these files, plus any file that isn't listed in `parts`. */
@@ -58,5 +59,9 @@ export function quickGroups() {
  */
 export function partGroups(part) {
   const files = allFiles().filter((file) => (partOf(file) ?? "simulator") === part && (!isQuick(file) || hasSizes(file)));
+  // These tests crash their engine, so the files of one engine take turns.
+  if (part === "engines") {
+    return parts.engines.map((folder) => ({ name: folder.split("/")[1], files: files.filter((file) => file.startsWith(folder)) }));
+  }
   return eachAlone(files, [...parts[part], ""]);
 }

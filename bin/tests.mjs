@@ -14,7 +14,7 @@ const MUTANT_SAMPLE = "12";
 const root = join(import.meta.dirname, "..");
 const entryFolder = join(root, "dist.tests");
 const allParts = ["quick", ...Object.keys(parts), "mutants"];
-const withExecutable = ["browser", "manual", "processes", "released", "bench"];
+const withExecutable = ["browser", "manual", "processes", "released", "bench", "engines"];
 const fileMinutes = Number(process.env.PAWL_TEST_MINUTES || 15);
 const running = new Set();
 let executable = process.env.PAWL_TEST_EXECUTABLE;
@@ -82,10 +82,11 @@ async function runPart(part) {
   return total(results);
 }
 
-const names = process.argv.slice(2).flatMap((name) => (name === "deep" ? allParts.slice(1) : name));
+const deepParts = allParts.filter((part) => part !== "quick" && part !== "engines");
+const names = process.argv.slice(2).flatMap((name) => (name === "deep" ? deepParts : name));
 const unknown = names.find((name) => !allParts.includes(name));
 if (unknown !== undefined) {
-  console.error(`there is no part "${unknown}"; there are ${allParts.join(", ")}, and deep for all but quick`);
+  console.error(`there is no part "${unknown}"; there are ${allParts.join(", ")}, and deep for all but quick and engines`);
   process.exit(2);
 }
 for (const signal of ["SIGINT", "SIGTERM"]) {
