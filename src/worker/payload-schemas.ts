@@ -65,7 +65,7 @@ export const payloadForms = {
   },
   container: {
     type: "object",
-    description: "For job_type container: a program that runs in its own container, using the node's Docker or Podman",
+    description: "For job_type container: a program that runs in its own container, on Docker, Podman or Kubernetes",
     properties: {
       image: { type: "string", maxLength: limits.imageMaxChars, description: "Image name, like ghcr.io/acme/resize:3. Pulled if missing" },
       entrypoint: {
@@ -83,6 +83,8 @@ export const payloadForms = {
         description: "The command, or the arguments if the image has an entrypoint. Default: the image's command",
       },
       cwd: { type: "string", description: "Working directory, as an absolute path in the container. Default: the image's" },
+      user: { type: "string", description: "The user or user:group to run as, like app or 1000:1000. Default: the image's" },
+      template: { type: "string", description: "The pod template to use. The job then runs only on Kubernetes workers" },
       env: {
         ...stringMap,
         maxProperties: limits.environmentMax,

@@ -382,6 +382,8 @@ test("a payload that can never run is refused by field", async () => {
     [{ image: "x", mounts: [{ source: "../etc", target: "/x" }] }, "mounts.0.source"],
     [{ image: "x", mounts: [{ source: "a", target: "/" }] }, "mounts.0.target"],
     ...["app", "~/app", "", "/a\0", 1].map((cwd) => [{ image: "x", cwd }, "cwd"] as const),
+    ...["", "a b", "1000:", "-1", "a:b:c", 1_000].map((user) => [{ image: "x", user }, "user"] as const),
+    ...["", "a/b", "a".repeat(54)].map((template) => [{ image: "x", template }, "template"] as const),
   ];
   for (const [payload, field] of wrong) {
     assert.throws(() => executor.validate(payload), { code: "unprocessable", field: `payload.${field}` }, JSON.stringify(payload));

@@ -167,6 +167,8 @@ function withBody(command: Command, isNewJob: boolean): Command {
     .option("--header <name:value>", "a request header; repeat it for several", collect)
     .option("--body <text>", "the request's body, or @file")
     .option("--image <image>", "run this container image, with the command after -- if there is one")
+    .option("--container-user <user>", "the container's user, like app or 1000:1000")
+    .option("--template <name>", "the container's pod template, on a Kubernetes worker")
     .option("--stdin <text>", "the command's standard input, or @file");
   for (const option of fieldOptions(isNewJob)) command.addOption(option);
   return command;

@@ -19,6 +19,8 @@ export type WorkFlags = {
   readonly body?: string;
   readonly stdin?: string;
   readonly image?: string;
+  readonly containerUser?: string;
+  readonly template?: string;
 };
 
 export type Work = {
@@ -26,12 +28,12 @@ export type Work = {
   readonly payload: unknown;
   /** Undefined if no HTTP flag was given. */
   readonly call: JobBody | undefined;
-  /** Undefined if no command, --image or --stdin was given. */
+  /** Undefined if no command, container flag or --stdin was given. */
   readonly command: JobBody | undefined;
 };
 
 export async function workOf(flags: WorkFlags, argv: readonly string[], read: ReadText): Promise<Work> {
-  const { type, payload, url, method, header, body, stdin, image } = flags;
+  const { type, payload, url, method, header, body, stdin, image, containerUser, template } = flags;
   const call = defined({
     url,
     method: method?.toUpperCase(),
@@ -40,6 +42,8 @@ export async function workOf(flags: WorkFlags, argv: readonly string[], read: Re
   });
   const command = defined({
     image,
+    user: containerUser,
+    template,
     argv: argv.length > 0 ? argv : undefined,
     stdin: stdin === undefined ? undefined : await textOrFile(stdin, read),
   });
@@ -67,6 +71,7 @@ export function workOver({ type, payload, call, command }: Work, current: JobBod
 
 function mergeCommand(type: string | undefined, named: JobBody, own: JobBody, currentType: unknown): JobBody {
   if (named["image"] !== undefined || (type ?? currentType) === "container") return mergeContainer(type, named, own, currentType);
+  if ("user" in named || "template" in named) throw new PawlError("invalid", "--container-user and --template need --image");
   const isCommand = "argv" in own || "command" in own;
   if (!isCommand && named["argv"] === undefined) throw new PawlError("invalid", "--stdin needs a command after --");
   const { argv, command, ...rest } = isCommand ? own : {};
@@ -74,10 +79,10 @@ function mergeCommand(type: string | undefined, named: JobBody, own: JobBody, cu
   return defined({ job_type: typeOf(type, isCommand, currentType, "shell"), payload: { ...rest, ...kept, ...named } });
 }
 
-function mergeContainer(type: string | undefined, { image, argv, stdin }: JobBody, own: JobBody, currentType: unknown): JobBody {
+function mergeContainer(type: string | undefined, { argv, stdin, ...named }: JobBody, own: JobBody, currentType: unknown): JobBody {
   if (stdin !== undefined) throw new PawlError("invalid", "--stdin: not supported for containers; use arguments or environment variables");
   const isKept = currentType === "container" && "image" in own;
-  const payload = { ...(isKept ? own : {}), ...defined({ image, command: argv }) };
+  const payload = { ...(isKept ? own : {}), ...defined({ ...named, command: argv }) };
   return defined({ job_type: typeOf(type, isKept, currentType, "container"), payload });
 }
 

@@ -26,6 +26,8 @@ const OPTIONS: Readonly<Record<string, string>> = {
   "payload.url": "--url",
   "payload.method": "--method",
   "payload.image": "--image",
+  "payload.user": "--container-user",
+  "payload.template": "--template",
   ...Object.fromEntries(leavesOf(allFields).flatMap(({ path, flag, sets }) => (flag && !sets ? [[path, flag.replace(/ .*/, "")]] : []))),
 };
 const NESTED = ["schedule", "payload", ...groupNames];

@@ -1,6 +1,6 @@
 // Parses and validates the payload of a "container" job.
-// (O1) A payload can't get more host access than the node's settings allow: there are no fields for networks, devices, capabilities or
-//      users, and mounts are checked after resolving symlinks.
+// (O1) A payload can't get more host access than the node's settings allow: there are no fields for networks, devices or
+//      capabilities, and mounts are checked after resolving symlinks.
 
 import { realpathSync } from "node:fs";
 import { isAbsolute, normalize, relative } from "node:path";
@@ -21,6 +21,10 @@ export type ContainerSpec = {
   readonly command: readonly string[] | undefined;
   readonly entrypoint: readonly string[] | undefined;
   readonly cwd: string | undefined;
+  /** A name or id, with an optional group after a colon. */
+  readonly user: string | undefined;
+  /** The name of a Kubernetes worker's pod template. */
+  readonly template: string | undefined;
   readonly env: Environment;
   readonly mounts: readonly Mount[];
   readonly memoryMib: number | undefined;
@@ -33,6 +37,8 @@ const PART = "[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*";
 const HOST = "[A-Za-z0-9](?:[A-Za-z0-9.-]*[A-Za-z0-9])?(?::[0-9]{1,5})?";
 const IMAGE = new RegExp(`^(?:${HOST}/)?${PART}(?:/${PART})*(?::[A-Za-z0-9_][A-Za-z0-9_.-]{0,127})?(?:@sha256:[a-f0-9]{64})?$`);
 const VOLUME = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,127}$/;
+const USER = /^\w[\w.-]{0,31}(?::\w[\w.-]{0,31})?$/;
+const TEMPLATE = /^[A-Za-z0-9][\w.-]{0,52}$/;
 
 /** Runs the checks that don't depend on a node's settings. */
 export function checkOrder(payload: unknown, isAlert = false): void {
@@ -41,13 +47,16 @@ export function checkOrder(payload: unknown, isAlert = false): void {
 }
 
 export function parseContainerSpec(payload: unknown, secretOf?: SecretOf): ContainerSpec {
-  const { image, entrypoint, command, cwd, env = {}, mounts = [], memory_mb, cpu, registry } = payloadFields(payload, "container");
+  const fields = payloadFields(payload, "container");
+  const { image, entrypoint, command, cwd, user, template, env = {}, mounts = [], memory_mb, cpu, registry } = fields;
   if (image === undefined) throw unprocessable("payload.image", "is required: an image like ghcr.io/acme/resize:3");
   return {
     image: parseImage(image),
     command: command === undefined ? undefined : parseArgv(command, "payload.command"),
     entrypoint: entrypoint === undefined ? undefined : parseArgv(entrypoint, "payload.entrypoint"),
     cwd: cwd === undefined ? undefined : parseCwd(cwd),
+    user: matching(user, "payload.user", USER, 'a user or user:group, like "app" or "1000:1000"'),
+    template: matching(template, "payload.template", TEMPLATE, "a pod template's name: up to 53 letters, digits or . _ -"),
     env: parseEnvironment(env, secretOf ?? uncheckedSecret),
     mounts: parseMounts(mounts),
     memoryMib: numberIn(memory_mb, "payload.memory_mb", limits.containerMemoryMinMib, limits.memoryMaxMib, 1),
@@ -81,6 +90,11 @@ function parseCwd(value: unknown): string {
   const cwd = parseArgument(value, "payload.cwd");
   if (isAbsolute(cwd)) return cwd;
   throw unprocessable("payload.cwd", "expected an absolute path in the container, like /app");
+}
+
+function matching(value: unknown, field: string, pattern: RegExp, expected: string): string | undefined {
+  if (value === undefined || (typeof value === "string" && pattern.test(value))) return value;
+  throw unprocessable(field, `expected ${expected}`);
 }
 
 function parseMounts(value: unknown): Mount[] {
