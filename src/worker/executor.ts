@@ -5,6 +5,7 @@
 
 import type { FinishedStep, Snooze, StepsAtStart } from "../definition/steps.ts";
 import type { UpstreamRun } from "../jobs/about.ts";
+import type { PodRef } from "../jobs/pods.ts";
 import type { Usage } from "../jobs/views.ts";
 import type { System } from "../system.ts";
 import type { Briefing } from "./alerts/context.ts";
@@ -34,6 +35,29 @@ export type StepHost = {
   readonly atStart: StepsAtStart | undefined;
   /** Resolves with undefined once the step is stored. A refusal aborts the attempt's signal. Without a step, it asks for room. */
   store(step: FinishedStep | undefined): Promise<StepRefusal | undefined>;
+};
+
+/** What ties an attempt to its pod, which outlives the worker (H31). */
+export type PodHost = {
+  /** The pod that an earlier worker bound to this attempt. Follow it, and never create another. */
+  readonly adopted: PodRef | undefined;
+  /** Commits the pod to the attempt. The pod may start only after true. With false, the attempt's signal has aborted. */
+  bind(pod: PodRef): Promise<boolean>;
+  /** Reports why the attempt waits, or "" once it no longer does. Each change is a replicated write. */
+  waiting(reason: string): void;
+  /** Aborts when this worker must leave the pod alone, because another may take it over. The attempt's signal aborts right after. */
+  readonly released: AbortSignal;
+};
+
+/** `idSpace` names the cluster, and survives a restore. */
+export type EndedTokens = { readonly idSpace: string; readonly ended: readonly string[] };
+
+/** What an executor can ask of its node, apart from any attempt. */
+export type ExecutorHost = {
+  /** Withdraws the executor's job type, or offers it again. Running attempts go on. */
+  setOffered(isOffered: boolean): void;
+  /** Finds out, by a linearizable read, which of these fencing tokens can never run again. Undefined if the cluster doesn't answer. */
+  endedTokens(tokens: readonly string[]): Promise<EndedTokens | undefined>;
 };
 
 /** One attempt, as an executor sees it. */
@@ -84,6 +108,8 @@ export type RunContext = {
   readonly mask?: ((text: string) => string) | undefined;
   /** Undefined until every member supports steps. */
   readonly stepHost?: (() => StepHost) | undefined;
+  /** Set if the executor has a pool. */
+  readonly pod?: PodHost | undefined;
   readonly output: OutputSink;
   readonly logger: Logger;
 };
@@ -96,6 +122,8 @@ export type RunOutcome =
     readonly ok: false; readonly error: string; readonly waitMs?: number; readonly isGivenBack?: boolean; readonly isFinal?: true;
     /** The run sleeps, or is retried without counting this attempt. */
     readonly snooze?: Snooze;
+    /** It may have run, but its outcome is gone. An at-most-once run ends as unknown. Others start again without using a retry. */
+    readonly isLost?: true;
   };
 
 export interface Executor {
@@ -110,6 +138,10 @@ export interface Executor {
   /** Throws PawlError("unprocessable") that names the field ("payload.url") when the payload, or that of an alert, can never be run. */
   validate(payload: unknown, isAlert?: boolean): void;
   run(context: RunContext): Promise<RunOutcome> | RunOutcome;
+  /** Workers with the same pool see the same pods, and take over each other's attempts. Only for the `container` type. */
+  readonly pool?: string;
+  /** Called once, before the first run. */
+  open?(host: ExecutorHost): void;
   /** Targets that are given a rest now. */
   restingCount?(): number;
   /** What an attempt took of this node, for as long as that is remembered. */
