@@ -19,9 +19,10 @@ export function dockerForm(): ServiceFile {
 const dockerfile = `# Builds an image with the single executable \`pawl\` and its libraries. Put the executable next to this file.
 # The image contains nothing else, not even a shell. To run shell jobs, build your own image.
 FROM debian:12-slim AS system
-COPY --chmod=755 pawl /image/usr/local/bin/pawl
-RUN ldd /image/usr/local/bin/pawl | grep -o '/[^ ]*' | xargs cp --parents --dereference --target-directory=/image \\
-  && mkdir /data
+COPY pawl /image/usr/local/bin/pawl
+RUN chmod 755 /image/usr/local/bin/pawl \\
+  && ldd /image/usr/local/bin/pawl | grep -o '/[^ ]*' | xargs cp --parents --dereference --target-directory=/image \\
+  && mkdir /data && mkdir -m 1777 /image/tmp
 
 FROM scratch
 COPY --from=system /image /
