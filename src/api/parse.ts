@@ -18,6 +18,7 @@ import { changedNeeds, containerNeeds } from "./job-input/container-resources.ts
 import { afterOf, alertOf, checkUnchanged } from "./job-input/dependencies.ts";
 import type { WholeChange } from "./job-input/merge-patch.ts";
 import { checkFuture, scheduleSpecOf } from "./job-input/schedule.ts";
+import { changedPlacement, templatePlacement } from "./job-input/template-placement.ts";
 import type { AlertBody, DependsOnBody, NewJobBody, ScheduleBody } from "./schemas.ts";
 import { checkInputs } from "./job-input/inputs.ts";
 import { bootSpecOf, everyNodeOf } from "./job-input/every-node.ts";
@@ -111,7 +112,9 @@ function checkedSpec(body: NewJobBody, known: Known, nowMs: number, jobId: strin
   known.validatePayload(body.job_type, payload, schedule.kind === "alert");
   if (body.inputs !== undefined) checkInputs({ inputs: body.inputs, jobType: body.job_type, payload, when: schedule });
   const needs = containerNeeds(body.job_type, payload, body.resources);
-  const placed = everyNodeOf(schedule, body.every_node) === true ? { ...body, every_node: true } : body;
+  const placement = templatePlacement(body.job_type, payload, body.placement);
+  const tagged = placement === undefined ? body : { ...body, placement };
+  const placed = everyNodeOf(schedule, body.every_node) === true ? { ...tagged, every_node: true } : tagged;
   const shared = classOf(needs === undefined ? placed : { ...placed, resources: needs }, schedule.kind, carriesPayload(payload));
   return withFittingTrace(parseFields(propertyFields, body, { ...defaultSpec, schedule, class: shared, payload } as JobSpec));
 }
@@ -185,7 +188,7 @@ export function jobPatchOf(
   if (when !== undefined) checkMisfire(change.misfire, when);
   if (isOneShot) checkOwnLimit(change.max_concurrent, change.concurrency_key ?? present?.class.concurrencyKey);
   const everyNode = everyNodeOf(when, change.every_node, present?.class.everyNode);
-  const needing = { ...change, resources: changedNeeds(change, present) };
+  const needing = { ...change, resources: changedNeeds(change, present), placement: changedPlacement(change, present) };
   const changed: Partial<ClassSpec> = {
     ...(change.job_type !== undefined && { jobType: change.job_type }),
     ...policiesOf(needing),

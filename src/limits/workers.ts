@@ -27,6 +27,8 @@ export const workerLimits = {
   /** How many sessions an entry offers to the jobs that it creates. */
   startNewSessionsMax: 32,
   workerTagsMax: 64,
+  /** A Kubernetes worker has one more tag for each of its pod templates. */
+  podTemplatesMax: 500,
   /** For workers with `worker:run@NAMESPACE`: the names and job types per namespace, and how many namespaces' types are remembered. */
   scopedWorkersMax: 512,
   scopedTypesMax: 256,

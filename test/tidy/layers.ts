@@ -39,7 +39,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   api: ["base", "definition", "jobs", "schedule", "client", "worker", "net/connections.ts", ...everywhere],
   cli: [
     "base", "definition", "jobs", "schedule", "net", "client", "api", "config", "node", "offline", "workernode", "threads/logoutput.ts",
-    "storage/disk/hold.ts", "testing/remote.ts", ...everywhere,
+    "storage/disk/hold.ts", "testing/remote.ts", "worker/kubernetes/templates.ts", "worker/kubernetes/notation.ts", ...everywhere,
   ],
   library: [
     "base", "client", "jobs/access.ts", "cli/devfile.ts", "config/paths.ts", "worker/retry-errors.ts", "worker/handler-errors.ts",
@@ -98,7 +98,7 @@ export const homes: Readonly<Record<string, readonly string[]>> = {
   level: ["storage"],
   "cron-parser": ["schedule"],
   "smol-toml": ["config"],
-  yaml: ["cli"],
+  yaml: ["cli", "worker"],
   "js-yaml": ["cli"],
   nodemailer: ["worker"],
   "openid-client": ["api"],

@@ -76,9 +76,9 @@ export async function updateJob(backend: Backend, system: System, call: Call<Job
 function needsJob(body: JobChangeBody): boolean {
   if (body.job_type === undefined && (body.exit_codes || body.status_codes)) return true;
   if (body.inputs != null) return true;
-  return (
-    !isCompletePatch(body) || typeof body.max_concurrent === "number" || (body.payload === undefined) !== (body.job_type === undefined)
-  );
+  // A payload must fit its type, and its pod template is part of the placement.
+  if (body.payload !== undefined || body.job_type !== undefined || body.placement !== undefined) return true;
+  return !isCompletePatch(body) || typeof body.max_concurrent === "number";
 }
 
 /** Returns errors instead of throwing, so the Idempotency-Key can be checked first (U2). Doesn't check that the job exists. */

@@ -5,6 +5,7 @@
 import { realpathSync } from "node:fs";
 import { isAbsolute, normalize, relative } from "node:path";
 import { orElse } from "../../base/values.ts";
+import { TEMPLATE_NAME } from "../../definition/pod-templates.ts";
 import { limits } from "../../limits.ts";
 import { payloadFields, recordOf, textOf, unprocessable } from "../payload.ts";
 import { revealed, uncheckedSecret, type SecretOf } from "../secrets/references.ts";
@@ -38,7 +39,6 @@ const HOST = "[A-Za-z0-9](?:[A-Za-z0-9.-]*[A-Za-z0-9])?(?::[0-9]{1,5})?";
 const IMAGE = new RegExp(`^(?:${HOST}/)?${PART}(?:/${PART})*(?::[A-Za-z0-9_][A-Za-z0-9_.-]{0,127})?(?:@sha256:[a-f0-9]{64})?$`);
 const VOLUME = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,127}$/;
 const USER = /^\w[\w.-]{0,31}(?::\w[\w.-]{0,31})?$/;
-const TEMPLATE = /^[A-Za-z0-9][\w.-]{0,52}$/;
 
 /** Runs the checks that don't depend on a node's settings. */
 export function checkOrder(payload: unknown, isAlert = false): void {
@@ -56,7 +56,7 @@ export function parseContainerSpec(payload: unknown, secretOf?: SecretOf): Conta
     entrypoint: entrypoint === undefined ? undefined : parseArgv(entrypoint, "payload.entrypoint"),
     cwd: cwd === undefined ? undefined : parseCwd(cwd),
     user: matching(user, "payload.user", USER, 'a user or user:group, like "app" or "1000:1000"'),
-    template: matching(template, "payload.template", TEMPLATE, "a pod template's name: up to 53 letters, digits or . _ -"),
+    template: matching(template, "payload.template", TEMPLATE_NAME, "a pod template's name: up to 53 letters, digits or . _ -"),
     env: parseEnvironment(env, secretOf ?? uncheckedSecret),
     mounts: parseMounts(mounts),
     memoryMib: numberIn(memory_mb, "payload.memory_mb", limits.containerMemoryMinMib, limits.memoryMaxMib, 1),

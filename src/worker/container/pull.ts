@@ -30,11 +30,14 @@ export function splitImage(image: string): { readonly name: string; readonly tag
   return { name: hasTag ? named.slice(0, at) : named, tag: digest ?? (hasTag ? named.slice(at + 1) : "latest") };
 }
 
-/** Encodes the credentials for the image's registry, which is Docker Hub unless the image name specifies another. */
+/** The image's registry, which is Docker Hub unless the image name specifies another. */
+export function registryOf(image: string): string {
+  const [host = ""] = image.split("/");
+  return image.includes("/") && (/[.:]/.test(host) || host === "localhost") ? host : "https://index.docker.io/v1/";
+}
+
 function registryAuth({ user, password }: RegistryLogin, name: string): string {
-  const [host = ""] = name.split("/");
-  const isHost = name.includes("/") && (/[.:]/.test(host) || host === "localhost");
-  const login = { username: user, password, serveraddress: isHost ? host : "https://index.docker.io/v1/" };
+  const login = { username: user, password, serveraddress: registryOf(name) };
   // The engine requires the "=" padding, which Node's "base64url" omits.
   return Buffer.from(JSON.stringify(login)).toString("base64").replaceAll("+", "-").replaceAll("/", "_");
 }

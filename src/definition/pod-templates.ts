@@ -1,0 +1,16 @@
+// Names and tags of pod templates. A Kubernetes worker has a tag for each of its templates, and a job requires the tag of the one it uses.
+
+export const TEMPLATE_NAME_MAX_CHARS = 53;
+export const TEMPLATE_NAME = new RegExp(`^[A-Za-z0-9][\\w.-]{0,${TEMPLATE_NAME_MAX_CHARS - 1}}$`);
+/** The template for jobs that name none. */
+export const DEFAULT_TEMPLATE = "default";
+
+const PREFIX = "template:";
+
+export function templateTag(name: string): string {
+  return PREFIX + name;
+}
+
+export function isTemplateTag(tag: string): boolean {
+  return tag.startsWith(PREFIX);
+}
