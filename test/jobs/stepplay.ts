@@ -32,10 +32,11 @@ export function checkStepRows(state: State, rows: ReadonlyMap<string, Uint8Array
   const count = (kind: number): number => slots.filter((slot) => live.kindOf(slot) === kind).length;
   const bytes = logs.flatMap((log) => steps.stepsOf(log)).reduce((sum, { value }) => sum + Buffer.byteLength(value), 0);
   assert.deepEqual(steps.total, { runs: count(runKind.durable), waiting: count(runKind.waiting), bytes });
-  const byJob = (counts: (slot: number) => boolean): Uint32Array =>
-    live.sleepersOfJob.map((_, job) => slots.filter((slot) => live.job[slot] === job && counts(slot)).length);
-  const expected = [byJob((slot) => live.isSuspended(slot)), byJob((slot) => live.state[slot] === liveState.sleeping)];
-  assert.deepEqual([live.suspendedOfJob, live.sleepersOfJob], expected);
+  for (let job = 1; job < state.jobs.pool.end; job++) {
+    const own = slots.filter((slot) => live.job[slot] === job);
+    assert.equal(live.suspendedOfJob.get(job), own.filter((slot) => live.isSuspended(slot)).length);
+    assert.equal(live.sleepersOfJob.get(job), own.filter((slot) => live.state[slot] === liveState.sleeping).length);
+  }
 }
 
 export class StepPlay extends Play {

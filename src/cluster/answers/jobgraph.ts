@@ -32,7 +32,7 @@ function nodeOf(state: State, jobId: string): GraphNode | undefined {
   }
   const lastStatus = endings[state.jobs.lastEnding(job)];
   const runningCount = state.jobs.liveCount[job] as number;
-  const sleepingCount = state.live.sleepersOfJob[job] as number;
+  const sleepingCount = state.live.sleepersOfJob.get(job);
   const awaitedRun = awaitedRunOf(state, job);
   return {
     jobId,

@@ -87,7 +87,7 @@ export function runsMost(state: State, slot: number, { isStrict, spec }: ShardCl
 /** A suspended run holds no slot, but it is unfinished, so the overlap policy keeps new runs from starting beside it. */
 export function sleepersAhead({ live, steps }: State, slot: number, { overlap }: ClassSpec): number {
   if (steps.total.runs === 0 || overlap === "allow" || live.isSuspended(slot)) return 0;
-  return live.suspendedOfJob[live.job[slot] as number] as number;
+  return live.suspendedOfJob.get(live.job[slot] as number);
 }
 
 /** Whether this scheduled run would overlap another scheduled run of the job. Overlapping a triggered run is allowed. */

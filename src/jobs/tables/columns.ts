@@ -125,6 +125,7 @@ export class ColumnTable {
     for (let i = 0; i < rows.length; i++) this.dirty[rows[i] as number] = 0;
     this.changedCount = 0;
     if (this.changed.length > 65_536) this.changed = new Uint32Array(1024);
+    if (this.unsummed.length > 65_536) this.unsummed = new Uint32Array(1024);
     return rows;
   }
 

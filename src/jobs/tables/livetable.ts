@@ -9,6 +9,7 @@ import { ColumnTable } from "./columns.ts";
 import { NumberIndex } from "./numberindex.ts";
 import { NumberPool } from "./numberpool.ts";
 import { SessionRows } from "./sessionrows.ts";
+import { SmallCounts, sparseColumn } from "./sparse.ts";
 
 export const liveState = { none: 0, queued: 1, running: 2, retrying: 3, cancelling: 4, sleeping: 5 } as const;
 export const liveStateNames = ["none", "queued", "running", "retrying", "cancelling", "sleeping"] as const;
@@ -57,29 +58,29 @@ export class LiveTable {
   /** Derived: for each job that has replaced runs, how many. */
   readonly replacedRuns = new Map<number, number>();
   /** Derived: how many of each job's runs sleep, and how many are suspended. */
-  readonly sleepersOfJob: Uint32Array;
-  readonly suspendedOfJob: Uint32Array;
+  readonly sleepersOfJob: SmallCounts;
+  readonly suspendedOfJob: SmallCounts;
 
   constructor(capacity: number, timers: Float64Array, jobRoom = 0) {
-    this.sleepersOfJob = new Uint32Array(jobRoom + 1);
-    this.suspendedOfJob = new Uint32Array(jobRoom + 1);
+    this.sleepersOfJob = new SmallCounts(jobRoom + 1);
+    this.suspendedOfJob = new SmallCounts(jobRoom + 1);
     const size = capacity + 1;
     this.timerAtMs = timers.subarray(0, size);
-    this.sequence = new Float64Array(size);
-    this.token = new Float64Array(size);
-    this.scheduledAtMs = new Float64Array(size);
-    this.queuedAtMs = new Float64Array(size);
-    this.startedAtMs = new Float64Array(size);
-    this.job = new Uint32Array(size);
-    this.version = new Uint32Array(size);
-    this.session = new Uint32Array(size);
-    this.attempt = new Uint16Array(size);
-    this.losses = new Uint16Array(size);
-    this.state = new Uint8Array(size);
-    this.origin = new Uint8Array(size);
-    this.hash = new Uint32Array(size);
-    this.nextOfJob = new Uint32Array(size);
-    this.previousOfJob = new Uint32Array(size);
+    this.sequence = sparseColumn<Float64Array>(Float64Array, size);
+    this.token = sparseColumn<Float64Array>(Float64Array, size);
+    this.scheduledAtMs = sparseColumn<Float64Array>(Float64Array, size);
+    this.queuedAtMs = sparseColumn<Float64Array>(Float64Array, size);
+    this.startedAtMs = sparseColumn<Float64Array>(Float64Array, size);
+    this.job = sparseColumn<Uint32Array>(Uint32Array, size);
+    this.version = sparseColumn<Uint32Array>(Uint32Array, size);
+    this.session = sparseColumn<Uint32Array>(Uint32Array, size);
+    this.attempt = sparseColumn<Uint16Array>(Uint16Array, size);
+    this.losses = sparseColumn<Uint16Array>(Uint16Array, size);
+    this.state = sparseColumn<Uint8Array>(Uint8Array, size);
+    this.origin = sparseColumn<Uint8Array>(Uint8Array, size);
+    this.hash = sparseColumn<Uint32Array>(Uint32Array, size);
+    this.nextOfJob = sparseColumn<Uint32Array>(Uint32Array, size);
+    this.previousOfJob = sparseColumn<Uint32Array>(Uint32Array, size);
     const stored = [
       this.timerAtMs, this.sequence, this.token, this.scheduledAtMs, this.queuedAtMs, this.startedAtMs, this.job, this.version,
       this.session, this.attempt, this.losses, this.state, this.origin,
@@ -193,8 +194,7 @@ export class LiveTable {
   }
 
   countSleeper(row: number, by: 1 | -1): void {
-    const job = this.job[row] as number;
-    this.sleepersOfJob[job] = (this.sleepersOfJob[job] as number) + by;
+    this.sleepersOfJob.add(this.job[row] as number, by);
   }
 
   /** Whether it has begun its steps, and now sleeps or waits for a retry. A resumed run can sleep before its first attempt. */
@@ -205,8 +205,7 @@ export class LiveTable {
 
   countSuspended(row: number, by: 1 | -1): void {
     if (!this.isSuspended(row)) return;
-    const job = this.job[row] as number;
-    this.suspendedOfJob[job] = (this.suspendedOfJob[job] as number) + by;
+    this.suspendedOfJob.add(this.job[row] as number, by);
   }
 
   /** Puts a row whose sequence is set into the index. */

@@ -51,7 +51,7 @@ export function jobWaitsFor(state: State, job: number): WaitingFor | undefined {
   const shared = state.classOf(job);
   if (awaitsReplaced(state, job)) return waitsForOwn(1, 1);
   if (!isFull(state, job, shared.spec)) return sharedWait(state, shared, shared.spec);
-  return waitsForOwn(jobs.liveCount[job] as number, ownMax(shared.spec), state.live.sleepersOfJob[job]);
+  return waitsForOwn(jobs.liveCount[job] as number, ownMax(shared.spec), state.live.sleepersOfJob.get(job));
 }
 
 export function executionWaitsFor(state: State, slot: number): WaitingFor | undefined {
@@ -62,7 +62,7 @@ export function executionWaitsFor(state: State, slot: number): WaitingFor | unde
   if (awaitsReplaced(state, job)) return waitsForOwn(1, 1);
   if (runsMost(state, slot, shared)) {
     const ahead = sleepersAhead(state, slot, shared.spec);
-    return waitsForOwn((jobs.running[job] as number) + ahead, ownMax(shared.spec), ahead && live.sleepersOfJob[job]);
+    return waitsForOwn((jobs.running[job] as number) + ahead, ownMax(shared.spec), ahead && live.sleepersOfJob.get(job));
   }
   const room = live.kindOf(slot) === runKind.waiting ? roomWait(state, shared.space) : undefined;
   if (room !== undefined) return room;

@@ -104,7 +104,7 @@ export class HeldBack {
         if (hasNoNode[classOf[job] as number] !== 1 || !jobs.pool.has(job) || !jobs.enabled(job)) continue;
         const dueMs = dueAtMs[job] as number;
         const isNewestDue = (state.live.timerAtMs[jobs.liveHead[job] as number] as number) <= nowMs;
-        const asleep = isNewestDue ? 0 : (state.live.sleepersOfJob[job] as number);
+        const asleep = isNewestDue ? 0 : state.live.sleepersOfJob.get(job);
         const waits = (dueMs !== 0 && dueMs <= nowMs) || (liveCount[job] as number) > (running[job] as number) + asleep;
         // Skip every-node jobs. A copy can only be waiting for its own node, and that node is already shown as down.
         if (!waits || everyNode.isParent(job) || everyNode.copies.has(job)) continue;
