@@ -235,7 +235,7 @@ export const jobs: readonly Mutant[] = [
   }),
   mutant("H5d", "a token is a signed number of 32 bits in the table", jobsExecutions, {
     file: "src/jobs/tables/livetable.ts",
-    find: "    this.token = new Float64Array(size);",
+    find: "    this.token = sparseColumn<Float64Array>(Float64Array, size);",
     put: "    this.token = new Int32Array(size) as never;",
   }),
   mutant("H2b", "only a job's last record gets its id", jobsRegressions, {
