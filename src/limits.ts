@@ -2,6 +2,7 @@
 // Units are the last word of each name.
 
 import { accessLimits } from "./limits/access.ts";
+import { adoptionLimits } from "./limits/adoption.ts";
 import { answerLimits } from "./limits/answers.ts";
 import { applyLimits } from "./limits/applying.ts";
 import { clockLimits } from "./limits/clocks.ts";
@@ -43,7 +44,7 @@ export const limits = {
   ...messageLimits,
   ...oneRunLimits,
   ...operationLimits,
-  ...progressLimits, ...resultLimits, ...stepLimits,
+  ...progressLimits, ...resultLimits, ...stepLimits, ...adoptionLimits,
   ...restLimits,
   ...retentionLimits,
   ...scheduleLimits,

@@ -42,6 +42,7 @@ import { holdDirectory } from "./storage/disk/hold.ts";
 import type { Hold } from "./storage/disk/hold.ts";
 import type { System } from "./system.ts";
 import type { Investigate } from "./worker/alerts/context.ts";
+import { openExecutors } from "./worker/executor-host.ts";
 import { buildExecutors, offeredTypes } from "./worker/executors.ts";
 import { openOutputFiles } from "./worker/output/files.ts";
 import { OutputStore } from "./worker/outputs.ts";
@@ -124,6 +125,7 @@ async function startHeld(config: Config, options: NodeOptions, hold: Hold): Prom
     saveCheckpoint: (...sent) => link.saveCheckpoint(...sent), storeSteps: (writes) => link.storeSteps(writes),
   });
   link.serve(runner, outputs, vault);
+  openExecutors(executors, link);
   const about = {
     droppedLogLines: () => logOutput.dropped,
     certificateExpiresAtMs: () => certificates.end?.expiresAtMs,

@@ -19,14 +19,17 @@ import { accountOf } from "./config/account.ts";
 import { isWorldReadable } from "./config/exposure.ts";
 import type { StepWrite } from "./definition/steps.ts";
 import type { SavedProgress } from "./jobs/about.ts";
+import type { EndedTokens, PodWrite } from "./jobs/pods.ts";
 import { limits } from "./limits.ts";
 import { realSystem } from "./system.ts";
 import type { AlertFindings } from "./worker/alerts/context.ts";
 import { usualSocket, type ContainerSettings } from "./worker/container/discovery.ts";
 import type { InboxSettings } from "./worker/email/inbox.ts";
+import { openExecutors } from "./worker/executor-host.ts";
 import type { Executor } from "./worker/executor.ts";
 import { buildExecutors, offeredTypes } from "./worker/executors.ts";
 import type { Handler, PluginRow } from "./worker/plugin.ts";
+import { isWritten } from "./worker/pod-link.ts";
 import { OutputUploader } from "./worker/remote/output-upload.ts";
 import type { FromThread, ThreadOptions, ToThread } from "./worker/remote/port.ts";
 import { handingBack } from "./worker/remote/hand-back.ts";
@@ -121,7 +124,7 @@ export async function createWorker(options: WorkerOptions): Promise<RunningWorke
 
 /** Like createWorker(), but doesn't wait for the cluster. `inbox` is the inbox of a local `pawl dev`. */
 export async function startWorker(
-  options: WorkerOptions & { readonly inbox?: InboxSettings | undefined },
+  options: WorkerOptions & { readonly inbox?: InboxSettings | undefined; readonly containerExecutor?: Executor | undefined },
 ): Promise<RunningWorker & { readonly attached: Promise<void> }> {
   const name = options.name ?? defaultName();
   checkOptions(options, name);
@@ -151,6 +154,7 @@ export async function startWorker(
   for (const [type, executor] of executors) {
     if (type === "http" || (type === "container" && container !== undefined)) executors.set(type, handingBack(executor, name, realSystem));
   }
+  if (options.containerExecutor !== undefined) executors.set("container", options.containerExecutor);
   return new RemoteWorker(name, options, executors, logger);
 }
 
@@ -227,7 +231,7 @@ function guardedFolder(socket = ""): string {
   return folder;
 }
 
-type Reply = Extract<FromThread, { kind: "saved" | "findings" | "stored" }>;
+type Reply = Extract<FromThread, { kind: "saved" | "findings" | "stored" | "ended" | "unsent" }>;
 
 class RemoteWorker implements RunningWorker {
   readonly name: string;
@@ -240,10 +244,9 @@ class RemoteWorker implements RunningWorker {
   private readonly runner: Runner;
   private readonly outputs = new OutputUploader(realSystem, (outputs, isAnswered) => this.post({ kind: "outputs", outputs, isAnswered }));
   private readonly questions = new Map<number, (reply: Reply) => void>();
-  private readonly stepQuestions = new Set<number>();
+  private readonly memberQuestions = new Set<number>();
   private lastQuestion = 0;
   private cluster = "";
-  private running = 0;
   private idleSinceMs = realSystem.monotonicMs();
   private isStopping = false;
   private hasEnded = false;
@@ -270,15 +273,19 @@ class RemoteWorker implements RunningWorker {
       vault: { isOpen: true, decrypt: (_namespace, _name, value) => value },
       outputs: this.outputs,
       report: (batch) => {
-        this.running -= batch.count;
-        if (this.running === 0) this.idleSinceMs = realSystem.monotonicMs();
+        this.idleSinceMs = realSystem.monotonicMs();
         this.outputs.ended(batch.sequences);
         this.post({ kind: "results", batch });
       },
       saveCheckpoint: (...sent) => this.save(...sent),
       storeSteps: (writes) => this.storeSteps(writes),
+      writePod: (write) => this.writePod(write),
       reportProgress: (report) => this.post({ kind: "progress", ...report }),
       investigate: (executionId, withinMs) => this.investigate(executionId, withinMs),
+    });
+    openExecutors(executors, {
+      withdraw: (types) => this.post({ kind: "withdrawn", types }),
+      endedTokens: (tokens) => this.endedTokens(tokens),
     });
     if (options.exitWhenIdleMs !== undefined) this.watchIdle(options.exitWhenIdleMs);
   }
@@ -300,7 +307,7 @@ class RemoteWorker implements RunningWorker {
       offer,
       lostAfterMs: this.options.lostAfterMs ?? limits.workerLostMinMs,
     };
-    const workerData: ThreadOptions = { servers, token, tokenFile, ca, about };
+    const workerData: ThreadOptions = { servers, token, tokenFile, ca, about, pool: this.executors.get("container")?.pool };
     const thread = startThread("worker/remote/thread", workerData);
     thread.on("message", (message: FromThread) => this.take(message));
     thread.on("error", (error) => {
@@ -320,10 +327,9 @@ class RemoteWorker implements RunningWorker {
         this.idleSinceMs = Math.max(this.idleSinceMs, realSystem.monotonicMs());
         if (message.clusterId !== this.cluster) this.runner.countAnew();
         this.cluster = message.clusterId;
-        this.dropStepQuestions();
+        this.dropMemberQuestions();
         return this.settleAttached.resolve();
       case "start":
-        this.running += message.batch.count;
         return this.runner.start(message.batch);
       case "stop":
         return this.runner.stop(message.batch);
@@ -332,6 +338,8 @@ class RemoteWorker implements RunningWorker {
       case "saved":
       case "findings":
       case "stored":
+      case "ended":
+      case "unsent":
         return this.questions.get(message.id)?.(message);
       case "outputs_left":
         return this.outputs.left();
@@ -348,12 +356,13 @@ class RemoteWorker implements RunningWorker {
     this.settleAttached.reject(end.error ?? new PawlError("unavailable", "the worker was stopped before it connected"));
     this.settleEnded(end);
     this.hasEnded = true;
-    this.dropStepQuestions();
+    this.dropMemberQuestions();
     this.abandon();
     void this.thread.terminate();
   }
 
   abandon(): void {
+    this.runner.releasePods();
     for (const executor of this.executors.values()) executor.close?.();
   }
 
@@ -365,16 +374,31 @@ class RemoteWorker implements RunningWorker {
 
   private async storeSteps(writes: readonly StepWrite[]): Promise<RefusedSteps | undefined> {
     if (this.hasEnded) return allRefused(writes);
-    const id = ++this.lastQuestion;
-    this.stepQuestions.add(id);
-    const reply = await this.ask({ kind: "steps", id, writes }, limits.proposalTimeoutMs);
-    this.stepQuestions.delete(id);
+    const reply = await this.askMember({ kind: "steps", id: ++this.lastQuestion, writes });
     return reply?.kind === "stored" ? reply.refused : undefined;
   }
 
+  private async writePod(write: PodWrite): Promise<boolean | undefined> {
+    const reply = await this.askMember({ kind: "pod", id: ++this.lastQuestion, write });
+    return reply?.kind === "saved" ? isWritten(reply.error) : undefined;
+  }
+
+  private async endedTokens(tokens: readonly string[]): Promise<EndedTokens | undefined> {
+    const reply = await this.askMember({ kind: "tokens", id: ++this.lastQuestion, tokens });
+    return reply?.kind === "ended" ? reply.found : undefined;
+  }
+
+  private async askMember(question: Extract<ToThread, { id: number }>): Promise<Reply | undefined> {
+    if (this.hasEnded) return undefined;
+    this.memberQuestions.add(question.id);
+    const reply = await this.ask(question, limits.proposalTimeoutMs);
+    this.memberQuestions.delete(question.id);
+    return reply;
+  }
+
   /** No reply comes from an earlier connection, so handlers needn't wait for the timeout. */
-  private dropStepQuestions(): void {
-    for (const id of this.stepQuestions) this.questions.get(id)?.({ kind: "stored", id });
+  private dropMemberQuestions(): void {
+    for (const id of this.memberQuestions) this.questions.get(id)?.({ kind: "unsent", id });
   }
 
   /** Asks the connected member for the run details that an alert needs, because a worker stores neither state nor output. */
@@ -401,7 +425,7 @@ class RemoteWorker implements RunningWorker {
   private watchIdle(idleMs: number): void {
     realSystem.after(Math.min(idleMs, limits.workerBeatMs) / 2, () => {
       if (this.isStopping) return;
-      if (this.running > 0 || realSystem.monotonicMs() - this.idleSinceMs < idleMs) return this.watchIdle(idleMs);
+      if (this.runner.held().length > 0 || realSystem.monotonicMs() - this.idleSinceMs < idleMs) return this.watchIdle(idleMs);
       this.logger.info({ name: this.name }, "exiting because the worker is idle");
       void this.stop();
     });

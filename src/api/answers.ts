@@ -119,7 +119,7 @@ export const nodeDrained = Type.Object({ status: Type.Literal("draining"), node_
 export const nodeResumed = Type.Object({ status: Type.Literal("resumed"), node_id: text });
 export const clusterPaused = Type.Object({ status: Type.Literal("paused") });
 export const clusterResumed = Type.Object({ status: Type.Literal("resumed") });
-const waitingFor = Type.Optional(Type.Object({ reason: Type.Enum([...waitReasons, "upstream"]), text }));
+const waitingFor = Type.Optional(Type.Object({ reason: Type.Enum([...waitReasons, "upstream", "pod", "adoption"]), text }));
 
 const statuses = ["scheduled", "paused", "queued", "running", "completed", "failed", "cancelled", "missed", "skipped", "unknown"] as const;
 const status = Type.Enum([...statuses]);
@@ -175,6 +175,9 @@ export const execution = Type.Object({
   warning,
   kind: Type.Optional(Type.Enum(["trigger", "redrive", "backfill"])),
   waiting_for: waitingFor,
+  pod: Type.Optional(Type.Object({ namespace: text, name: text, uid: text, pool: text, adoptions: count }, {
+    description: "The Kubernetes pod of the running attempt. `adoptions` counts how often it has changed workers",
+  })),
   next_attempt_at: Type.Optional(instant),
   sleep: Type.Optional(Type.String({ description: "The name of its current sleep, which lasts until next_attempt_at" })),
   range_to: Type.Optional(instant),
@@ -324,6 +327,8 @@ export const nodes = Type.Array(
   Type.Object({
     node_id: text, kind: Type.Enum(["member", "worker"]), state: Type.Enum([...nodeStates]), session: count, slots: count, running: count,
     tags: Type.Array(text), types: orNull(Type.Array(text)), version: orNull(text), draining: halt,
+    withdrawn_types: Type.Optional(Type.Array(text, { description: "Job types that it can't run now, because their engine is down" })),
+    pool: Type.Optional(Type.String({ description: "Kubernetes workers of one pool take over each other's pods" })),
     offered: orNull(amounts), reserved: amounts,
   }),
 );

@@ -24,6 +24,8 @@ export type OutputPart = {
   readonly away?: string;
   /** The member that has it. A worker that changes members leaves a part of the same stream on each. Not shown in the API. */
   readonly keptBy?: string;
+  /** Counts the times that a pod's log began again with another worker. Not shown either. */
+  readonly replay?: number;
 };
 
 export type Health = {

@@ -131,7 +131,7 @@ async function follow(backend: Backend, followed: FollowedOutputs, executionId: 
 async function logs(backend: Backend, executionId: string, accept: string | undefined): Promise<Result> {
   const parts = await backend.logs(executionId);
   if (parts === undefined) throw unknownOutput(executionId);
-  if (accept?.includes("application/json") === true) return { body: parts.map(({ keptBy: _, ...part }) => part) };
+  if (accept?.includes("application/json") === true) return { body: parts.map(({ keptBy: _, replay: __, ...part }) => part) };
   return {
     body: plainText(parts),
     contentType: "text/plain; charset=utf-8",

@@ -127,6 +127,7 @@ export function presentExecution(view: ExecutionView): Json {
     ...(view.kind === "scheduled" ? {} : { kind: view.kind }),
     ...present("waiting_for", view.waitingFor),
     ...present("sleep", view.sleep),
+    ...present("pod", view.pod),
     ...(view.nextAttemptAtMs === undefined ? {} : { next_attempt_at: formatInstant(view.nextAttemptAtMs) }),
     ...(view.rangeToMs === undefined ? {} : { range_to: formatInstant(view.rangeToMs), range_count: view.rangeCount ?? 0 }),
     ...(view.attempts === undefined ? {} : { attempts: view.attempts.map(presentAttempt) }),
@@ -188,8 +189,8 @@ const noAmounts: ResourcesSpec = { cpuMilli: 0, memoryMib: 0 };
 
 export function presentNode(view: NodeView): Json {
   const { nodeId, kind = "member", state, session, slots, running, tags, types, version, halt, offer, reserved = noAmounts } = view;
-  const told = { types: types ?? null, version: version ?? null };
-  const own = { node_id: nodeId, kind, state, session, slots, running, tags, ...told, draining: presentHalt(halt) };
+  const told = { types: types ?? null, version: version ?? null, ...present("withdrawn_types", view.withdrawn) };
+  const own = { node_id: nodeId, kind, state, session, slots, running, tags, ...told, ...present("pool", view.pool), draining: presentHalt(halt) };
   return { ...own, offered: offer === undefined ? null : presentAmounts(offer), reserved: presentAmounts(reserved) };
 }
 

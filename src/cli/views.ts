@@ -242,6 +242,7 @@ function fieldText(name: string, field: unknown, time: ShowTime = (_, piped = ""
   if (typeof field === "number" && name.endsWith("_ms")) return roughDuration(field);
   if (typeof field !== "object" || field === null || userValues.has(name)) return JSON.stringify(field);
   if (name === "waiting_for" && "text" in field) return withTimes(String(field.text), time);
+  if (name === "pod" && "namespace" in field && "name" in field) return `${String(field.namespace)}/${String(field.name)}`;
   if (name === "skips") return (field as readonly Skip[]).map((skip) => skipText(skip, time)).join("; ");
   if (name === "inputs") return Object.entries(field).map(([input, value]) => (value === "" ? input : `${input}=${value}`)).join(", ");
   if (name === "placement" && "tags" in field && String(field.tags) === "") return "needs no tags";

@@ -185,7 +185,10 @@ export type Secret = Shape<typeof answers.secret>;
 /** `default` when absent. */
 export type OfNamespace = { readonly namespace?: string | undefined };
 /** What something waits for that is due. */
-export type WaitingFor = { reason: "slot" | "self" | "key" | "queue" | "rate" | "paused" | "placement" | "steps"; text: string };
+export type WaitingFor = {
+  reason: "slot" | "self" | "key" | "queue" | "rate" | "paused" | "placement" | "steps" | "pod" | "adoption";
+  text: string;
+};
 /** Numbers are null where the node that was asked does not know them: of the others' progress only the leader does. */
 export type ClusterMember = AddedLater<Shape<typeof answers.cluster>["members"][number], "job_capacity">;
 /** `peer` is "host:port"; a voter, which is the default, begins as a learner and is promoted when it has caught up. */

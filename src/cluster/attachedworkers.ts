@@ -7,6 +7,7 @@
 
 import type { LeaderMessage, Refused, WorkerMessage } from "../dispatch/messages.ts";
 import type { HistoryRow } from "../jobs/history.ts";
+import { PODS_PENDING, PODS_VERSION } from "../jobs/pods.ts";
 import type { State } from "../jobs/state.ts";
 import type { Change } from "../jobs/views.ts";
 import { limits } from "../limits.ts";
@@ -113,6 +114,11 @@ export class AttachedWorkers {
     const state = this.behind()?.replica.state;
     // If this node isn't ready, don't respond. The worker will then try another member.
     if (state === undefined || (state.clusterId === "" && told.cluster !== undefined)) return;
+    if (state.version < PODS_VERSION) {
+      if (told.offer.pool !== undefined) return this.post({ kind: "refused", connection, refusal: PODS_PENDING });
+      // Older members would ignore the withdrawal, and so apply starts differently.
+      if (told.offer.withdrawn !== undefined) return this.attach(connection, { ...told, offer: { ...told.offer, withdrawn: undefined } });
+    }
     // Discard attempts that belong to another cluster (G5).
     const hello = told.cluster === undefined || told.cluster === state.clusterId ? told : { ...told, newest: 0, held: [] };
     const nowMs = this.system.monotonicMs();

@@ -78,6 +78,7 @@ export class Host {
   private ended = false;
   private eventsWanted = false;
   private replacements = 0;
+  private withdraw: ReturnType<typeof keepOffer> | undefined;
   private readonly feed = new FaceFeed((message) => this.parts.post(message));
   /** Under way while a snapshot takes the place of the replica. */
   private replacing: Promise<void> = Promise.resolve();
@@ -111,7 +112,7 @@ export class Host {
     );
     this.begin(assembled, this.session);
     this.sweepKeysLater();
-    keepOffer(this.system, options, () => (this.ended ? "ended" : this.assembled?.replica));
+    this.withdraw = keepOffer(this.system, options, () => (this.ended ? "ended" : this.assembled?.replica));
     post({ kind: "opened" });
     this.noteStanding();
   }
@@ -349,6 +350,8 @@ export class Host {
         return message.wanted ? this.parts.post({ kind: "events" }) : undefined;
       case "ask_alive":
         return this.parts.post({ kind: "alive" });
+      case "withdrawn":
+        return this.withdraw?.(message.types);
       case "hand_over":
         return this.assembled?.replica.leave();
       case "stop":

@@ -81,6 +81,8 @@ export type FaceToCore =
   | { readonly kind: "backup_next"; readonly id: number }
   | { readonly kind: "backup_end"; readonly id: number }
   | { readonly kind: "hand_over" }
+  /** The job types that this node can't run right now. */
+  | { readonly kind: "withdrawn"; readonly types: readonly string[] }
   /** Whether somebody waits for "events". */
   | { readonly kind: "want_events"; readonly wanted: boolean }
   /** Answered by the core's loop with "alive". */

@@ -17,6 +17,7 @@ export function watching(replica: Listeners, monotonicMs: () => number, marked: 
       replica.session?.started(slot, session);
       replica.attached?.started(slot, session);
     },
+    adopted: (slot, session) => replica.attached?.started(slot, session),
     stopped: (sequence, token, session, reason) => {
       replica.session?.stopped(sequence, token, reason);
       replica.attached?.stopped(sequence, token, session, reason);

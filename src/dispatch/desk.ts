@@ -16,10 +16,13 @@ import { STEPS_VERSION } from "../definition/steps.ts";
 import type { Command, HeldAttempt } from "../jobs/command.ts";
 import { ResultCursor, ResultWriter, resultOutcome } from "../jobs/items.ts";
 import { retryBeyondLast } from "../jobs/alertretry.ts";
+import { PODS_VERSION } from "../jobs/pods.ts";
 import type { State } from "../jobs/state.ts";
 import { rowsBySession } from "../jobs/tables/sessionrows.ts";
+import { orphansOf } from "../jobs/views/pods.ts";
 import { splitWarned } from "../jobs/warnings.ts";
 import { limits } from "../limits.ts";
+import { planAdoptions } from "./adoptions.ts";
 import { attachRefusal } from "./attaching.ts";
 import type { AttachMessage } from "./attaching.ts";
 import type { LeaderMessage, Refused, WorkerMessage } from "./messages.ts";
@@ -96,6 +99,8 @@ export class LeaderDesk {
   private early: { readonly from: string; readonly items: Uint8Array }[] = [];
   private earlyCount = 0;
   private lastTickMs: number;
+  private adoptedAtMs = Number.NEGATIVE_INFINITY;
+  private isAdopting = false;
   /** By live row: the token whose result was taken (D2). Rows are used again, tokens are not. */
   private readonly taken: Float64Array;
 
@@ -133,6 +138,7 @@ export class LeaderDesk {
     if (nowMs - this.lastTickMs > USUAL_GAP_MS) this.excusePause(nowMs);
     this.lastTickMs = nowMs;
     this.lookForSilent(nowMs);
+    if (this.state.pods.rows.size > 0) this.adopt(nowMs);
     for (const [session, asked] of this.reconciling) {
       const { gate } = this.leases.get(session) ?? {};
       const isAway = gate === undefined && this.state.nodes.find(asked.node)?.worker !== undefined;
@@ -140,6 +146,16 @@ export class LeaderDesk {
       asked.askedAtMs = nowMs;
       this.io.send(asked.node, { kind: "reconcile", term: this.term, session, index: this.firstIndex }, gate);
     }
+  }
+
+  /** An attempt whose result is on its way needs no worker. So no earlier worker's outcome is applied after an adoption (H31). */
+  private adopt(nowMs: number): void {
+    if (this.isAdopting || nowMs - this.adoptedAtMs < limits.adoptionLookMs) return;
+    this.adoptedAtMs = nowMs;
+    const orphans = orphansOf(this.state).filter((slot) => this.taken[slot] !== this.state.live.token[slot]);
+    const adoptions = planAdoptions(this.state, orphans, (session) => this.usable(session, nowMs));
+    this.isAdopting = adoptions.length > 0;
+    if (this.isAdopting) this.commands.push({ kind: "adopt", text: JSON.stringify(adoptions) });
   }
 
   /** If short pauses restarted the leases too, a leader on a busy machine would never give up on a dead node. */
@@ -251,9 +267,13 @@ export class LeaderDesk {
         this.counts.refused.other_session++; // (D5)
         continue;
       }
+      const isPod = runs && this.state.pods.of(item.sequence) !== undefined;
+      if (isPod && session === 0) continue;
       if (runs && this.taken[slot] === item.token) continue;
       if (runs) this.taken[slot] = item.token;
       else this.counts.refused.not_newest++;
+      // The attempt may outlive this result, and then has another.
+      if (isPod && item.outcome === resultOutcome.notStarted && item.retryAtMs <= item.endAtMs) this.taken[slot] = 0;
       const failed = item.outcome === resultOutcome.failed || item.outcome === resultOutcome.timeout;
       // A distance: both instants are of the node's clock, which may be another time than the leader's.
       const waitMs = item.retryAtMs === 0 ? 0 : item.retryAtMs - item.endAtMs;
@@ -347,6 +367,7 @@ export class LeaderDesk {
   /** A join or loss that was proposed will not be applied by this proposal: it may be asked for again. */
   commandLost(command: Command): void {
     if (command.kind === "nodeUp") this.joining.delete(command.node);
+    if (command.kind === "adopt") this.isAdopting = false;
     if (command.kind === "nodeLost") this.losing.delete(command.session);
   }
 
@@ -395,6 +416,7 @@ export class LeaderDesk {
 /** Only a worker that strayed from another cluster warns before version 3. Older members couldn't apply that. */
 function logAs(item: ResultCursor, version: number): void {
   if (item.outcome === resultOutcome.gaveUp) item.outcome = resultOutcome.failed;
+  else if (item.outcome === resultOutcome.lost && version < PODS_VERSION) item.outcome = resultOutcome.failed;
   else if (item.outcome === resultOutcome.snoozed && version < STEPS_VERSION) item.outcome = resultOutcome.notStarted;
   else if (version < 3) [item.outcome, item.text] = [resultOutcome.completed, splitWarned(item.text).result];
 }

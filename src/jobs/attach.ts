@@ -27,6 +27,10 @@ export type WorkerOffer = {
   readonly bootId?: string | undefined;
   /** Whether it skips stored steps. Only such a worker gets a run that has them. */
   readonly steps?: boolean | undefined;
+  /** The worker runs container jobs as pods, which other workers of this pool can take over (H31). */
+  readonly pool?: string | undefined;
+  /** Those of its types that it can't run right now. */
+  readonly withdrawn?: readonly string[] | undefined;
   readonly cpuMilli: number;
   readonly memoryMib: number;
 };

@@ -59,6 +59,8 @@ export const commandKind = {
   startNew: 95,
   storeSteps: 96,
   wake: 97,
+  pod: 98,
+  adopt: 99,
 } as const;
 
 export type * from "./commandtypes.ts";
@@ -271,13 +273,14 @@ function encodeUpkeep(out: ByteWriter, command: Upkeep): void {
 
 type Long = Extract<Command, { kind: "begin" | "step" | "finish" }>;
 type Small =
-  | Long | Extract<Command, { kind: "triggerWith" | "skip" | "storeSteps" | "wake" }>
+  | Long | Extract<Command, { kind: "triggerWith" | "skip" | "storeSteps" | "wake" | "pod" | "adopt" }>
   | Extract<Command, { kind: "calendar" | "cancel" | "pause" | "resume" | "trigger" | "cancelExecution" | "grow" }>;
 
 function encodeSmall(out: ByteWriter, command: Small | Extract<Command, { kind: "copies" }>): void {
-  if (command.kind === "copies") return out.string(command.text);
+  if (command.kind === "copies" || command.kind === "adopt") return out.string(command.text);
   if (command.kind === "begin" || command.kind === "step" || command.kind === "finish") return encodeOperation(out, command);
   putKey(out, command.key);
+  if (command.kind === "pod") return out.string(command.text);
   if (command.kind === "storeSteps") {
     out.u32(command.session);
     return out.string(JSON.stringify(command.writes));

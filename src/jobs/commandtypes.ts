@@ -93,6 +93,9 @@ export type Command =
   | { readonly kind: "wake"; readonly key: KeyUse | undefined; readonly sequence: number }
   /** Also records that the HTTP worker with this `session` supports steps. Other callers pass 0. */
   | { readonly kind: "storeSteps"; readonly key: KeyUse | undefined; readonly session: number; readonly writes: readonly StepWrite[] }
+  /** `text` is JSON: a PodWrite, or a list of Adoptions (pods.ts). */
+  | { readonly kind: "pod"; readonly key: KeyUse | undefined; readonly text: string }
+  | { readonly kind: "adopt"; readonly text: string }
   /** Sets a cluster-wide setting to the JSON in `text`. Empty `text` deletes it. If given, `from` must match the old value. */
   | {
       readonly kind: "put";

@@ -191,10 +191,10 @@ export class PlanCursor {
 /**
  * How an attempt ended. The numbers are part of the log's format, and with NAMED have no gaps. From version 3 of the state on, `warned`
  * has completed, with the text of warnings.ts; `gaveUp` wants no retry, and a leader logs it as `failed` without a next attempt.
- * From version 4 on, `snoozed` has a Snooze as its text.
+ * From version 4 on, `snoozed` has a Snooze as its text, and `lost` may have run but left no outcome.
  */
 export const resultOutcome = {
-  completed: 0, failed: 1, timeout: 2, cancelled: 3, notStarted: 4, warned: 6, gaveUp: 7, snoozed: 8,
+  completed: 0, failed: 1, timeout: 2, cancelled: 3, notStarted: 4, warned: 6, gaveUp: 7, snoozed: 8, lost: 9,
 } as const;
 /** From version 3 of the state on: completed, with the id of its job in place of a text. */
 const NAMED = 5;
@@ -255,10 +255,15 @@ export function resultsAreWhole(items: Uint8Array): boolean {
   const view = new DataView(items.buffer, items.byteOffset, items.byteLength);
   let at = 0;
   while (at + RESULT_BYTES <= items.length) {
-    if (view.getUint8(at + 14) > resultOutcome.snoozed) return false;
+    if (view.getUint8(at + 14) > resultOutcome.lost) return false;
     at += RESULT_BYTES + view.getUint16(at + RESULT_BYTES - 2, true);
   }
   return at === items.length;
+}
+
+/** Such a result says only that the node doesn't hold the attempt. An executor that hands one back also names a time. */
+export function isUnheld({ outcome, retryAtMs }: ResultCursor): boolean {
+  return outcome === resultOutcome.notStarted && retryAtMs === 0;
 }
 
 export class ResultCursor {

@@ -29,6 +29,7 @@ import { Groups } from "./tables/groups.ts";
 import type { Space } from "./tables/groups.ts";
 import { EventLog } from "./tables/eventlog.ts";
 import { Audit } from "./tables/audit.ts";
+import { Pods } from "./tables/pods.ts";
 import { Principals } from "./tables/principals.ts";
 import { Alerts } from "./tables/alerts.ts";
 import { Calendars } from "./tables/calendars.ts";
@@ -66,6 +67,8 @@ export interface Timers {
 export interface Watcher {
   /** A start was accepted: this live row belongs to this session now. */
   started(slot: number, session: number): void;
+  /** A running attempt belongs to this session now (H31). */
+  adopted?(slot: number, session: number): void;
   /** An attempt must stop: it was cancelled, or its token is void. */
   stopped(sequence: number, token: number, session: number, reason: "cancelled" | "void"): void;
   /** A result item was seen, whatever its verdict: it need not be sent again. */
@@ -129,6 +132,7 @@ export class State {
   readonly calendars: Calendars;
   readonly skips: Skips;
   readonly steps: StepLogs;
+  readonly pods: Pods;
   readonly audit: Audit;
   readonly operations: Operations;
   readonly formerNodes: FormerNodes;
@@ -216,6 +220,7 @@ export class State {
     this.calendars = new Calendars(this.cold);
     this.skips = new Skips(this.cold);
     this.steps = new StepLogs(this.cold);
+    this.pods = new Pods(this.cold);
     this.audit = new Audit(this.cold);
     this.operations = new Operations(this.cold);
     this.formerNodes = new FormerNodes(this.cold);
@@ -385,6 +390,7 @@ export class State {
       [coldKeys.calendars, (_, value) => calendars.restore(value)],
       [coldKeys.refreshes, (_, value) => calendars.restoreRefresh(value)],
       [coldKeys.skips, (key, value) => this.skips.restore(number(key), value)],
+      [coldKeys.pods, (key, value) => this.pods.restore(number(key), value)],
       [coldKeys.formerNodes, (key, value) => formerNodes.restore(key, value)],
       [coldKeys.parents, (key, value) => this.everyNode.restoreParent(number(key), value)],
       [coldKeys.copies, (key, value) => this.everyNode.restoreCopy(number(key), value)],

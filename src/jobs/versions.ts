@@ -47,6 +47,7 @@ export const ownVersions: Versions = {
     .set(commandKind.archive, 3)
     .set(commandKind.replace, 4)
     .set(commandKind.storeSteps, 4).set(commandKind.wake, 4)
+    .set(commandKind.pod, 4).set(commandKind.adopt, 4)
     .set(commandKind.startNew, 4),
   items: new Map(since(planType, [planType.turn, planType.passed, planType.owed, planType.yield])),
 };
@@ -137,6 +138,7 @@ export function neededBy(change: Change | { readonly kind: "membership" | "trans
   const quota: StepQuota = (set?.kind === "set" && set.value) || {};
   if (quota.stepRuns !== undefined) needs.push({ version: 4, field: "step_runs" });
   if (quota.stepBytes !== undefined) needs.push({ version: 4, field: "step_bytes" });
+  if (change.kind === "pod") needs.push({ version: 4, field: "pods" });
   if (change.kind === "skip") needs.push({ version: 3, field: "skip" });
   if (change.kind === "trigger" && change.inputs !== undefined) needs.push({ version: 3, field: "inputs" });
   if (change.kind === "save") needs.push({ version: 2, field: "checkpoint" });

@@ -5,6 +5,7 @@ import type { Aside, Checkpoint, News, UpstreamRun } from "./about.ts";
 import type { Permission } from "./access.ts";
 import type { Actor } from "./command.ts";
 import type { AlertView, CalendarFields, CalendarView, DeadLetterQuery, DeadLetterView, FailureView, SecretView } from "./followups.ts";
+import type { EndedAnswer, EndedQuestion, PodView } from "./pods.ts";
 import type { AwaitedRunView, GraphView, UpstreamView } from "./views/chainviews.ts";
 import type { RunChange } from "./views/runchanges.ts";
 import type { ExecutionViewStatus, JobViewStatus } from "./views/statuses.ts";
@@ -153,7 +154,7 @@ type Question =
   /** The same, by error. */
   | ({ readonly kind: "failures"; readonly filter: DeadLetterQuery } & Within)
   | { readonly kind: "alerts" }
-  | ManagedQuestion | ResultQuestion
+  | ManagedQuestion | ResultQuestion | EndedQuestion
   | ({ readonly kind: "operations"; readonly number?: number | undefined } & Within)
   | ({ readonly kind: "due_times" } & DueTimesAsked)
   | { readonly kind: "namespaces" }
@@ -237,8 +238,8 @@ export type ExecutionFilter = {
  */
 export const waitReasons = ["slot", "self", "key", "queue", "rate", "paused", "placement", "steps"] as const;
 export type WaitReason = (typeof waitReasons)[number];
-/** "upstream": it is not due before others have ended. */
-export type WaitingFor = { readonly reason: WaitReason | "upstream"; readonly text: string };
+/** "upstream": it is not due before others have ended. "pod" and "adoption" are of an attempt that counts as running (H31). */
+export type WaitingFor = { readonly reason: WaitReason | "upstream" | "pod" | "adoption"; readonly text: string };
 /** What keeps every run of a job from starting, due or not, until somebody does something about it. */
 export type Blocker = { readonly kind: "cluster_paused" | "queue_paused" | "placement"; readonly text: string };
 
@@ -344,6 +345,7 @@ export type ExecutionView = {
   readonly sleep?: string | undefined;
   /** Its last attempt found no room for steps, and no other has started since. */
   readonly isDeferred?: true;
+  readonly pod?: PodView;
   /** Where they were asked for: those that the node that answers remembers. */
   readonly attempts?: readonly AttemptView[] | undefined;
   // Of few; where one execution was asked for.
@@ -493,7 +495,7 @@ export type Answer =
   | { readonly kind: "dead_letters"; readonly page: Page<DeadLetterView>; readonly count: number }
   | { readonly kind: "failures"; readonly failures: readonly FailureView[]; readonly count: number }
   | { readonly kind: "alerts"; readonly alerts: readonly AlertView[] }
-  | ManagedAnswer | ResultAnswer
+  | ManagedAnswer | ResultAnswer | EndedAnswer
   | { readonly kind: "operations"; readonly operations: readonly OperationView[] }
   | { readonly kind: "due_times"; readonly found: DueTimesView | undefined }
   | { readonly kind: "namespaces"; readonly namespaces: readonly NamespaceView[] }

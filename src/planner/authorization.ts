@@ -29,7 +29,7 @@ const UNJUDGED = -1;
 /** Authorizes a change, or throws "forbidden" or "not_found". A retry (`isKnown`) passes, since it only fetches a stored reply. */
 export function judge(state: State, change: Plannable, isKnown: () => boolean): AuthorizedChange | undefined {
   const { by } = change;
-  if (by === undefined || change.kind === "store_steps") return undefined;
+  if (by === undefined || change.kind === "store_steps" || change.kind === "pod") return undefined;
   const { number, principal } = by;
   // A retried request normally skips the permission check. That is safe, because we mark its actor as UNJUDGED so that it can't be applied
   // again. A checkpoint's log entry has no actor to mark, so its permissions are always checked.
@@ -81,7 +81,7 @@ class Authorizer {
     this.needOn(id, "executions:report");
   }
 
-  of(change: Exclude<Plannable, { kind: "save" | "store_steps" }>): AuditTold {
+  of(change: Exclude<Plannable, { kind: "save" | "store_steps" | "pod" }>): AuditTold {
     switch (change.kind) {
       case "create":
         this.mayMake(change.spec.namespace, change.spec.class, change.spec.schedule);
@@ -176,7 +176,7 @@ class Authorizer {
     return job !== 0 ? specOf(definitionOf(state, job)) : ended && specOf(decodeDefinition(ended.definition));
   }
 
-  private ofJob(change: Exclude<Plannable, { kind: "save" | "store_steps" }> & { readonly jobId: string }): AuditTold {
+  private ofJob(change: Exclude<Plannable, { kind: "save" | "store_steps" | "pod" }> & { readonly jobId: string }): AuditTold {
     const [action, permission] = jobActions[change.kind] as readonly [string, Permission];
     const spec = this.specOf(change.jobId);
     // Leave it to the state machine to report a missing job (J1).

@@ -92,6 +92,7 @@ export function planChange(
   if (change.kind === "operate" || change.kind === "backfill" || change.kind === "end_operation") {
     return { settle: undefined, command: operationCommand(state, change, key) };
   }
+  if (change.kind === "pod") return { settle: undefined, command: { kind: "pod", key, text: JSON.stringify(change.write) } };
   if (change.kind === "store_steps") {
     return { settle: undefined, command: { kind: "storeSteps", key, session: change.session ?? 0, writes: change.writes } };
   }
@@ -122,7 +123,7 @@ function jobOf(state: State, change: JobChange): number {
 }
 
 type OtherKinds =
-  | "manage_begin" | "manage_step" | "store_steps" | "wake"
+  | "manage_begin" | "manage_step" | "store_steps" | "wake" | "pod"
   | "create" | "create_many" | "cancel_execution" | "confirm_clock" | "set" | "redrive" | "put_aside" | "principal" | "record"
   | "secret" | "save" | "calendar" | "operate" | "backfill" | "end_operation" | "grow";
 type JobChange = Exclude<Plannable, { kind: OtherKinds }>;

@@ -89,6 +89,7 @@ export class Pools {
       const name = JSON.stringify([
         node.tags,
         node.offer?.types,
+        node.offer?.withdrawn,
         node.worker?.offer.namespaces,
         node.worker?.takesUnnamed,
         node.worker?.offer.steps,

@@ -9,6 +9,7 @@ import type { System } from "../system.ts";
 import { NOT_FETCHED, detailedEvents } from "../worker/alerts/context.ts";
 import type { FailedEvent, FailedRun, AlertFindings, Investigate } from "../worker/alerts/context.ts";
 import { tailOf } from "../worker/alerts/output-tail.ts";
+import { newestReplays } from "../worker/output/replays.ts";
 import { memberIds, type FoundOutput, type OutputSources } from "./outputsearch.ts";
 
 export type AlertSettings = Pick<AlertFindings, "dashboardUrl" | "timeZone"> & { readonly includesOutput: boolean };
@@ -68,7 +69,7 @@ class Investigation {
     if (members === undefined) return { outputError: NOT_FETCHED };
     const nodes = members.includes(nodeId) ? [nodeId] : members;
     const found = await Promise.all(nodes.map((node) => this.inTime(this.keptBy(node, executionId, attempt))));
-    const parts = found.flatMap((each) => each?.parts ?? []).filter((part) => part.attempt === attempt);
+    const parts = newestReplays(found.flatMap((each) => each?.parts ?? [])).filter((part) => part.attempt === attempt);
     const unreachable = nodes.filter((_, at) => found[at] === undefined || found[at].isAway === true);
     if (parts.length > 0 || unreachable.length === 0) return { output: tailOf(parts) };
     return { outputError: `${NOT_FETCHED}: no answer from ${unreachable.join(", ")}` };

@@ -20,6 +20,7 @@ import type { SavedProgress } from "../jobs/about.ts";
 import type { KeyUse } from "../jobs/command.ts";
 import { epochOf } from "../jobs/loginstate.ts";
 import type { LoginState } from "../jobs/loginstate.ts";
+import type { EndedTokens } from "../jobs/pods.ts";
 import type { Principal } from "../jobs/tables/principals.ts";
 import type { Answered, CertificateEnd, Change, ChangeOrigin, ChangeReply, Consistency, Query } from "../jobs/views.ts";
 import { backupBytes } from "../storage/copies/backup.ts";
@@ -316,6 +317,8 @@ export class CoreLink {
       openSecret: (namespace, name, sealed) => this.vault.decrypt(namespace, name, sealed),
       save: (...sent) => this.saveCheckpoint(...sent),
       storeSteps: (writes) => this.storeSteps(writes),
+      writePod: (write) => (this.ended ? Promise.reject(gone()) : this.send({ kind: "pod", write }, undefined)),
+      endedTokens: (tokens) => this.endedTokens(tokens),
       progress: (report) => this.progress(report),
       output: (...of) => this.outputs?.open(...of) ?? { write: () => undefined },
     };
@@ -335,6 +338,16 @@ export class CoreLink {
   async storeSteps(writes: readonly StepWrite[]): Promise<RefusedSteps> {
     if (this.ended) throw gone();
     return (await this.send({ kind: "store_steps", writes }, undefined)).refused ?? [];
+  }
+
+  async endedTokens(tokens: readonly string[]): Promise<EndedTokens | undefined> {
+    const asked = this.opened.then(() => this.query({ kind: "ended_tokens", tokens }, "linearizable"));
+    const { answer } = (await asked.catch(() => undefined)) ?? {};
+    return answer?.kind === "ended_tokens" ? { idSpace: answer.idSpace, ended: answer.ended } : undefined;
+  }
+
+  withdraw(types: readonly string[]): void {
+    this.opened.then(() => this.post({ kind: "withdrawn", types }), () => undefined);
   }
 
   private send(change: Change, key: KeyUse | undefined): Promise<ChangeReply> {

@@ -6,6 +6,7 @@
 import type { OutputPart } from "../api/backend.ts";
 import { PawlError } from "../base/errors.ts";
 import type { Answer, AttemptView, ExecutionView, Query } from "../jobs/views.ts";
+import { newestReplays } from "../worker/output/replays.ts";
 
 export type FoundOutput = { readonly parts: readonly OutputPart[] | undefined; readonly isAway?: boolean };
 
@@ -44,9 +45,10 @@ export async function findOutput(
   const rest = ranOnWorker || forgotten > 0 ? members.filter((node) => node !== self && !nodes.has(node)) : [];
   const fromRest = await Promise.all(rest.map((node) => sources.ask(node, executionId)));
   const keepers = [self, ...others, ...rest];
-  const parts = [{ parts: own }, ...theirs, ...fromRest].flatMap((found, at) =>
+  const stored = [{ parts: own }, ...theirs, ...fromRest].flatMap((found, at) =>
     (found.parts ?? []).map((part) => ({ ...part, keptBy: keepers[at] as string })),
   );
+  const parts = newestReplays(stored);
   if (parts.length === 0 && away.length === 0) return undefined;
   if (parts.length === 0) throw new PawlError("unavailable", `the output is stored on ${away.join(" and ")}, which can't be reached`);
   const missing = attempts.flatMap(({ attempt, nodeId = "" }) => {

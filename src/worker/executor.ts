@@ -5,7 +5,7 @@
 
 import type { FinishedStep, Snooze, StepsAtStart } from "../definition/steps.ts";
 import type { UpstreamRun } from "../jobs/about.ts";
-import type { PodRef } from "../jobs/pods.ts";
+import type { EndedTokens, PodRef } from "../jobs/pods.ts";
 import type { Usage } from "../jobs/views.ts";
 import type { System } from "../system.ts";
 import type { Briefing } from "./alerts/context.ts";
@@ -49,8 +49,7 @@ export type PodHost = {
   readonly released: AbortSignal;
 };
 
-/** `idSpace` names the cluster, and survives a restore. */
-export type EndedTokens = { readonly idSpace: string; readonly ended: readonly string[] };
+export type { EndedTokens };
 
 /** What an executor can ask of its node, apart from any attempt. */
 export type ExecutorHost = {

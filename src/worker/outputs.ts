@@ -189,9 +189,9 @@ export class OutputStore {
 
   /** The output of one attempt. Files are searched only if memory doesn't have it. */
   async readAttempt(executionId: string, attempt: number): Promise<AttemptOutput[]> {
-    const held = this.shown(executionId).filter((capture) => capture.attempt === attempt);
+    const held = this.shown(executionId).filter((capture) => Math.floor(capture.attempt) === attempt);
     if (held.length > 0) return held.map((capture) => capture.read());
-    return (await this.readAll(executionId)).filter((each) => each.attempt === attempt);
+    return (await this.readAll(executionId)).filter((each) => Math.floor(each.attempt) === attempt);
   }
 
   /** Of attempts that write now, memory has more. */

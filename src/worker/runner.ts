@@ -10,20 +10,23 @@
 // (R5) At any moment a token that was taken is held, or its result has been handed to `report`: `held` reports what is pending first.
 // (R7) What is cut off since this node leaves is given back, once it has ended: it runs again elsewhere and has used up no try. Nothing is
 //      said of what may run only once, nor of what does not end: the cluster learns that from the end of the session.
+// (R8) An attempt with a pod is released rather than stopped when it is void or this node leaves. It can come back with the same token,
+//      as an adoption, to which R1 and R2 apply anew (H31).
 // (R6) A start without details of an instant type costs no promise, no timer and no object.
 
 import type { System, Timer } from "../system.ts";
-import { latenessOf, withoutFindings } from "./alerts/context.ts";
 import type { Investigate } from "./alerts/context.ts";
-import { DecodedOutput } from "./output/encoding.ts";
 import { Checkpoints } from "./checkpoints.ts";
 import type { SendCheckpoint } from "./checkpoints.ts";
 import type { Executor, Logger, RunContext, RunOutcome, StepHost } from "./executor.ts";
+import { failureOf, invoke, listening, type Pulse } from "./invoke.ts";
+import { replayNumber } from "./output/replays.ts";
 import type { OutputStore } from "./outputs.ts";
+import { PodLink, type WritePod } from "./pod-link.ts";
 import type { StartDetails } from "./startdetails.ts";
 import type { ResultBatch, StartBatch, StopBatch } from "./types.ts";
 import type { Vault } from "./secrets/vault.ts";
-import { BugError, assert, messageOf } from "../base/errors.ts";
+import { assert } from "../base/errors.ts";
 import { Histogram } from "../base/histogram.ts";
 import { formatDuration } from "../base/time.ts";
 import { parseExecutionId, tokenText } from "../base/token.ts";
@@ -33,7 +36,6 @@ import { warnedText } from "../jobs/warnings.ts";
 import { limits } from "../limits.ts";
 import { failedWith } from "./executor.ts";
 import { ResultColumns, snoozeText } from "./results.ts";
-import { OpenedSecrets } from "./secrets/attempt-secrets.ts";
 import { detailsOf, hasDetails, runIdsOf } from "./startdetails.ts";
 import type { ProgressReport } from "../jobs/results.ts";
 import { throttledProgress } from "./progress.ts";
@@ -48,6 +50,7 @@ export type RunnerOptions = {
   readonly report: (batch: ResultBatch) => void;
   readonly saveCheckpoint: SendCheckpoint;
   readonly storeSteps: SendSteps;
+  readonly writePod?: WritePod;
   /** Schedules the batches of steps, if `system` stands still while a handler runs. */
   readonly stepSystem?: System;
   readonly reportProgress?: ((report: ProgressReport) => void) | undefined;
@@ -57,9 +60,6 @@ export type RunnerOptions = {
   readonly investigate?: Investigate | undefined;
   readonly logger: Logger;
 };
-
-/** When something was heard of an attempt last, and how long it may be silent. */
-type Pulse = { heardAtMs: number; readonly silentMaxMs: number };
 
 /** One attempt whose executor did not answer at once. */
 type Attempt = {
@@ -74,6 +74,7 @@ type Attempt = {
   /** Where its job asks for signs of life. */
   readonly pulse: Pulse | undefined;
   readonly controller: AbortController;
+  readonly pod: PodLink | undefined;
   timer: Timer | undefined;
   /** Why it was aborted, and so how it ends. */
   verdict: "timeout" | "silent" | "cancelled" | "given_back" | undefined;
@@ -102,6 +103,8 @@ export class Runner {
   private hung = 0;
   private readonly hungByJob = new Map<string, number>();
   private refusing = false;
+  /** The outcome `lost` came with the same state version as steps. */
+  private takesLosses = false;
   /** For how long it was waited already for what was aborted at the end. */
   private waitedMs = 0;
   /** Called when nothing is held, and when nothing runs any more. */
@@ -118,6 +121,8 @@ export class Runner {
   /** Starts what the batch holds, as far as it still may start; results come by `report`, never from within this call's turn
    *  unless a batch of results is full. */
   start(batch: StartBatch): void {
+    this.takesLosses = batch.takesSteps === true;
+    if (batch.isAdoption === true) return this.adopt(batch);
     const { system, executors } = this.options;
     const types = batch.typeNames.map((name) => executors.get(name));
     const instant = types.map((executor) => executor?.instant === true);
@@ -150,12 +155,46 @@ export class Runner {
     this.forgetStops();
   }
 
+  private adopt(batch: StartBatch): void {
+    for (let i = 0; i < batch.count; i++) {
+      const [sequence, token] = [batch.sequences[i] as number, batch.tokens[i] as number];
+      const held = this.attempts.get(sequence);
+      // A report about the same token would count for the adoption.
+      if (held?.token === token) this.letGo(held);
+      else if (held !== undefined) this.supersede(sequence);
+      const isLate = this.refusing || this.options.system.monotonicMs() > batch.notAfterMs;
+      if (isLate) this.results.add(sequence, token, resultOutcome.notStarted, 0, 0, undefined);
+      else this.launch(batch, i, this.options.executors.get(batch.typeNames[batch.types[i] as number] as string));
+    }
+  }
+
+  /** Leaves the pods to other workers (R8). */
+  releasePods(): void {
+    for (const attempt of this.attempts.values()) if (attempt.pod !== undefined) this.release(attempt);
+  }
+
+  private release(attempt: Attempt): void {
+    if (attempt.reported) return;
+    this.letGo(attempt);
+    this.results.add(attempt.sequence, attempt.token, resultOutcome.notStarted, 0, 0, undefined);
+  }
+
+  private letGo(attempt: Attempt): void {
+    const reason = new Error("stopped: the attempt no longer belongs to this worker");
+    attempt.reported = true;
+    attempt.timer?.cancel();
+    this.attempts.delete(attempt.sequence);
+    attempt.pod?.release(reason);
+    attempt.controller.abort(reason);
+  }
+
   /** Aborts what is held; what is not yet known here will not start. What has ended is left as it is. */
   stop(batch: StopBatch): void {
     for (let i = 0; i < batch.sequences.length; i++) {
       const token = batch.tokens[i] as number;
       const attempt = this.attempts.get(batch.sequences[i] as number);
-      if (attempt?.token === token) this.abort(attempt, "cancelled", `stopped: ${batch.reason}`);
+      if (attempt?.token === token && attempt.pod !== undefined && batch.reason === "void") this.release(attempt);
+      else if (attempt?.token === token) this.abort(attempt, "cancelled", `stopped: ${batch.reason}`);
       else if (token > this.newestToken) this.stopsAhead.add(token);
     }
     this.forgetStops();
@@ -183,6 +222,7 @@ export class Runner {
   /** Starts nothing more and waits until nothing is held, or for `timeoutMs`. What is left then is left running, for `close`. */
   drain(timeoutMs: number): Promise<void> {
     this.refusing = true;
+    this.releasePods();
     return new Promise((resolve) => {
       const end = (): void => {
         timer.cancel();
@@ -240,14 +280,13 @@ export class Runner {
     const { system, logger } = this.options;
     const sequence = batch.sequences[i] as number;
     const token = batch.tokens[i] as number;
-    if (this.isFull(batch, i)) {
+    if (batch.isAdoption !== true && this.isFull(batch, i)) {
       const { jobId, executionId } = runIdsOf(batch.details, i, sequence);
       logger.warn({ jobId, executionId, sequence, running: this.running }, "no free slot: too many aborted handlers are still running");
       this.results.add(sequence, token, resultOutcome.notStarted, 0, 0, undefined);
       return;
     }
     const startAtMs = system.wallMs();
-    const deadlineMs = system.monotonicMs() + (batch.timeoutsMs[i] as number);
     if (executor === undefined) {
       const type = batch.typeNames[batch.types[i] as number];
       const unknown = `no handler for job_type "${type}" on this node: add its plugin, or use tags to run the job elsewhere`;
@@ -265,27 +304,39 @@ export class Runner {
       this.add(sequence, token, givenBack, startAtMs);
       return;
     }
-    if (batch.attempts[i] === 1) this.noteLateness(batch, i, startAtMs);
+    if (batch.attempts[i] === 1 && batch.isAdoption !== true) this.noteLateness(batch, i, startAtMs);
+    this.run(batch, i, executor, details, details.takeover?.startAtMs ?? startAtMs);
+  }
+
+  private run(batch: StartBatch, i: number, executor: Executor, details: StartDetails, startAtMs: number): void {
+    const { system, writePod: write } = this.options;
+    const [sequence, token, timeoutMs] = [batch.sequences[i] as number, batch.tokens[i] as number, batch.timeoutsMs[i] as number];
+    const { takeover, isPod } = details;
+    const leftMs = takeover === undefined ? timeoutMs : Math.max(Math.min(takeover.leftMs, timeoutMs), limits.adoptionGraceMs);
+    const deadlineMs = system.monotonicMs() + leftMs;
     const controller = new AbortController();
-    const context = this.contextOf(batch, i, details, controller.signal);
+    const { signal } = controller;
+    const pod = isPod && write && new PodLink(sequence, token, takeover, { system, write, signal, refused: () => this.release(attempt) });
+    const context = this.contextOf(batch, i, details, signal);
     const checkpoints = this.checkpointsOf(context);
     const { heartbeatMs } = details;
     const pulse = heartbeatMs === undefined ? undefined : { heardAtMs: system.monotonicMs(), silentMaxMs: heartbeatMs };
     const progress = throttledProgress(system, (text) => this.options.reportProgress?.({ executionId: details.executionId, token, text }));
-    const saving = { ...context, progress, save: (text: string) => checkpoints.save(text) };
-    const answer = this.begin(executor, pulse === undefined ? saving : this.listening(saving, pulse), details);
+    const saving = { ...context, pod: pod?.host, progress, save: (text: string) => checkpoints.save(text) };
+    const answer = invoke(this.options, executor, pulse === undefined ? saving : listening(this.options, saving, pulse), details);
     if (!(answer instanceof Promise)) {
+      pod?.end();
       this.add(sequence, token, answer, startAtMs);
       return;
     }
-    const timeoutMs = batch.timeoutsMs[i] as number;
     const attempt: Attempt = {
-      sequence, token, startAtMs, deadlineMs, timeoutMs, pulse, controller, deliverOnce: details.deliverOnce,
+      sequence, token, startAtMs, deadlineMs, timeoutMs, pulse, controller, pod, deliverOnce: details.deliverOnce,
       timer: undefined, verdict: undefined, reported: false, jobId: details.jobId, executionId: details.executionId,
     };
     this.attempts.set(sequence, attempt);
     this.running++;
     this.watch(attempt);
+    if (takeover?.isCancelled === true) this.abort(attempt, "cancelled", "stopped: cancelled");
     void answer.catch(failureOf).then(async (outcome) => {
       if (outcome.ok) checkpoints.end();
       else await checkpoints.settle();
@@ -306,17 +357,6 @@ export class Runner {
     this.hung += change;
     if (count === 0) this.hungByJob.delete(attempt.jobId);
     else this.hungByJob.set(attempt.jobId, count);
-  }
-
-  /** All that an attempt does outwards is a sign of life. */
-  private listening(context: RunContext & { readonly save: (text: string) => void }, pulse: Pulse): RunContext {
-    const { output, save } = context;
-    const heartbeat = (): void => void (pulse.heardAtMs = this.options.system.monotonicMs());
-    const heard = <T extends readonly unknown[]>(act: (...given: T) => void) => (...given: T): void => {
-      heartbeat();
-      act(...given);
-    };
-    return { ...context, heartbeat, save: heard(save), output: { write: heard((stream, data) => output.write(stream, data)) } };
   }
 
   private checkpointsOf({ executionId, tokenCounter, output }: RunContext): Checkpoints {
@@ -362,47 +402,9 @@ export class Runner {
       ...(details.inputs === undefined ? {} : { inputs: details.inputs }),
       ...(details.upstream === undefined ? {} : { upstream: details.upstream }),
       ...(details.checkpoint === undefined ? {} : { checkpoint: details.checkpoint }),
-      output: this.options.outputs.open(details.executionId, attempt, details.keepOutputMs),
+      output: this.options.outputs.open(details.executionId, replayNumber(attempt, details.takeover?.adoptions ?? 0), details.keepOutputMs),
       logger: this.options.logger,
     };
-  }
-
-  /** An alert first finds out about its failed runs. That leaves most of the attempt's time for delivering the message. */
-  private begin(executor: Executor, context: RunContext, details: StartDetails): Promise<RunOutcome> | RunOutcome {
-    const { system, investigate } = this.options;
-    const { news, everyMs = 0, heartbeatMs = context.timeoutMs } = details;
-    if (news === undefined) return this.call(executor, context, details);
-    const { executionId, scheduledAtMs: dueAtMs, attempt, timeoutMs, signal } = context;
-    const briefing = { ...news, late: latenessOf(news, { nowMs: system.wallMs(), dueAtMs, everyMs, attempt }) };
-    if (investigate === undefined) return this.call(executor, { ...context, news: briefing }, details);
-    return investigate(executionId, Math.min(limits.alertFetchMs, timeoutMs / 4, heartbeatMs / 4)).then((found) => {
-      if (signal.aborted) return failedWith(messageOf(signal.reason));
-      const findings = found?.runs === undefined ? { ...found, ...withoutFindings(news) } : found;
-      return this.call(executor, { ...context, news: { ...findings, ...briefing } }, details);
-    });
-  }
-
-  /** Output in another encoding is masked before and after decoding: a command may print a secret as it got it, or in that encoding. */
-  private call(executor: Executor, context: RunContext, details: StartDetails): Promise<RunOutcome> | RunOutcome {
-    const run = (given: RunContext): Promise<RunOutcome> | RunOutcome => this.masking(given, details, (inner) => called(executor, inner));
-    const { outputEncoding } = details;
-    if (outputEncoding === undefined) return run(context);
-    return this.masking(context, details, (outer) => {
-      const output = new DecodedOutput(outputEncoding, outer.output);
-      return finished(run({ ...outer, output }), (outcome) => {
-        output.end();
-        return outcome;
-      });
-    });
-  }
-
-  private masking(
-    context: RunContext, { secrets, namespace = "" }: StartDetails, run: (context: RunContext) => Promise<RunOutcome> | RunOutcome,
-  ): Promise<RunOutcome> | RunOutcome {
-    if (secrets === undefined) return run(context);
-    const opened = new OpenedSecrets({ namespace, sealed: secrets }, this.options.vault, context.output);
-    const masking = { ...context, mask: opened.maskText };
-    return finished(run({ ...masking, secretOf: opened.secretOf, output: opened.output }), (outcome) => opened.masked(outcome));
   }
 
   /** Wakes at the deadline, or when it may have been silent for too long; looks at the clock, because a timer may be cut short. */
@@ -413,6 +415,7 @@ export class Runner {
     attempt.timer = system.after(Math.min(deadlineMs, silentAtMs()) - system.monotonicMs(), () => {
       const nowMs = system.monotonicMs();
       if (nowMs >= deadlineMs) return this.abort(attempt, "timeout", `timed out after ${timeoutMs} ms`);
+      if (pulse !== undefined && attempt.pod?.isWaiting === true) pulse.heardAtMs = nowMs;
       if (nowMs < silentAtMs()) return this.watch(attempt);
       this.silenced++;
       this.abort(attempt, "silent", silenceOf(attempt));
@@ -424,7 +427,8 @@ export class Runner {
     if (attempt.verdict !== undefined) return;
     attempt.verdict = verdict;
     attempt.timer?.cancel();
-    if (verdict !== "given_back") attempt.timer = this.options.system.after(limits.abortMaxMs, () => {
+    // A pod holds its concurrency key until it has stopped, or the leader's deadline ends the attempt.
+    if (verdict !== "given_back" && attempt.pod?.mayBeBound !== true) attempt.timer = this.options.system.after(limits.abortMaxMs, () => {
       const { jobId, executionId, sequence } = attempt;
       const { logger } = this.options;
       logger.warn({ jobId, executionId, sequence, verdict }, "the attempt is still running after its abort; its result will be dropped");
@@ -437,6 +441,7 @@ export class Runner {
   private supersede(sequence: number): void {
     const attempt = this.attempts.get(sequence);
     assert(attempt !== undefined, "only a held attempt is superseded");
+    if (attempt.pod !== undefined) return this.release(attempt);
     this.abort(attempt, "cancelled", "stopped: an attempt with a newer fencing token started");
     this.finish(attempt, failedWith("stopped: an attempt with a newer fencing token started"));
   }
@@ -454,7 +459,10 @@ export class Runner {
     attempt.timer?.cancel();
     this.attempts.delete(attempt.sequence);
     const { sequence, token, startAtMs, verdict, timeoutMs } = attempt;
-    if (verdict === "timeout") this.addCutOff(sequence, token, startAtMs, `timed out after ${timeoutMs} ms`);
+    attempt.pod?.end();
+    // The pod of an overdue attempt is probably gone because its last worker stopped it.
+    const wasStopped = verdict === undefined && attempt.pod?.wasOverdue === true && !outcome.ok && outcome.isLost === true;
+    if (verdict === "timeout" || wasStopped) this.addCutOff(sequence, token, startAtMs, `timed out after ${timeoutMs} ms`);
     else if (verdict === "silent") this.addCutOff(sequence, token, startAtMs, silenceOf(attempt));
     else if (verdict === "given_back" && !outcome.ok && outcome.snooze?.name === undefined) this.addGivenBack(attempt);
     else if (verdict === "given_back") this.add(sequence, token, outcome, startAtMs);
@@ -487,6 +495,8 @@ export class Runner {
       this.results.add(sequence, token, resultOutcome.completed, startAtMs, endAtMs, outcome.result);
     } else if (outcome.snooze !== undefined && verdict === undefined) {
       this.results.add(sequence, token, resultOutcome.snoozed, startAtMs, endAtMs, snoozeText(outcome.snooze, outcome.error));
+    } else if (outcome.isLost === true && verdict === undefined && this.takesLosses) {
+      this.results.add(sequence, token, resultOutcome.lost, startAtMs, endAtMs, outcome.error);
     } else {
       const failed = outcome.isFinal === true ? resultOutcome.gaveUp : resultOutcome.failed;
       const unsuccessful = verdict === "cancelled" ? resultOutcome.cancelled : failed;
@@ -512,20 +522,3 @@ function silenceOf({ pulse }: Attempt): string {
 
 /** For a moment after a node has joined. */
 const givenBack: RunOutcome = { ok: false, error: "this node doesn't have the cluster key yet", waitMs: 1_000, isGivenBack: true };
-
-function called(executor: Executor, context: RunContext): Promise<RunOutcome> | RunOutcome {
-  try {
-    return executor.run(context);
-  } catch (error) {
-    return failureOf(error);
-  }
-}
-
-function finished(answer: Promise<RunOutcome> | RunOutcome, last: (outcome: RunOutcome) => RunOutcome): Promise<RunOutcome> | RunOutcome {
-  return answer instanceof Promise ? answer.catch(failureOf).then(last) : last(answer);
-}
-
-function failureOf(error: unknown): RunOutcome {
-  if (error instanceof BugError) throw error;
-  return failedWith(messageOf(error));
-}

@@ -229,10 +229,20 @@ export class WorkerSession {
     this.leaseUntilMs = Number.NEGATIVE_INFINITY;
     this.nextBeatMs = 0;
     this.voidRunning((sequence, token) => this.owns(sequence, token));
+    this.repeatCancellations();
     const { finished } = this;
     for (let row = finished.count - 1; row >= 0; row--) {
       const [sequence, token] = [finished.sequence[row] as number, finished.token[row] as number];
       if (!this.owns(sequence, token)) this.settled(sequence, token);
+    }
+  }
+
+  /** A worker doesn't hear of a cancellation while it is between two members. */
+  private repeatCancellations(): void {
+    const { running, state: { live } } = this;
+    for (let row = 0; row < running.count; row++) {
+      const [sequence, token] = [running.sequence[row] as number, running.token[row] as number];
+      if (running.void[row] === 0 && live.state[live.find(sequence)] === liveState.cancelling) this.stopped(sequence, token, "cancelled");
     }
   }
 
@@ -298,6 +308,10 @@ export class WorkerSession {
       if (live.session[slot] !== this.session || !this.state.occupies(slot)) continue;
       const sequence = live.sequence[slot] as number;
       const token = live.token[slot] as number;
+      if (this.state.pods.isBound(sequence)) {
+        this.takeOver(slot, alive, notAfterMs);
+        continue;
+      }
       // A slot that was started twice in this entry is here twice.
       if (holds(this.running, sequence, token) || holds(this.finished, sequence, token)) continue;
       const isStartable = alive && live.state[slot] === liveState.running;
@@ -316,6 +330,16 @@ export class WorkerSession {
     this.arrivals = [];
     if (startable.length > 0) this.io.start(startBatch(this.state, startable, definitions, notAfterMs, this.recordOf));
     this.sendFresh(nowMs);
+  }
+
+  /** A worker that is still letting go of this very attempt declines, or its report of that would be mistaken for the outcome (H31). */
+  private takeOver(slot: number, alive: boolean, notAfterMs: number): void {
+    const { state, running } = this;
+    const [sequence, token] = [state.live.sequence[slot] as number, state.live.token[slot] as number];
+    if (!alive || holds(running, sequence, token)) return this.finish(sequence, token, resultOutcome.notStarted, 0, 0, 0, "");
+    const row = running.put(sequence, token);
+    running.void[row] = 0;
+    this.io.start({ ...startBatch(state, [slot], [pinned(state, slot)], notAfterMs, this.recordOf), isAdoption: true });
   }
 
   private readonly recordOf = (ordinal: number): HistoryRow | undefined => this.io.recordOf?.(ordinal);

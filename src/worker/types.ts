@@ -23,6 +23,8 @@ export type StartBatch = {
   readonly mayGiveBack?: boolean | undefined;
   /** Whether every member can store steps and snoozes. */
   readonly takesSteps?: boolean | undefined;
+  /** These attempts are running already, so their tokens can be older than others (H31). */
+  readonly isAdoption?: true;
   /** What an executor needs beyond the columns; nothing where the type needs nothing (a no-op without payload). Any other
    *  start without details is reported as not_started. */
   readonly details: DetailColumns;

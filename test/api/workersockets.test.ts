@@ -14,6 +14,8 @@ import { Vault } from "../../src/worker/secrets/vault.ts";
 test("a worker gets upgrade_pending until the cluster has a key", () => {
   const vault = new Vault();
   const workerBackend: WorkerDoor = {
+    writePod: async () => undefined,
+    endedTokens: async () => undefined,
     needReady: () => void vault.needKey(),
     tell: () => undefined,
     listen: () => undefined,

@@ -16,6 +16,7 @@ import { outputSince } from "../responses/output-delta.ts";
 import { presentExecution } from "../present.ts";
 import { read } from "../reading.ts";
 
+const HEAD_CHARS = 1_024;
 const CHUNK_CHARS = 8_192;
 const SLOWER_EACH_CHARS = 65_536;
 
@@ -59,7 +60,7 @@ export class FollowedOutputs {
 function indexParts(parts: readonly OutputPart[]): Map<string, OutputPart> {
   const byKey = new Map<string, OutputPart>();
   for (const part of parts) {
-    let key = `${part.attempt} ${part.stream} ${part.keptBy}`;
+    let key = `${part.attempt} ${part.stream} ${part.keptBy} ${part.replay}`;
     while (byKey.has(key)) key += "+";
     byKey.set(key, part);
   }
@@ -72,6 +73,8 @@ class Follower {
   private execution: ExecutionView;
   /** How many bytes of each part of the output have been sent so far. */
   private readonly told = new Map<string, number>();
+  /** For each stream of each attempt: the replay being followed, how it begins, and how many of its bytes have been sent. */
+  private readonly streams = new Map<string, { replay: number; head: string; bytes: number }>();
   private lastNode: string | undefined;
   private isStopped = false;
   private wake: () => void = () => undefined;
@@ -113,9 +116,26 @@ class Follower {
     return parts?.filter(({ away }) => away === undefined) ?? [];
   }
 
-  private *news(key: string, part: OutputPart, isFinal: boolean): Generator<string, void, undefined> {
-    const { text, writtenBytes } = outputSince(part, this.told.get(key) ?? 0, isFinal);
+  /** A replay repeats what was sent already, unless it begins differently because the pod's log was rotated. */
+  private unsent(key: string, part: OutputPart, isFinal: boolean): string {
+    const { attempt, stream, replay = 0 } = part;
+    const name = stream === "log" ? key : `${attempt} ${stream}`;
+    const head = part.text.slice(0, HEAD_CHARS).replace(/\uFFFD+$/, "");
+    let sent = this.streams.get(name) ?? { replay, head, bytes: 0 };
+    if (replay < sent.replay) return "";
+    if (replay > sent.replay) {
+      sent = head.startsWith(sent.head) || sent.head.startsWith(head) ? { ...sent, replay } : { replay, head, bytes: 0 };
+      this.told.set(key, sent.bytes);
+    }
+    const before = this.told.get(key) ?? 0;
+    const { text, writtenBytes } = outputSince(part, before, isFinal);
     this.told.set(key, writtenBytes);
+    this.streams.set(name, { replay, head: head.startsWith(sent.head) ? head : sent.head, bytes: sent.bytes + writtenBytes - before });
+    return text;
+  }
+
+  private *news(key: string, part: OutputPart, isFinal: boolean): Generator<string, void, undefined> {
+    const text = this.unsent(key, part, isFinal);
     for (let at = 0; at < text.length;) {
       const isPair = /[\uD800-\uDBFF]/.test(text.charAt(at + CHUNK_CHARS - 1));
       const end = at + CHUNK_CHARS - (isPair ? 1 : 0);

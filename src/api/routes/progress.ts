@@ -78,10 +78,11 @@ async function sendHeartbeat(backend: Backend, execution: ExecutionView | undefi
   if (parseToken(fencingToken).counter !== token) {
     throw new PawlError("stale_token", "this fencing token is no longer the execution's newest; stop the attempt");
   }
-  if ((status !== "running" && status !== "cancelling") || nodeId === undefined) {
+  if (status !== "running" && status !== "cancelling") {
     throw new PawlError("conflict", `the execution isn't running: its status is ${status}`);
   }
-  await backend.heartbeat(nodeId, executionId, token);
+  // A pod can be between two workers. The next one starts counting its silence anew.
+  if (nodeId !== undefined) await backend.heartbeat(nodeId, executionId, token);
   return status;
 }
 

@@ -45,10 +45,19 @@ function explainStatus(facts: Facts, run: ExecutionView): Explanation {
       const next = `\`pawl execution logs ${id} --follow\` streams its output`;
       const ending = status === "cancelling" ? ", and has been asked to stop" : "";
       const since = facts.clock.seenFrom(facts.nowMs, run.startAtMs ?? run.scheduledAtMs);
+      if (run.waitingFor !== undefined) {
+        const { reason, text } = run.waitingFor;
+        const wait = `It is waiting${afterWaiting(text).replace(/\.$/, "")}`;
+        return { code: "waiting", text: `${wait}. The attempt began at ${since}${ending}.`, next: steps[reason](facts.job, run.pod) };
+      }
       const { spec, nextDueAtMs } = facts.job;
       const runsAgain = spec.schedule.kind === "at" && nextDueAtMs !== undefined && run.kind === "scheduled";
       const again = runsAgain ? ` Another run is scheduled for ${facts.clock.seenFrom(facts.nowMs, nextDueAtMs)}.` : "";
-      return { code: "running", text: `It has been running${where} since ${since}${ending}.${again}`, next };
+      return {
+        code: "running",
+        text: `It has been running${run.pod ? ` as the pod ${run.pod.namespace}/${run.pod.name}` : where} since ${since}${ending}.${again}`,
+        next,
+      };
     }
     case "cancelled": {
       const when = run.startAtMs === undefined ? "before it started" : "after it started, so it may have done part of its work";
@@ -223,7 +232,7 @@ function afterWaiting(text: string): string {
   return text.startsWith("waits ") ? text.slice("waits".length) : `: ${text}`;
 }
 
-const steps: Readonly<Record<WaitingFor["reason"], (job: Facts["job"]) => string>> = {
+const steps: Readonly<Record<WaitingFor["reason"], (job: Facts["job"], pod?: ExecutionView["pod"]) => string>> = {
   self: ({ jobId }) => `\`pawl job history ${jobId}\` shows what is running; \`pawl execution cancel\` stops a run`,
   key: () => "`pawl execution ls --status running` shows what is running; `pawl execution cancel` stops a run that holds the key",
   queue: (job) => `\`pawl queue set ${queueOf(job)} --max-concurrent\` changes the concurrency limit`,
@@ -232,5 +241,7 @@ const steps: Readonly<Record<WaitingFor["reason"], (job: Facts["job"]) => string
   slot: () => "`pawl top` shows what is running; `worker.slots` sets how many runs a node takes at once",
   steps: () => "`pawl namespace ls` shows who uses the room; `pawl namespace set` changes a namespace's limits",
   placement: () => SEE_NODES,
+  pod: (_, pod) => (pod ? `\`kubectl describe pod -n ${pod.namespace} ${pod.name}\` shows more` : "`kubectl get events -A` may show more"),
+  adoption: () => "`pawl node ls` shows the workers; `pawl worker --kubernetes` starts one",
   upstream: ({ jobId }) => `\`pawl job graph ${jobId}\` shows the chain`,
 };

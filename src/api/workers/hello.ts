@@ -1,8 +1,10 @@
-// Validates the hello message that a worker sends when it attaches, and its steps. Both go into the log.
+// Validates the hello message that a worker sends when it attaches, its steps and its pods. All of them go into the log.
 
 import { Type } from "typebox";
 import { PawlError } from "../../base/errors.ts";
 import type { StepWrite } from "../../definition/steps.ts";
+import type { WorkerOffer } from "../../jobs/attach.ts";
+import type { PodWrite } from "../../jobs/pods.ts";
 import { limits } from "../../limits.ts";
 import type { WorkerHello } from "../../worker/remote/messages.ts";
 import { NAMESPACE } from "../../definition/fields.ts";
@@ -42,13 +44,7 @@ const hello = Type.Object(
   { additionalProperties: false },
 );
 
-const check = validator(hello, true);
-
-export function parseHello(value: unknown): WorkerHello {
-  const checked = check(value);
-  if ("error" in checked) throw checked.error;
-  return checked.value as WorkerHello;
-}
+export const parseHello = parser<WorkerHello>(hello);
 
 const closed = { additionalProperties: false };
 const step = Type.Object({ name: Type.String(), kind: Type.Enum(["step", "failure"]), value: Type.String(), durationMs: number }, closed);
@@ -63,3 +59,23 @@ export function parseSteps(frame: unknown): readonly StepWrite[] {
   if (Buffer.byteLength(JSON.stringify(writes)) <= limits.bodyMaxBytes) return writes;
   throw new PawlError("too_large", `writes: a batch of steps can have up to ${limits.bodyMaxBytes} bytes`);
 }
+
+function parser<T>(schema: Parameters<typeof validator>[0]): (value: unknown) => T {
+  let checkValue: ReturnType<typeof validator> | undefined;
+  return (value) => {
+    const checked = (checkValue ??= validator(schema, true))(value);
+    if ("error" in checked) throw checked.error;
+    return checked.value as T;
+  };
+}
+
+const name = Type.String({ pattern: "^[ -~]+$", maxLength: limits.podNameMaxChars });
+const pod = Type.Optional(Type.Object({ namespace: name, name, uid: name }, closed));
+const waiting = Type.String({ maxLength: limits.errorTextMaxBytes });
+const podWrite = Type.Object({ sequence: number, token: number, adoptions: number, serial: number, pod, waiting }, closed);
+
+export const parsePod = parser<{ id: number; write: PodWrite }>(Type.Object({ id: number, write: podWrite }));
+export const parseTokens = parser<{ id: number; tokens: string[] }>(Type.Object({ id: number, tokens: texts(limits.endedTokensMax) }));
+export const parseOffer = parser<Pick<WorkerOffer, "pool" | "withdrawn">>(
+  Type.Object({ pool: Type.Optional(name), withdrawn: Type.Optional(texts(limits.workerTypesMax)) }, closed),
+);

@@ -15,7 +15,7 @@ import type { System, Timer } from "../../system.ts";
 import type { OutputSink } from "../../worker/executor.ts";
 import type { WorkerDoor } from "../../worker/remote/backend.ts";
 import type { AttachRefusal, FromWorker, MemberFrame, ToWorker, WorkerFrame } from "../../worker/remote/messages.ts";
-import { isOlderWorker, siftForOlder, STATE_VERSION_HEADER, STEPS_HEADER } from "../../worker/remote/older-workers.ts";
+import { isOlderWorker, OFFER_HEADER, siftForOlder, STATE_VERSION_HEADER, STEPS_HEADER } from "../../worker/remote/older-workers.ts";
 import { decodeWorkerFrame, encodeMemberFrame } from "../../worker/remote/wire.ts";
 import { withOpenSecrets } from "../../worker/startdetails.ts";
 import type { Access } from "../access/access.ts";
@@ -24,7 +24,7 @@ import type { Backend } from "../backend.ts";
 import type { Connections } from "../../net/connections.ts";
 import { problemOf } from "../problem.ts";
 import { PREFIX } from "../registry.ts";
-import { parseHello, parseSteps } from "./hello.ts";
+import { parseHello, parseOffer, parsePod, parseSteps, parseTokens } from "./hello.ts";
 import { BOOT_ID_FORM } from "../../base/bootid.ts";
 import type { ProgressReport } from "../../jobs/results.ts";
 import { progressJson } from "../../worker/progress.ts";
@@ -46,6 +46,7 @@ class WorkerConnection {
   isAttached = false;
   isOlder = false;
   hasSteps = false;
+  offer: unknown;
   worker = "";
   bootId: string | undefined;
   heardAtMs: number;
@@ -126,6 +127,7 @@ export class WorkerSockets {
     const conn = new WorkerConnection(1 + Math.floor(this.system.random() * CONNECTIONS), socket, this.system.monotonicMs());
     conn.isOlder = isOlderWorker(headers[STATE_VERSION_HEADER]);
     conn.hasSteps = headers[STEPS_HEADER] === "1";
+    conn.offer = jsonOrText(String(headers[OFFER_HEADER] ?? "{}"));
     const bootId = String(headers["pawl-boot-id"] ?? "");
     if (BOOT_ID_FORM.test(bootId)) conn.bootId = bootId;
     this.lines.set(conn.id, conn);
@@ -167,7 +169,7 @@ export class WorkerSockets {
       conn.isAttached = true;
       conn.worker = hello.node;
       for (const { sequence, token } of hello.held) conn.attempts.set(sequence, { token, sinks: new Map() });
-      const offer = { ...hello.offer, bootId: conn.bootId, ...(conn.hasSteps && { steps: true }) };
+      const offer = { ...hello.offer, ...parseOffer(conn.offer), bootId: conn.bootId, ...(conn.hasSteps && { steps: true }) };
       return this.tell({ kind: "hello", connection, hello: { ...hello, offer } });
     }
     if (!conn.isAttached) throw new PawlError("invalid", "the worker must identify itself first");
@@ -177,6 +179,8 @@ export class WorkerSockets {
     if (frame.kind === "progress") return this.progress(conn, frame);
     if (frame.kind === "save") return void this.save(conn, frame);
     if (frame.kind === "steps") return void this.storeSteps(conn, frame.id, parseSteps(frame));
+    if (frame.kind === "pod") return void this.writePod(conn, parsePod(frame));
+    if (frame.kind === "tokens") return void this.findEnded(conn, parseTokens(frame));
     if (frame.kind === "investigate") return void this.investigate(conn, frame);
     this.gone(conn, true);
     conn.socket.close();
@@ -196,13 +200,27 @@ export class WorkerSockets {
     sink.write(stream, data);
   }
 
-  private async save(
-    conn: WorkerConnection,
-    { id, executionId, token, text, serial }: Extract<WorkerFrame, { kind: "save" }>,
-  ): Promise<void> {
-    try {
+  private save(conn: WorkerConnection, { id, executionId, token, text, serial }: Extract<WorkerFrame, { kind: "save" }>): Promise<void> {
+    return this.confirm(conn, id, () => {
       if (this.attemptOf(conn, executionId)?.token !== token) throw new PawlError("stale_token", "this attempt is not the newest");
-      await this.door.save(executionId, token, { text, serial: typeof serial === "number" ? serial >>> 0 : undefined });
+      return this.door.save(executionId, token, { text, serial: typeof serial === "number" ? serial >>> 0 : undefined });
+    });
+  }
+
+  private writePod(conn: WorkerConnection, { id, write }: ReturnType<typeof parsePod>): Promise<void> {
+    return this.confirm(conn, id, () => {
+      if (conn.attempts.get(write.sequence)?.token !== write.token) throw new PawlError("stale_token", "this attempt is not the newest");
+      return this.door.writePod(write);
+    });
+  }
+
+  private async findEnded(conn: WorkerConnection, { id, tokens }: ReturnType<typeof parseTokens>): Promise<void> {
+    this.send(conn, { kind: "ended", id, found: await this.door.endedTokens(tokens) });
+  }
+
+  private async confirm(conn: WorkerConnection, id: number, write: () => Promise<unknown>): Promise<void> {
+    try {
+      await write();
       this.send(conn, { kind: "saved", id });
     } catch (error) {
       const known = error instanceof PawlError ? error.code : "io";
@@ -264,6 +282,7 @@ export class WorkerSockets {
         investigates: true,
         takesProgress: true,
         takesSteps: true,
+        takesPods: true,
       });
     }
     if (message.kind === "start") return conn.isOlder ? this.startOlder(conn, message) : this.start(conn, message);

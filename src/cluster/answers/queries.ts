@@ -23,6 +23,7 @@ import type {
   Query,
 } from "../../jobs/views.ts";
 import { listedNodes, nodeView } from "../../jobs/views/nodes.ts";
+import { endedTokens } from "../../jobs/views/pods.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import { Demands } from "./stats/demand.ts";
@@ -117,6 +118,8 @@ export class Queries {
       case "stop_waiting":
         this.results.stop(query.waitId);
         return { kind: "stop_waiting" };
+      case "ended_tokens":
+        return endedTokens(this.state, query.tokens);
       case "nodes":
         return { kind: "nodes", nodes: listedNodes(this.state, this.system.wallMs()).map(nodeView) };
       case "graph":

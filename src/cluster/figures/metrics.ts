@@ -10,6 +10,7 @@ import { liveState } from "../../jobs/tables/livetable.ts";
 import { deliveryOf } from "../../jobs/views/delivery.ts";
 import { listedNodes, nodeState, nodeStates } from "../../jobs/views/nodes.ts";
 import { setCount } from "../../jobs/tables/managedrows.ts";
+import { orphansOf } from "../../jobs/views/pods.ts";
 import { limits } from "../../limits.ts";
 import type { PeerStatus } from "../../raft/types.ts";
 import type { Assembled } from "../assemble.ts";
@@ -109,6 +110,9 @@ function following(out: Exposition, { state }: Assembled["replica"]): void {
     .gauge("pawl_jobs_with_skips", "Jobs with upcoming runs that a user asked to skip.", state.skips.rows.size)
     .counter("pawl_skipped_on_request_total", "Runs skipped on request, in entries that this process applied.", state.skips.recorded)
     .gauge("pawl_jobs_waiting_for_upstreams", "Jobs that run after other jobs and can still run again.", links.size)
+    .gauge("pawl_pods", "Running attempts that have a Kubernetes pod, or are about to get one.", state.pods.rows.size)
+    .gauge("pawl_pods_without_worker", "Pods that are waiting for a worker to take them over.", orphansOf(state).length)
+    .counter("pawl_pod_adoptions_total", "Pods that were given to another worker, in entries that this process applied.", state.pods.adopted)
     .gauge("pawl_alerts", "Alerts.", alerts.rows.size)
     .gauge("pawl_alerts_failing", "Alerts whose messages aren't being delivered, from the first failed attempt.", failing.length)
     .counter("pawl_alerts_late_total", "Alert messages delivered late, in entries that this process applied.", alerts.late)

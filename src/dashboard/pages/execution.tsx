@@ -190,7 +190,7 @@ function Why({ run }: { readonly run: Run }) {
     return (
       <div class="why odd">
         <p>
-          <b>Check whether the work was done.</b> The node was lost during this run. Pawl didn't retry it, because it must not run twice.
+          <b>Check whether the work was done.</b> This run's outcome was lost. Pawl didn't retry it, because it must not run twice.
         </p>
         <p class="soft">
           If it wasn't, run it again. If it was, set it aside. You can do either on the{" "}
@@ -231,6 +231,7 @@ function Facts({ run }: { readonly run: Run }) {
         ) : null}
       </>,
     ],
+    ["Pod", run.pod && `${run.pod.namespace}/${run.pod.name}`],
     [
       "First started",
       <>

@@ -103,12 +103,19 @@ function wouldOverlap(state: State, job: number, slot: number): boolean {
 
 /** Whether a node may run the job and has a free slot and enough resources. `pinned` is the execution's own spec (H12). */
 export function hasRoom(node: NodeRow, spec: ClassSpec, pinned = spec): boolean {
+  if (hasWithdrawn(node, pinned)) return false;
   return node.running < node.slots && placeable(node, spec.placement) && acceptsJob(node, pinned) && hasResources(node, pinned);
 }
 
 /** Whether a node is eligible for a class of jobs, regardless of its load. */
 export function mayRun(node: NodeRow, spec: ClassSpec): boolean {
+  if (hasWithdrawn(node, spec)) return false;
   return placeable(node, spec.placement) && acceptsJob(node, spec);
+}
+
+/** Like a drain, this only keeps runs from starting. The node keeps its copies of every-node jobs. */
+export function hasWithdrawn({ offer }: NodeRow, { jobType }: ClassSpec): boolean {
+  return offer?.withdrawn?.includes(jobType) === true;
 }
 
 /** Runs have steps only once every member supports them. */

@@ -14,6 +14,7 @@ import {
 } from "./applychanges.ts";
 import { applyAttach, applyBootstrap, applyNodeLost, applyNodeUp } from "./applynodes.ts";
 import { applyPlan, applyResults } from "./applyitems.ts";
+import { applyAdopt, applyPod } from "./applypods.ts";
 import { applyGrow, applyPut } from "./applysettings.ts";
 import { applyNotice, scheduleAlerts } from "./alerting.ts";
 import { applyAs, applyPrincipal, applySecret } from "./applyaccess.ts";
@@ -60,6 +61,7 @@ const keyed: ReadonlyMap<number, Keyed> = new Map<number, Keyed>([
   [commandKind.save, applySave],
   [commandKind.storeSteps, applyStoreSteps],
   [commandKind.wake, applyWake],
+  [commandKind.pod, applyPod],
   [commandKind.put, applyPut],
   [commandKind.grow, applyGrow],
   [commandKind.redrive, applyRedrive],
@@ -126,6 +128,7 @@ function applyUpkeep(state: State, index: number, kind: number, body: ByteReader
   if (kind === commandKind.forget) return applyForget(state, body);
   if (kind === commandKind.archive) return archiveFinished(state, body.u32());
   if (kind === commandKind.copies) return applyCopies(state, body);
+  if (kind === commandKind.adopt) return applyAdopt(state, body);
   if (kind === commandKind.tell) return goOnTelling(state);
   if (kind === commandKind.notice) return applyNotice(state, body);
   if (kind === commandKind.mark) return state.watcher.marked?.(body.u48(), state.hash());

@@ -2,25 +2,18 @@
 
 import { countedAttempts, liveRowsUsed } from "../steps.ts";
 import { awaitsReplaced, isFull, mayStart, sharedObstacle } from "./admission.ts";
+import { orphan } from "./applypods.ts";
 import { settleSnoozed } from "./applysteps.ts";
 import { addAbout, chainOf } from "./chains.ts";
 import {
-  cancelLive,
-  ending,
-  endExecution,
-  makeExecution,
-  origin,
-  recordUnrun,
-  requeueExecution,
-  retryExecution,
-  startExecution,
+  cancelLive, endExecution, ending, loseExecution, makeExecution, origin, recordUnrun, requeueExecution, retryExecution, startExecution,
   unlink,
 } from "./executions.ts";
 import type { Ending } from "./executions.ts";
 import { noteUnsent } from "./messages.ts";
 import { decodeAbout, encodeAbout } from "../about.ts";
 import type { About, EndRef } from "../about.ts";
-import { PlanCursor, planType, ResultCursor, resultOutcome } from "../items.ts";
+import { PlanCursor, planType, ResultCursor, resultOutcome, isUnheld } from "../items.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { countRun } from "../tables/runcounts.ts";
@@ -221,6 +214,8 @@ function settle(state: State, slot: number, item: ResultCursor): void {
   }
   if (outcome === resultOutcome.warned) return settleWarned(state, slot, item);
   if (outcome === resultOutcome.snoozed) return settleSnoozed(state, slot, item.text);
+  if (outcome === resultOutcome.lost) return loseExecution(state, slot, `lost: ${item.text}`);
+  if (isUnheld(item) && state.pods.isBound(item.sequence)) return orphan(state, slot);
   // Whose worker was silent may have begun all the same, and does not know that it is over.
   if (outcome === resultOutcome.notStarted) {
     state.watcher.stopped(item.sequence, item.token, state.live.session[slot] as number, "void");

@@ -5,9 +5,9 @@ import { assert } from "../../base/errors.ts";
 import { takeAttach, takeHeld } from "../attach.ts";
 import type { AttachFields, WorkerOffer } from "../attach.ts";
 import type { HeldAttempt } from "../command.ts";
-import { countAt } from "../tables/occupancy.ts";
 import { eventCode } from "../tables/eventlog.ts";
 import { liveState } from "../tables/livetable.ts";
+import { moveTo, orphan } from "./applypods.ts";
 import { noteTypes } from "./applysettings.ts";
 import { loseExecution, requeueExecution } from "./executions.ts";
 import type { NodeRow } from "../tables/nodes.ts";
@@ -125,10 +125,7 @@ function adopt(state: State, row: NodeRow, sequence: number): void {
   const slot = state.live.find(sequence);
   // Named twice by the node: it holds one slot all the same.
   if (state.live.session[slot] === row.session) return;
-  state.live.session[slot] = row.session;
-  state.live.bySession.moved(slot, row.session);
-  state.live.rows.touch(slot);
-  countAt(row, state.classOfLive(slot), 1);
+  moveTo(state, slot, row);
 }
 
 export function applyNodeLost(state: State, session: number): void {
@@ -139,14 +136,22 @@ export function applyNodeLost(state: State, session: number): void {
   state.events.add(eventCode["node.down"], 0, 0, 0, 0, 0, row.number, 0);
 }
 
+const NO_POD = "its worker was lost before it started a pod";
+
 /** `newest`: what was given out with a higher token never reached it, so that it is no loss. */
 function endSession(state: State, row: NodeRow, keep: ReadonlySet<number>, newest: number): void {
   const { live, watcher } = state;
   const session = row.session;
   for (const slot of live.bySession.of(live, session, state.tokenCounter)) {
     if (live.session[slot] !== session || keep.has(live.sequence[slot] as number)) continue;
+    const pod = state.pods.of(live.sequence[slot] as number);
+    if (pod?.pod !== undefined) {
+      orphan(state, slot);
+      continue;
+    }
     watcher.stopped(live.sequence[slot] as number, live.token[slot] as number, session, "void");
     if ((live.token[slot] as number) > newest && live.state[slot] === liveState.running) requeueExecution(state, slot);
+    else if (pod !== undefined && live.state[slot] === liveState.running) requeueExecution(state, slot, 0, "", NO_POD);
     else loseExecution(state, slot);
   }
   state.nodes.close(row);

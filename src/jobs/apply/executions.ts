@@ -35,6 +35,7 @@ import { KEPT } from "../about.ts";
 import { noEnd, unnumbered } from "../spans.ts";
 import type { End } from "../spans.ts";
 import { isWarned } from "../warnings.ts";
+import { closePod, openPod } from "./applypods.ts";
 import { spanOf } from "./chains.ts";
 import { hear, isOver } from "./dependencies.ts";
 import { noteExecution, noteUnrun } from "./outcomes.ts";
@@ -102,6 +103,7 @@ export function startExecution(state: State, slot: number, node: NodeRow): void 
   state.armLive(slot);
   live.rows.touch(slot);
   countAt(node, spec, 1);
+  if (node.worker?.offer.pool !== undefined && spec.jobType === "container") openPod(state, slot, node.worker.offer.pool);
   const job = live.job[slot] as number;
   const shared = state.classOf(job);
   countRunning(state.jobs, job, shared, 1);
@@ -117,10 +119,12 @@ function detach(state: State, slot: number, node = state.nodes.withSession(state
     const job = state.live.job[slot] as number;
     if (node) countAt(node, state.classOfLive(slot), -1);
     countRunning(state.jobs, job, state.classOf(job), -1);
+    if (state.pods.rows.size > 0) closePod(state, slot);
   }
   state.live.session[slot] = 0;
 }
 
+const NODE_LOST = "its node was lost";
 const HANDED_BACK = "its node reported no result; it may have done part of its work";
 
 /** The attempt failed and is tried again at `atMs`. */
@@ -169,19 +173,20 @@ function cancelIfDeletedCopy(state: State, slot: number): void {
 }
 
 /** The session that ran it is gone (H6): at_most_once ends as unknown, cancelling as cancelled, everything else is tried again. */
-export function loseExecution(state: State, slot: number): void {
+export function loseExecution(state: State, slot: number, why = NODE_LOST): void {
   const { live } = state;
   const spec = state.classOfLive(slot);
   if (live.state[slot] === liveState.cancelling)
-    return endExecution(state, slot, ending.cancelled, state.clockMs, "cancelled; its node was lost");
-  if (spec.delivery === "at_most_once") return endExecution(state, slot, ending.unknown, state.clockMs, "its node was lost");
+    return endExecution(state, slot, ending.cancelled, state.clockMs, `cancelled; ${why}`);
+  if (spec.delivery === "at_most_once") return endExecution(state, slot, ending.unknown, state.clockMs, why);
   // Of version 1: what was not started counts as well, so that an outage of a target and one node could fail it.
   const lost = state.version === 1 ? live.lossesOf(slot) : live.lostNodes(slot);
   if (lost >= limits.lossesMax) {
-    return endExecution(state, slot, ending.failed, state.clockMs, `lost with its node ${limits.lossesMax} times`);
+    const note = why === NODE_LOST ? `lost with its node ${limits.lossesMax} times` : `${why}; given up after ${limits.lossesMax} losses`;
+    return endExecution(state, slot, ending.failed, state.clockMs, note);
   }
   if (state.version > 1) live.loseNode(slot);
-  requeueExecution(state, slot, 0, "", "its node was lost; it may have done part of its work");
+  requeueExecution(state, slot, 0, why === NODE_LOST ? "" : why, `${why}; it may have done part of its work`);
 }
 
 /** Asks the node to stop a running execution; queued ones end at once. */

@@ -40,6 +40,10 @@ export const coldKeys = {
   note: (sequence: number): string => `note/${hex(sequence, 12)}`,
   /** How far a live execution has got (checkpoints.ts). */
   checkpoint: (sequence: number): string => `save/${hex(sequence, 12)}`,
+  /** The pod of a running attempt (pods.ts), and the secrets that it started with. */
+  pods: "pod/",
+  pod: (sequence: number): string => `pod/${hex(sequence, 12)}`,
+  podSecrets: (sequence: number): string => `podsecrets/${hex(sequence, 12)}`,
   /** The steps of a live execution or a dead letter (steplogs.ts). */
   stepLog: (sequence: number): string => `steps/${hex(sequence, 12)}`,
   stepPage: (root: number, page: number): string => `steps/${hex(root, 12)}/${hex(page, 4)}`,

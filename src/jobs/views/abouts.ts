@@ -14,6 +14,7 @@ import type { StoredSecret } from "../apply/applyaccess.ts";
 import { checkpointOf } from "../apply/checkpoints.ts";
 import { isUntimed, specFrom } from "../../definition/stored.ts";
 import { omissionIn } from "../warnings.ts";
+import { takeoverOf } from "./pods.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -24,18 +25,23 @@ export function extrasOf({ cold }: State, sequence: number): About | undefined {
   return stored && decodeAbout(stored);
 }
 
-/** The executor's extra context as JSON: upstream runs, alert events, secrets, checkpoint, inputs and steps. Usually "". */
+/** The executor's extra context as JSON: upstream runs, alert events, secrets, checkpoint, inputs, steps and pod. Usually "". */
 export function startAbout(state: State, slot: number, definition: Definition | undefined, recordOf: RecordOf): string {
   const { live } = state;
   if (definition === undefined) return "";
-  const secrets = secretsFor(state, definition);
+  const sequence = live.sequence[slot] as number;
+  const isPod = state.pods.of(sequence) === undefined ? undefined : true;
+  const rows = isPod ? secretRowsOfPod(state, sequence, definition) : secretRowsFor(state, definition);
+  const secrets = rows && Object.fromEntries(rows.map(([name, { sealed }]) => [name, sealed]));
   const isMadeDue = live.originOf(slot) === REDRIVE || isUntimed(definition.specJson);
   const mayHaveInputs = live.originOf(slot) === TRIGGER && utf8Text(definition.specJson).includes('"inputs":');
   const { after, news, inputs } = ((isMadeDue || mayHaveInputs) && extrasOf(state, live.sequence[slot] as number)) || {};
   const checkpoint = checkpointOf(state, slot)?.text;
   const steps = stepsAtStart(state, slot);
-  if ((after ?? news ?? secrets ?? checkpoint ?? inputs ?? steps) === undefined) return "";
-  return JSON.stringify({ news, upstream: after && upstreamRuns(state, definition, after, recordOf), secrets, checkpoint, inputs, steps });
+  if ((after ?? news ?? secrets ?? checkpoint ?? inputs ?? steps ?? isPod) === undefined) return "";
+  const upstream = after && upstreamRuns(state, definition, after, recordOf);
+  const takeover = isPod && takeoverOf(state, slot, Object.keys(secrets ?? {}).length);
+  return JSON.stringify({ news, upstream, secrets, checkpoint, inputs, steps, isPod, takeover });
 }
 
 /** A smaller definition has room for only a few upstream jobs. Their results then add up to two payloads' worth at most. */
@@ -47,16 +53,25 @@ export function aboutBytes(state: State, slot: number, definition: Definition | 
   return isWide ? startAbout(state, slot, definition, recordOf).length : stepBytesAtStart(state, slot);
 }
 
-/** The current ciphertexts of the secrets that a payload references. Unknown names are left out. */
-function secretsFor(state: State, { specJson }: Definition): Record<string, string> | undefined {
+/** The current rows of the secrets that a payload references, by name. Unknown names are left out. */
+export function secretRowsFor(state: State, { specJson }: Definition): [string, StoredSecret][] | undefined {
   if (state.secrets === 0 || !utf8Text(specJson).includes('"$secret"')) return undefined;
   const { namespace, payload } = specFrom(specJson);
-  const found: Record<string, string> = Object.create(null) as Record<string, string>;
-  for (const name of secretNamesIn(payload)) {
+  return secretNamesIn(payload).flatMap((name): [string, StoredSecret][] => {
     const stored = state.cold.get(coldKeys.secret(namespace, name));
-    if (stored !== undefined) found[name] = (JSON.parse(utf8Text(stored)) as StoredSecret).sealed;
-  }
-  return found;
+    return stored === undefined ? [] : [[name, JSON.parse(utf8Text(stored)) as StoredSecret]];
+  });
+}
+
+/** A pod prints the values that it started with. For an unchanged secret, the current row is better, because it has the newest key. */
+function secretRowsOfPod(state: State, sequence: number, definition: Definition): [string, StoredSecret][] | undefined {
+  const stored = state.cold.get(coldKeys.podSecrets(sequence));
+  if (stored === undefined) return undefined;
+  const current = new Map(secretRowsFor(state, definition));
+  return (JSON.parse(utf8Text(stored)) as [string, StoredSecret][]).map(([name, then]) => {
+    const now = current.get(name);
+    return [name, now?.atMs === then.atMs && now.revision === then.revision ? now : then];
+  });
 }
 
 /** Finds the names of the secrets that a payload uses. A reference like `{"$secret": "stripe"}` can appear at any depth. */

@@ -22,6 +22,8 @@ export type NodeView = {
   readonly tags: readonly string[];
   /** Undefined until the node has reported its job types. */
   readonly types?: readonly string[] | undefined;
+  readonly withdrawn?: readonly string[] | undefined;
+  readonly pool?: string | undefined;
   readonly version?: string | undefined;
   readonly halt?: StoredHalt | undefined;
   /** The node's total resources (undefined until reported), and how much its running jobs have reserved. */
@@ -57,6 +59,8 @@ export function nodeView(row: NodeRow): NodeView {
     running,
     tags,
     types: offer?.types,
+    ...(offer?.withdrawn && { withdrawn: offer.withdrawn }),
+    ...(worker?.offer.pool !== undefined && { pool: worker.offer.pool }),
     version: worker?.offer.version,
     halt,
     offer,

@@ -18,6 +18,7 @@ import { liveStateNames, runKind } from "../tables/livetable.ts";
 import type { JobSpec } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
 import type { ExecutionView, ExecutionViewStatus, JobView, JobViewStatus } from "../views.ts";
+import { showPod } from "./pods.ts";
 import { executionWaitsFor } from "./waiting.ts";
 import { sleepName } from "./steps.ts";
 
@@ -101,7 +102,8 @@ export function showLive(state: State, slot: number, jobId: string): ExecutionVi
     startAtMs: started ? present(live.startedAtMs[slot] as number) : undefined,
     endAtMs: undefined,
     error: note ? utf8Text(note) : undefined,
-    waitingFor: started ? undefined : executionWaitsFor(state, slot),
+    waitingFor: executionWaitsFor(state, slot),
+    ...showPod(state, slot),
     nextAttemptAtMs: status === "retrying" || status === "sleeping" ? (live.timerAtMs[slot] as number) : undefined,
     ...(status === "sleeping" && { sleep: sleepName(state, slot) }),
     ...(live.kindOf(slot) === runKind.waiting && { isDeferred: true }),

@@ -2,17 +2,18 @@
 
 import { formatInstant } from "../../base/time.ts";
 import {
+  acceptsJob,
+  awaitsReplaced,
   hasRoom,
+  hasWithdrawn,
   isFull,
   mayRun,
   placeable,
   runsMost,
   sharedObstacle,
   sleepersAhead,
-  acceptsJob,
   type Obstacle,
   type RunNeeds,
-  awaitsReplaced,
 } from "../apply/admission.ts";
 import { isNodeTag, nodeInTag } from "../../definition/copies.ts";
 import { ownMax, type ClassSpec, type PlacementSpec, type ResourcesSpec } from "../../definition/spec.ts";
@@ -24,6 +25,7 @@ import { jobFlags } from "../tables/jobtable.ts";
 import type { NodeRow } from "../tables/nodes.ts";
 import type { Blocker, WaitingFor, WaitReason } from "../views.ts";
 import { listedNodes } from "./nodes.ts";
+import { podWait } from "./pods.ts";
 import { waitsForUpstream } from "./upstreams.ts";
 import { runKind } from "../tables/livetable.ts";
 import { roomWait } from "./steps.ts";
@@ -56,6 +58,7 @@ export function jobWaitsFor(state: State, job: number): WaitingFor | undefined {
 
 export function executionWaitsFor(state: State, slot: number): WaitingFor | undefined {
   const { live, jobs } = state;
+  if (state.occupies(slot)) return podWait(state, slot);
   if (!live.awaitsAttempt(slot) || (live.timerAtMs[slot] as number) > state.clockMs) return undefined;
   const job = live.job[slot] as number;
   const shared = state.classOf(job);
@@ -161,6 +164,8 @@ function explainNoNode(state: State, { needsSteps, ...spec }: RunNeeds): string 
   if (up.length === 0) return `no available node runs ${jobType} jobs for this namespace`;
   if (tagged.length === 0) return `no node has ${tagText(placement)}`;
   const able = tagged.filter((node) => offers(node, resources));
+  const cutOff = able.filter((node) => hasWithdrawn(node, spec)).map(({ id }) => id);
+  if (cutOff.length > 0) return `${cutOff.slice(0, NODES_NAMED).join(", ")} could run it, but can't reach the engine for ${jobType} jobs`;
   const drained = `${able.map(({ id }) => id).join(", ")} could run it, but ${able.length === 1 ? "is" : "are"} drained`;
   if (able.length > 0) return `${drained}: \`pawl node resume\` undoes that`;
   const max = (of: (offer: ResourcesSpec) => number): number => Math.max(0, ...tagged.map(({ offer }) => (offer ? of(offer) : 0)));

@@ -14,6 +14,7 @@ import { messageOf, PawlError } from "../../base/errors.ts";
 import { diskReserveEnd, limits } from "../../limits.ts";
 import type { System, Timer } from "../../system.ts";
 import type { Logger, OutputStream } from "../executor.ts";
+import { readReplay, REPLAYED, replayFlag, writeReplay } from "./replays.ts";
 import { OutputSegments, segmentName, parseSegmentName, type OutputSegment } from "./segments.ts";
 import type { OutputFrame } from "../remote/messages.ts";
 
@@ -92,9 +93,10 @@ export class OutputFiles {
     const from = out.length;
     out.u32(0);
     out.u32(0);
-    out.u8(streams.indexOf(stream));
-    out.u16(attempt);
+    out.u8(streams.indexOf(stream) | replayFlag(attempt));
+    out.u16(Math.floor(attempt));
     out.string(executionId);
+    writeReplay(out, attempt);
     out.raw(data);
     out.patchU32(from, out.length - from - HEADER_BYTES);
     waiting.dataBytes += data.length;
@@ -283,9 +285,9 @@ function* framesIn(bytes: Uint8Array, executionId: string): Generator<StoredOutp
     if (to < idAt + id.length || id.compare(bytes, idAt, idAt + id.length) !== 0) continue;
     if (!hasValidChecksum(bytes, from, to)) return;
     const input = new ByteReader(bytes, from);
-    const stream = streams[input.u8()] as OutputStream;
-    const attempt = input.u16();
-    if (input.string() === executionId) yield { executionId, attempt, stream, data: bytes.subarray(input.at, to) };
+    const [code, whole, found] = [input.u8(), input.u16(), input.string()];
+    const [attempt, stream] = [readReplay(input, whole, code), streams[code & ~REPLAYED] as OutputStream];
+    if (found === executionId) yield { executionId, attempt, stream, data: bytes.subarray(input.at, to) };
   }
 }
 

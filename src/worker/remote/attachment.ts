@@ -48,6 +48,7 @@ export class Attachment {
   private readonly newestProgress = new Map<number, ProgressFrame>();
   private takesProgress = false;
   private takesSteps = false;
+  private takesPods = false;
   private cluster: string | undefined;
   private turn = 0;
   private newest = 0;
@@ -115,6 +116,7 @@ export class Attachment {
         this.belongsTo(frame.clusterId);
         this.takesProgress = frame.takesProgress === true;
         this.takesSteps = frame.takesSteps === true;
+        this.takesPods = frame.takesPods === true;
         for (const each of this.newestProgress.values()) this.progress(each);
         return this.io.welcomed(frame.clusterId, frame.servers);
       case "refused":
@@ -153,10 +155,12 @@ export class Attachment {
   }
 
   private start(batch: StartBatch): void {
-    // Tokens must be strictly increasing. Anything else is a protocol violation (T4).
-    if (batch.tokens.some((token, i) => token <= (i === 0 ? this.newest : (batch.tokens[i - 1] as number)))) return this.io.silent();
+    if (batch.isAdoption !== true) {
+      // Tokens must be strictly increasing. Anything else is a protocol violation (T4).
+      if (batch.tokens.some((token, i) => token <= (i === 0 ? this.newest : (batch.tokens[i - 1] as number)))) return this.io.silent();
+      this.newest = batch.tokens.at(-1) ?? this.newest;
+    }
     for (let i = 0; i < batch.count; i++) this.running.set(batch.sequences[i] as number, batch.tokens[i] as number);
-    this.newest = batch.tokens.at(-1) ?? this.newest;
     const notAfterMs = Math.min(this.leaseUntilMs, this.system.monotonicMs() + batch.notAfterMs);
     this.io.start({ ...batch, notAfterMs });
     if (this.about.lostAfterMs > limits.leaseLeaderMs) this.beat(); // confirm the starts at once (T6)
@@ -175,6 +179,14 @@ export class Attachment {
     // In another cluster, an abandoned attempt's numbers could be those of a different run (T5). No run has the sequence number 0.
     const writes = frame.writes.map((write) => (this.running.get(write.sequence) === write.token ? write : { sequence: 0, token: 0 }));
     this.io.send({ ...frame, writes });
+    return true;
+  }
+
+  /** Returns false if there is no member to ask. */
+  ask(frame: Extract<WorkerFrame, { kind: "pod" | "tokens" }>): boolean {
+    const isAbandoned = frame.kind === "pod" && this.running.get(frame.write.sequence) !== frame.write.token;
+    if (!this.isWelcome || !this.takesPods || isAbandoned) return false;
+    this.io.send(frame);
     return true;
   }
 

@@ -1,6 +1,7 @@
 // The node services that worker connections depend on.
 
 import type { SavedProgress } from "../../jobs/about.ts";
+import type { EndedTokens, PodWrite } from "../../jobs/pods.ts";
 import type { Investigate } from "../alerts/context.ts";
 import type { OutputSink } from "../executor.ts";
 import type { SendSteps } from "../step-batches.ts";
@@ -17,6 +18,8 @@ export interface WorkerDoor {
   /** Resolves once the checkpoint is committed. */
   save(executionId: string, token: number, progress: SavedProgress): Promise<void>;
   readonly storeSteps: SendSteps;
+  writePod(write: PodWrite): Promise<unknown>;
+  endedTokens(tokens: readonly string[]): Promise<EndedTokens | undefined>;
   progress(report: ProgressReport): void;
   output(executionId: string, attempt: number, keepMs?: number): OutputSink;
   readonly investigate: Investigate;

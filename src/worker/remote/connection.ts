@@ -5,11 +5,12 @@
 import type { Readable } from "node:stream";
 import { WebSocket, type ClientOptions } from "ws";
 import { PawlError, messageOf } from "../../base/errors.ts";
+import type { WorkerOffer } from "../../jobs/attach.ts";
 import { maxStateVersion } from "../../jobs/versions.ts";
 import { limits } from "../../limits.ts";
 import type { System, Timer } from "../../system.ts";
 import type { AttachRefusal, WorkerFrame } from "./messages.ts";
-import { STATE_VERSION_HEADER, STEPS_HEADER } from "./older-workers.ts";
+import { OFFER_HEADER, STATE_VERSION_HEADER, STEPS_HEADER } from "./older-workers.ts";
 import { encodeWorkerFrame } from "./wire.ts";
 import { bootId } from "../../base/bootid.ts";
 import { orElse } from "../../base/values.ts";
@@ -21,6 +22,8 @@ export type MemberConnectionOptions = {
   /** CA certificates (PEM) for verifying the cluster's certificate. */
   readonly ca: string | undefined;
   readonly system: System;
+  /** The part of the offer that older members would reject in the hello. Called for each connection. */
+  readonly offer?: () => Pick<WorkerOffer, "pool" | "withdrawn">;
   /** Lets tests substitute a fake connection. */
   readonly dial?: ((url: URL, options: ClientOptions) => Socket) | undefined;
 };
@@ -95,6 +98,7 @@ export class MemberConnection {
           [STATE_VERSION_HEADER]: String(maxStateVersion),
           "pawl-boot-id": this.bootId,
           [STEPS_HEADER]: "1",
+          [OFFER_HEADER]: JSON.stringify(this.options.offer?.() ?? {}),
         },
         perMessageDeflate: false,
         maxPayload: limits.memberFrameMaxBytes,
@@ -105,7 +109,7 @@ export class MemberConnection {
       return this.later(server, messageOf(error));
     }
     this.socket = socket;
-    socket.on("open", () => this.user.connected(server));
+    socket.on("open", () => this.socket === socket && this.user.connected(server));
     socket.on("message", (data: Buffer) => this.socket === socket && this.user.received(data));
     socket.on("pong", () => this.socket === socket && this.user.answered?.());
     socket.on("unexpected-response", (_, response) => {

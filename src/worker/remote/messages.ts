@@ -4,6 +4,7 @@ import type { ErrorCode } from "../../base/errors.ts";
 import type { StepWrite } from "../../definition/steps.ts";
 import type { SavedProgress } from "../../jobs/about.ts";
 import type { AttachFields } from "../../jobs/attach.ts";
+import type { EndedTokens, PodWrite } from "../../jobs/pods.ts";
 import type { AlertFindings } from "../alerts/context.ts";
 import type { OutputStream } from "../executor.ts";
 import type { RefusedSteps } from "../step-batches.ts";
@@ -64,6 +65,9 @@ export type WorkerFrame =
   | ({ readonly kind: "progress" } & ProgressReport)
   /** The reply is "stored". Older members reject this as well. */
   | { readonly kind: "steps"; readonly id: number; readonly writes: readonly StepWrite[] }
+  /** The replies are "saved" and "ended". Only a member that `takesPods` accepts these. */
+  | { readonly kind: "pod"; readonly id: number; readonly write: PodWrite }
+  | { readonly kind: "tokens"; readonly id: number; readonly tokens: readonly string[] }
   /** The worker process is exiting. */
   | { readonly kind: "bye" };
 
@@ -86,6 +90,7 @@ export type MemberFrame =
       readonly investigates?: true;
       readonly takesProgress?: true;
       readonly takesSteps?: true;
+      readonly takesPods?: true;
     }
   | { readonly kind: "refused"; readonly refusal: AttachRefusal }
   | Lease
@@ -97,5 +102,6 @@ export type MemberFrame =
   | { readonly kind: "findings"; readonly id: number; readonly findings?: AlertFindings | undefined }
   /** Without `refused`, the outcome is unknown, and the worker sends the steps again. */
   | { readonly kind: "stored"; readonly id: number; readonly refused?: RefusedSteps | undefined }
+  | { readonly kind: "ended"; readonly id: number; readonly found?: EndedTokens | undefined }
   /** A heartbeat has arrived for an attempt on this worker. */
   | { readonly kind: "heard"; readonly executionId: string; readonly token: number };

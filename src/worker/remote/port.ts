@@ -8,13 +8,15 @@ export type ThreadOptions = {
   readonly token: string;
   readonly tokenFile: string | undefined;
   readonly ca: string | undefined;
+  readonly pool?: string | undefined;
   readonly about: Omit<WorkerHello, "birth" | "turn" | "newest" | "held">;
 };
 
 export type ToThread =
   /** If `isAnswered` is set, the thread responds with "outputs_left" once a member has received the output. */
   | { readonly kind: "outputs"; readonly outputs: readonly OutputFrame[]; readonly isAnswered: boolean }
-  | Extract<WorkerFrame, { kind: "results" | "save" | "investigate" | "progress" | "steps" }>
+  | Extract<WorkerFrame, { kind: "results" | "save" | "investigate" | "progress" | "steps" | "pod" | "tokens" }>
+  | { readonly kind: "withdrawn"; readonly types: readonly string[] }
   /** The worker takes no new work. */
   | { readonly kind: "leaving" }
   /** All attempts have ended. The thread waits up to `patienceMs` for their results to commit, then responds with "left". */
@@ -22,7 +24,9 @@ export type ToThread =
 
 export type FromThread =
   | { readonly kind: "attached"; readonly clusterId: string }
-  | Extract<MemberFrame, { kind: "start" | "stop" | "saved" | "heard" | "findings" | "stored" }>
+  | Extract<MemberFrame, { kind: "start" | "stop" | "saved" | "heard" | "findings" | "stored" | "ended" }>
+  /** There is no member to take this question. */
+  | { readonly kind: "unsent"; readonly id: number }
   | { readonly kind: "outputs_left" }
   | { readonly kind: "warn"; readonly text: string }
   | { readonly kind: "failed"; readonly code: ErrorCode; readonly message: string }

@@ -3,6 +3,7 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { PawlError } from "../../base/errors.ts";
 import { tokenInFile } from "../../config/admin-token.ts";
+import { PODS_PENDING } from "../../jobs/pods.ts";
 import { limits } from "../../limits.ts";
 import { realSystem } from "../../system.ts";
 import { Attachment } from "./attachment.ts";
@@ -12,15 +13,22 @@ import type { FromThread, ThreadOptions, ToThread } from "./port.ts";
 import { UnackedOutputs } from "./unacked-output.ts";
 import { decodeMemberFrame } from "./wire.ts";
 
-const { servers, token, tokenFile, ca, about } = workerData as ThreadOptions;
+const { servers, token, tokenFile, ca, pool, about } = workerData as ThreadOptions;
 const post = (message: FromThread): void => parentPort?.postMessage(message);
 const BIRTHS = 2 ** 48 - 1;
 
 /** Whether the current member supports looking up the details of failed runs. */
 let investigates = false;
+let withdrawn: readonly string[] | undefined;
 
 const connection = new MemberConnection(
-  { servers, ca, system: realSystem, token: () => (tokenFile === undefined ? token : tokenInFile(tokenFile)) },
+  {
+    servers,
+    ca,
+    system: realSystem,
+    offer: () => ({ pool, withdrawn }),
+    token: () => (tokenFile === undefined ? token : tokenInFile(tokenFile)),
+  },
   {
     connected: () => attachment.connected(),
     disconnected: () => {
@@ -31,6 +39,8 @@ const connection = new MemberConnection(
       const frame = tryDecode(data);
       if (frame === undefined) return;
       if (frame.kind === "saved" || frame.kind === "heard" || frame.kind === "findings" || frame.kind === "stored") return post(frame);
+      if (frame.kind === "ended") return post(frame);
+      if (frame.kind === "welcome" && pool !== undefined && frame.takesPods !== true) return leaveOlderMember();
       if (frame.kind === "welcome") investigates = frame.investigates === true;
       attachment.received(frame);
     },
@@ -99,6 +109,21 @@ function storeSteps(request: Extract<ToThread, { kind: "steps" }>): void {
   if (!attachment.steps(request)) post({ kind: "stored", id: request.id });
 }
 
+/** It has ignored the pool, and would treat this worker's pods as lost with it. */
+function leaveOlderMember(): void {
+  connection.refused(PODS_PENDING);
+}
+
+function ask(request: Extract<ToThread, { kind: "pod" | "tokens" }>): void {
+  if (!attachment.ask(request)) post({ kind: "unsent", id: request.id });
+}
+
+/** An offer lasts as long as its session. Running attempts move to the next one. */
+function withdraw(types: readonly string[]): void {
+  withdrawn = types.length === 0 ? undefined : types;
+  connection.leaveMember("");
+}
+
 parentPort?.on("message", (message: ToThread) => {
   if (message.kind === "results") attachment.results(message.batch);
   else if (message.kind === "outputs") outputs.add(message);
@@ -106,6 +131,8 @@ parentPort?.on("message", (message: ToThread) => {
   else if (message.kind === "investigate") investigate(message);
   else if (message.kind === "progress") attachment.progress(message);
   else if (message.kind === "steps") storeSteps(message);
+  else if (message.kind === "pod" || message.kind === "tokens") ask(message);
+  else if (message.kind === "withdrawn") withdraw(message.types);
   else if (message.kind === "leaving") attachment.leave();
   else void leave(message.patienceMs);
 });

@@ -7,13 +7,14 @@ import { PawlError } from "../../base/errors.ts";
 import { ResultCursor, ResultWriter, resultsAreWhole } from "../../jobs/items.ts";
 import { limits } from "../../limits.ts";
 import { outputStreams } from "../executor.ts";
+import { readReplay, REPLAYED, replayFlag, writeReplay } from "../output/replays.ts";
 import type { ResultBatch, StartBatch } from "../types.ts";
 import type { MemberFrame, WorkerFrame } from "./messages.ts";
 
 // oxfmt-ignore
 const kinds = {
-  hello: 1, beat: 2, results: 3, output: 4, save: 5, bye: 6, investigate: 7, timed_output: 8, progress: 9, steps: 10,
-  welcome: 17, refused: 18, lease: 19, start: 20, stop: 21, forget: 22, saved: 23, heard: 24, findings: 25, stored: 26,
+  hello: 1, beat: 2, results: 3, output: 4, save: 5, bye: 6, investigate: 7, timed_output: 8, progress: 9, steps: 10, pod: 11, tokens: 12,
+  welcome: 17, refused: 18, lease: 19, start: 20, stop: 21, forget: 22, saved: 23, heard: 24, findings: 25, stored: 26, ended: 27,
 } as const;
 const names = new Map<number, string>(Object.entries(kinds).map(([name, kind]) => [kind, name]));
 
@@ -21,6 +22,7 @@ const START_FRAME_BYTES = 262_144;
 const MAY_GIVE_BACK = 1;
 /** Older workers compare the whole byte with 1, so only those that declare steps may get this flag. */
 const TAKES_STEPS = 2;
+const IS_ADOPTION = 4;
 
 export function encodeWorkerFrame(frame: WorkerFrame): Uint8Array {
   const out = new ByteWriter(64);
@@ -35,8 +37,9 @@ export function encodeWorkerFrame(frame: WorkerFrame): Uint8Array {
   } else if (frame.kind === "results") out.raw(encodeResults(frame.batch));
   else if (frame.kind === "output") {
     out.string(frame.executionId);
-    out.u16(frame.attempt);
-    out.u8(outputStreams.indexOf(frame.stream));
+    out.u16(Math.floor(frame.attempt));
+    out.u8(outputStreams.indexOf(frame.stream) | replayFlag(frame.attempt));
+    writeReplay(out, frame.attempt);
     out.raw(frame.data);
   } else if (frame.kind !== "bye") out.string(JSON.stringify(frame));
   return out.take();
@@ -60,7 +63,8 @@ export function decodeWorkerFrame(data: Uint8Array): WorkerFrame {
       case "output":
       case "timed_output": {
         const timed = kind === "output" ? {} : { keepMs: Math.min(input.u48(), limits.keepOutputMaxMs) };
-        const [executionId, attempt, stream] = [input.string(), input.u16(), outputStreams[input.u8()]];
+        const [executionId, whole, code] = [input.string(), input.u16(), input.u8()];
+        const [attempt, stream] = [readReplay(input, whole, code), outputStreams[code & ~REPLAYED]];
         if (stream === undefined) throw unreadable();
         return { kind: "output", executionId, attempt, stream, data: input.raw(input.left), ...timed };
       }
@@ -71,6 +75,8 @@ export function decodeWorkerFrame(data: Uint8Array): WorkerFrame {
       case "investigate":
       case "progress":
       case "steps":
+      case "pod":
+      case "tokens":
         return { ...(JSON.parse(input.string()) as WorkerFrame), kind } as WorkerFrame;
       default:
         throw unreadable();
@@ -107,6 +113,7 @@ export function decodeMemberFrame(data: Uint8Array): MemberFrame {
       case "heard":
       case "findings":
       case "stored":
+      case "ended":
         return { ...(JSON.parse(input.string()) as MemberFrame), kind } as MemberFrame;
       default:
         throw unreadable();
@@ -163,7 +170,7 @@ function startFrames(batch: StartBatch): Uint8Array[] {
   const begin = (): void => {
     out.u8(kinds.start);
     out.f64(batch.notAfterMs);
-    out.u8((batch.mayGiveBack === true ? MAY_GIVE_BACK : 0) | (batch.takesSteps === true ? TAKES_STEPS : 0));
+    out.u8((batch.mayGiveBack ? MAY_GIVE_BACK : 0) | (batch.takesSteps ? TAKES_STEPS : 0) | (batch.isAdoption ? IS_ADOPTION : 0));
     out.string(JSON.stringify([batch.details.idSpace, ...batch.typeNames]));
   };
   begin();
@@ -203,6 +210,7 @@ function decodeStarts(input: ByteReader): StartBatch {
     notAfterMs,
     mayGiveBack: (flags & MAY_GIVE_BACK) !== 0,
     ...((flags & TAKES_STEPS) !== 0 && { takesSteps: true }),
+    ...((flags & IS_ADOPTION) !== 0 && { isAdoption: true }),
     typeNames,
     sequences: Float64Array.from(starts, ({ sequence }) => sequence),
     tokens: Float64Array.from(starts, ({ token }) => token),

@@ -1,0 +1,24 @@
+// Chooses a worker for each attempt that has a pod but no worker (H31).
+
+import { mayAdopt } from "../jobs/apply/applypods.ts";
+import type { Adoption } from "../jobs/pods.ts";
+import type { State } from "../jobs/state.ts";
+import { limits } from "../limits.ts";
+
+/** The least busy worker goes first. A drained one is the last resort, because the pod's outcome would otherwise be lost. */
+export function planAdoptions(state: State, orphans: readonly number[], isUsable: (session: number) => boolean): Adoption[] {
+  const { live, pods, nodes } = state;
+  const workers = nodes.rows
+    .filter(({ worker, session }) => worker?.offer.pool !== undefined && isUsable(session))
+    .map((node) => ({ node, load: node.running + (node.halt === undefined ? 0 : limits.slotsMax) }));
+  const planned: Adoption[] = [];
+  for (const slot of orphans) {
+    const worker = workers.sort((a, b) => a.load - b.load).find(({ node }) => mayAdopt(state, slot, node));
+    if (worker === undefined) continue;
+    worker.load++;
+    const [sequence, token] = [live.sequence[slot] as number, live.token[slot] as number];
+    planned.push({ sequence, token, adoptions: pods.of(sequence)?.adoptions ?? 0, session: worker.node.session });
+    if (planned.length === limits.adoptionsAtOnceMax) break;
+  }
+  return planned;
+}

@@ -1,0 +1,53 @@
+// A row for each running attempt of a worker pool (H31), in memory and in the database. Other attempts have none.
+
+import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
+import type { PodRef } from "../pods.ts";
+import { coldKeys, type ColdRows } from "./cold.ts";
+
+export type PodRow = {
+  readonly pool: string;
+  /** Without a pod, the attempt has certainly not run. */
+  readonly pod?: PodRef | undefined;
+  readonly adoptions: number;
+  readonly serial: number;
+  readonly waiting: string;
+};
+
+export class Pods {
+  /** By execution sequence number. The order differs between replicas. */
+  readonly rows = new Map<number, PodRow>();
+  /** Takeovers in entries that this process applied. This count isn't replicated. */
+  adopted = 0;
+  private readonly cold: ColdRows;
+
+  constructor(cold: ColdRows) {
+    this.cold = cold;
+  }
+
+  of(sequence: number): PodRow | undefined {
+    return this.rows.size === 0 ? undefined : this.rows.get(sequence);
+  }
+
+  isBound(sequence: number): boolean {
+    return this.of(sequence)?.pod !== undefined;
+  }
+
+  set(sequence: number, { pool, pod, adoptions, serial, waiting }: PodRow): void {
+    // A fixed order of fields, so that a restarted replica writes the same bytes.
+    const row = { pool, pod, adoptions, serial, waiting };
+    this.rows.set(sequence, row);
+    this.cold.put(coldKeys.pod(sequence), utf8Bytes(JSON.stringify(row)));
+  }
+
+  /** Returns whether there was a row. */
+  drop(sequence: number): boolean {
+    if (!this.rows.delete(sequence)) return false;
+    this.cold.del(coldKeys.pod(sequence));
+    this.cold.del(coldKeys.podSecrets(sequence));
+    return true;
+  }
+
+  restore(sequence: number, value: Uint8Array): void {
+    this.rows.set(sequence, JSON.parse(utf8Text(value)) as PodRow);
+  }
+}
