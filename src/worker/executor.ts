@@ -113,9 +113,12 @@ export type RunContext = {
   readonly logger: Logger;
 };
 
+/** An executor that learns of an end late says whether the program exited by itself ("met"), or was stopped at its timeout ("missed"). */
+type Deadline = "met" | "missed";
+
 export type RunOutcome =
   /** `result`: what it gives back, as JSON. `warning`: one line that marks the run. */
-  | { readonly ok: true; readonly result?: string; readonly warning?: string }
+  | { readonly ok: true; readonly result?: string; readonly warning?: string; readonly deadline?: Deadline }
   /** `waitMs`: the next attempt, if there is one, comes no sooner. `isGivenBack`: nothing was done, and it does not count as a try. */
   | {
     readonly ok: false; readonly error: string; readonly waitMs?: number; readonly isGivenBack?: boolean; readonly isFinal?: true;
@@ -123,6 +126,7 @@ export type RunOutcome =
     readonly snooze?: Snooze;
     /** It may have run, but its outcome is gone. An at-most-once run ends as unknown. Others start again without using a retry. */
     readonly isLost?: true;
+    readonly deadline?: Deadline;
   };
 
 export interface Executor {

@@ -248,6 +248,7 @@ export class Runner {
   /** Aborts everything, and ends at once what has not ended by itself within limits.killGraceMs. Reports nothing of it: the cluster
    *  learns it from the end of the session. */
   async close(): Promise<void> {
+    this.releasePods();
     this.results.flush();
     this.refusing = true;
     for (const attempt of this.attempts.values()) {
@@ -458,11 +459,10 @@ export class Runner {
     attempt.reported = true;
     attempt.timer?.cancel();
     this.attempts.delete(attempt.sequence);
-    const { sequence, token, startAtMs, verdict, timeoutMs } = attempt;
+    const { sequence, token, startAtMs, timeoutMs } = attempt;
+    const verdict = verdictOn(attempt, outcome);
     attempt.pod?.end();
-    // The pod of an overdue attempt is probably gone because its last worker stopped it.
-    const wasStopped = verdict === undefined && attempt.pod?.wasOverdue === true && !outcome.ok && outcome.isLost === true;
-    if (verdict === "timeout" || wasStopped) this.addCutOff(sequence, token, startAtMs, `timed out after ${timeoutMs} ms`);
+    if (verdict === "timeout") this.addCutOff(sequence, token, startAtMs, `timed out after ${timeoutMs} ms`);
     else if (verdict === "silent") this.addCutOff(sequence, token, startAtMs, silenceOf(attempt));
     else if (verdict === "given_back" && !outcome.ok && outcome.snooze?.name === undefined) this.addGivenBack(attempt);
     else if (verdict === "given_back") this.add(sequence, token, outcome, startAtMs);
@@ -514,6 +514,13 @@ export class Runner {
       if (token <= this.newestToken || this.stopsAhead.size > limits.stopsAheadMax) this.stopsAhead.delete(token);
     }
   }
+}
+
+function verdictOn({ verdict, pod }: Attempt, outcome: RunOutcome): Attempt["verdict"] {
+  if (verdict === "cancelled" || verdict === "given_back") return verdict;
+  if (outcome.deadline !== undefined) return outcome.deadline === "met" ? undefined : "timeout";
+  // The pod of an overdue attempt is probably gone because its last worker stopped it.
+  return pod?.wasOverdue === true && !outcome.ok && outcome.isLost === true ? "timeout" : verdict;
 }
 
 function silenceOf({ pulse }: Attempt): string {

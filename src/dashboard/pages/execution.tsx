@@ -231,7 +231,6 @@ function Facts({ run }: { readonly run: Run }) {
         ) : null}
       </>,
     ],
-    ["Pod", run.pod && `${run.pod.namespace}/${run.pod.name}`],
     [
       "First started",
       <>
@@ -244,6 +243,7 @@ function Facts({ run }: { readonly run: Run }) {
     ...relatedRows(run),
     ...Object.entries(run.inputs ?? {}).map(([name, value]) => [`Input ${name}`, <code key={name}>{value}</code>] as const),
     ["Node", run.node_id === null ? "none" : <a href={to(["nodes", run.node_id])}>{run.node_id}</a>],
+    ...(run.pod ? [["Pod", `${run.pod.namespace}/${run.pod.name}`] as const] : []),
     ["Type", run.job_type],
     ["Run ID", <code>{run.execution_id}</code>],
     ["Fencing token", <code>{run.fencing_token ?? "none"}</code>],

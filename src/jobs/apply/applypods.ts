@@ -46,6 +46,11 @@ export function applyPod(state: State, body: ByteReader, index: number): Reply {
   if (row === undefined || live.session[slot] === 0) return refused("stale_token", "this attempt no longer belongs to this worker");
   if (pod !== undefined && (row.pod ?? pod).uid !== pod.uid) return refused("stale_token", "this attempt already has another pod");
   if (pod !== undefined && live.state[slot] === liveState.cancelling) return refused("stale_token", "this attempt was cancelled");
+  if (pod !== undefined && row.pod === undefined) {
+    live.timerAtMs[slot] = (live.timerAtMs[slot] as number) + limits.podStopMs;
+    state.armLive(slot);
+    live.rows.touch(slot);
+  }
   pods.set(sequence, { ...row, pod: row.pod ?? pod, ...(serial > row.serial && { serial, waiting }) });
   return { kind: "done", status: "saved", jobId: undefined, sequence: undefined, index };
 }

@@ -28,7 +28,7 @@ export function orphansOf({ pods, live }: State): number[] {
 export function takeoverOf({ pods, live, clockMs }: State, slot: number, secrets: number): Takeover | undefined {
   const row = pods.of(live.sequence[slot] as number);
   if (row?.pod === undefined) return undefined;
-  const leftMs = (live.timerAtMs[slot] as number) - limits.timeoutGraceMs - clockMs;
+  const leftMs = (live.timerAtMs[slot] as number) - limits.timeoutGraceMs - limits.podStopMs - clockMs;
   const isCancelled = live.state[slot] === liveState.cancelling;
   return { pod: row.pod, adoptions: row.adoptions, startAtMs: live.startedAtMs[slot] as number, leftMs, isCancelled, secrets };
 }
