@@ -7,6 +7,7 @@ import { answerLimits } from "./limits/answers.ts";
 import { applyLimits } from "./limits/applying.ts";
 import { clockLimits } from "./limits/clocks.ts";
 import { containerLimits } from "./limits/containers.ts";
+import { podLimits } from "./limits/pods.ts";
 import { devLimits } from "./limits/dev.ts";
 import { everyNodeLimits } from "./limits/everynode.ts";
 import { followingLimits } from "./limits/following.ts";
@@ -35,6 +36,7 @@ export const limits = {
   ...applyLimits,
   ...clockLimits,
   ...containerLimits,
+  ...podLimits,
   ...devLimits,
   ...everyNodeLimits,
   ...followingLimits,

@@ -39,7 +39,8 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   api: ["base", "definition", "jobs", "schedule", "client", "worker", "net/connections.ts", ...everywhere],
   cli: [
     "base", "definition", "jobs", "schedule", "net", "client", "api", "config", "node", "offline", "workernode", "threads/logoutput.ts",
-    "storage/disk/hold.ts", "testing/remote.ts", "worker/kubernetes/templates.ts", "worker/kubernetes/notation.ts", ...everywhere,
+    "storage/disk/hold.ts", "testing/remote.ts", "worker/kubernetes/templates.ts", "worker/kubernetes/notation.ts",
+    "worker/kubernetes/executor.ts", ...everywhere,
   ],
   library: [
     "base", "client", "jobs/access.ts", "cli/devfile.ts", "config/paths.ts", "worker/retry-errors.ts", "worker/handler-errors.ts",

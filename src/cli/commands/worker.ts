@@ -7,6 +7,8 @@ import { writeFileSync } from "node:fs";
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import type { Config } from "../../config/config.ts";
+import { limits } from "../../limits.ts";
+import type { KubernetesSettings } from "../../worker/kubernetes/executor.ts";
 import type { WorkerEnd, WorkerOptions } from "../../workernode.ts";
 import { findConnection } from "../connection.ts";
 import type { Context, GlobalOptions } from "../context.ts";
@@ -17,6 +19,7 @@ import { places } from "../install/service.ts";
 import { onStopSignal } from "../daemon/stop-signals.ts";
 
 const IDLE = "5m";
+const POD_FLAGS = ["kubernetesTemplates", "kubernetesPool", "kubernetesStartTimeout", "kubeconfig"] as const;
 
 type Flags = GlobalOptions & {
   readonly join?: string;
@@ -31,6 +34,11 @@ type Flags = GlobalOptions & {
   readonly container?: boolean | undefined;
   readonly containerSocket?: string;
   readonly containerMounts?: string;
+  readonly kubernetes?: boolean | undefined;
+  readonly kubernetesTemplates?: string;
+  readonly kubernetesPool?: string;
+  readonly kubernetesStartTimeout?: string;
+  readonly kubeconfig?: string;
   readonly plugins?: string;
   readonly httpAllowAddresses?: string;
   readonly grace?: string;
@@ -57,6 +65,13 @@ function withFlags(command: Command, defaultName: string): Command {
     .option("--http-allow-addresses <networks>", "private networks that HTTP jobs may call (PAWL_WORKER_HTTP_ALLOW_ADDRESSES)")
     .option("--grace <duration>", "how long runs get to finish at shutdown; 20s by default (PAWL_WORKER_GRACE)")
     .option("--lost-after <duration>", "reassign its runs if it's silent this long, 15s (the default) to 1h (PAWL_WORKER_LOST_AFTER)");
+}
+
+function withPoolFlags(command: Command): Command {
+  return command
+    .option("--kubernetes-templates <file>", "the pod templates that jobs can use (PAWL_WORKER_KUBERNETES_TEMPLATES)")
+    .option("--kubernetes-pool <name>", "workers in a pool share their pods; kubernetes by default (PAWL_WORKER_KUBERNETES_POOL)")
+    .option("--kubeconfig <file>", "how to reach Kubernetes from outside a pod (PAWL_WORKER_KUBECONFIG)");
 }
 
 const cases = `
@@ -91,14 +106,28 @@ export function addWorker(program: Command, context: Context): void {
   const worker = withFlags(program.command("worker"), "the host name plus four digits")
     .description("run jobs on this machine, without storing any data")
     .option("--exit-when-idle [duration]", `exit after being idle this long; ${IDLE} if no value is given (PAWL_WORKER_EXIT_WHEN_IDLE)`)
+    .option("--kubernetes", "run container jobs as Kubernetes pods (PAWL_WORKER_KUBERNETES)");
+  withPoolFlags(worker)
+    .option("--kubernetes-start-timeout <time>", "how long a pod may wait to start; 10m by default (PAWL_WORKER_KUBERNETES_START_TIMEOUT)")
     .action((options: Flags) => work(withEnv(options, context.io), context));
   withFlags(worker.command("install"), "the host name")
     .description(`install and start a worker as a service, without asking; shell jobs run as ${places.jobsUser} by default`)
     .action(async (options: Flags) => {
       const flags = withEnv(options, context.io);
+      if (flags.kubernetes === true)
+        throw new PawlError("config", "`pawl worker install` can't install a Kubernetes worker: see docs/pods.md");
       const { join, server = join, tokenFile, caFile, json } = flags;
       const [{ installWorker }, { Machine }] = await Promise.all([import("./install-worker.ts"), import("../install/machine.ts")]);
       await installWorker({ server, tokenFile, caFile, json }, optionsOf(flags), context, new Machine());
+    });
+  withPoolFlags(worker.command("remove-pods"))
+    .description("delete all of a pool's Kubernetes pods, even running ones, after you have stopped its workers for good")
+    .action(async (_: unknown, command: Command) => {
+      const flags = withEnv(command.optsWithGlobals(), context.io);
+      const settings = podSettingsOf(flags, context.io);
+      const removed = await (await import("../../worker/kubernetes/executor.ts")).removeAllPods(settings);
+      if (flags.json === true) context.out.json({ removed });
+      else context.out.line(`removed ${removed} ${removed === 1 ? "pod" : "pods"}`);
     });
   worker
     .command("check")
@@ -115,6 +144,7 @@ export function addWorker(program: Command, context: Context): void {
 async function work(flags: Flags, context: Context): Promise<void> {
   const { io } = context;
   const own = optionsOf(flags);
+  const podSettings = usesPods(flags) ? podSettingsOf(flags, io) : undefined;
   const { join, server = join, tokenFile, caFile } = flags;
   const connection = findConnection({ server, tokenFile, caFile }, io.env);
   const dev = connectedDev(connection, io.env);
@@ -126,8 +156,27 @@ async function work(flags: Flags, context: Context): Promise<void> {
   const logger = pino({ base: null }, log.stream);
   context.outliveOutput?.();
   const { servers, token, ca } = connection;
+  const pods = podSettings && (await import("../../worker/kubernetes/executor.ts")).podExecutor(podSettings, io.system, logger);
+  const forPods = pods && {
+    container: false,
+    shell: false,
+    http: false,
+    containerExecutor: pods.executor,
+    tags: [...new Set([...parseList(flags.tags), ...pods.tags])],
+    // Pods don't run on this machine, so its size is no limit.
+    cpu: own.cpu ?? limits.podWorkerCpus,
+    memoryMb: own.memoryMb ?? limits.memoryMaxMib,
+  };
   // With `pawl dev`, never reread the token file, because it could later hold another cluster's token (W2).
-  const worker = await startWorker({ ...own, ...(nodes ? devDefaults(nodes, flags) : { tokenFile }), servers, token, ca, logger });
+  const worker = await startWorker({
+    ...own,
+    ...(nodes ? devDefaults(nodes, flags) : { tokenFile }),
+    ...forPods,
+    servers,
+    token,
+    ca,
+    logger,
+  });
   // `pawl worker install` waits for this file. A failure to attach is ignored here, because `worker.ended` reports it.
   if (io.env["RUNTIME_DIRECTORY"] === places.runtime) worker.attached.then(() => writeFileSync(places.attached, "")).catch(() => undefined);
   if (dev !== undefined) logger.info("this worker joins `pawl dev`, runs what its nodes run, and stops when it stops");
@@ -151,6 +200,27 @@ async function work(flags: Flags, context: Context): Promise<void> {
   await log.close(io.system);
   if (log.isStuck) context.exitNow(code);
   else context.exit(code);
+}
+
+function usesPods(flags: Flags): boolean {
+  if (flags.kubernetes === true && flags.container === true) throw new PawlError("config", "use either --kubernetes or --container");
+  if (flags.kubernetes === true && flags.shell === true) {
+    throw new PawlError("config", "a Kubernetes worker can't run shell jobs, because they could read its credentials: use a second worker");
+  }
+  const stray = flags.kubernetes === undefined && POD_FLAGS.find((name) => flags[name] !== undefined);
+  if (stray) throw new PawlError("config", `--${stray.replaceAll(/[A-Z]/g, "-$&").toLowerCase()} needs --kubernetes`);
+  return flags.kubernetes === true;
+}
+
+function podSettingsOf(flags: Flags, { env }: Context["io"]): KubernetesSettings {
+  const { kubernetesTemplates: templatesFile, kubernetesPool: pool = "kubernetes", kubernetesStartTimeout: timeout, kubeconfig } = flags;
+  if (templatesFile === undefined) throw new PawlError("config", "--kubernetes-templates is required: see docs/pod-templates.md");
+  if (!/^[a-z0-9](?:[\w.-]{0,61}[a-z0-9])?$/i.test(pool)) {
+    throw new PawlError("config", `--kubernetes-pool: expected 1 to 63 letters, digits or inner . _ -, got ${JSON.stringify(pool)}`);
+  }
+  const startTimeoutMs = timeout === undefined ? limits.podStartMs : typedDuration(timeout, "--kubernetes-start-timeout");
+  if (startTimeoutMs < 1_000) throw new PawlError("config", "--kubernetes-start-timeout: expected at least 1s");
+  return { templatesFile, pool, kubeconfig, env, startTimeoutMs };
 }
 
 /** Copies the dev nodes' permissions, unless a flag or environment variable overrides them (W2). */
@@ -181,12 +251,12 @@ function withEnv(flags: Flags, { env, stderr }: Context["io"]): Flags {
   const names = ["name", "slots", "tags", "cpu", "memory", "namespaces", "grace", "lostAfter", "exitWhenIdle", ...executors] as const;
   const variable = (name: string): string | undefined => env[`PAWL_WORKER_${name.replaceAll(/[A-Z]/g, "_$&").toUpperCase()}`] || undefined;
   const found = Object.fromEntries(
-    names.flatMap((name) => {
+    [...names, ...POD_FLAGS].flatMap((name) => {
       const value = flags[name] ?? variable(name);
       return value === undefined ? [] : [[name, value]];
     }),
   );
-  const isOn = (name: "shell" | "container"): boolean | undefined => {
+  const isOn = (name: "shell" | "container" | "kubernetes"): boolean | undefined => {
     const text = variable(name);
     if (flags[name] === undefined && text !== undefined && !["1", "true", "0", "false"].includes(text)) {
       stderr.write(`warning: PAWL_WORKER_${name.toUpperCase()}=${JSON.stringify(text)} counts as false; use true or false\n`);
@@ -195,7 +265,7 @@ function withEnv(flags: Flags, { env, stderr }: Context["io"]): Flags {
   };
   const implied = (user: string | undefined): true | undefined => (user === undefined ? undefined : true);
   const shell = flags.shell ?? implied(flags.shellUser) ?? isOn("shell") ?? implied(variable("shellUser"));
-  return { ...flags, ...found, shell, container: isOn("container") };
+  return { ...flags, ...found, shell, container: isOn("container"), kubernetes: isOn("kubernetes") };
 }
 
 function optionsOf(flags: Flags): Omit<WorkerOptions, "servers"> {

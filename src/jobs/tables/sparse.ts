@@ -3,10 +3,7 @@
 const HUGE_PAGE_BYTES = 2 ** 21;
 const BYTE_MAX = 255;
 
-type ArrayType<Column> = {
-  readonly BYTES_PER_ELEMENT: number;
-  new (buffer: ArrayBufferLike, byteOffset: number, length: number): Column;
-};
+type ArrayType<Column> = { readonly BYTES_PER_ELEMENT: number; new (buffer: ArrayBufferLike, byteOffset: number, length: number): Column };
 
 /**
  * A node's malloc uses huge pages, so the first row of an ordinary array costs 2 MiB. V8 allocates growable buffers itself, in small

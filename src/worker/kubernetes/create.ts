@@ -1,0 +1,74 @@
+// Creates an attempt's gated pod and its Secret. Nothing can run yet, so after any doubt the run is simply handed back. It returns with a
+// new token, and the sweep removes whatever was created for the old one.
+
+import type { PodRef } from "../../jobs/pods.ts";
+import { limits } from "../../limits.ts";
+import type { System } from "../../system.ts";
+import { parseContainerSpec } from "../container/payload.ts";
+import { failedWith, type RunContext, type RunOutcome } from "../executor.ts";
+import { missingSecret } from "../secrets/references.ts";
+import { requestFailure, type KubernetesApi, type KubernetesError } from "./api.ts";
+import { pause } from "./pause.ts";
+import { planPod, type PodPlan } from "./pod-spec.ts";
+import { marks } from "./pod.ts";
+import { templateFor, type PodTemplates } from "./templates.ts";
+
+export type CreateOptions = {
+  readonly api: KubernetesApi;
+  readonly system: System;
+  readonly pool: string;
+  readonly templates: PodTemplates;
+};
+
+/** The delay grows, because a run can be handed back only so often. */
+export function handedBack(error: string, { attempt }: RunContext): RunOutcome {
+  return { ok: false, error, isGivenBack: true, waitMs: Math.min(attempt * limits.kubernetesRetryMs, limits.podQuotaWaitMs) };
+}
+
+/** Throws if the templates don't allow the job. */
+export function planFor(context: RunContext, { templates, pool, system }: CreateOptions): PodPlan {
+  const { executionId, token, jobId } = context;
+  const spec = parseContainerSpec(context.payload, context.secretOf ?? missingSecret);
+  const template = templateFor(templates, spec.template, context.namespace);
+  const [idSpace = ""] = executionId.split("-");
+  const name = `pawl-${idSpace}-${token}`;
+  return planPod(template, spec, context, {
+    name,
+    secretName: `${name}-${Math.floor(system.random() * 2 ** 48).toString(36)}`,
+    labels: { [marks.cluster]: idSpace, [marks.pool]: pool, [marks.run]: executionId, [marks.token]: token },
+    annotations: { [marks.job]: jobId, [marks.container]: template.spec.containers[0].name },
+    finalizer: marks.finalizer,
+    gate: marks.gate,
+  });
+}
+
+/** Returns the attempt's outcome instead if there is no pod to start. */
+export async function createPod(plan: PodPlan, context: RunContext, { api, system }: CreateOptions): Promise<PodRef | RunOutcome> {
+  const { signal, timeoutMs } = context;
+  // Waiting here uses up the attempt's timeout, which starts over when the run is handed back.
+  const lastTryAtMs = system.monotonicMs() + Math.min(limits.podQuotaWaitMs, timeoutMs / 20) - limits.podPollMs;
+  let ref: PodRef | undefined;
+  for (;;) {
+    try {
+      ref ??= await api.create(plan.namespace, "pods", plan.pod, signal);
+      if (plan.secret !== undefined) await api.create(plan.namespace, "secrets", plan.secret(ref.uid), signal);
+      return ref;
+    } catch (error) {
+      const failure = requestFailure(error);
+      signal.throwIfAborted();
+      const quota = fullQuotaIn(failure);
+      // An API server that has just started denies everything, and a missing Role isn't the job's fault either.
+      const mayPass = failure.isTransient || /cannot create resource|not yet ready to handle request/.test(failure.message);
+      const why = `cannot create its pod: ${failure.message}`;
+      if (quota === undefined) return mayPass ? handedBack(why, context) : failedWith(why);
+      if (system.monotonicMs() > lastTryAtMs) return handedBack(quota, context);
+      context.pod?.waiting(quota);
+      await pause(system, limits.podPollMs, signal);
+    }
+  }
+}
+
+/** "Failed quota" is different: it means that the pod lacks a resource limit, which waiting won't cure. */
+function fullQuotaIn({ status, message }: KubernetesError): string | undefined {
+  return status === 403 ? /(?:exceeded|status unknown for) quota: .*/.exec(message)?.[0] : undefined;
+}

@@ -1,0 +1,83 @@
+// Copies a container's log to its attempt's output. A stream can stall or end at any time, so it says nothing about the program.
+
+import type { PodRef } from "../../jobs/pods.ts";
+import { limits } from "../../limits.ts";
+import type { System } from "../../system.ts";
+import type { OutputSink } from "../executor.ts";
+import { requestFailure, type KubernetesApi, type KubernetesError } from "./api.ts";
+import { LogCursor } from "./log-cursor.ts";
+import { pauseBeforeRetry } from "./pause.ts";
+
+export type LogOptions = {
+  readonly api: KubernetesApi;
+  readonly system: System;
+  readonly ref: PodRef;
+  readonly container: string;
+  readonly output: OutputSink;
+  readonly released: AbortSignal;
+};
+
+export class PodLog {
+  private readonly options: LogOptions;
+  private readonly cursor = new LogCursor();
+  private readonly exited = new AbortController();
+  private readonly stalled = new AbortController();
+  private following: Promise<void> | undefined;
+
+  constructor(options: LogOptions) {
+    this.options = options;
+  }
+
+  follow(): void {
+    this.following ??= this.reconnectUntilExit();
+  }
+
+  /** Stops following, and returns once the stream has closed. */
+  async close(): Promise<void> {
+    this.exited.abort();
+    const timer = this.options.system.after(limits.podLogEndMs, () => this.stalled.abort());
+    await this.following;
+    timer.cancel();
+  }
+
+  /** After close(), reads whatever the stream missed. A deleted pod's log disappears, so there is no point in retrying. */
+  async readRest(isDeleted: boolean): Promise<void> {
+    const { system, released, output } = this.options;
+    const patience = new AbortController();
+    const timer = system.after(limits.podLogRestMs, () => patience.abort());
+    const signal = AbortSignal.any([released, patience.signal]);
+    let failure = await this.read(false, signal);
+    // A kubelet that has just restarted denies knowing its pods, so any failure but a missing permission may pass.
+    while (failure !== undefined && failure.status !== 403 && !isDeleted && !signal.aborted) {
+      await pauseBeforeRetry(system, signal);
+      if (!signal.aborted) failure = await this.read(false, signal);
+    }
+    timer.cancel();
+    if (failure !== undefined && !released.aborted) output.write("log", `warn the output may be incomplete: ${failure.message}\n`);
+  }
+
+  private async reconnectUntilExit(): Promise<void> {
+    const { system, released } = this.options;
+    const ended = AbortSignal.any([released, this.exited.signal]);
+    const cut = AbortSignal.any([released, this.stalled.signal]);
+    while (!ended.aborted) {
+      await this.read(true, cut);
+      await pauseBeforeRetry(system, ended);
+    }
+  }
+
+  private async read(follow: boolean, signal: AbortSignal): Promise<KubernetesError | undefined> {
+    const { api, ref, container, output } = this.options;
+    const sinceTime = this.cursor.reconnect();
+    const query = { container, timestamps: "true", follow: String(follow), ...(sinceTime !== undefined && { sinceTime }) };
+    try {
+      for await (const chunk of api.log(ref, query, signal)) {
+        const fresh = this.cursor.take(chunk);
+        if (fresh.length > 0) output.write("stdout", fresh);
+      }
+      return undefined;
+    } catch (error) {
+      return requestFailure(error);
+    }
+  }
+}

@@ -1,0 +1,166 @@
+// Decides what a pod's state means for its attempt. Everything here is pure.
+
+import { limits } from "../../limits.ts";
+import type { WrittenText } from "../output/job-files.ts";
+import { allContainers, isDeleted, mainContainer, marks } from "./pod.ts";
+import type { Condition, ContainerStatus, Pod, PodEvent, Reason, Termination } from "./pod.ts";
+
+/** The kubelet silently cuts termination messages to these sizes. A pod's containers share the second one equally. */
+const CONTAINER_MESSAGE_BYTES = 4_096;
+const POD_MESSAGE_BYTES = 12_288;
+/** The exit codes after SIGKILL and SIGTERM. */
+const SIGNALLED = new Set([137, 143]);
+/** With these reasons, the exit code is made up. */
+const UNOBSERVED = new Set(["ContainerStatusUnknown", "Unknown"]);
+const ROUTINE_WAITS = new Set(["ContainerCreating", "PodInitializing", undefined]);
+
+export type Progress =
+  | { readonly kind: "gated" | "running" }
+  /** An empty reason means that the status shows nothing unusual. */
+  | { readonly kind: "waiting" | "initializing"; readonly reason: string }
+  /** The pod won't start, but Kubernetes keeps trying until it is deleted. */
+  | { readonly kind: "stuck"; readonly reason: string };
+
+export type Ending =
+  /** `wasStopped`: the program exited with 0 when it was told to stop. */
+  | { readonly kind: "exited"; readonly code: number; readonly result: WrittenText; readonly wasStopped: boolean }
+  /** Only "unstarted" proves that nothing in the pod ran. "vanished" is a loss that no kubelet has confirmed. */
+  | { readonly kind: "failed" | "timed_out" | "lost" | "vanished" | "unstarted"; readonly error: string };
+
+export type Verdict = Progress | Ending;
+
+/** What the worker has seen earlier. */
+export type PodHistory = {
+  /** How long the pod has been deleted while Kubernetes was reachable. */
+  readonly deletedForMs: number;
+  readonly wasDeletedWhileRunning: boolean;
+};
+
+export function isEnding(verdict: Verdict): verdict is Ending {
+  return verdict.kind === "exited" || "error" in verdict;
+}
+
+export function verdictOn(pod: Pod | undefined, history: PodHistory): Verdict {
+  if (pod === undefined) return { kind: "vanished", error: "its pod is gone" };
+  const { spec, status } = pod;
+  // Kubernetes never assigns a deleted pod to a node.
+  if (isDeleted(pod) && spec.nodeName === undefined) return { kind: "unstarted", error: "its pod was deleted before it started" };
+  const graceSeconds = pod.metadata.deletionGracePeriodSeconds || (spec.terminationGracePeriodSeconds ?? 0);
+  const isOverdue = history.deletedForMs >= 1_000 * graceSeconds + limits.podLostMs;
+  const hasEnded = status.phase === "Failed" || status.phase === "Succeeded";
+  const exit = exitOf(mainContainer(pod));
+  if (exit !== undefined) {
+    // The kubelet reveals an eviction or a deadline only with the final phase, but a sidecar can put that off forever.
+    const hasSidecar = allContainers(pod).some(({ state }) => state?.terminated === undefined);
+    return hasEnded || hasSidecar || isOverdue ? afterExit(pod, exit, history) : { kind: "running" };
+  }
+  if (hasEnded) return withoutExit(pod);
+  if (isOverdue) return { kind: "vanished", error: `its pod was deleted, and the Kubernetes node ${spec.nodeName} doesn't respond` };
+  return progressOf(pod);
+}
+
+/** Explains a wait that the status doesn't, such as a slow pull or a missing volume. */
+export function reasonInEvents(events: readonly PodEvent[]): string {
+  const newest = events.toSorted((a, b) => (a.lastTimestamp ?? "").localeCompare(b.lastTimestamp ?? "")).at(-1);
+  return newest?.type === "Warning" || newest?.reason === "Pulling" ? describe(newest) : "";
+}
+
+function exitOf(container: ContainerStatus | undefined): Termination | undefined {
+  const exit = container?.state?.terminated;
+  return UNOBSERVED.has(exit?.reason ?? "") ? undefined : exit;
+}
+
+function afterExit(pod: Pod, exit: Termination, history: PodHistory): Ending {
+  const { exitCode: code, reason, message = "" } = exit;
+  const deadlineMs = timeOf(pod.status.startTime) + 1_000 * (pod.spec.activeDeadlineSeconds ?? 0);
+  if (pod.status.reason === "DeadlineExceeded" && timeOf(exit.finishedAt) >= deadlineMs) return timedOut(pod);
+  if (code !== 0 && reason === "OOMKilled") return { kind: "failed", error: "ran out of memory (OOMKilled)" };
+  const wasStopped = history.wasDeletedWhileRunning || wasDisrupted(pod, exit);
+  if (wasStopped && code !== 0) return lost(pod);
+  if (reason === "StartError" || reason === "ContainerCannotRun") return { kind: "failed", error: startErrorOf(exit) };
+  const fullBytes = Math.min(CONTAINER_MESSAGE_BYTES, Math.floor(POD_MESSAGE_BYTES / allContainers(pod).length));
+  const isCut = Buffer.byteLength(message) >= fullBytes;
+  const result = isCut ? { problem: `must be smaller than ${fullBytes} bytes in this pod` } : { text: message };
+  return { kind: "exited", code, result, wasStopped };
+}
+
+/** A pod that is deleted or evicted after its program has exited keeps that exit. */
+function wasDisrupted(pod: Pod, { exitCode, finishedAt }: Termination): boolean {
+  const { reason = "DeadlineExceeded" } = pod.status;
+  if (reason !== "DeadlineExceeded") return true;
+  const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = pod.metadata;
+  const disruptedAtMs = timeOf(conditionOf(pod, "DisruptionTarget", "True")?.lastTransitionTime);
+  const deletedAtMs = timeOf(deletionTimestamp) - 1_000 * deletionGracePeriodSeconds;
+  // The kubelet moves the deletion time forward once the pod has stopped, which leaves only the exit code as evidence.
+  return isDeleted(pod) && (SIGNALLED.has(exitCode) || [disruptedAtMs, deletedAtMs].some((atMs) => atMs <= timeOf(finishedAt)));
+}
+
+function withoutExit(pod: Pod): Ending {
+  if (pod.status.reason === "DeadlineExceeded") return timedOut(pod);
+  if (conditionOf(pod, "DisruptionTarget", "True")?.reason === "DeletionByPodGC") {
+    return { kind: "vanished", error: `the Kubernetes node ${pod.spec.nodeName} is gone` };
+  }
+  if (conditionOf(pod, "Initialized", "True") !== undefined) return lost(pod);
+  // Sidecars that started earlier are killed when an init container fails, so the last failure is the cause.
+  const container = pod.status.initContainerStatuses?.findLast((each) => (exitOf(each)?.exitCode ?? 0) !== 0);
+  const exit = exitOf(container);
+  if (exit === undefined || wasDisrupted(pod, exit)) return lost(pod);
+  return { kind: "failed", error: `the init container ${container?.name} failed with exit code ${exit.exitCode}` };
+}
+
+function progressOf(pod: Pod): Progress {
+  const main = mainContainer(pod);
+  if (main?.state?.running !== undefined) return { kind: "running" };
+  if (pod.spec.schedulingGates?.some(({ name }) => name === marks.gate)) return { kind: "gated" };
+  const inits = pod.status.initContainerStatuses ?? [];
+  for (const container of [...inits, main]) {
+    const waiting = container?.state?.waiting ?? {};
+    const problem = imageProblem(waiting);
+    if (problem !== undefined) return { kind: "stuck", reason: `cannot pull ${container?.image}: ${problem}` };
+    if (!ROUTINE_WAITS.has(waiting.reason)) return { kind: "waiting", reason: describe(waiting) };
+  }
+  const init = conditionOf(pod, "Initialized", "False") && inits.findLast(({ state }) => state?.running !== undefined);
+  if (init !== undefined) return { kind: "initializing", reason: `the init container ${init.name} is running` };
+  const unscheduled = conditionOf(pod, "PodScheduled", "False") ?? {};
+  // This condition outlasts the gate until the scheduler has looked at the pod.
+  const isOutdated = "reason" in unscheduled && unscheduled.reason === "SchedulingGated" && !pod.spec.schedulingGates?.length;
+  return { kind: "waiting", reason: isOutdated ? "" : describe(unscheduled) };
+}
+
+/** Undefined if waiting may help, as when the registry is down. */
+function imageProblem({ reason, message = "" }: Reason): string | undefined {
+  if (reason === "InvalidImageName") return "its name is invalid";
+  if (reason === "ErrImageNeverPull") return "image not found on the node, and imagePullPolicy is Never";
+  if (reason !== "ErrImagePull" && reason !== "ImagePullBackOff") return undefined;
+  if (/: not found|manifest unknown|name unknown/i.test(message)) return "image not found";
+  const isDenied = /access denied|401 Unauthorized|403 Forbidden|unauthorized: |no basic auth credentials/i.test(message);
+  return isDenied ? "image not found, or its registry requires different credentials in payload.registry or the template" : undefined;
+}
+
+function startErrorOf(exit: Termination): string {
+  const [, program] = /exec: ("[^"]{1,200}"): (?:executable file not found|stat .*no such file)/.exec(exit.message ?? "") ?? [];
+  return program === undefined ? describe(exit) : `program ${program} not found in the image`;
+}
+
+function timedOut({ spec }: Pod): Ending {
+  return { kind: "timed_out", error: `timed out after ${1_000 * (spec.activeDeadlineSeconds ?? 0)} ms` };
+}
+
+function lost(pod: Pod): Ending {
+  const cause = describe(conditionOf(pod, "DisruptionTarget", "True") ?? pod.status);
+  if (cause !== "") return { kind: "lost", error: `its pod was evicted (${cause})` };
+  return { kind: "lost", error: isDeleted(pod) ? "its pod was deleted" : "its pod ended without an exit code" };
+}
+
+function conditionOf(pod: Pod, type: string, status: "True" | "False"): Condition | undefined {
+  return pod.status.conditions?.find((each) => each.type === type && each.status === status);
+}
+
+/** NaN for a missing time, which makes every comparison false. */
+function timeOf(text: string | null | undefined): number {
+  return Date.parse(text ?? "");
+}
+
+function describe({ reason, message }: Reason): string {
+  return [reason, message].filter(Boolean).join(": ").replaceAll(/\s+/g, " ").trim();
+}

@@ -1,0 +1,123 @@
+// Tests the pod executor against a scripted API server, for the moments that real Kubernetes can't be made to hit.
+
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { createServer, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
+import { test, type TestContext } from "node:test";
+import { pino } from "pino";
+import { realSystem, type System } from "../../src/system.ts";
+import type { EndedTokens, PodHost, RunOutcome } from "../../src/worker/executor.ts";
+import { fromKubeconfig, inCluster } from "../../src/worker/kubernetes/credentials.ts";
+import { podExecutor } from "../../src/worker/kubernetes/executor.ts";
+import { marks } from "../../src/worker/kubernetes/pod.ts";
+import { ranWith } from "../cli/helpers.ts";
+import { temporaryFolder } from "../support/processes.ts";
+
+type Script = Readonly<Record<string, (response: ServerResponse) => unknown>>;
+
+const hurried: System = { ...realSystem, after: (delayMs, run) => realSystem.after(delayMs / 100, run) };
+const ref = { namespace: "jobs", name: "pod", uid: "1" };
+const metadata = { ...ref, annotations: { [marks.container]: "main" } };
+const gated = { metadata, spec: { schedulingGates: [{ name: marks.gate }] }, status: {} };
+const containerStatuses = [{ name: "main", state: { terminated: { exitCode: 0 } } }];
+const finished = { metadata, spec: { nodeName: "n1" }, status: { phase: "Succeeded", containerStatuses } };
+const send = (response: ServerResponse, body: object): unknown => response.end(`${JSON.stringify(body)}\n`);
+
+function writeKubeconfig(folder: string, server: string, user: object = {}): string {
+  const contexts = [{ name: "a", context: { cluster: "a", user: "a" } }];
+  const config = { "current-context": "a", contexts, clusters: [{ name: "a", cluster: { server } }], users: [{ name: "a", user }] };
+  writeFileSync(join(folder, "kubeconfig"), JSON.stringify(config));
+  return join(folder, "kubeconfig");
+}
+
+/** By default, the pod finishes as soon as it is ungated. Every watch has expired, so only a new list shows that. */
+async function attempt(t: TestContext, host: Partial<PodHost>, script: Script = {}): Promise<{ outcome: RunOutcome; writes: string[] }> {
+  const writes: string[] = [];
+  const pod = (): object => (writes.includes("PATCH pod") ? finished : gated);
+  const server = createServer(({ method, url = "" }, response) => {
+    const call = `${method} ${/(\w+)\?/.exec(`${url}?`)?.[1]}`;
+    if (method !== "GET") writes.push(call);
+    if (url.includes("watch=true")) send(response, { type: "ERROR", object: { code: 410 } });
+    else if (script[call] === undefined) send(response, call === "GET pods" ? { metadata: {}, items: [pod()] } : gated);
+    else script[call](response);
+  }).listen(0, "127.0.0.1");
+  t.after(() => server.close());
+  await once(server, "listening");
+  const folder = temporaryFolder(t);
+  const templatesFile = join(folder, "templates");
+  writeFileSync(templatesFile, 'templates: {default: {namespaces: ["*"], images: ["*"], pod: {metadata: {namespace: jobs}}}}');
+  const kubeconfig = writeKubeconfig(folder, `http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  const logger = pino({ level: "silent" });
+  const { executor } = podExecutor({ templatesFile, kubeconfig, pool: "p", env: {}, startTimeoutMs: 60_000 }, hurried, logger);
+  t.after(() => executor.close?.());
+  const endedTokens = (): Promise<EndedTokens> => Promise.resolve({ idSpace: "space", ended: [] });
+  await new Promise<void>((resolve) => executor.open?.({ endedTokens, setOffered: (isOffered) => isOffered && resolve() }));
+  const bind = (): Promise<boolean> => Promise.resolve(writes.push("commit") > 0);
+  const ids = { executionId: "space-1", jobId: "job", attempt: 1, token: "64", tokenCounter: 1 };
+  const job = { payload: { image: "app:1", env: { A: "b" } }, scheduledAtMs: 0, timeoutMs: 60_000, deliverOnce: true };
+  const podHost = { adopted: undefined, bind, waiting: () => undefined, released: t.signal, ...host };
+  const outcome = await executor.run({ ...ids, ...job, logger, signal: t.signal, output: { write: () => undefined }, pod: podHost });
+  return { outcome, writes };
+}
+
+test("a pod is ungated only after its UID is committed", async (t) => {
+  const { outcome, writes } = await attempt(t, {});
+  assert.deepEqual([outcome.ok, writes.slice(0, 4)], [true, ["POST pods", "POST secrets", "commit", "PATCH pod"]]);
+  assert.deepEqual((await attempt(t, { bind: () => Promise.resolve(false) })).writes, ["POST pods", "POST secrets"]);
+});
+
+test("an unanswered request for a pod is never repeated under the same token", async (t) => {
+  const { outcome, writes } = await attempt(t, {}, { "POST pods": (response) => response.destroy() });
+  assert.deepEqual([!outcome.ok && outcome.isGivenBack, writes], [true, ["POST pods"]]);
+});
+
+test("an adopter ungates its pod, but never replaces it or touches a namesake", async (t) => {
+  const same = await attempt(t, { adopted: ref });
+  assert.deepEqual([same.outcome.ok, [...new Set(same.writes)]], [true, ["PATCH pod"]]);
+  const other = await attempt(t, { adopted: { ...ref, uid: "0" } });
+  assert.deepEqual(other, { outcome: { ok: false, error: "its pod is gone", isLost: true }, writes: [] });
+});
+
+test("a proxy's 404 doesn't mean that the pod is gone", async (t) => {
+  let reads = 0;
+  const script: Script = {
+    "GET pods": (response) => send(response, { metadata: {}, items: [] }),
+    "GET pod": (response) => (reads++ === 0 ? response.writeHead(404).end("no backend") : send(response, finished)),
+  };
+  assert.ok((await attempt(t, { adopted: ref }, script)).outcome.ok);
+});
+
+test("a worker in a pod uses its service account's newest token", (t) => {
+  const folder = temporaryFolder(t);
+  const env = { KUBERNETES_SERVICE_HOST: "::1" };
+  assert.throws(() => inCluster({}, folder), /--kubeconfig/);
+  assert.throws(() => inCluster(env, folder), /automountServiceAccountToken/);
+  for (const name of ["token", "ca.crt", "namespace"]) writeFileSync(join(folder, name), name);
+  const { server, token, ownNamespace } = inCluster(env, folder);
+  writeFileSync(join(folder, "token"), "rotated\n");
+  assert.deepEqual([server, token(), ownNamespace], ["https://[::1]:443", "rotated", "namespace"]);
+});
+
+test("a kubeconfig is refused if Pawl can't follow all of it", (t) => {
+  const folder = temporaryFolder(t);
+  const read = (user: object, server = "https://localhost"): unknown => fromKubeconfig(writeKubeconfig(folder, server, user)).tls.key;
+  assert.equal(read({ "client-key-data": btoa("key") }), "key");
+  assert.throws(() => read({ exec: {}, as: "someone" }), /doesn't support exec, as/);
+  assert.throws(() => read({ tokenFile: "missing" }), /no such file/);
+  assert.throws(() => read({}, "http://kubernetes.invalid"), /expected a server like https/);
+});
+
+test("the worker refuses wrong Kubernetes flags", async () => {
+  const refusals = {
+    "--kubernetes": /--kubernetes-templates is required/,
+    "--kubernetes --container": /either --kubernetes or --container/,
+    "--kubernetes --shell-user jobs": /can't run shell jobs/,
+    "--kubernetes-pool a": /--kubernetes-pool needs --kubernetes/,
+    "--kubernetes --kubernetes-templates t --kubernetes-pool a,b": /--kubernetes-pool: expected/,
+    "remove-pods --kubernetes-templates t": /name a cluster with --kubeconfig/,
+  };
+  for (const [flags, expected] of Object.entries(refusals)) assert.match((await ranWith(["worker", ...flags.split(" ")])).stderr, expected);
+});
