@@ -12,6 +12,7 @@ export function addImport(job: Command, context: Context): void {
     .argument("<file>", "jobs as JSON or YAML, a crontab, a systemd timer, or another scheduler's file; - for standard input")
     .description("import a crontab or a file of jobs; safe to repeat")
     .option("--dry-run", "show when and where each job would run, and change nothing")
+    .option("--print-templates", "print the pod templates that CronJobs need, and import nothing")
     .option("--update", "update existing jobs that differ")
     .option("--keep", "leave existing jobs unchanged");
   addReadingOptions(importing)

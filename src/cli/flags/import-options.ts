@@ -7,6 +7,7 @@ export type ReadingFlags = {
   readonly node?: string;
   readonly everyNode?: boolean;
   readonly oneNode?: boolean;
+  readonly pods?: boolean;
   readonly label?: readonly string[];
   readonly namespace?: string;
   readonly overlap?: string;
@@ -27,6 +28,7 @@ export function addReadingOptions(command: Command): Command {
     .option("--every-node", "run jobs that name no nodes or tags on every member, or on every node with the --tag")
     .option("--tag <tags>", "require these tags, comma-separated; jobs that name their own nodes or tags keep those", collect)
     .option("--one-node", "run each Dkron job on one node, even if its tags have no count")
+    .option("--pods", "run CronJobs as pods on Kubernetes workers, from their templates")
     .option("--label <name=value>", "give every job this label, to select them later; repeatable", labelList)
     .option("--namespace <name>", "put jobs in this namespace, unless the file names one")
     .addOption(new Option("--overlap <policy>", "the policy for jobs that allow overlapping runs").choices(["skip", "queue"]))

@@ -18,6 +18,8 @@ export type ImportedFile = {
   readonly refused: readonly RefusedEntry[];
   /** Differences in behavior to report to the user. These aren't errors. */
   readonly notes: readonly string[];
+  /** The pod templates that the jobs need, by name. */
+  readonly templates?: Readonly<Record<string, object>>;
   /** Returns the ids that earlier releases may have given to the job on this line of the file. */
   readonly formerIdsAt?: (line: number) => readonly string[];
 };

@@ -3,7 +3,7 @@
 import { ignoreErrors } from "../../base/fallbacks.ts";
 import type { Client } from "../../client/index.ts";
 import type { ImportedFile, ImportedJob, RefusedEntry } from "./imported-jobs.ts";
-import { nodeIn, tagsOf, type ImportPlace } from "./placement.ts";
+import { nodeIn, requiredTags, tagsOf, type ImportPlace } from "./placement.ts";
 
 /** Reuses the ids of existing jobs. Rejects a line whose job already runs on another node, since an update would move the job. */
 export async function matchedWithCluster(imported: ImportedFile, client: Client): Promise<ImportedFile> {
@@ -31,7 +31,7 @@ export async function matchedWithCluster(imported: ImportedFile, client: Client)
 
 /** Returns a note for each placement that matches no node. Placements come from both the flags and the file. */
 export async function placeNotes(place: ImportPlace | undefined, jobs: readonly ImportedJob[], client: Client): Promise<string[]> {
-  const inFile = jobs.filter(({ job }) => job.placement?.mode !== "any").map(({ job }) => tagsOf(job));
+  const inFile = jobs.filter(({ job }) => job.placement?.mode !== "any").map(({ job }) => requiredTags(job));
   const given = place?.tags ?? [];
   // Check whether the placement flags apply to any job. They don't apply to jobs that specify their own nodes.
   const isGivenUsed = jobs.length === 0 || jobs.some(({ job }) => given.every((tag) => tagsOf(job).includes(tag)));

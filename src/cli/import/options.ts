@@ -22,6 +22,7 @@ export function readOptionsOf(flags: ReadingFlags): SourceOptions {
     sixth: flags.seconds ? "seconds" : flags.years ? "years" : undefined,
     place: importPlaceOf(flags),
     isOneNode: flags.oneNode === true,
+    isPods: flags.pods === true,
     namespace: flags.namespace,
     labels: flags.label && pairs(flags.label, "=", "--label"),
     overlap: flags.overlap,

@@ -4,8 +4,9 @@ import { isObject } from "../../base/values.ts";
 import { parseText } from "../../api/json.ts";
 import { PawlError } from "../../base/errors.ts";
 import { unlessRefused } from "../../base/fallbacks.ts";
+import { templateTag } from "../../definition/pod-templates.ts";
 import type { ReadingFlags } from "../flags/import-options.ts";
-import { listIn, recordIn, type Fields } from "./unknown-values.ts";
+import { listIn, recordIn, textIn, type Fields } from "./unknown-values.ts";
 
 export type ImportPlace = { readonly tags: readonly string[]; readonly isEveryNode: boolean };
 
@@ -44,6 +45,12 @@ export function tagsOf(job: Fields): string[] {
   return listIn(recordIn(job, "placement"), "tags").map(String).sort();
 }
 
+/** The job's tags, together with the one that the server adds for its pod template. */
+export function requiredTags(job: Fields): string[] {
+  const template = job["job_type"] === "container" ? textIn(recordIn(job, "payload"), "template") : undefined;
+  return template === undefined ? tagsOf(job) : [...new Set([...tagsOf(job), templateTag(template)])];
+}
+
 export function nodeIn(tags: readonly string[]): string | undefined {
   return tags.find((tag) => tag.startsWith(NODE_TAG))?.slice(NODE_TAG.length);
 }
@@ -59,7 +66,7 @@ export function recursWithOverlap(job: Fields): boolean {
 
 /** Warns that runs pile up while their node is down (H9), which cron users won't expect. Every-node jobs aren't affected (H26c). */
 export function pileUpNotes(jobs: readonly Fields[]): string[] {
-  const count = jobs.filter((job) => recursWithOverlap(job) && tagsOf(job).length > 0 && !runsOnEveryNode(job)).length;
+  const count = jobs.filter((job) => recursWithOverlap(job) && requiredTags(job).length > 0 && !runsOnEveryNode(job)).length;
   if (count === 0) return [];
   const [which, their] = count === 1 ? ["1 job allows", "its"] : [`${count} jobs allow`, "their"];
   const effect = `While ${their} nodes are down or drained, runs pile up, and later start together`;
@@ -69,7 +76,7 @@ export function pileUpNotes(jobs: readonly Fields[]): string[] {
 
 /** Describes a placement, like "on web1" or "on every node with the tag web". */
 export function whereOf(job: Fields): string {
-  const tags = tagsOf(job);
+  const tags = requiredTags(job);
   const isEveryNode = runsOnEveryNode(job);
   if (tags.length === 0) return isEveryNode ? "on every member" : "on any one node";
   if (tags.length === 1 && nodeIn(tags) !== undefined) return `on ${nodeIn(tags)}`;

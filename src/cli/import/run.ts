@@ -16,6 +16,7 @@ import { RefusedFile } from "./imported-jobs.ts";
 import type { OnExisting, Settled } from "./existing.ts";
 import { matchedWithCluster, placeNotes } from "./match-ids.ts";
 import { readOptionsOf, zoneNotes } from "./options.ts";
+import type { EngineOf } from "./schedulers/translation.ts";
 import { sourceOf, type Source } from "./source.ts";
 import { ImportTally } from "./report.ts";
 
@@ -25,6 +26,7 @@ export type ImportFlags = GlobalOptions &
     readonly from?: string;
     readonly parallel?: string;
     readonly dryRun?: boolean;
+    readonly printTemplates?: boolean;
     readonly update?: boolean;
     readonly keep?: boolean;
   };
@@ -37,11 +39,16 @@ export async function runImport(file: string, flags: ImportFlags, context: Conte
   const from = numberOf(flags.from ?? "0", "--from", 0, LINES_MAX);
   const parallel = numberOf(flags.parallel ?? "", "--parallel", 1, limits.importRequestsMax);
   if (flags.update && flags.keep) throw new PawlError("invalid", "give only one of --update and --keep");
-  const options = readOptionsOf(flags);
+  const askCluster = async (jobIds: readonly string[]): Promise<EngineOf | undefined> => {
+    const { client } = tryConnect(flags, context);
+    return client && (await import("./pod-templates.ts")).enginesIn(client, jobIds);
+  };
+  const options = { ...readOptionsOf(flags), askCluster, ...(flags.printTemplates && { isPods: true }) };
   if (file !== "-" && statSync(file, { throwIfNoEntry: false })?.isDirectory() === true) {
     throw new PawlError("config", `${file} is a folder; import its files one at a time`);
   }
   const read = await sourceOf(file, flags.crontab === true, options, context).catch((error: unknown) => refuseFile(error, flags, context));
+  if (flags.printTemplates) return (await import("./pod-templates.ts")).printTemplates(read, flags, context);
   const { client, notes } = tryConnect(flags, context);
   if ("brought" in read && read.isEmpty === true) {
     notes.push(`${file === "-" ? "standard input" : file} is empty or has only comments, so nothing was imported`);
@@ -62,7 +69,7 @@ export async function runImport(file: string, flags: ImportFlags, context: Conte
 
 /** Also validates the jobs in a rejected file, so the user sees all problems at once. */
 async function refuseFile(error: unknown, flags: ImportFlags, context: Context): Promise<never> {
-  if (!(error instanceof RefusedFile)) throw error;
+  if (!(error instanceof RefusedFile) || flags.printTemplates) throw error;
   const source = { brought: error.readable, isCrontab: false };
   const tally = new ImportTally(source, 0);
   const { checkEach } = await import("./dry-run/dry-run.ts");

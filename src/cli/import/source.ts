@@ -14,6 +14,7 @@ import { RefusedFile, type ImportedFile } from "./imported-jobs.ts";
 import { isCrontab, readCrontab, type CrontabOptions } from "./crontab/crontab.ts";
 import { userColumnAt } from "./crontab/user-column.ts";
 import { withEachLine } from "./line-stream.ts";
+import type { EngineOf } from "./schedulers/translation.ts";
 import { listIn, recordIn, type Fields } from "./unknown-values.ts";
 import { refuseForeign, startsLikeOtherFormat } from "./schedulers/detect.ts";
 import { JsonValues, isOnePerLine } from "./documents/json-values.ts";
@@ -44,6 +45,9 @@ export type SourceOptions = CrontabOptions & {
   readonly namespace?: string | undefined;
   readonly overlap?: string | undefined;
   readonly isAtMostOnce?: boolean;
+  /** Every CronJob runs as a pod. Otherwise `askCluster` decides. */
+  readonly isPods?: boolean;
+  readonly askCluster?: (jobIds: readonly string[]) => Promise<EngineOf | undefined>;
 };
 
 const CHUNK_BYTES = 1024 * 1024;
@@ -127,10 +131,22 @@ async function parseSource(file: string, crontab: boolean, options: SourceOption
   if (form === "units")
     return { brought: readTimers(await loadUnits(text, file, (path) => readWholeText(path, io)), options), isCrontab: true };
   if (form !== "document") return refuseForeign(text, name);
+  return { brought: await documentsIn(text, name, options, io.system.wallMs()), isCrontab: false };
+}
+
+async function documentsIn(text: string, name: string, options: SourceOptions, nowMs: number): Promise<ImportedFile> {
   const { readDocuments } = await import("./documents/documents.ts");
-  const { namedZone: serverZone, prefix, isOneNode, runAs } = options;
-  const documentOptions = { serverZone, prefix, isOneNode, runAs, nowMs: io.system.wallMs() };
-  return { brought: readDocuments(text, name, documentOptions), isCrontab: false };
+  const { namedZone: serverZone, prefix, isOneNode, runAs, namespace } = options;
+  const read = (engineOf: EngineOf): ImportedFile =>
+    readDocuments(text, name, { serverZone, prefix, isOneNode, runAs, namespace, engineOf, nowMs });
+  if (options.isPods) return read(() => "kubernetes");
+  const cronJobs: string[] = [];
+  const forDocker = read((_, jobId) => {
+    cronJobs.push(jobId);
+    return "docker";
+  });
+  const engineOf = cronJobs.length === 0 ? undefined : await options.askCluster?.(cronJobs);
+  return engineOf === undefined ? forDocker : read(engineOf);
 }
 
 /** Detects the format from the start of the content, falling back to the file name. */

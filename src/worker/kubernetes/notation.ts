@@ -1,6 +1,6 @@
 // Reads quantities, $(NAME) references and YAML the way Kubernetes does.
 
-import { isScalar, visit, type Document } from "yaml";
+import { isScalar, visit, type Document, type Node } from "yaml";
 
 // oxfmt-ignore
 const SUFFIXES: Readonly<Record<string, number>> = {
@@ -36,8 +36,8 @@ export function unescaped(text: string): string {
 }
 
 /** Kubernetes reads YAML 1.1, where the file mode 0400 is octal and `readOnly: yes` is a boolean. */
-export function rereadPodScalars(document: Document): void {
-  visit(document, {
+export function rereadPodScalars(root: Document | Node): void {
+  visit(root, {
     Pair(_, { key, value }) {
       if (!isScalar(key) || !isScalar(value) || value.type !== "PLAIN") return;
       const { source = "" } = value;

@@ -6,6 +6,7 @@ import { messageOf } from "../../../base/errors.ts";
 import type { NewJob } from "../../../client/index.ts";
 import { upstreamsFirst } from "../../../client/dependency-order.ts";
 import { limits } from "../../../limits.ts";
+import { rereadPodScalars } from "../../../worker/kubernetes/notation.ts";
 import { RefusedFile, type ImportedFile, type ImportedJob, type RefusedEntry } from "../imported-jobs.ts";
 import { listIn, recordIn, textIn } from "../unknown-values.ts";
 import { OtherFormats } from "../schedulers/readers.ts";
@@ -30,9 +31,9 @@ export function readDocuments(text: string, name: string, options: TranslationOp
     if (!isObject(value)) invalid.push({ ...origin, reason: "not a job: expected an object with fields like job_type and schedule" });
     else if (!others.readValue(value, origin)) own.push({ ...origin, job: value as NewJob });
   }
-  const { jobs, refused, notes } = others.brought();
+  const { jobs, refused, notes, ...rest } = others.brought();
   const ordered = upstreamsFirst([...own, ...jobs], ({ job, line }) => job.job_id ?? `line ${line}`, upstreamsOf);
-  const imported = { jobs: ordered, refused: [...invalid, ...refused], notes: [...read.notes, ...notes] };
+  const imported = { ...rest, jobs: ordered, refused: [...invalid, ...refused], notes: [...read.notes, ...notes] };
   // Reject the whole file, because any job could refer to the bad value through a YAML alias.
   if (read.problems.length > 0) throw new RefusedFile(truncateList(read.problems, limits.importErrorsShown).join(";\n"), imported);
   return imported;
@@ -61,6 +62,7 @@ function valuesIn(text: string, name: string): Values {
     .flatMap((document) =>
       itemsOf(document).flatMap((node) => {
         const { line } = counter.linePos(node.range?.[0] ?? 0);
+        if (isMap(node) && (node.get("kind") as unknown) === "CronJob") rereadPodScalars(node);
         try {
           return { line, value: plainValue(node.toJS(document, { maxAliasCount: ALIASES_MAX })) };
         } catch (error) {

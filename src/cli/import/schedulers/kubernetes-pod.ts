@@ -1,9 +1,10 @@
-// Translates the pod of a Kubernetes CronJob into a container job's payload, resources and placement.
+// Translates the pod of a Kubernetes CronJob into a container job's payload, resources and placement, for Docker or Podman.
 
 import { isObject } from "../../../base/values.ts";
 import { limits } from "../../../limits.ts";
+import { parseQuantity } from "../../../worker/kubernetes/notation.ts";
 import { listIn, definedFields, recordIn, textIn, type Fields } from "../unknown-values.ts";
-import { isSet, noteOthers, refuseEntry, tagOf, unlessEmpty, type AddNote } from "./translation.ts";
+import { isSet, isYamlTrue, noteOthers, refuseEntry, tagOf, unlessEmpty, type AddNote, type Obstacles } from "./translation.ts";
 
 type SecretReference = { readonly $secret: string };
 type Variables = ReadonlyMap<string, string | SecretReference>;
@@ -19,32 +20,26 @@ const CONTAINER_FIELDS = [
   "name", "image", "command", "args", "workingDir", "env", "resources", "volumeMounts", "imagePullPolicy",
   "terminationMessagePath", "terminationMessagePolicy",
 ];
-// oxfmt-ignore
-const SUFFIXES: Readonly<Record<string, number>> = {
-  "": 1, m: 1e-3, k: 1e3, M: 1e6, G: 1e9, T: 1e12, Ki: 2 ** 10, Mi: 2 ** 20, Gi: 2 ** 30, Ti: 2 ** 40,
-};
 
-/** Also accepts "y", "yes" and "on", which mean true in YAML 1.1, the version that Kubernetes reads. */
-export function isYamlTrue(value: unknown): boolean {
-  return value === true || (typeof value === "string" && /^(?:true|y|yes|on)$/i.test(value));
-}
+export const POD_ADVICE = "to run it on Kubernetes, start with --print-templates";
 
-export function podOf(pod: Fields, note: AddNote): Fields {
+export function podOf(pod: Fields, note: AddNote, obstacles: Obstacles): Fields {
   const [container, ...others] = listIn(pod, "containers");
   if (!isObject(container)) refuseEntry("it has no container");
-  if (others.length > 0 || isSet(pod["initContainers"])) refuseEntry("its pod has several containers, but a container job runs one");
-  if (isSet(container["envFrom"])) refuseEntry("it takes environment variables from a ConfigMap or Secret (envFrom); list them in env");
-  const image = textIn(container, "image") || refuseEntry("its container has no image");
-  note("it runs in Docker or Podman on a node, without the services, service account and Linux capabilities of a pod");
+  if (others.length > 0 || isSet(pod["initContainers"])) obstacles.add("its pod has several containers, but a container job runs one");
+  if (isSet(container["envFrom"])) obstacles.add("it takes environment variables from a ConfigMap or Secret (envFrom); list them in env");
+  const image = textIn(container, "image") ?? "";
+  if (image === "") obstacles.add("its container has no image");
+  note(`it runs in Docker or Podman on a node, without the services, service account and Linux capabilities of a pod; ${POD_ADVICE}`);
   const policy = textIn(container, "imagePullPolicy") ?? (/:latest$|^(?:.*\/)?[^/:]+$/.test(image) ? "Always" : "IfNotPresent");
   if (policy === "Always") note("Kubernetes pulls the image for every run, but Pawl pulls it only if the node doesn't have it");
   if (policy === "Never") note("Kubernetes never pulls the image, but Pawl pulls it if the node doesn't have it");
   noteOthers(pod, POD_FIELDS, note);
   noteIgnored(pod, note);
   noteOthers(container, CONTAINER_FIELDS, note);
-  const env = variablesOf(container, note);
-  const words = (name: string): string[] | undefined => unlessEmpty(listIn(container, name).map((word) => expanded(String(word), env)));
-  const tags = tagsOf(pod, note);
+  const env = variablesOf(container, note, obstacles);
+  const words = (name: string): string[] | undefined => unlessEmpty(listIn(container, name).map((word) => expanded(String(word), env, obstacles)));
+  const tags = obstacles.check(() => tagsOf(pod, note)) ?? [];
   return {
     payload: definedFields({
       image,
@@ -52,10 +47,10 @@ export function podOf(pod: Fields, note: AddNote): Fields {
       command: words("args"),
       cwd: textIn(container, "workingDir") || undefined,
       env: unlessEmpty(Object.fromEntries(env)),
-      mounts: unlessEmpty(listIn(container, "volumeMounts").map((mount) => mountOf(recordIn(mount), pod, note))),
+      mounts: unlessEmpty(listIn(container, "volumeMounts").map((mount) => obstacles.check(() => mountOf(recordIn(mount), pod, note)))),
       registry: registryOf(pod, note),
     }),
-    resources: resourcesOf(recordIn(container, "resources"), note),
+    resources: resourcesOf(recordIn(container, "resources"), note, obstacles),
     placement: tags.length === 0 ? undefined : { tags },
   };
 }
@@ -74,27 +69,29 @@ function noteIgnored(pod: Fields, note: AddNote): void {
   }
 }
 
-function variablesOf(container: Fields, note: AddNote): Variables {
+function variablesOf(container: Fields, note: AddNote, obstacles: Obstacles): Variables {
   const env = new Map<string, string | SecretReference>();
   for (const each of listIn(container, "env").filter(isObject)) {
     const name = textIn(each, "name") ?? "";
     const [source] = Object.keys(recordIn(each, "valueFrom"));
-    if (source === undefined) env.set(name, expanded(textIn(each, "value") ?? "", env));
+    if (source === undefined) env.set(name, expanded(textIn(each, "value") ?? "", env, obstacles));
     else if (source === "secretKeyRef") {
       const reference = recordIn(each, "valueFrom", source);
       const secret = `${textIn(reference, "name")}.${textIn(reference, "key")}`;
       note(`${name} comes from the Pawl secret ${secret}, in the job's namespace`);
       env.set(name, { $secret: secret });
-    } else refuseEntry(`the environment variable ${name} comes from a ${source}; write its value instead`);
+    } else obstacles.add(`the environment variable ${name} comes from a ${source}; write its value instead`);
   }
   return env;
 }
 
 /** $(NAME) stands for an environment variable, and $$ for a dollar sign. */
-function expanded(text: string, env: Variables): string {
+function expanded(text: string, env: Variables, obstacles: Obstacles): string {
   return text.replace(/\$\$|\$\(([\w.-]+)\)/g, (whole, name?: string) => {
     const value = name === undefined ? "$" : (env.get(name) ?? whole);
-    return typeof value === "string" ? value : refuseEntry(`${whole} puts a secret in a string; read the environment variable instead`);
+    if (typeof value === "string") return value;
+    obstacles.add(`${whole} puts a secret in a string; read the environment variable instead`);
+    return whole;
   });
 }
 
@@ -121,21 +118,20 @@ function registryOf(pod: Fields, note: AddNote): SecretReference | undefined {
 }
 
 /** Uses the pod's `limits` rather than its `requests`, because Pawl kills a run that uses more than it reserved. */
-function resourcesOf(resources: Fields, note: AddNote): Fields | undefined {
+function resourcesOf(resources: Fields, note: AddNote, obstacles: Obstacles): Fields | undefined {
   const limited = recordIn(resources, "limits");
-  const device = Object.keys(limited).find((name) => name.includes("/"));
-  if (device !== undefined) refuseEntry(`it needs ${device}, and a container job has no access to devices`);
+  const devices = Object.keys(limited).filter((name) => name.includes("/"));
+  if (devices.length > 0) obstacles.add(`it needs ${devices.join(", ")}, and a container job has no access to devices`);
   if (isSet(resources["requests"])) note("not imported: resources.requests; a node reserves what resources.limits allows");
   noteOthers(limited, ["cpu", "memory"], note, "resources.limits.");
-  const [cpu, bytes] = ["cpu", "memory"].map((name) => quantityOf(limited, name));
+  const [cpu, bytes] = ["cpu", "memory"].map((name) => obstacles.check(() => quantityOf(limited, name)));
   return unlessEmpty(definedFields({ cpu: cpu && Math.round(cpu * 1000) / 1000, memory_mb: bytes && Math.ceil(bytes / 2 ** 20) }));
 }
 
 function quantityOf(limited: Fields, name: string): number | undefined {
   const text = textIn(limited, name);
   if (text === undefined) return undefined;
-  const [, amount, suffix = ""] = /^([\d.]+(?:e\d+)?)([mkMGT]|[KMGT]i)?$/.exec(text) ?? [];
-  const value = Number(amount) * (SUFFIXES[suffix] ?? 1);
+  const value = parseQuantity(text);
   if (Number.isNaN(value)) refuseEntry(`resources.limits.${name}: expected a quantity like 500m or 128Mi, got ${JSON.stringify(text)}`);
   return value === 0 ? undefined : value;
 }

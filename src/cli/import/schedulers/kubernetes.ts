@@ -3,8 +3,11 @@
 import { limits } from "../../../limits.ts";
 import { definedFields, recordIn, textIn, type Fields } from "../unknown-values.ts";
 import { goSchedule, inGoZone, type GoDialect } from "./go-cron.ts";
-import { isYamlTrue, podOf } from "./kubernetes-pod.ts";
-import { NO_TIMEOUT, labelsOf, noteOthers, refuseEntry, type AddNote, type TranslationOptions } from "./translation.ts";
+import { POD_ADVICE, podOf } from "./kubernetes-pod.ts";
+import { splitPod, templateNameOf } from "./kubernetes-template.ts";
+import {
+  isYamlTrue, labelsOf, NO_TIMEOUT, noteOthers, Obstacles, refuseEntry, type AddNote, type TranslationOptions,
+} from "./translation.ts";
 
 const KUBERNETES: GoDialect = { tool: "Kubernetes", five: "minutes first", hasSeconds: false, library: 3 };
 const overlaps: ReadonlyMap<string, string> = new Map([
@@ -12,6 +15,7 @@ const overlaps: ReadonlyMap<string, string> = new Map([
   ["Forbid", "skip"],
   ["Replace", "cancel_running"],
 ]);
+const BOTH_RUN = `unless you suspend the CronJob, both it and the job will run: kubectl patch cronjob NAME -p '{"spec":{"suspend":true}}'`;
 const BACKOFF_LIMIT_DEFAULT = 6;
 /** These only control how long Kubernetes keeps finished pods. */
 const POD_HISTORY = ["successfulJobsHistoryLimit", "failedJobsHistoryLimit"];
@@ -30,32 +34,60 @@ export function isCronJob(value: Fields): boolean {
   return value["kind"] === "CronJob" && typeof value["apiVersion"] === "string";
 }
 
-export function cronJobOf(value: Fields, { serverZone }: TranslationOptions, note: AddNote): Fields {
-  const [metadata, spec, job] = [recordIn(value, "metadata"), recordIn(value, "spec"), recordIn(value, "spec", "jobTemplate", "spec")];
+/** Adds the job's pod template to `templates`, if it needs one. */
+export function cronJobOf(value: Fields, options: TranslationOptions, note: AddNote, templates: Map<string, Fields>): Fields {
+  const [metadata, spec] = [recordIn(value, "metadata"), recordIn(value, "spec")];
   const name = textIn(metadata, "name") || refuseEntry("it has no metadata.name");
-  const namespace = textIn(metadata, "namespace") || "default";
+  const kubernetesNamespace = textIn(metadata, "namespace") || "default";
+  const namespace = kubernetesNamespace === "default" ? undefined : kubernetesNamespace;
+  const jobId = namespace === undefined ? name : `${namespace}.${name}`;
+  const pawlNamespace = namespace ?? options.namespace ?? "default";
+  const target = { name: templateNameOf(kubernetesNamespace, name), kubernetesNamespace, pawlNamespace };
+  const engine = options.engineOf?.(target.name, jobId) ?? "docker";
+  const obstacles = new Obstacles();
+  const { schedule, ...policies } = policiesOf(spec, options, note, obstacles);
+  const paused = isYamlTrue(spec["suspend"]) || undefined;
+  const labels = labelsOf(recordIn(metadata, "labels"), note);
+  // Only a CronJob that was exported from a cluster has a uid.
+  if (!paused && (engine !== "docker" || "uid" in metadata)) note(BOTH_RUN);
+  const jobOf = (fields: Fields | undefined): Fields =>
+    definedFields({ job_id: jobId, job_type: "container", schedule, ...fields, ...policies, namespace, labels, paused });
+  if (engine === "docker") {
+    const asPod = new Obstacles();
+    splitPod(recordIn(spec, "jobTemplate"), target, () => undefined, asPod);
+    const advice = obstacles.count + asPod.count === 0 ? POD_ADVICE : undefined;
+    const fields = obstacles.check(() => podOf(recordIn(spec, "jobTemplate", "spec", "template", "spec"), note, obstacles));
+    obstacles.refuseIfAny(advice);
+    return jobOf(fields);
+  }
+  const { fields, template } = splitPod(recordIn(spec, "jobTemplate"), target, note, obstacles);
+  if (engine === "none") obstacles.add("no worker has its pod template: write it with --print-templates, and give it to the workers");
+  obstacles.refuseIfAny();
+  if (!textIn(metadata, "namespace")) note("it has no metadata.namespace, so its template puts the pods in the namespace default");
+  // Of two CronJobs with the same name, the second is refused.
+  if (!templates.has(target.name)) templates.set(target.name, template);
+  return jobOf(fields);
+}
+
+function policiesOf(spec: Fields, { serverZone }: TranslationOptions, note: AddNote, obstacles: Obstacles): Fields {
+  const job = recordIn(spec, "jobTemplate", "spec");
   const policy = textIn(spec, "concurrencyPolicy") || "Allow";
-  requireOnePod(job);
-  const rule = goSchedule(textIn(spec, "schedule") ?? "", KUBERNETES);
+  if (!overlaps.has(policy)) obstacles.add(`concurrencyPolicy: expected Allow, Forbid or Replace, got ${JSON.stringify(policy)}`);
+  obstacles.check(() => requireOnePod(job));
+  const zone = textIn(spec, "timeZone") || serverZone;
   const deadline = textIn(spec, "startingDeadlineSeconds");
   const timeout = textIn(job, "activeDeadlineSeconds");
   const attempts = Math.min(1 + Number(textIn(job, "backoffLimit") ?? BACKOFF_LIMIT_DEFAULT), limits.attemptsMax);
   if (timeout !== undefined && attempts > 1) note("activeDeadlineSeconds now limits each attempt, not all attempts together");
   noteOthers(spec, CRON_JOB_FIELDS, note);
   noteOthers(job, JOB_FIELDS, note);
-  return definedFields({
-    job_id: namespace === "default" ? name : `${namespace}.${name}`,
-    job_type: "container",
-    schedule: inGoZone(rule, textIn(spec, "timeZone") || serverZone, KUBERNETES.tool, note),
-    ...podOf(recordIn(job, "template", "spec"), note),
-    overlap: overlaps.get(policy) ?? refuseEntry(`concurrencyPolicy: expected Allow, Forbid or Replace, got ${JSON.stringify(policy)}`),
+  return {
+    schedule: obstacles.check(() => inGoZone(goSchedule(textIn(spec, "schedule") ?? "", KUBERNETES), zone, KUBERNETES.tool, note)),
+    overlap: overlaps.get(policy),
     retry: { max_attempts: attempts, initial_delay: "PT10S", max_delay: "PT6M" },
     timeout: timeout === undefined ? NO_TIMEOUT : `PT${timeout}S`,
     misfire: deadline === undefined ? undefined : { policy: "skip", within: `PT${deadline}S` },
-    namespace: namespace === "default" ? undefined : namespace,
-    labels: labelsOf(recordIn(metadata, "labels"), note),
-    paused: isYamlTrue(spec["suspend"]) ? true : undefined,
-  });
+  };
 }
 
 /** Rejects a job unless it runs exactly one pod. The pod count is `completions` if set, or else `parallelism`. */

@@ -15,6 +15,7 @@ import { Translations, type TranslationOptions } from "./translation.ts";
 
 export class OtherFormats {
   private readonly translations = new Translations();
+  private readonly templates = new Map<string, Fields>();
   private readonly text: string;
   private readonly folder: string | undefined;
   private readonly options: TranslationOptions;
@@ -37,7 +38,7 @@ export class OtherFormats {
   readValue(value: Fields, origin: SourceLine): boolean {
     const { translations, options, text, folder } = this;
     if ("job_type" in value) return false;
-    if (isCronJob(value)) translations.add(origin, (note) => cronJobOf(value, options, note));
+    if (isCronJob(value)) translations.add(origin, (note) => cronJobOf(value, options, note, this.templates));
     else if (isDkron(value)) translations.add(origin, (note) => dkronJobOf(value, options, note));
     else if (isEventBridge(value)) translations.add(origin, () => refuseEventBridge(value));
     else if (!readCompose({ value, text, folder }, options, translations)) {
@@ -49,6 +50,6 @@ export class OtherFormats {
   }
 
   brought(): ImportedFile {
-    return this.translations.brought();
+    return { ...this.translations.brought(), ...(this.templates.size > 0 && { templates: Object.fromEntries(this.templates) }) };
   }
 }

@@ -13,6 +13,9 @@ import { type Fields } from "../unknown-values.ts";
 /** If a note applies to all jobs and there are more than this many, it says "every job" instead of listing line numbers. */
 const LINES_LISTED_MAX = 10;
 
+/** Where a CronJob will run. "none" means that the cluster runs containers only on Kubernetes, and lacks this template. */
+export type EngineOf = (template: string, jobId: string) => "docker" | "kubernetes" | "none";
+
 export type TranslationOptions = {
   /** The time zone of the old scheduler's server, if the user named it. */
   readonly serverZone: string | undefined;
@@ -22,6 +25,10 @@ export type TranslationOptions = {
   readonly isOneNode?: boolean | undefined;
   /** The user to run a Dkron command as, if the job doesn't name a user. */
   readonly runAs?: string | undefined;
+  /** Defaults to Docker. */
+  readonly engineOf?: EngineOf | undefined;
+  /** The Pawl namespace for jobs that name none. */
+  readonly namespace?: string | undefined;
   readonly nowMs: number;
 };
 
@@ -33,6 +40,35 @@ const LABEL_KEY = new RegExp(`^[A-Za-z0-9._/-]{1,${limits.labelKeyMaxChars}}$`);
 
 export function refuseEntry(reason: string): never {
   throw new PawlError("unprocessable", reason);
+}
+
+/** Collects the reasons to refuse an entry, so that the user sees them all at once. */
+export class Obstacles {
+  private readonly reasons = new Set<string>();
+
+  add(reason: string): void {
+    this.reasons.add(reason);
+  }
+
+  /** Returns undefined if `translate` refuses the entry. */
+  check<T>(translate: () => T): T | undefined {
+    try {
+      return translate();
+    } catch (error) {
+      if (!(error instanceof PawlError)) throw error;
+      this.add(error.message);
+      return undefined;
+    }
+  }
+
+  get count(): number {
+    return this.reasons.size;
+  }
+
+  refuseIfAny(advice?: string): void {
+    const numbered = [...this.reasons].map((reason, at) => (this.count === 1 ? reason : `(${at + 1}) ${reason}`));
+    if (this.count > 0) refuseEntry(numbered.join("; ") + (advice === undefined ? "" : `. Or, ${advice}`));
+  }
 }
 
 export class Translations {
@@ -80,6 +116,11 @@ export class Translations {
 export function isSet(value: unknown): boolean {
   if (Array.isArray(value)) return value.length > 0;
   return isObject(value) ? Object.keys(value).length > 0 : Boolean(value);
+}
+
+/** Also accepts "y", "yes" and "on", which mean true in YAML 1.1, the version that Kubernetes reads. */
+export function isYamlTrue(value: unknown): boolean {
+  return value === true || (typeof value === "string" && /^(?:true|y|yes|on)$/i.test(value));
 }
 
 /** Adds a note listing unknown fields that are set. Their values aren't shown, because they may be passwords. */

@@ -1,0 +1,41 @@
+// Decides which imported CronJobs run as pods, and prints the templates that they need.
+
+import { stringify } from "yaml";
+import { PawlError } from "../../base/errors.ts";
+import { ignoreErrors } from "../../base/fallbacks.ts";
+import type { Client } from "../../client/index.ts";
+import { isTemplateTag, templateTag } from "../../definition/pod-templates.ts";
+import type { Context, GlobalOptions } from "../context.ts";
+import { exitCodes } from "../exitcodes.ts";
+import { plain, shownOn } from "../output.ts";
+import { tagsOf } from "./placement.ts";
+import { ImportTally } from "./report.ts";
+import type { EngineOf } from "./schedulers/translation.ts";
+import type { Source } from "./source.ts";
+
+const HEADER = `# Pod templates for \`pawl worker --kubernetes\`. Review them first: anyone who may add container jobs in a template's
+# namespaces can use its service account, volumes and Secrets.
+`;
+
+/** Returns undefined if the cluster has nothing to do with Kubernetes. */
+export async function enginesIn(client: Client, jobIds: readonly string[]): Promise<EngineOf | undefined> {
+  // A user who may only submit jobs can still import.
+  const nodes = (await client.nodes.list().catch(ignoreErrors("forbidden"))) ?? [];
+  const jobs = await client.jobs.find(jobIds.filter((id) => /^[\w.:-]{1,128}$/.test(id))).catch(ignoreErrors("forbidden"));
+  // The jobs count too, or importing again while the workers are away would move them to Docker.
+  const known = new Set([...nodes.flatMap(({ tags }) => tags), ...[...(jobs?.values() ?? [])].flatMap(tagsOf)].filter(isTemplateTag));
+  if (known.size === 0) return undefined;
+  const hasDocker = nodes.some(({ types, tags }) => types?.includes("container") && !tags.some(isTemplateTag));
+  return (template) => (known.has(templateTag(template)) ? "kubernetes" : hasDocker ? "docker" : "none");
+}
+
+export function printTemplates(source: Source, { json }: GlobalOptions, { io, out, exit }: Context): void {
+  const { templates = {}, notes = [] } = "brought" in source ? source.brought : {};
+  const tally = new ImportTally(source, 0);
+  for (const line of [...notes.map((note) => `note: ${note}`), ...tally.refusals()]) io.stderr.write(`${plain(line)}\n`);
+  if (tally.refused > 0) exit(exitCodes.refused);
+  if (Object.keys(templates).length === 0) throw new PawlError("unprocessable", "found no CronJob that can run from a pod template");
+  if (json) return out.json({ templates });
+  // Helm reads YAML 1.1, where strings like "no" need quotes.
+  io.stdout.write(shownOn(io.stdout, HEADER + stringify({ templates }, { compat: "yaml-1.1", lineWidth: 0 })));
+}
