@@ -245,3 +245,19 @@ test("the error for a finished job says when it ended and how to rerun it", asyn
   }
   assert.match((await ask(api, "POST", "/api/v1/jobs/nobody/trigger")).json().detail, /^there is no job nobody/);
 });
+
+test("a job requires the tag of its pod template, through every kind of update", async () => {
+  const own = await face();
+  own.backend.jobTypes = () => ["container", "noop"];
+  const pod = { ...job, job_type: "container", payload: { image: "i", template: "a" }, placement: { tags: ["eu"], mode: "any" } };
+  const cases: readonly (readonly [change: object, tags: readonly string[]])[] = [
+    [{ priority: "low" }, ["eu", "template:a"]],
+    [{ payload: { image: "i", template: "b" } }, ["eu", "template:b"]],
+    [{ job_type: "container", payload: { image: "i" } }, ["eu"]],
+    [{ job_type: "noop", payload: null }, ["eu"]],
+    [{ placement: null }, ["template:a"]],
+    [{ placement: { tags: ["us", "template:b"], mode: "any" } }, ["template:a", "us"]],
+  ];
+  for (const [body, tags] of cases) assert.deepEqual((await (await setUp(pod, own)).change(body))["placement"], { tags, mode: "all" });
+  assert.equal((await (await setUp(pod, own)).change({ placement }))["status"], 422);
+});
