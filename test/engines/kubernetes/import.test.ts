@@ -92,14 +92,14 @@ async function outputOf(client: Client, jobId: string): Promise<string> {
     return ["succeeded", "failed"].includes(execution.status) && execution;
   });
   if (ended.status === "failed") return JSON.stringify(ended);
-  return (await client.executions.logs(id)).map(({ stdout }) => stdout).join("").trim();
+  return (await client.executions.logs(id)).map(({ text }) => text).join("").trim();
 }
 
 async function checkLimits(client: Client): Promise<void> {
   const add = async (id: string, source: string, script: string, own = namespace): Promise<string> => {
     const payload = { image, template: "host", command: ["sh", "-c", script], env: { A: "$(PAWL_ATTEMPT)" }, mounts: [{ source, target: "/m" }] };
     const schedule = { cron: "0 0 29 2 *" };
-    await client.jobs.create({ job_id: id, job_type: "container", namespace: own, schedule, retry: { max_attempts: 1 }, payload });
+    await client.jobs.submit({ job_id: id, job_type: "container", namespace: own, schedule, retry: { max_attempts: 1 }, payload });
     return id;
   };
   const script = `ln -s ${hostPath} /m/up; test -e /var/run/secrets || echo "no token, $A"`;
