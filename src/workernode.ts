@@ -17,6 +17,7 @@ import { processArguments, startThread } from "./base/packed.ts";
 import { version } from "./base/version.ts";
 import { accountOf } from "./config/account.ts";
 import { isWorldReadable } from "./config/exposure.ts";
+import { isTemplateTag } from "./definition/pod-templates.ts";
 import type { StepWrite } from "./definition/steps.ts";
 import type { SavedProgress } from "./jobs/about.ts";
 import type { EndedTokens, PodWrite } from "./jobs/pods.ts";
@@ -204,7 +205,8 @@ function checkOptions(options: WorkerOptions, name: string): void {
   if (!/^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/.test(name)) refuse("name", "1 to 63 letters, digits or . _ -, starting with a letter or digit");
   const other = namespaces.find((each) => !/^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/.test(each));
   if (other !== undefined) refuse("namespaces", `1 to 63 lowercase letters, digits or inner hyphens, got ${JSON.stringify(other)}`);
-  if (tags.length > limits.workerTagsMax || tags.some((tag) => Array.from(tag).length > 64)) {
+  const tagsMax = limits.workerTagsMax + Math.min(tags.filter(isTemplateTag).length, limits.podTemplatesMax);
+  if (tags.length > tagsMax || tags.some((tag) => Array.from(tag).length > 64)) {
     refuse("tags", `at most ${limits.workerTagsMax} tags of up to 64 characters`);
   }
   if (!Number.isInteger(slots) || slots < 1 || slots > limits.slotsMax) refuse("slots", `an integer from 1 to ${limits.slotsMax}`);

@@ -5,6 +5,7 @@ import type {
   AlertState, Attempt, AwaitedRun, Calendar, Cluster, DeadLetter, DeadLetterErrors, Execution, Halt, Holiday, ListedCalendar, ListedJob,
   Node, Operation, Queue, RateLimit, Schedule, Secret, Skip,
 } from "../client/index.ts";
+import { isTemplateTag } from "../definition/pod-templates.ts";
 import { durationText, roughDuration } from "./durations.ts";
 import { plain, statusText } from "./output.ts";
 import type { Display, Paint } from "./output.ts";
@@ -68,12 +69,18 @@ function dueTimesText(count = 0): string {
   return count === 0 ? "" : `(${count} ${count === 1 ? "run" : "runs"})`;
 }
 
+/** A Kubernetes worker can have hundreds of templates. */
+function tagsText(tags: readonly string[]): string {
+  const count = tags.filter(isTemplateTag).length;
+  return (count > 3 ? [...tags.filter((tag) => !isTemplateTag(tag)), `${count} templates (see --json)`] : tags).join(", ");
+}
+
 export function nodeTable(nodes: readonly Node[], paint: Paint): TableView {
   const tells = nodes.some(({ offered }) => offered);
   const tellsKind = nodes.some(({ kind }) => kind);
   const rows = nodes.map(({ node_id, state, slots, running, tags, draining, offered, reserved, kind, types, version }) => [
     plain(node_id), statusText(paint, draining && state === "up" ? "draining" : state),
-    plain(running), plain(slots), plain(tags.join(", ")),
+    plain(running), plain(slots), plain(tagsText(tags)),
     ...(tells ? (["cpu", "memory_mb"] as const).map((each) => (offered ? `${reserved?.[each] ?? 0} of ${offered[each]}` : "")) : []),
     ...(tellsKind ? [kind, version, types?.join(", ")].map((each) => plain(each ?? "")) : []),
   ]);

@@ -24,7 +24,7 @@ const hello = Type.Object(
     newest: number,
     slots: Type.Integer({ minimum: 1, maximum: limits.slotsMax }),
     lostAfterMs: Type.Integer({ minimum: limits.workerLostMinMs, maximum: limits.workerLostMaxMs }),
-    tags: texts(limits.workerTagsMax),
+    tags: texts(limits.workerTagsMax + limits.podTemplatesMax),
     offer: Type.Object(
       {
         types: texts(limits.workerTypesMax),

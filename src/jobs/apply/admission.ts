@@ -1,6 +1,7 @@
 // Decides whether an execution may start. The state machine enforces the limits. The planner also checks them, but only to avoid proposing
 // runs that would be refused. State version 1 checks only slots, tags and its own overlap policies.
 
+import { DEFAULT_TEMPLATE, isTemplateTag, templateTag } from "../../definition/pod-templates.ts";
 import { ownMax, type ClassSpec } from "../../definition/spec.ts";
 import { stepsObstacle, uncountedAttempts } from "../steps.ts";
 import type { ShardClass } from "../tables/classes.ts";
@@ -103,14 +104,20 @@ function wouldOverlap(state: State, job: number, slot: number): boolean {
 
 /** Whether a node may run the job and has a free slot and enough resources. `pinned` is the execution's own spec (H12). */
 export function hasRoom(node: NodeRow, spec: ClassSpec, pinned = spec): boolean {
-  if (hasWithdrawn(node, pinned)) return false;
+  if (hasWithdrawn(node, pinned) || lacksDefaultTemplate(node, spec)) return false;
   return node.running < node.slots && placeable(node, spec.placement) && acceptsJob(node, pinned) && hasResources(node, pinned);
 }
 
 /** Whether a node is eligible for a class of jobs, regardless of its load. */
 export function mayRun(node: NodeRow, spec: ClassSpec): boolean {
-  if (hasWithdrawn(node, spec)) return false;
+  if (hasWithdrawn(node, spec) || lacksDefaultTemplate(node, spec)) return false;
   return placeable(node, spec.placement) && acceptsJob(node, spec);
+}
+
+/** Whether a Kubernetes worker could only fail this job. The copy of an every-node job has lost its template's tag, so it is exempt. */
+export function lacksDefaultTemplate({ worker, tags }: NodeRow, { jobType, placement, everyNode }: ClassSpec): boolean {
+  if (worker?.offer.pool === undefined || jobType !== "container" || everyNode === true) return false;
+  return !placement.tags.some(isTemplateTag) && tags.some(isTemplateTag) && !tags.includes(templateTag(DEFAULT_TEMPLATE));
 }
 
 /** Like a drain, this only keeps runs from starting. The node keeps its copies of every-node jobs. */

@@ -2,18 +2,8 @@
 
 import { formatInstant } from "../../base/time.ts";
 import {
-  acceptsJob,
-  awaitsReplaced,
-  hasRoom,
-  hasWithdrawn,
-  isFull,
-  mayRun,
-  placeable,
-  runsMost,
-  sharedObstacle,
-  sleepersAhead,
-  type Obstacle,
-  type RunNeeds,
+  acceptsJob, awaitsReplaced, hasRoom, hasWithdrawn, isFull, lacksDefaultTemplate, mayRun, placeable, runsMost, sharedObstacle,
+  sleepersAhead, type Obstacle, type RunNeeds,
 } from "../apply/admission.ts";
 import { isNodeTag, nodeInTag } from "../../definition/copies.ts";
 import { ownMax, type ClassSpec, type PlacementSpec, type ResourcesSpec } from "../../definition/spec.ts";
@@ -163,12 +153,14 @@ function explainNoNode(state: State, { needsSteps, ...spec }: RunNeeds): string 
   if (unfit !== undefined) return unfit;
   if (up.length === 0) return `no available node runs ${jobType} jobs for this namespace`;
   if (tagged.length === 0) return `no node has ${tagText(placement)}`;
-  const able = tagged.filter((node) => offers(node, resources));
+  const fitting = tagged.filter((node) => !lacksDefaultTemplate(node, spec));
+  if (fitting.length === 0) return "it names no pod template, and no Kubernetes worker has one named default";
+  const able = fitting.filter((node) => offers(node, resources));
   const cutOff = able.filter((node) => hasWithdrawn(node, spec)).map(({ id }) => id);
   if (cutOff.length > 0) return `${cutOff.slice(0, NODES_NAMED).join(", ")} could run it, but can't reach the engine for ${jobType} jobs`;
   const drained = `${able.map(({ id }) => id).join(", ")} could run it, but ${able.length === 1 ? "is" : "are"} drained`;
   if (able.length > 0) return `${drained}: \`pawl node resume\` undoes that`;
-  const max = (of: (offer: ResourcesSpec) => number): number => Math.max(0, ...tagged.map(({ offer }) => (offer ? of(offer) : 0)));
+  const max = (of: (offer: ResourcesSpec) => number): number => Math.max(0, ...fitting.map(({ offer }) => (offer ? of(offer) : 0)));
   const largest = needText({ cpuMilli: max(({ cpuMilli }) => cpuMilli), memoryMib: max(({ memoryMib }) => memoryMib) });
   return `no node has ${needText(resources)}; the most any node has is ${largest}`;
 }

@@ -72,7 +72,9 @@ const MANIFESTS = [
 ];
 
 const HOST_TEMPLATE = `
-  host: {namespaces: [${namespace}], images: [${image}], host_paths: [${hostPath}/allowed], pod: {metadata: {namespace: ${namespace}}}}`;
+  host: &host {namespaces: [${namespace}], images: [${image}], host_paths: [${hostPath}/allowed], pod: {metadata: {namespace: ${namespace}}}}`;
+/** More templates than an ordinary worker can have tags. */
+const COPIES = Array.from({ length: 400 }, (_, at) => `\n  copy-${at}: *host`).join("");
 
 function kubectl(line: string, input = ""): Promise<string> {
   return run("kubectl", ["-n", namespace, ...line.split(" ")], input === "" ? {} : { input });
@@ -106,6 +108,8 @@ async function checkLimits(client: Client): Promise<void> {
   assert.equal(await outputOf(client, await add("link", `${hostPath}/allowed`, script)), "no token, $(PAWL_ATTEMPT)");
   assert.match(await outputOf(client, await add("dots", `${hostPath}/allowed/..`, "true")), /allows only/);
   assert.match(await outputOf(client, await add("stranger", `${hostPath}/allowed`, "true", "other")), /doesn't allow jobs in the namespace/);
+  await client.jobs.submit({ job_id: "plain", job_type: "container", payload: { image } });
+  await until("it waits", WAIT_MS, async () => /names no pod template/.test(JSON.stringify(await client.jobs.why("plain"))));
   const { execution_id: id } = await client.jobs.trigger(await add("follow", `${hostPath}/allowed/up`, "true"));
   await until("the kubelet refuses the symlink", WAIT_MS, async () => /subPath/.test(JSON.stringify(await client.jobs.why("follow"))));
   await client.executions.cancel(id ?? "");
@@ -125,7 +129,7 @@ test("an imported CronJob sees what its own pod sees, and other jobs stay within
   await kubectl("apply -f -", MANIFESTS.join("\n---\n"));
   const exported = await kubectl("get cronjobs -o yaml");
   const file = join(folder, "templates.yaml");
-  writeFileSync(file, (await pawl(["job", "import", "-", "--print-templates"], exported)) + HOST_TEMPLATE);
+  writeFileSync(file, (await pawl(["job", "import", "-", "--print-templates"], exported)) + HOST_TEMPLATE + COPIES);
   await node.ready();
   const flags = ["--kubeconfig", kubeconfig.value, "--kubernetes-templates", file, "--kubernetes-pool", namespace];
   const worker = new Pawl(["worker", "--join", node.api, "--kubernetes", "--slots", "4", ...flags], env);
