@@ -176,7 +176,8 @@ test("variables, inputs, upstream results and the registry login are only in the
   const payload = { image: "ghcr.io/acme/a", env: { KEY: { $secret: "k" } }, registry: { $secret: "k" } };
   const { pod, secret } = plan(payload, { inputs: { DAY: "hunter2" }, upstream });
   const stored = (key = ""): string => Buffer.from(secret?.data[key] ?? "", "base64").toString();
-  const valueOf = (wanted: string): string => stored(pod.spec.containers[0].env.find(({ name }) => name === wanted)?.valueFrom?.secretKeyRef.key);
+  const valueOf = (wanted: string): string =>
+    stored(pod.spec.containers[0].env.find(({ name }) => name === wanted)?.valueFrom?.secretKeyRef.key);
   assert.doesNotMatch(JSON.stringify(pod), /hunter2/);
   assert.deepEqual([valueOf("KEY"), valueOf("DAY")], ["me:hunter2", "hunter2"]);
   assert.match(stored("upstream"), /"result":"hunter2"/);
@@ -202,7 +203,11 @@ test("every problem of a file is reported at once", () => {
   ] as const;
   const file = changes.reduce<string>((whole, [from, to]) => whole.replace(from, to), FILE);
   for (const [, , problem] of changes) {
-    assert.throws(() => parseTemplates(file, "f", "pawl"), ({ message }: Error) => message.includes(problem), problem);
+    assert.throws(
+      () => parseTemplates(file, "f", "pawl"),
+      ({ message }: Error) => message.includes(problem),
+      problem,
+    );
   }
 });
 

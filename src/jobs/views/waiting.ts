@@ -2,8 +2,19 @@
 
 import { formatInstant } from "../../base/time.ts";
 import {
-  acceptsJob, awaitsReplaced, hasRoom, hasWithdrawn, isFull, lacksDefaultTemplate, mayRun, placeable, runsMost, sharedObstacle,
-  sleepersAhead, type Obstacle, type RunNeeds,
+  acceptsJob,
+  awaitsReplaced,
+  hasRoom,
+  hasWithdrawn,
+  isFull,
+  lacksDefaultTemplate,
+  mayRun,
+  placeable,
+  runsMost,
+  sharedObstacle,
+  sleepersAhead,
+  type Obstacle,
+  type RunNeeds,
 } from "../apply/admission.ts";
 import { isNodeTag, nodeInTag } from "../../definition/copies.ts";
 import { ownMax, type ClassSpec, type PlacementSpec, type ResourcesSpec } from "../../definition/spec.ts";

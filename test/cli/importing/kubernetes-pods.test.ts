@@ -21,7 +21,10 @@ function printed(input: string, ...flags: string[]): Promise<Ran> {
 
 test("the job gets the image and command, and the template gets the rest", () => {
   const pod = { serviceAccountName: "a", volumes: [{ name: "v", hostPath: { path: "/v" } }], initContainers: [{ name: "i", image: "i" }] };
-  const container = { env: [{ name: "A", valueFrom: { configMapKeyRef: { name: "c", key: "k" } } }], resources: { limits: { "a.b/gpu": 1 } } };
+  const container = {
+    env: [{ name: "A", valueFrom: { configMapKeyRef: { name: "c", key: "k" } } }],
+    resources: { limits: { "a.b/gpu": 1 } },
+  };
   const command = { command: ["sh", "-c"], args: ["echo $$(A) $(echo $$)"] };
   const { jobs, templates, notes } = asPods(cronJob({}, {}, { ...pod, restartPolicy: "OnFailure" }, { ...container, ...command }));
   const payload = { image: "busybox:1.28", entrypoint: ["sh", "-c"], command: ["echo $(A) $(echo $$)"], template: "default.report" };
@@ -45,7 +48,10 @@ test("all obstacles are named at once, for pods and for Docker", () => {
   const pod = { containers: [{ name: "a", image: "a", env, envFrom: [{}] }, { name: "b" }], schedulingGates: [{ name: "g" }] };
   const file = cronJob({ schedule: "* *" }, { completions: 2, completionMode: "Indexed", podFailurePolicy: { rules: [] } }, pod);
   const { refused, templates } = asPods(file);
-  assert.match(refused[0]?.reason ?? "", /2 pods.*5 fields.*several containers.*podFailurePolicy.*Indexed.*job-name.*\(7\).*schedulingGates/);
+  assert.match(
+    refused[0]?.reason ?? "",
+    /2 pods.*5 fields.*several containers.*podFailurePolicy.*Indexed.*job-name.*\(7\).*schedulingGates/,
+  );
   assert.equal(templates, undefined);
   assert.match(onlyReason(file), /2 pods.*5 fields.*several containers.*envFrom.*\(5\).*fieldRef; write its value instead$/);
   assert.match(onlyReason(cronJob({}, {}, {}, { envFrom: [{}] })), /--print-templates$/);

@@ -94,12 +94,21 @@ async function outputOf(client: Client, jobId: string): Promise<string> {
     return ["succeeded", "failed"].includes(execution.status) && execution;
   });
   if (ended.status === "failed") return JSON.stringify(ended);
-  return (await client.executions.logs(id)).map(({ text }) => text).join("").trim();
+  return (await client.executions.logs(id))
+    .map(({ text }) => text)
+    .join("")
+    .trim();
 }
 
 async function checkLimits(client: Client): Promise<void> {
   const add = async (id: string, source: string, script: string, own = namespace): Promise<string> => {
-    const payload = { image, template: "host", command: ["sh", "-c", script], env: { A: "$(PAWL_ATTEMPT)" }, mounts: [{ source, target: "/m" }] };
+    const payload = {
+      image,
+      template: "host",
+      command: ["sh", "-c", script],
+      env: { A: "$(PAWL_ATTEMPT)" },
+      mounts: [{ source, target: "/m" }],
+    };
     const schedule = { cron: "0 0 29 2 *" };
     await client.jobs.submit({ job_id: id, job_type: "container", namespace: own, schedule, retry: { max_attempts: 1 }, payload });
     return id;
@@ -107,7 +116,10 @@ async function checkLimits(client: Client): Promise<void> {
   const script = `ln -s ${hostPath} /m/up; test -e /var/run/secrets || echo "no token, $A"`;
   assert.equal(await outputOf(client, await add("link", `${hostPath}/allowed`, script)), "no token, $(PAWL_ATTEMPT)");
   assert.match(await outputOf(client, await add("dots", `${hostPath}/allowed/..`, "true")), /allows only/);
-  assert.match(await outputOf(client, await add("stranger", `${hostPath}/allowed`, "true", "other")), /doesn't allow jobs in the namespace/);
+  assert.match(
+    await outputOf(client, await add("stranger", `${hostPath}/allowed`, "true", "other")),
+    /doesn't allow jobs in the namespace/,
+  );
   await client.jobs.submit({ job_id: "plain", job_type: "container", payload: { image } });
   await until("it waits", WAIT_MS, async () => /names no pod template/.test(JSON.stringify(await client.jobs.why("plain"))));
   const { execution_id: id } = await client.jobs.trigger(await add("follow", `${hostPath}/allowed/up`, "true"));
@@ -122,9 +134,14 @@ test("an imported CronJob sees what its own pod sees, and other jobs stay within
     await stopWorker();
     await kubectl(`delete namespace ${namespace} --wait=false`);
   });
-  const { nodes: [node = assert.fail()], folder, client } = await layOut(t, ["a"]);
+  const {
+    nodes: [node = assert.fail()],
+    folder,
+    client,
+  } = await layOut(t, ["a"]);
   const env = { PAWL_SERVER: node.api, PAWL_TOKEN: TOKEN };
-  const pawl = (args: readonly string[], input = ""): Promise<string> => run(program[0] ?? "", [...program.slice(1), ...args], { env, input });
+  const pawl = (args: readonly string[], input = ""): Promise<string> =>
+    run(program[0] ?? "", [...program.slice(1), ...args], { env, input });
   node.start();
   await kubectl("apply -f -", MANIFESTS.join("\n---\n"));
   const exported = await kubectl("get cronjobs -o yaml");

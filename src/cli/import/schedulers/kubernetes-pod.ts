@@ -38,7 +38,8 @@ export function podOf(pod: Fields, note: AddNote, obstacles: Obstacles): Fields 
   noteIgnored(pod, note);
   noteOthers(container, CONTAINER_FIELDS, note);
   const env = variablesOf(container, note, obstacles);
-  const words = (name: string): string[] | undefined => unlessEmpty(listIn(container, name).map((word) => expanded(String(word), env, obstacles)));
+  const words = (name: string): string[] | undefined =>
+    unlessEmpty(listIn(container, name).map((word) => expanded(String(word), env, obstacles)));
   const tags = obstacles.check(() => tagsOf(pod, note)) ?? [];
   return {
     payload: definedFields({

@@ -90,7 +90,10 @@ function splitContainer(container: Fields, note: AddNote): { readonly program: F
     note(`its command stays in the template, so that Kubernetes can expand $(${used})`);
     return { program: {}, rest: container };
   }
-  return { program: { entrypoint: unlessEmpty(words("command").map(unescaped)), command: unlessEmpty(words("args").map(unescaped)) }, rest };
+  return {
+    program: { entrypoint: unlessEmpty(words("command").map(unescaped)), command: unlessEmpty(words("args").map(unescaped)) },
+    rest,
+  };
 }
 
 function onlyNode(name: unknown): Fields {

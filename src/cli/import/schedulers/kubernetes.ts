@@ -6,7 +6,14 @@ import { goSchedule, inGoZone, type GoDialect } from "./go-cron.ts";
 import { POD_ADVICE, podOf } from "./kubernetes-pod.ts";
 import { splitPod, templateNameOf } from "./kubernetes-template.ts";
 import {
-  isYamlTrue, labelsOf, NO_TIMEOUT, noteOthers, Obstacles, refuseEntry, type AddNote, type TranslationOptions,
+  isYamlTrue,
+  labelsOf,
+  NO_TIMEOUT,
+  noteOthers,
+  Obstacles,
+  refuseEntry,
+  type AddNote,
+  type TranslationOptions,
 } from "./translation.ts";
 
 const KUBERNETES: GoDialect = { tool: "Kubernetes", five: "minutes first", hasSeconds: false, library: 3 };
