@@ -169,6 +169,7 @@ async function startHeld(config: Config, options: NodeOptions, hold: Hold): Prom
     return { apiAddress, ...local, failed: link.failed, isAnswering: () => link.isAnswering, isLogStuck: () => logOutput.isStuck, ...ends };
   } catch (error) {
     for (const watch of watches) watch.stop();
+    await runner.close();
     await api?.close();
     await link.terminate();
     throw error;
@@ -190,7 +191,7 @@ function executorsOf(config: Config, { system, handlers }: NodeOptions, logger: 
     httpCa: config.http.caFile === undefined ? undefined : readAuthorities(config.http.caFile),
     shellEnabled: config.shell.enabled,
     shellAccount: config.shell.account,
-    container: config.container,
+    container: config.container && { ...config.container, needsGuardian: true },
     email: config.email,
     inbox: config.inbox,
     dataDir: config.node.dataDir,

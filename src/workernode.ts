@@ -3,19 +3,18 @@
 // (W1) When stopped gracefully, the worker refuses new work and gives running attempts the grace period to finish. It hands unfinished
 //      attempts back to the cluster, and then waits until all results are acknowledged.
 
-import { spawn } from "node:child_process";
-import { mkdtempSync } from "node:fs";
-import { availableParallelism, hostname, tmpdir, totalmem } from "node:os";
-import { Socket } from "node:net";
-import { join, resolve as absolute } from "node:path";
+import { availableParallelism, hostname, totalmem } from "node:os";
+import { resolve as absolute } from "node:path";
 import type { Worker } from "node:worker_threads";
 import { pino, type Logger } from "pino";
 import { isLoopback } from "./base/address.ts";
 import { withholdDescriptors, type Account } from "./base/children.ts";
 import { PawlError } from "./base/errors.ts";
-import { processArguments, startThread } from "./base/packed.ts";
+import { startThread } from "./base/packed.ts";
+import { makeTemporaryFolder } from "./base/temporary.ts";
 import { version } from "./base/version.ts";
 import { accountOf } from "./config/account.ts";
+import { isCapability } from "./config/capabilities.ts";
 import { isWorldReadable } from "./config/exposure.ts";
 import { isTemplateTag } from "./definition/pod-templates.ts";
 import type { StepWrite } from "./definition/steps.ts";
@@ -34,6 +33,7 @@ import { isWritten } from "./worker/pod-link.ts";
 import { OutputUploader } from "./worker/remote/output-upload.ts";
 import type { FromThread, ThreadOptions, ToThread } from "./worker/remote/port.ts";
 import { handingBack } from "./worker/remote/hand-back.ts";
+import { startGuardian } from "./worker/remote/start-guardian.ts";
 import { Runner } from "./worker/runner.ts";
 import { runtimeFolder } from "./worker/shell/pipes.ts";
 import { allRefused, type RefusedSteps } from "./worker/step-batches.ts";
@@ -58,8 +58,15 @@ export type WorkerOptions = {
   readonly shell?: boolean | undefined;
   /** The user to run commands as, instead of this process's user. Setting it enables shell jobs unless `shell` is false. */
   readonly shellUser?: string | undefined;
-  /** Whether to run container jobs. Pass an object to set the Docker or Podman socket, or the folders that jobs may mount. */
-  readonly container?: boolean | { readonly socket?: string | undefined; readonly mounts?: readonly string[] | undefined } | undefined;
+  /** Whether to run container jobs. Pass an object to set the engine's socket, the folders that jobs may mount, or capabilities. */
+  readonly container?:
+    | boolean
+    | {
+        readonly socket?: string | undefined;
+        readonly mounts?: readonly string[] | undefined;
+        readonly capabilities?: readonly string[] | undefined;
+      }
+    | undefined;
   /** Whether to run HTTP jobs. Defaults to true. */
   readonly http?: boolean | undefined;
   /** Private networks that HTTP jobs may reach. A job that targets any other private address is handed back to the cluster. */
@@ -137,7 +144,8 @@ export async function startWorker(
   if (shellAccount !== undefined && options.tokenFile !== undefined && isWorldReadable(absolute(options.tokenFile))) {
     logger.warn({}, `${options.tokenFile} is readable by every user of this machine, including ${shellAccount.name}: chmod 600 it`);
   }
-  const folder = shellEnabled || container !== undefined ? guardedFolder(container?.socket) : undefined;
+  const folder = shellEnabled || container !== undefined ? makeTemporaryFolder("pawl-worker-", runtimeFolder()) : undefined;
+  if (folder !== undefined) startGuardian({ folder, socket: container?.socket }, logger);
   const executors = await buildExecutors({
     system: realSystem,
     logger,
@@ -210,27 +218,16 @@ function checkOptions(options: WorkerOptions, name: string): void {
     refuse("tags", `at most ${limits.workerTagsMax} tags of up to 64 characters`);
   }
   if (!Number.isInteger(slots) || slots < 1 || slots > limits.slotsMax) refuse("slots", `an integer from 1 to ${limits.slotsMax}`);
+  const unknown = containerOf(options)?.capabilities?.find((each) => !isCapability(each));
+  if (unknown !== undefined) refuse("container-capabilities", `Linux capabilities, like CHOWN, got ${JSON.stringify(unknown)}`);
   if (graceMs < 0 || graceMs > limits.workerGraceMaxMs) refuse("grace", "at most 1h");
   if (lostAfterMs < limits.workerLostMinMs || lostAfterMs > limits.workerLostMaxMs) refuse("lost-after", "15s to 1h");
 }
 
 function containerOf({ container = false }: WorkerOptions): (ContainerSettings & { readonly socket: string }) | undefined {
   if (container === false) return undefined;
-  const { socket = usualSocket(), mounts = [] } = container === true ? {} : container;
-  return { socket, mounts };
-}
-
-/** Creates the folder that tracks running commands and containers. Also starts a process that kills them if this worker dies. */
-function guardedFolder(socket = ""): string {
-  const folder = mkdtempSync(join(runtimeFolder() ?? tmpdir(), "pawl-worker-"));
-  const guardian = spawn(process.execPath, [...processArguments("worker/remote/guardian"), folder, socket], {
-    detached: true,
-    stdio: ["pipe", "ignore", "ignore"],
-  });
-  guardian.unref();
-  // Unref the guardian's stdin, which is a socket and would otherwise keep this process alive.
-  if (guardian.stdin instanceof Socket) guardian.stdin.unref();
-  return folder;
+  const { socket = usualSocket(), mounts = [], capabilities } = container === true ? {} : container;
+  return { socket, mounts, capabilities };
 }
 
 type Reply = Extract<FromThread, { kind: "saved" | "findings" | "stored" | "ended" | "unsent" }>;

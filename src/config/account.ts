@@ -3,6 +3,7 @@
 import { readFileSync } from "node:fs";
 import { withholdDescriptors, type Account } from "../base/children.ts";
 import { PawlError } from "../base/errors.ts";
+import { orElse } from "../base/values.ts";
 
 /** Linux's CAP_KILL, CAP_SETGID and CAP_SETUID. */
 const CAPABILITIES = [5n, 6n, 7n];
@@ -34,6 +35,7 @@ function passwdEntry(name: string): string {
 function canSwitchUser(): boolean {
   if (process.geteuid?.() === 0) return true;
   if (process.platform !== "linux") return false;
-  const effective = BigInt(`0x${/^CapEff:\s+([0-9a-f]+)$/m.exec(readFileSync("/proc/self/status", "utf8"))?.[1] ?? "0"}`);
+  const status = orElse(() => readFileSync("/proc/self/status", "utf8"), "");
+  const effective = BigInt(`0x${/^CapEff:\s+([0-9a-f]+)$/m.exec(status)?.[1] ?? "0"}`);
   return CAPABILITIES.every((bit) => ((effective >> bit) & 1n) === 1n);
 }

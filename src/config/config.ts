@@ -86,7 +86,9 @@ export type Config = {
   /** `account`: as whom commands run; as the node itself when undefined. */
   readonly shell: { readonly enabled: boolean; readonly account?: Account };
   /** How container jobs run; undefined where they are off. */
-  readonly container?: { readonly socket: string | undefined; readonly mounts: readonly string[] } | undefined;
+  readonly container?: {
+    readonly socket: string | undefined; readonly mounts: readonly string[]; readonly capabilities?: readonly string[];
+  } | undefined;
   /** The mail server for email jobs, and their sender; undefined where such jobs are off. */
   readonly email?: { readonly server: MailServer; readonly from: MailAddress } | undefined;
   /** The folder that catches mail where there is no mail server, and the sender. */
@@ -371,7 +373,9 @@ function shellOf(sources: Sources): Config["shell"] {
 function containerOf(sources: Sources): Pick<Config, "container"> {
   if (settingOf<boolean>(sources, keys.containerEnabled)?.value !== true) return {};
   const socket = settingOf<string>(sources, keys.containerSocket)?.value;
-  return { container: { socket, mounts: settingOf<readonly string[]>(sources, keys.containerMounts)?.value ?? [] } };
+  const mounts = settingOf<readonly string[]>(sources, keys.containerMounts)?.value ?? [];
+  const capabilities = settingOf<readonly string[]>(sources, keys.containerCapabilities)?.value;
+  return { container: { socket, mounts, ...(capabilities && { capabilities }) } };
 }
 
 function emailOf(sources: Sources): Pick<Config, "email" | "inbox"> {

@@ -7,6 +7,7 @@ import { parseMailAddress } from "../base/mailaddress.ts";
 import { limits } from "../limits.ts";
 import { isCidr, parseAddress } from "./address.ts";
 import { dashboardUrlIn, isTimeZone } from "./alerts.ts";
+import { isCapability } from "./capabilities.ts";
 import { isIssuer, isLoginOrigin, isProxyUrl, isTokenUrl, sessionMsIn } from "./loginvalues.ts";
 import { parseMailServer } from "./mailserver.ts";
 
@@ -118,6 +119,10 @@ export const keys = {
     "container.mounts", "list", "absolute paths", "/srv/jobs",
     "folders that container jobs may mount, including subfolders; default: none",
     (value) => typeof value === "string" && isAbsolute(value) && filled(value),
+  ),
+  containerCapabilities: key(
+    "container.capabilities", "list", "Linux capabilities", "CHOWN",
+    "Linux capabilities that containers get; default: none", isCapability,
   ),
   emailUrl: {
     ...key(

@@ -78,7 +78,7 @@ function needsOf(patch: JobPatch & Partial<Pick<JobSpec, "namespace">>): Need[] 
     if (/^~(?:\/|$)/.test(cwd)) needs.push({ version: 2, field: "payload.cwd", value: cwd });
   }
   const inContainer = newContainerField(shared?.jobType, payload);
-  if (inContainer !== undefined) needs.push({ version: 3, field: inContainer });
+  if (inContainer !== undefined) needs.push(inContainer);
   needs.push(...newFields(policyFields, shared ?? {}, namespace));
   if (schedule?.kind === "any" || schedule?.kind === "days") needs.push({ version: 2, field: newInSchedule(schedule) });
   if (schedule !== undefined && afterEndOf(schedule) !== undefined) needs.push({ version: 3, field: "schedule.after_end" });
@@ -109,11 +109,11 @@ function isCommand(payload: unknown): payload is object {
   return typeof payload === "object" && payload !== null && ("argv" in payload || "command" in payload);
 }
 
-/** The first field of a container's payload that builds before state version 3 reject. */
-export function newContainerField(jobType = "container", payload: unknown = null): string | undefined {
+/** The newest field of a container's payload that older builds reject. */
+export function newContainerField(jobType = "container", payload: unknown = null): Need | undefined {
   if (jobType !== "container" || typeof payload !== "object" || payload === null || !("image" in payload)) return undefined;
-  const name = ["entrypoint", "cwd"].find((each) => each in payload);
-  return name && `payload.${name}`;
+  const found = Object.entries({ user: 4, template: 4, entrypoint: 3, cwd: 3 }).find(([name]) => name in payload);
+  return found && { version: found[1], field: `payload.${found[0]}` };
 }
 
 /** The newest thing in a change, of whatever nodes ask each other; undefined when each version has all of it. */

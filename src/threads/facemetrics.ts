@@ -7,6 +7,8 @@ import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { Exposition } from "../base/exposition.ts";
 import type { Histogram } from "../base/histogram.ts";
+import { memoryUsage } from "../base/machine.ts";
+import { orElse } from "../base/values.ts";
 import type { System } from "../system.ts";
 import { ThreadMetrics } from "./threadmetrics.ts";
 
@@ -62,7 +64,7 @@ export class FaceMetrics {
     out
       .counter("pawl_process_cpu_seconds_total", "CPU time of the process, all threads.", (user + system) / 1e6)
       .gauge("pawl_process_start_time_seconds", "Start time of the node, in seconds since the Unix epoch.", this.startedAtMs / 1000)
-      .gauge("pawl_process_resident_memory_bytes", "Resident memory.", process.memoryUsage.rss());
+      .gauge("pawl_process_resident_memory_bytes", "Resident memory.", memoryUsage().rss);
     this.linux(out);
     out.counter("pawl_log_lines_dropped_total", "Log lines dropped because they weren't read in time.", this.about.droppedLogLines());
     const { openCircuits = () => 0, missedHeartbeats = () => 0, warnings } = this.about;
@@ -90,11 +92,12 @@ export class FaceMetrics {
   /** What only Linux tells: memory by kind, and open files. */
   private linux(out: Exposition): void {
     if (process.platform !== "linux") return;
-    const status = readFileSync("/proc/self/status", "utf8");
+    const status = orElse(() => readFileSync("/proc/self/status", "utf8"), "");
+    if (status === "") return;
     const kinds = (["anon", "file", "shmem"] as const).map((kind) => [kind, residentBytes(status, kind)] as const);
     out
       .labelled("pawl_resident_bytes", "gauge", "Resident memory by kind; file is mapped and can be reclaimed.", "kind", kinds)
-      .gauge("pawl_process_open_fds", "Open files and sockets.", readdirSync("/proc/self/fd").length);
+      .gauge("pawl_process_open_fds", "Open files and sockets.", orElse(() => readdirSync("/proc/self/fd").length, Number.NaN));
   }
 
   /** Scrapes at the same time share one look at the files. */

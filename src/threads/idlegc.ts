@@ -4,6 +4,7 @@
 // - A collection runs only after the thread has been idle for a while, and only if the heap can be collected in tens of milliseconds.
 
 import { giveBackFreed } from "../base/children.ts";
+import { memoryUsage } from "../base/machine.ts";
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
 import { collectGarbage } from "./v8settings.ts";
@@ -73,11 +74,11 @@ export class RestingHeap {
 export function ownHeap(trimsMemory: boolean, isStandalone: boolean): V8Heap {
   return {
     size: () => {
-      const { heapUsed, heapTotal, external } = process.memoryUsage();
+      const { heapUsed, heapTotal, external } = memoryUsage();
       return { usedBytes: heapUsed, heldBytes: heapTotal + external };
     },
     collect: isStandalone ? collectGarbage : undefined,
-    processBytes: () => (trimsMemory ? process.memoryUsage.rss() : 0),
+    processBytes: () => (trimsMemory ? memoryUsage().rss : 0),
     giveBack: giveBackFreed,
     processBusyMs: () => {
       const { user, system } = process.cpuUsage();

@@ -3,6 +3,7 @@
 
 import { Exposition } from "../base/exposition.ts";
 import { Histogram } from "../base/histogram.ts";
+import { memoryUsage } from "../base/machine.ts";
 import { LoopDelay } from "../cluster/figures/loopdelay.ts";
 import { limits } from "../limits.ts";
 import { RestingHeap, ownHeap } from "./idlegc.ts";
@@ -63,7 +64,7 @@ export class ThreadMetrics {
 
   text(): string {
     const { thread } = this;
-    const { heapUsed, heapTotal, external, arrayBuffers } = process.memoryUsage();
+    const { heapUsed, heapTotal, external, arrayBuffers } = memoryUsage();
     // Node 22 does not tell it.
     const used = process.threadCpuUsage?.();
     const out = new Exposition();

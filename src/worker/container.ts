@@ -1,21 +1,23 @@
 // Runs a "container" job on the local Docker or Podman, from creating the container to removing it.
-// (D1) A container has a process limit, no capabilities, no host network, and only the mounts that payload.ts allows.
-// (D2) An attempt ends only after its container is removed. On abort, the container gets SIGTERM, then SIGKILL after limits.killGraceMs.
+// (D1) A container has a process limit, no host network, and only the capabilities and mounts that the node allows.
+// (D2) An attempt ends only after its container is removed, unless the engine stays down. On abort, the container gets its image's stop
+//      signal, then SIGKILL after limits.killGraceMs.
 // (D3) Pawl attaches to the container's output before starting it, and the engine never writes that output to disk.
+// (D4) If the engine fails, a run is handed back only if its container certainly never started. Otherwise the attempt is lost.
 
-import type { System } from "../system.ts";
 import { messageOf } from "../base/errors.ts";
 import { limits } from "../limits.ts";
-import { EngineError, read, type Engine } from "./container/engine.ts";
-import { ContainerStepError, pullReasonOf, step } from "./container/failures.ts";
+import { EngineError, isOutage, read, wasNeverSent } from "./container/engine.ts";
+import { ContainerStepError, pullReasonOf, reasonOf, step } from "./container/failures.ts";
 import { ContainerFiles, fileNamesFor } from "./container/files.ts";
 import { OutputDemuxer } from "./container/frames.ts";
 import { Meter } from "./container/usage.ts";
 import { checkOrder, resolveMounts, parseContainerSpec, type ContainerSpec } from "./container/payload.ts";
-import { labelsOf, randomId, removeContainer, removeIfOwn, type Owner } from "./container/owner.ts";
+import { labelsOf, newContainerName, removeContainer, signalContainer } from "./container/owner.ts";
 import { pull } from "./container/pull.ts";
 import { PollTimer } from "./container/poll-timer.ts";
-import { failedWith, type Executor, type Logger, type RunContext, type RunOutcome } from "./executor.ts";
+import type { EngineWatch, WatchOptions } from "./container/watch.ts";
+import { failedWith, type Executor, type RunContext, type RunOutcome } from "./executor.ts";
 import { missingSecret } from "./secrets/references.ts";
 import { environmentOf } from "./shell/environment.ts";
 import { Usages } from "./shell/usage.ts";
@@ -23,14 +25,13 @@ import { exitOutcome } from "./exit-codes.ts";
 
 /** The exit code after SIGKILL. */
 const KILLED = 137;
+const LOST = "the container was lost";
 
-export type ContainerOptions = {
-  readonly system: System;
-  readonly engine: Engine;
-  readonly owner: Owner;
+export type ContainerOptions = WatchOptions & {
+  readonly watch: EngineWatch;
   /** Jobs may only mount paths under these directories. */
   readonly folders: readonly string[];
-  readonly logger: Logger;
+  readonly capabilities: readonly string[];
 };
 
 export function containerExecutor(options: ContainerOptions): Executor {
@@ -38,6 +39,7 @@ export function containerExecutor(options: ContainerOptions): Executor {
   return {
     type: "container",
     validate: checkOrder,
+    open: (host) => options.watch.open(host),
     run: (context) => containers.run(context),
     usageOf: (executionId, attempt) => containers.usages.of(executionId, attempt),
     close: () => containers.close(),
@@ -45,7 +47,8 @@ export function containerExecutor(options: ContainerOptions): Executor {
 }
 
 type InspectResponse = {
-  readonly State: { readonly ExitCode: number; readonly OOMKilled: boolean };
+  readonly State: { readonly ExitCode: number; readonly OOMKilled: boolean; readonly Running?: boolean };
+  readonly Config?: { readonly StopSignal?: string };
   readonly HostConfig: { readonly NetworkMode?: string };
 };
 
@@ -55,6 +58,8 @@ class Containers {
   private readonly rounds: PollTimer;
   /** Names of the containers that the engine has confirmed it created for us. */
   private readonly running = new Set<string>();
+  /** Those among them that may have started. */
+  private readonly started = new Set<string>();
 
   constructor(options: ContainerOptions) {
     this.options = options;
@@ -62,42 +67,67 @@ class Containers {
   }
 
   async run(context: RunContext): Promise<RunOutcome> {
+    const { engine, watch } = this.options;
     const { signal } = context;
     const parsed = parseContainerSpec(context.payload, context.secretOf ?? missingSecret);
+    if (parsed.template !== undefined) return failedWith("payload.template: only a Kubernetes worker can run a job with a pod template");
     // The job's resource settings win, because they may be newer than its payload.
     const spec = { ...parsed, memoryMib: context.memoryMib ?? parsed.memoryMib, cpu: context.cpu ?? parsed.cpu };
     const body = this.bodyOf(spec, context);
     let name: string | undefined;
+    watch.attempts.add(context);
     try {
+      await watch.clearWayFor(context);
+      if (!watch.isUp) return this.handBack(context);
       name = await this.make(spec, body, context);
       signal.throwIfAborted();
-      const files = new ContainerFiles(this.options.engine, name, context);
+      const files = new ContainerFiles(engine, name, context);
       await step(`cannot start ${spec.image}`, files.begin());
       return await files.end(await this.followed(name, spec, context, files));
     } catch (error) {
-      return failureOf(error, signal);
+      return this.failureOf(error, context, false);
     } finally {
       if (name !== undefined) await this.remove(name, context);
+      watch.attempts.delete(context);
     }
+  }
+
+  /** Decides between failed, handed back and lost (D4). */
+  private failureOf(error: unknown, context: RunContext, mayHaveStarted: boolean): RunOutcome {
+    const { watch } = this.options;
+    if (context.signal.aborted) return failedWith(messageOf(context.signal.reason));
+    if (!(error instanceof ContainerStepError)) throw error;
+    if (!isOutage(error.cause)) return mayHaveStarted ? lost(reasonOf(error.cause)) : failedWith(error.message);
+    watch.setUp(false);
+    return mayHaveStarted ? lost(watch.outageText) : this.handBack(context);
+  }
+
+  private handBack({ mayGiveBack }: RunContext): RunOutcome {
+    const error = this.options.watch.outageText;
+    return mayGiveBack === true ? { ok: false, error, isGivenBack: true, waitMs: limits.engineGivenBackMs } : failedWith(error);
   }
 
   /** Best-effort cleanup at exit. Any containers left over are found later by their labels. */
   close(): void {
+    this.options.watch.close();
     for (const name of this.running) removeContainer(this.options.engine, name).catch(() => undefined);
   }
 
   /** Builds the request that creates a locked-down container (D1). */
-  private bodyOf({ image, entrypoint, command, cwd, env, mounts, memoryMib, cpu }: ContainerSpec, context: RunContext): object {
+  private bodyOf({ image, entrypoint, command, cwd, user, env, mounts, memoryMib, cpu }: ContainerSpec, context: RunContext): object {
     const bytes = memoryMib === undefined ? undefined : memoryMib * 2 ** 20;
     return {
       Image: image,
       ...(entrypoint && { Entrypoint: entrypoint }),
       ...(command && { Cmd: command }),
       ...(cwd !== undefined && { WorkingDir: cwd }),
+      ...(user !== undefined && { User: user }),
       Env: Object.entries(environmentOf({}, env, context, fileNamesFor(context))).map(([name, value]) => `${name}=${value}`),
       Labels: labelsOf(this.options.owner, context),
       HostConfig: {
         CapDrop: ["ALL"],
+        CapAdd: this.options.capabilities,
+        SecurityOpt: ["no-new-privileges"],
         PidsLimit: limits.containerProcessesMax,
         NetworkMode: "default",
         LogConfig: { Type: "none" },
@@ -124,18 +154,20 @@ class Containers {
     return step(what, this.create(body, context));
   }
 
-  /** Creates a container with a random suffix in its name. Fencing tokens and owner ids aren't unique if two clusters share an engine. */
-  private async create(body: object, context: RunContext): Promise<string> {
-    const { engine, system } = this.options;
-    const name = `pawl-${context.token}-${randomId(system)}`;
+  /** If the engine creates the container despite an error, the next sweep removes it. */
+  private async create(body: object, { token }: RunContext): Promise<string> {
+    const name = newContainerName(token, this.options.system);
+    await this.options.engine.ask("/containers/create", { method: "POST", query: { name }, body });
+    this.running.add(name);
+    return name;
+  }
+
+  private async start(name: string): Promise<void> {
+    this.started.add(name);
     try {
-      await engine.ask("/containers/create", { method: "POST", query: { name }, body });
-      this.running.add(name);
-      return name;
+      await this.options.engine.ask(`/containers/${name}/start`, { method: "POST" });
     } catch (error) {
-      // The container may have been created despite the error, so remove it. Podman also returns 500 if someone else's container has this
-      // name, which is why `remove` checks the owner first.
-      if (!(error instanceof EngineError && error.status < 500)) await this.remove(name, context);
+      if (wasNeverSent(error) || !isOutage(error)) this.started.delete(name);
       throw error;
     }
   }
@@ -147,7 +179,7 @@ class Containers {
     try {
       return await this.outcomeOf(name, spec, context);
     } catch (error) {
-      return failureOf(error, context.signal);
+      return this.failureOf(error, context, this.started.has(name));
     } finally {
       this.rounds.remove(poll);
     }
@@ -156,22 +188,26 @@ class Containers {
   private async outcomeOf(name: string, { image, memoryMib }: ContainerSpec, context: RunContext): Promise<RunOutcome> {
     const { engine } = this.options;
     const inspect = async (): Promise<InspectResponse> => (await engine.ask(`/containers/${name}/json`)) as InspectResponse;
-    const network = (await step(`cannot start ${image}`, inspect())).HostConfig.NetworkMode;
+    const created = await step(`cannot start ${image}`, inspect());
+    const network = created.HostConfig.NetworkMode;
     if (network === "host") return failedWith("containers default to the host network on this node: change that in Docker or Podman");
     const reading = new AbortController();
     const attached = await step(`cannot start ${image}`, this.read(name, context, reading.signal));
     try {
-      await step(`cannot start ${image}`, engine.ask(`/containers/${name}/start`, { method: "POST" }));
-      await step("the container was lost", this.measured(name, context, this.untilEnded(name, context.signal)));
+      await step(`cannot start ${image}`, this.start(name));
+      await step(LOST, this.measured(name, context, this.untilEnded(name, created.Config?.StopSignal || "SIGTERM", context.signal)));
       await this.within(limits.killGraceMs, attached.end, reading);
     } finally {
       reading.abort();
     }
-    const { ExitCode: code, OOMKilled: oomKilled } = (await step("the container was lost", inspect())).State;
+    const { ExitCode: code, OOMKilled: oomKilled, Running: isRunning } = (await step(LOST, inspect())).State;
+    // Engines report exit code 0 for a running container.
+    if (isRunning === true) return lost("Docker or Podman stopped waiting for the container");
     if (code === 0) return exitOutcome(code, context.codes, false);
     if (context.signal.aborted) return failedWith(messageOf(context.signal.reason));
-    if (memoryMib === undefined || (code !== KILLED && !oomKilled)) return exitOutcome(code, context.codes, oomKilled);
     // Not every Podman version records why a container was killed.
+    const mayLackMemory = oomKilled || (code === KILLED && engine.isPodman);
+    if (memoryMib === undefined || !mayLackMemory) return exitOutcome(code, context.codes, oomKilled);
     const why = `used more than ${memoryMib} MB`;
     return failedWith(oomKilled ? why : `exit code ${code}: it was killed, most likely because it ${why}`);
   }
@@ -203,16 +239,13 @@ class Containers {
   }
 
   /** Waits for the container to exit. Gives up shortly after SIGKILL, so that the container can be force-removed (D2). */
-  private async untilEnded(name: string, aborted: AbortSignal): Promise<void> {
+  private async untilEnded(name: string, stopSignal: string, aborted: AbortSignal): Promise<void> {
     const { engine, system } = this.options;
     const waiting = new AbortController();
-    const kill = (signal: string): void => {
-      // This fails harmlessly if the container has already exited.
-      engine.ask(`/containers/${name}/kill`, { method: "POST", query: { signal } }).catch(() => undefined);
-    };
+    const kill = (signal: string): void => void signalContainer(engine, name, signal);
     let timer: { cancel(): void } | undefined;
     const stop = (): void => {
-      kill("SIGTERM");
+      kill(stopSignal);
       timer = system.after(limits.killGraceMs, () => {
         kill("SIGKILL");
         timer = system.after(limits.killGraceMs, () => waiting.abort());
@@ -228,15 +261,18 @@ class Containers {
     }
   }
 
-  /** Removes the container (D2). Retries on failure, because the container may keep running while the engine restarts. */
-  private async remove(name: string, { jobId, executionId }: RunContext): Promise<void> {
-    const { engine, system, logger, owner } = this.options;
-    for (let tries = 1; ; tries++) {
+  /** Removes the container (D2). If it may be running, this waits for an engine that is restarting. Sweeps remove what is left. */
+  private async remove(name: string, context: RunContext): Promise<void> {
+    const { engine, system, logger, watch } = this.options;
+    const { jobId, executionId } = context;
+    const mayBeRunning = this.started.delete(name);
+    for (let tries = 1; mayBeRunning || watch.isUp; tries++) {
       try {
-        await (this.running.has(name) ? removeContainer(engine, name) : removeIfOwn(engine, name, owner));
+        await removeContainer(engine, name);
         break;
       } catch (error) {
-        if (tries === limits.containerRemovalsMax) {
+        watch.attempts.delete(context);
+        if (!mayBeRunning || tries === limits.containerRemovalsMax) {
           logger.error({ jobId, executionId, container: name, reason: messageOf(error) }, "failed to remove a container");
           break;
         }
@@ -247,8 +283,6 @@ class Containers {
   }
 }
 
-function failureOf(error: unknown, { aborted, reason }: AbortSignal): RunOutcome {
-  if (aborted) return failedWith(messageOf(reason));
-  if (error instanceof ContainerStepError) return failedWith(error.message);
-  throw error;
+function lost(error: string): RunOutcome {
+  return { ok: false, error, isLost: true };
 }

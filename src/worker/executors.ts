@@ -150,8 +150,7 @@ async function containerOf({ container, dataDir, system, logger }: ExecutorOptio
     return own.some(({ type }) => type === "container") ? [] : [disabledContainer(`container jobs are off: ${setting}`)];
   }
   const { openEngine } = await import("./container/discovery.ts");
-  const opened = await openEngine(container, dataDir, system, logger);
-  return [typeof opened === "string" ? disabledContainer(`container jobs are off: ${opened}`) : opened];
+  return [await openEngine(container, dataDir, system, logger)];
 }
 
 function disabledContainer(why: string): Executor {

@@ -195,6 +195,7 @@ test("job update changes the image or the command of a container, and keeps the 
   const payload = { image: "tool:1", command: ["a"], env: { A: "b" } };
   const cases: readonly (readonly [string[], object])[] = [
     [["--image", "tool:2"], { ...payload, image: "tool:2" }],
+    [["--container-user", "app", "--template", "big"], { ...payload, user: "app", template: "big" }],
     [["--", "b", "c"], { ...payload, command: ["b", "c"] }],
   ];
   for (const [flags, changed] of cases) {

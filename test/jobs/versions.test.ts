@@ -125,11 +125,11 @@ test("H14: a change names the newest thing in it, also within a batch, and waits
   assert.ok(message.startsWith('schedule.cron: "0 12 * * *" requires every member to run the same newer version of Pawl; `pawl'));
 });
 
-test("a container's entrypoint and cwd wait for the last member, which would fail each run", () => {
-  for (const [name, value] of Object.entries({ entrypoint: ["sh"], cwd: "/app" })) {
+test("a container's newer fields wait for the last member, which would fail each run", () => {
+  for (const [name, value, version] of [["entrypoint", ["sh"], 3], ["cwd", "/app", 3], ["user", "app", 4], ["template", "a", 4]] as const) {
     const payload = { image: "alpine", [name]: value };
     const create = (jobType: string) => ({ kind: "create", jobId: "a", spec: spec(hourly, { jobType }, { payload }) }) as const;
-    const need = { version: 3, field: `payload.${name}` };
+    const need = { version, field: `payload.${name}` };
     assert.deepEqual([neededBy(create("container")), neededBy({ kind: "update", jobId: "a", patch: { payload } })], [need, need]);
     assert.equal(neededBy(create("own")), undefined);
   }

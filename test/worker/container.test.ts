@@ -46,7 +46,6 @@ async function setUp(mounts: readonly string[] = [], dataDir = tempFolder(), eng
   if (engine === undefined) cleanups.push(() => own.close());
   const system = new RandomSystem();
   const executor = await openEngine({ socket: own.socket, mounts }, dataDir, system, silent);
-  if (typeof executor === "string") throw new Error(executor);
   const run = async (payload: object, overrides: Partial<RunContext> = {}) => {
     const { context, text, controller } = contextOf({ image: "tool:1", ...payload }, overrides);
     const answer = Promise.resolve(executor.run(context)).then(
@@ -63,7 +62,7 @@ test("a container runs with exactly its job's settings, and is removed", async (
   const { engine, run } = await setUp();
   let body: unknown;
   const words = { entrypoint: ["/bin/tool"], command: ["say", "out", "err"] };
-  const { answer, text } = await run({ ...words, cwd: "/app", env: { MODE: "fast" }, memory_mb: 512, cpu: 0.5 });
+  const { answer, text } = await run({ ...words, cwd: "/app", user: "app", env: { MODE: "fast" }, memory_mb: 512, cpu: 0.5 });
   engine.begun = (container) => (body = container.body);
   assert.deepEqual([await answer, text("stdout"), text("stderr")], ["done", "out", "err"]);
   const { Env: env, Labels: labels, ...others } = body as { Env: string[]; Labels: Record<string, string> };
@@ -72,8 +71,11 @@ test("a container runs with exactly its job's settings, and is removed", async (
     Entrypoint: ["/bin/tool"],
     Cmd: ["say", "out", "err"],
     WorkingDir: "/app",
+    User: "app",
     HostConfig: {
       CapDrop: ["ALL"],
+      CapAdd: [],
+      SecurityOpt: ["no-new-privileges"],
       PidsLimit: 1_024,
       NetworkMode: "default",
       LogConfig: { Type: "none" },
@@ -94,9 +96,7 @@ test("exit code and memory limit decide the outcome", async () => {
   assert.equal(await errorOf({ command: ["exit", "3"] }), "exit code 3");
   assert.equal(await errorOf({ command: ["hog"], memory_mb: 512 }), "used more than 512 MB");
   assert.equal(await errorOf({ command: ["hog"], memory_mb: 512 }, { memoryMib: 1_024 }), "used more than 1024 MB", "resources come first");
-  const unsure = "exit code 137: it was killed, most likely because it used more than 512 MB";
-  assert.equal(await errorOf({ command: ["exit", "137"], memory_mb: 512 }), unsure);
-  assert.equal(await errorOf({ command: ["lacking"] }), 'cannot start tool:1: program "lacking" not found in the image');
+  assert.match(await errorOf({ template: "report" }), /^payload\.template: only a Kubernetes worker/);
   engine.network = "host";
   assert.match(await errorOf({ command: ["exit", "0"] }), /^containers default to the host network on this node/);
   assert.equal(engine.containers.size, 0);
@@ -304,10 +304,11 @@ test("after a failed create, a container of that name is removed only if its lab
   const { engine, errorOf } = await setUp();
   engine.creating = (name, labels) => engine.add(name, labels);
   assert.match(await errorOf({}), /already in use/);
-  assert.equal(engine.containers.size, 0);
-  engine.creating = (name, labels) => engine.add(name, { ...labels, "pawl.owner": "another-cluster" });
+  engine.creating = (name, labels) => engine.add(name, { ...labels, "pawl.owner": "another-cluster", "pawl.execution": "other-1z" });
   assert.match(await errorOf({}), /already in use/);
-  assert.equal(engine.containers.size, 1);
+  engine.creating = () => undefined;
+  assert.equal(await errorOf({}, { token: "515" }), "done");
+  assert.deepEqual([...engine.containers.values()].map(({ body }) => body.Labels["pawl.owner"]), ["another-cluster"]);
 });
 
 test("a node on a copy of a data directory leaves the containers of the running original alone", async () => {
@@ -356,6 +357,14 @@ test("the guardian removes a worker's containers once it exits", async () => {
   assert.deepEqual([code, engine.containers.size, existsSync(dataDir)], [0, 0, false]);
 });
 
+test("a member's guardian spares the containers of the member's next process", async () => {
+  const { engine } = await setUp();
+  for (const maker of ["dead", "restarted"]) engine.add(maker, { "pawl.owner": "member", "pawl.process": maker });
+  const file = fileURLToPath(new URL("../../src/worker/remote/guardian.ts", import.meta.url));
+  await once(spawn(process.execPath, [file, "", engine.socket, "member", "dead"], { stdio: "ignore" }), "exit");
+  assert.deepEqual([...engine.containers.keys()], ["restarted"]);
+});
+
 test("only what a registry can have caused is blamed on it", () => {
   const denied = new EngineError(400, 'runc create failed: unable to start container process: exec: "/app/run": permission denied');
   assert.equal(reasonOf(denied), `its program "/app/run" can't be executed: permission denied`);
@@ -392,10 +401,7 @@ test("a payload that can never run is refused by field", async () => {
   assert.throws(() => executor.validate({ image: "x", env: { A: "{{text}}" } }, true), /read \$PAWL_TEXT/);
 });
 
-test("an unreachable engine is reported, and the socket is found in the usual places", async () => {
-  const socket = join(tempFolder(), "none.sock");
-  const answer = await openEngine({ socket, mounts: [] }, tempFolder(), new ProcessSystem(), silent);
-  assert.equal(answer, `can't reach Docker or Podman at ${socket}`);
+test("the socket is found in the usual places", () => {
   const own = "/run/user/7/podman/podman.sock";
   assert.equal(
     usualSocket({ XDG_RUNTIME_DIR: "/run/user/7" }, (path) => path === own),

@@ -1,10 +1,11 @@
 // A mock Docker Engine API on its own socket. A container's file system is a local folder, archived with the real tar. Commands:
 // - ["exit", "3"] exits with that code, and ["say", "out", "err"] writes to stdout and stderr.
-// - ["hog"] is killed for running out of memory.
-// - ["wait"] runs until SIGTERM, and ["stay"] ignores SIGTERM.
+// - ["hog"] is killed for running out of memory, and ["resume"] returns its checkpoint as its result.
+// - ["wait"] runs until SIGTERM, and ["stay"] ignores SIGTERM. ["listen"] prints "ready", and then the signal that stops it.
+// engine-contract.ts checks that it behaves like the real Docker or Podman.
 
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import http from "node:http";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
@@ -14,6 +15,7 @@ import { basename, dirname, join } from "node:path";
 type Body = {
   readonly Image: string;
   readonly Cmd?: readonly string[];
+  readonly User?: string;
   readonly Env: readonly string[];
   readonly Labels: Readonly<Record<string, string>>;
   readonly HostConfig: Readonly<Record<string, unknown>>;
@@ -26,6 +28,7 @@ export class FakeContainer {
   readonly signals: string[] = [];
   code: number | undefined;
   wasShort = false;
+  isRunning = false;
   output: Socket | undefined;
   waiting: (() => void)[] = [];
   /** The host folder that acts as the container's file system. */
@@ -46,6 +49,9 @@ export class FakeContainer {
 
   start(): void {
     const [what, ...words] = this.body.Cmd ?? [];
+    this.isRunning = true;
+    if (what === "listen") return this.write(1, "ready");
+    if (what === "resume") copyFileSync(this.fileOf("PAWL_CHECKPOINT"), this.fileOf("PAWL_RESULT"));
     if (what === "say") words.forEach((word, at) => this.write(at + 1, word));
     if (what === "hog") this.wasShort = true;
     if (what === "hog") this.end(137);
@@ -54,11 +60,13 @@ export class FakeContainer {
 
   kill(signal: string): void {
     this.signals.push(signal);
+    if (this.body.Cmd?.[0] === "listen" && signal !== "SIGKILL") this.write(2, /^(SIGINT|2)$/.test(signal) ? "INT" : "TERM");
     if (signal === "SIGKILL" || this.body.Cmd?.[0] !== "stay") this.end(signal === "SIGKILL" ? 137 : 143);
   }
 
   end(code: number): void {
     this.code ??= code;
+    this.isRunning = false;
     this.output?.end();
     for (const notify of this.waiting) notify();
   }
@@ -74,7 +82,7 @@ export class FakeContainer {
 
 export class FakeEngine {
   readonly socket: string;
-  readonly images = new Set(["tool:1"]);
+  readonly images = new Set(["tool:1", "tool:sigint"]);
   readonly containers = new Map<string, FakeContainer>();
   /** The image and credentials of each image pull. */
   readonly pulls: { readonly image: string; readonly login: unknown }[] = [];
@@ -83,13 +91,17 @@ export class FakeEngine {
   begun: (container: FakeContainer) => void = () => undefined;
   /** Called before a container is created. */
   creating: (name: string, labels: Body["Labels"]) => void = () => undefined;
+  /** The engine crashes when it gets a request that ends with this text. */
+  crashesAt: string | undefined;
   network = "bridge";
   oldestApi = "1.24";
   private made = 0;
   private readonly folder = mkdtempSync(join(tmpdir(), "engine-"));
   private readonly server: http.Server;
+  private readonly isPodman: boolean;
 
-  constructor() {
+  constructor(kind: "Docker" | "Podman" = "Docker") {
+    this.isPodman = kind === "Podman";
     this.socket = join(this.folder, "engine.sock");
     this.server = http.createServer((request, response) => void this.answer(request, response));
   }
@@ -104,9 +116,15 @@ export class FakeEngine {
     this.containers.set(name, this.containerOf({ Image: "tool:1", Env: [], Labels: labels, HostConfig: {} }));
   }
 
-  close(): void {
+  /** Its containers keep running. Call `open` to restart it. */
+  crash(): void {
+    this.crashesAt = undefined;
     this.server.close();
     this.server.closeAllConnections();
+  }
+
+  close(): void {
+    this.crash();
     rmSync(this.folder, { recursive: true, force: true });
   }
 
@@ -126,6 +144,8 @@ export class FakeEngine {
       response.end(body === undefined ? undefined : JSON.stringify(body));
     };
     const what = `${request.method} ${path.join("/")}`;
+    if (this.crashesAt !== undefined && what.endsWith(this.crashesAt)) return this.crash();
+    if (this.isPodman) response.setHeader("libpod-api-version", "4.3.1");
     if (version === "_ping") return respond(200, "OK");
     if (version === "version") return respond(200, { ApiVersion: "1.51", MinAPIVersion: this.oldestApi });
     if (version < `v${this.oldestApi}`) return respond(400, { message: `client version ${version} is too old` });
@@ -137,8 +157,7 @@ export class FakeEngine {
       const name = query.get("name") ?? "";
       if (!this.images.has(body.Image)) return respond(404, { message: `No such image: ${body.Image}` });
       this.creating(name, body.Labels);
-      // Podman up to version 5 responds with 500 here, and Docker with 409.
-      if (this.containers.has(name)) return respond(500, { message: "The container name is already in use" });
+      if (this.containers.has(name)) return respond(this.isPodman ? 500 : 409, { message: "The container name is already in use" });
       this.containers.set(name, this.containerOf(body));
       return respond(201, { Id: name });
     }
@@ -181,10 +200,7 @@ export class FakeEngine {
         container.output?.write("HTTP/1.1 200 OK\r\nContent-Type: application/vnd.docker.raw-stream\r\n\r\n");
         return;
       case "POST start":
-        if (container.body.Cmd?.[0] === "lacking") return respond(400, { message: 'exec: "lacking": executable file not found in $PATH' });
-        respond(204);
-        container.start();
-        return this.begun(container);
+        return this.start(container, respond);
       case "POST wait":
         response.writeHead(200).flushHeaders();
         container.waiting.push(() => void response.end(JSON.stringify({ StatusCode: container.code })));
@@ -195,13 +211,14 @@ export class FakeEngine {
         container.stats = response;
         return;
       case "POST kill":
+        if (!container.isRunning) return respond(this.isPodman ? 500 : 409, { message: `Container ${name} is not running` });
         container.kill(query.get("signal") ?? "");
         return respond(204);
       case "GET json":
         return respond(200, {
-          State: { ExitCode: container.code ?? 0, OOMKilled: container.wasShort },
+          State: { ExitCode: container.code ?? 0, OOMKilled: container.wasShort, Running: container.isRunning },
           HostConfig: { NetworkMode: this.network },
-          Config: { Labels: container.body.Labels },
+          Config: { Labels: container.body.Labels, StopSignal: this.stopSignalOf(container.body) },
         });
       case "DELETE ":
         container.end(137);
@@ -212,23 +229,42 @@ export class FakeEngine {
     }
   }
 
-  private listed(): unknown[] {
-    return [...this.containers].map(([name, { body }]) => ({ Id: name, Labels: body.Labels }));
+  private start(container: FakeContainer, respond: Respond): void {
+    const { Cmd: [program] = [], User: user } = container.body;
+    if (user === "stranger") return respond(500, { message: "unable to find user stranger: no matching entries in passwd file" });
+    if (program === "lacking") {
+      if (this.isPodman) return respond(500, { message: "crun: executable file `lacking` not found in $PATH: No such file or directory" });
+      return respond(400, { message: 'exec: "lacking": executable file not found in $PATH' });
+    }
+    respond(204);
+    container.start();
+    this.begun(container);
   }
 
-  /** Simulates an image pull: tool:9 doesn't exist, ghcr.io needs the password of user "ann", and slow:1 never finishes. */
+  private stopSignalOf({ Image: image }: Body): string | undefined {
+    if (image === "tool:sigint") return this.isPodman ? "2" : "SIGINT";
+    return this.isPodman ? "15" : undefined;
+  }
+
+  private listed(): unknown[] {
+    return [...this.containers].map(([name, { body }]) => ({ Id: name, Names: [`/${name}`], Labels: body.Labels }));
+  }
+
+  /** Simulates an image pull: tag 9 doesn't exist, ghcr.io needs the password of user "ann", and slow:1 never finishes. */
   private pull(query: URLSearchParams, request: IncomingMessage, response: ServerResponse, respond: Respond): void {
     const image = `${query.get("fromImage")}:${query.get("tag")}`;
     const header = request.headers["x-registry-auth"];
     const text = Buffer.from(String(header ?? ""), "base64url").toString();
     const login = text === "" ? undefined : (JSON.parse(text) as Record<string, string>);
     this.pulls.push({ image, login });
-    if (image.startsWith("ghcr.io/") && login?.["password"] !== "right:one")
-      return respond(500, { message: "Head https://ghcr.io: denied" });
+    if (image.startsWith("ghcr.io/") && login?.["password"] !== "right:one") {
+      const message = login === undefined && !this.isPodman ? "no basic auth credentials" : "unauthorized: authentication required";
+      return this.isPodman ? respond(200, { error: message }) : respond(500, { message });
+    }
     response.writeHead(200, { "content-type": "application/json" });
     response.write('{"status":"Pulling from tool"}\r\n{"sta');
     if (image === "slow:1") return;
-    if (image === "tool:9") {
+    if (image.endsWith(":9")) {
       response.end('tus":"x"}\r\n{"errorDetail":{"message":"manifest unknown"},"error":"manifest unknown"}\r\n');
       return;
     }

@@ -45,7 +45,6 @@ test("a container", async (t) => {
   const engine = await new FakeEngine().open();
   t.after(() => engine.close());
   const executor = await openEngine({ socket: engine.socket, mounts: [] }, temporaryFolder(t), new ProcessSystem(), silent);
-  if (typeof executor === "string") assert.fail(executor);
   const run = (command: string[], given: Partial<RunContext>) => executor.run(contextOf({ image: "tool:1", command }, given).context);
   for (const [code, outcome] of byExitCode) assert.deepEqual(await run(["exit", String(code)], { codes }), outcome);
   assert.deepEqual(await run(["hog"], { codes: "other=ok" }), { ok: false, error: "exit code 137" });
@@ -124,17 +123,19 @@ test("an older worker gets only the starts that it understands, and the others a
 });
 
 test("an older worker gets no inputs, no container entrypoint or cwd, and no message about a warning", () => {
-  const refusal = (type: string, fields: object, about = ""): string | undefined => {
+  const refusal = (type: string, fields: object, about = "", version = 0): string | undefined => {
     const writer = new DetailsWriter(1);
     writer.add({ jobId: "report", specJson: specBytes(spec(hourly, {}, fields)) }, about);
     const batch = { ...startBatch([{ sequence: 1, token: 11, type }]), details: writer.take("x") };
-    return /doesn't support (.*);/.exec(siftForOlder(batch, "w1", 5_000).givenBack?.texts?.join() ?? "")?.[1];
+    return /doesn't support (.*);/.exec(siftForOlder(batch, "w1", 5_000, version).givenBack?.texts?.join() ?? "")?.[1];
   };
   const payload = { image: "alpine", entrypoint: ["sh"] };
   const newsOf = (event: string): string => JSON.stringify({ news: { events: [{ event, atMs: 1 }], more: 0 } });
   assert.equal(refusal("shell", { inputs: { month: "11" } }), "inputs");
   assert.deepEqual([refusal("container", { payload }), refusal("own", { payload })], ["payload.entrypoint", undefined]);
   assert.equal(refusal("container", { payload: { image: "alpine", cwd: "/app" } }), "payload.cwd");
+  assert.equal(refusal("container", { payload: { ...payload, user: "app" } }, "", 3), "payload.user");
+  assert.equal(refusal("container", { payload, inputs: { month: "11" } }, "", 3), undefined);
   assert.equal(refusal("shell", { payload: { command: "date", cwd: "/app" } }), undefined);
   assert.deepEqual([refusal("http", {}, newsOf("warned")), refusal("http", {}, newsOf("failed"))], ["warnings", undefined]);
 });

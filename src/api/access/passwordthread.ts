@@ -33,8 +33,8 @@ if (process.platform === "linux" && (workerData as HashPriority) === "left_over"
 
 /** Sets SCHED_IDLE through chrt, since Node has no API for it. Unlike nice, it makes this thread yield the CPU immediately. */
 function setIdlePriority(): void {
-  const thread = readlinkSync("/proc/thread-self").split("/").at(-1) ?? "";
   try {
+    const thread = readlinkSync("/proc/thread-self").split("/").at(-1) ?? "";
     execFileSync("chrt", ["-i", "-p", "0", thread], { stdio: "ignore" });
   } catch {
     setPriority(0, NICEST);

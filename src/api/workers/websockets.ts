@@ -15,7 +15,7 @@ import type { System, Timer } from "../../system.ts";
 import type { OutputSink } from "../../worker/executor.ts";
 import type { WorkerDoor } from "../../worker/remote/backend.ts";
 import type { AttachRefusal, FromWorker, MemberFrame, ToWorker, WorkerFrame } from "../../worker/remote/messages.ts";
-import { isOlderWorker, OFFER_HEADER, siftForOlder, STATE_VERSION_HEADER, STEPS_HEADER } from "../../worker/remote/older-workers.ts";
+import { OFFER_HEADER, olderVersionIn, siftForOlder, STATE_VERSION_HEADER, STEPS_HEADER } from "../../worker/remote/older-workers.ts";
 import { decodeWorkerFrame, encodeMemberFrame } from "../../worker/remote/wire.ts";
 import { withOpenSecrets } from "../../worker/startdetails.ts";
 import type { Access } from "../access/access.ts";
@@ -44,7 +44,7 @@ class WorkerConnection {
   /** The attempts that this worker may report on, by execution sequence number (S2). */
   readonly attempts = new Map<number, Attempt>();
   isAttached = false;
-  isOlder = false;
+  olderVersion: number | undefined;
   hasSteps = false;
   offer: unknown;
   worker = "";
@@ -125,7 +125,7 @@ export class WorkerSockets {
 
   private begin(socket: WebSocket, headers: IncomingMessage["headers"]): void {
     const conn = new WorkerConnection(1 + Math.floor(this.system.random() * CONNECTIONS), socket, this.system.monotonicMs());
-    conn.isOlder = isOlderWorker(headers[STATE_VERSION_HEADER]);
+    conn.olderVersion = olderVersionIn(headers[STATE_VERSION_HEADER]);
     conn.hasSteps = headers[STEPS_HEADER] === "1";
     conn.offer = jsonOrText(String(headers[OFFER_HEADER] ?? "{}"));
     const bootId = String(headers["pawl-boot-id"] ?? "");
@@ -285,13 +285,13 @@ export class WorkerSockets {
         takesPods: true,
       });
     }
-    if (message.kind === "start") return conn.isOlder ? this.startOlder(conn, message) : this.start(conn, message);
+    if (message.kind === "start") return conn.olderVersion === undefined ? this.start(conn, message) : this.startOlder(conn, message);
     if (message.kind === "forget") this.forget(conn, new Set(message.tokens));
     this.send(conn, message);
   }
 
   private startOlder(conn: WorkerConnection, message: Extract<ToWorker, { kind: "start" }>): void {
-    const { starts, givenBack } = siftForOlder(message.batch, conn.worker, this.system.wallMs());
+    const { starts, givenBack } = siftForOlder(message.batch, conn.worker, this.system.wallMs(), conn.olderVersion);
     if (givenBack !== undefined) this.tell({ kind: "results", connection: conn.id, batch: givenBack });
     if (starts.count > 0) this.start(conn, { ...message, batch: starts });
   }

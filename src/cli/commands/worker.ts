@@ -34,6 +34,7 @@ type Flags = GlobalOptions & {
   readonly container?: boolean | undefined;
   readonly containerSocket?: string;
   readonly containerMounts?: string;
+  readonly containerCapabilities?: string;
   readonly kubernetes?: boolean | undefined;
   readonly kubernetesTemplates?: string;
   readonly kubernetesPool?: string;
@@ -61,6 +62,7 @@ function withFlags(command: Command, defaultName: string): Command {
     .option("--container", "allow container jobs (PAWL_WORKER_CONTAINER)")
     .option("--container-socket <path>", "Docker or Podman socket, if not the standard one (PAWL_WORKER_CONTAINER_SOCKET)")
     .option("--container-mounts <folders>", "folders (with subfolders) jobs can mount, comma separated (PAWL_WORKER_CONTAINER_MOUNTS)")
+    .option("--container-capabilities <names>", "capabilities that containers get, like CHOWN,SETUID (PAWL_WORKER_CONTAINER_CAPABILITIES)")
     .option("--plugins <list>", "plugin modules by job type, like resize=./resize.js,crop=./crop.js (PAWL_WORKER_PLUGINS)")
     .option("--http-allow-addresses <networks>", "private networks that HTTP jobs may call (PAWL_WORKER_HTTP_ALLOW_ADDRESSES)")
     .option("--grace <duration>", "how long runs get to finish at shutdown; 20s by default (PAWL_WORKER_GRACE)")
@@ -226,9 +228,10 @@ function podSettingsOf(flags: Flags, { env }: Context["io"]): KubernetesSettings
 /** Copies the dev nodes' permissions, unless a flag or environment variable overrides them (W2). */
 function devDefaults({ shell, container, http, inbox }: Config, flags: Flags): Partial<WorkerOptions> & Pick<Config, "inbox"> {
   const mounts = flags.containerMounts === undefined ? container?.mounts : parseList(flags.containerMounts);
+  const capabilities = flags.containerCapabilities === undefined ? container?.capabilities : parseList(flags.containerCapabilities);
   return {
     shell: flags.shell ?? shell.enabled,
-    container: (flags.container ?? container !== undefined) && { socket: flags.containerSocket ?? container?.socket, mounts },
+    container: (flags.container ?? container !== undefined) && { socket: flags.containerSocket ?? container?.socket, mounts, capabilities },
     httpAllowAddresses: flags.httpAllowAddresses === undefined ? http.allowAddresses : parseList(flags.httpAllowAddresses),
     inbox,
   };
@@ -247,7 +250,7 @@ function codeOf({ error, unsettled }: WorkerEnd, context: Context): (typeof exit
 
 /** Fills in options from environment variables. Flags take precedence. */
 function withEnv(flags: Flags, { env, stderr }: Context["io"]): Flags {
-  const executors = ["plugins", "httpAllowAddresses", "containerSocket", "containerMounts", "shellUser"] as const;
+  const executors = ["plugins", "httpAllowAddresses", "containerSocket", "containerMounts", "containerCapabilities", "shellUser"] as const;
   const names = ["name", "slots", "tags", "cpu", "memory", "namespaces", "grace", "lostAfter", "exitWhenIdle", ...executors] as const;
   const variable = (name: string): string | undefined => env[`PAWL_WORKER_${name.replaceAll(/[A-Z]/g, "_$&").toUpperCase()}`] || undefined;
   const found = Object.fromEntries(
@@ -275,7 +278,11 @@ function optionsOf(flags: Flags): Omit<WorkerOptions, "servers"> {
     name,
     shell: flags.shell,
     shellUser: flags.shellUser,
-    container: flags.container === true && { socket: flags.containerSocket, mounts: parseList(flags.containerMounts) },
+    container: flags.container === true && {
+      socket: flags.containerSocket,
+      mounts: parseList(flags.containerMounts),
+      capabilities: parseList(flags.containerCapabilities),
+    },
     slots: parseCount(flags.slots, "--slots"),
     cpu: parseCount(flags.cpu, "--cpu"),
     memoryMb: parseCount(flags.memory, "--memory"),

@@ -21,7 +21,7 @@ export type RunningDevNode = DevNode & {
 };
 
 /** A setting in this shell is meant for a node of its own, not for all of these, but for what there is once on a machine. */
-const SHARED = /^PAWL_(?:EMAIL_(?:URL|FROM|OAUTH_\w+)|CONTAINER_(?:SOCKET|MOUNTS))$/;
+const SHARED = /^PAWL_(?:EMAIL_(?:URL|FROM|OAUTH_\w+)|CONTAINER_(?:SOCKET|MOUNTS|CAPABILITIES))$/;
 const LOG_TAIL_LINES = 5;
 
 export function startNodes(plan: Pick<DevPlan, "nodes">, env: Readonly<Record<string, string | undefined>>): RunningDevNode[] {

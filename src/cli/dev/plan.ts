@@ -1,9 +1,9 @@
 // Owns: what `pawl dev` starts: nodes on loopback, their folders and their settings. Choosing ports is ports.ts, running them nodes.ts.
 
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { PawlError, messageOf } from "../../base/errors.ts";
+import { makeTemporaryFolder } from "../../base/temporary.ts";
 import { makeAdminToken, readAdminToken } from "../../config/admin-token.ts";
 import { clusterOf, loadConfig } from "../../config/config.ts";
 import type { Config } from "../../config/config.ts";
@@ -43,7 +43,7 @@ export type DevPlan = {
 /** Takes the folder, finds ports and writes one settings file per node. Throws PawlError("config") when one of them is in use. */
 export async function planDev(options: DevOptions, env: Env = {}): Promise<DevPlan> {
   const isTemporary = options.dataDir === undefined;
-  const folder = isTemporary ? mkdtempSync(join(tmpdir(), "pawl-dev-")) : resolve(options.dataDir);
+  const folder = isTemporary ? makeTemporaryFolder("pawl-dev-") : resolve(options.dataDir);
   const isNew = isTemporary || !existsSync(folder);
   const hold = isTemporary ? undefined : await holdFolder(folder);
   let chosen: ChosenPorts | undefined;
@@ -97,7 +97,7 @@ function nodeId(at: number): string {
 function settingsText(folder: string, own: number, ports: readonly Ports[], { shell, container = false }: DevOptions, env: Env): string {
   // The nodes get these environment variables anyway. A worker that is started in another terminal finds their values here.
   const given = (key: string, value: string | string[] | undefined): string[] => (value ? [`${key} = ${JSON.stringify(value)}`] : []);
-  const mounts = env["PAWL_CONTAINER_MOUNTS"]?.split(",").map((each) => each.trim()).filter((each) => each !== "");
+  const list = (name: string): string[] | undefined => env[name]?.split(",").map((each) => each.trim()).filter((each) => each !== "");
   const members = ports.map(
     ({ api, peer }, at) => `\n[[cluster.members]]\nid = "${nodeId(at)}"\npeer = "127.0.0.1:${peer}"\napi = "127.0.0.1:${api}"\n`,
   );
@@ -111,7 +111,8 @@ function settingsText(folder: string, own: number, ports: readonly Ports[], { sh
     `enabled = ${shell}`,
     "\n[container]",
     `enabled = ${container}`,
-    ...(container ? [...given("socket", env["PAWL_CONTAINER_SOCKET"]), ...given("mounts", mounts)] : []),
+    ...(container ? [...given("socket", env["PAWL_CONTAINER_SOCKET"]), ...given("mounts", list("PAWL_CONTAINER_MOUNTS"))] : []),
+    ...(container ? given("capabilities", list("PAWL_CONTAINER_CAPABILITIES")) : []),
     ...(hasInbox(env) ? ["\n[email]", ...given("inbox", join(folder, "inbox")), ...given("from", env["PAWL_EMAIL_FROM"])] : []),
     "\n# Let HTTP jobs call services on this machine.",
     "[http]",

@@ -4,10 +4,10 @@
 // (R3) The receipt is marked as pending until the service has started. This lets the next run complete an interrupted install.
 
 import { X509Certificate, createHash } from "node:crypto";
-import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { PawlError } from "../../base/errors.ts";
+import { makeTemporaryFolder } from "../../base/temporary.ts";
 import { readAdminToken } from "../../config/admin-token.ts";
 import { apiUrlsOf, loadConfig, shellUserOf, type Config } from "../../config/config.ts";
 import { checkIdentity } from "../../config/identity.ts";
@@ -66,7 +66,7 @@ export function readFolder(path: string, nowMs: number): MachineFolder {
         .filter((line) => URL.canParse(line))
     : [];
   // Validate the settings as a node would, but override the data directory and disable shell jobs, as neither is set up yet.
-  const dataDir = mkdtempSync(join(tmpdir(), "pawl-install-"));
+  const dataDir = makeTemporaryFolder("pawl-install-");
   try {
     symlinkSync(path, join(dataDir, "tls"));
     const config = loadConfig({ ...sources, flags: { "data-dir": dataDir, "auth-admin-token-file": tokenFile, "shell-enabled": "false" } });

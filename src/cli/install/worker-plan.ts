@@ -111,6 +111,7 @@ function optionsText(worker: ServiceWorker, socket: string | undefined, machine:
     SHELL_USER: worker.shellUser,
     CONTAINER: socket && "true",
     CONTAINER_SOCKET: socket,
+    CONTAINER_CAPABILITIES: typeof container === "object" ? container.capabilities : undefined,
     CONTAINER_MOUNTS: mounts?.map((path) => pathFrom(".", path)),
     HTTP_ALLOW_ADDRESSES: worker.httpAllowAddresses,
     PLUGINS: plugins.map(({ type, module }) => `${type}=${resolvePluginPath(module, machine)}`),

@@ -14,6 +14,11 @@ export function Container({ fields, change }: ContainerProps) {
     change({ payload: value === undefined ? others : { ...others, [name]: value } });
   };
   const resource = (name: string): unknown => (isObject(fields["resources"]) ? fields["resources"][name] : undefined) ?? payload[name];
+  const optional = (name: string) => ({
+    field: `payload.${name}`,
+    value: textIn(payload, name),
+    set: (text: string) => put(name, text.trim() === "" ? undefined : text),
+  });
   const variables = formatEnv(payload);
   const entrypoint = Array.isArray(payload["entrypoint"]) ? payload["entrypoint"].map(String) : [];
   const putWords =
@@ -31,13 +36,9 @@ export function Container({ fields, change }: ContainerProps) {
       />
       <Command isEntrypoint words={entrypoint} set={putWords("entrypoint")} />
       <Command words={containerArgs(payload)} set={putWords("command")} />
-      <Text
-        label="Working directory"
-        field="payload.cwd"
-        hint="the image's default"
-        value={textIn(payload, "cwd")}
-        set={(text) => put("cwd", text.trim() === "" ? undefined : text)}
-      />
+      <Text label="Working directory" hint="the image's default" {...optional("cwd")} />
+      <Text label="User" hint="the image's default" {...optional("user")} />
+      <Text label="Pod template" hint="only on Kubernetes" {...optional("template")} />
       {variables === undefined ? null : (
         <MultilineField
           label="Environment variables"

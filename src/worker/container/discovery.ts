@@ -1,49 +1,51 @@
 // Finds the local Docker or Podman when a node or worker starts, and creates the container executor.
 
 import { existsSync } from "node:fs";
-import { messageOf } from "../../base/errors.ts";
+import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import { containerExecutor } from "../container.ts";
 import type { Executor, Logger } from "../executor.ts";
+import { startGuardian } from "../remote/start-guardian.ts";
 import { Engine } from "./engine.ts";
-import { ownerIn, removeOrphans } from "./owner.ts";
+import { isOrphan, listContainers, ownerIn, removeContainer, type Labels } from "./owner.ts";
+import { EngineWatch } from "./watch.ts";
 
 export type ContainerSettings = {
   /** The engine's socket. Defaults to the standard Docker or Podman path. */
   readonly socket?: string | undefined;
   /** Jobs may only mount paths under these directories. */
   readonly mounts: readonly string[];
+  /** The Linux capabilities that every container gets. */
+  readonly capabilities?: readonly string[] | undefined;
+  /** True on a member. A worker starts its own guardian, which also covers its commands. */
+  readonly needsGuardian?: boolean;
 };
 
-/** Connects to the engine and removes this node's leftover containers. Returns an error message if the engine is unreachable. */
+/** Connects to the engine and removes this node's leftover containers. If the engine is down, that happens once it is back. */
 export async function openEngine(
-  { socket = usualSocket(), mounts }: ContainerSettings,
+  { socket = usualSocket(), mounts, capabilities = [], needsGuardian }: ContainerSettings,
   dataDir: string,
   system: System,
   logger: Logger,
-): Promise<Executor | string> {
-  const engine = new Engine(socket, system);
-  if (!(await engine.answers())) {
-    engine.close();
-    const text = `can't reach Docker or Podman at ${socket}`;
-    logger.warn({}, `${text}: this node won't run container jobs until it is restarted`);
-    return text;
-  }
-  const owner = ownerIn(dataDir, system);
-  try {
-    for (const { jobId, executionId } of await removeOrphans(engine, owner, true)) {
-      logger.warn({ jobId, executionId }, "removed a container left behind by an earlier process");
-    }
-  } catch (error) {
-    logger.error({ reason: messageOf(error) }, "failed to list or remove containers left behind by an earlier process");
-  }
-  return containerExecutor({ system, engine, owner, folders: mounts, logger });
+): Promise<Executor> {
+  const options = { system, logger, engine: new Engine(socket, system), owner: ownerIn(dataDir, system) };
+  if (needsGuardian === true) startGuardian({ socket, owner: options.owner }, logger);
+  const watch = new EngineWatch(options);
+  await watch.check(limits.engineHelloMs);
+  return containerExecutor({ ...options, watch, folders: mounts, capabilities });
 }
 
-/** Removes any containers that were left behind by an earlier process with this data directory. */
+/** Removes the containers of an exited worker that used this data directory. */
 export async function removeContainersOf(dataDir: string, socket: string, system: System): Promise<void> {
+  const owner = ownerIn(dataDir, system);
+  await removeContainers((labels) => isOrphan(labels, owner, false), socket, system);
+}
+
+export async function removeContainers(matches: (labels: Labels) => boolean, socket: string, system: System): Promise<void> {
   const engine = new Engine(socket, system);
-  if (await engine.answers()) await removeOrphans(engine, ownerIn(dataDir, system));
+  if (!(await engine.answers(limits.engineAnswerMs))) return;
+  const containers = (await listContainers(engine)).filter(({ labels }) => matches(labels));
+  await Promise.allSettled(containers.map(({ id }) => removeContainer(engine, id)));
 }
 
 export function usualSocket(env = process.env, exists = existsSync): string {

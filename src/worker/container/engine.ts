@@ -20,6 +20,16 @@ export class EngineError extends Error {
   }
 }
 
+/** Whether a request failed because the engine is gone or hung, as opposed to rejecting it. */
+export function isOutage(error: unknown): boolean {
+  return error instanceof EngineError ? error.status === 504 : !(error instanceof SyntaxError);
+}
+
+/** Whether a request certainly never reached the engine. */
+export function wasNeverSent(error: unknown): boolean {
+  return error instanceof Error && "syscall" in error && error.syscall === "connect";
+}
+
 export type EngineRequest = {
   readonly method?: "GET" | "POST" | "PUT" | "DELETE";
   readonly query?: Readonly<Record<string, string>>;
@@ -31,6 +41,7 @@ export type EngineRequest = {
 
 export class Engine {
   readonly socket: string;
+  isPodman = false;
   private readonly system: System;
   private readonly agent: Agent;
   private version = "";
@@ -43,14 +54,16 @@ export class Engine {
   }
 
   /** Pings the engine and negotiates the API version. Returns whether the engine is usable. */
-  async answers(): Promise<boolean> {
+  async answers(timeoutMs: number = limits.engineHelloMs): Promise<boolean> {
     try {
-      return await this.bounded(limits.engineHelloMs, async (signal) => {
+      return await this.bounded(timeoutMs, async (signal) => {
         const { statusCode, headers, body } = await this.send("/_ping", { signal });
         await body.dump();
+        if (statusCode !== 200) return false;
+        this.isPodman = "libpod-api-version" in headers;
         const minor = minorOf(headers["api-version"]);
         this.version = `/v1.${minor <= API_MINOR_PREFERRED ? minor : Math.max(API_MINOR_PREFERRED, await this.oldestMinor(signal))}`;
-        return statusCode === 200 && minor >= API_MINOR_MIN;
+        return minor >= API_MINOR_MIN;
       });
     } catch {
       return false;
@@ -82,10 +95,6 @@ export class Engine {
   /** Reads the start of a response, stopping as soon as at least `maxBytes` have arrived. */
   beginningOf(path: string, ask: EngineRequest, maxBytes: number): Promise<Buffer> {
     return this.bounded(limits.engineAnswerMs, async (signal) => firstBytes(await this.stream(path, { ...ask, signal }), maxBytes));
-  }
-
-  close(): void {
-    void this.agent.destroy();
   }
 
   private send(path: string, { method = "GET", query = {}, body, headers = {}, signal }: EngineRequest): Promise<Dispatcher.ResponseData> {

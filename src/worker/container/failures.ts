@@ -3,6 +3,9 @@
 import { limits } from "../../limits.ts";
 import { EngineError } from "./engine.ts";
 
+const MISSING_IN_RUNC = /exec: "([^"]{1,200})": (?:executable file not found|stat .*no such file)/;
+const MISSING_IN_CRUN = /executable file `([^`]{1,200})` not found/;
+
 /** A failed step. Its message becomes the attempt's error. */
 export class ContainerStepError extends Error {}
 
@@ -10,7 +13,7 @@ export async function step<T>(what: string, work: Promise<T>, explain = reasonOf
   try {
     return await work;
   } catch (error) {
-    throw new ContainerStepError(`${what}: ${explain(error)}`);
+    throw new ContainerStepError(`${what}: ${explain(error)}`, { cause: error });
   }
 }
 
@@ -19,10 +22,12 @@ export function reasonOf(error: unknown): string {
   if (!(error instanceof EngineError)) return "Docker or Podman didn't send a complete response";
   const message = error.message.replaceAll(/[\p{Cc}\s]+/gu, " ").trim();
   if (/manifest unknown|not found: manifest|No such image/i.test(message)) return "image not found";
-  const [, program] = /exec: "([^"]{1,200})": (?:executable file not found|stat .*no such file)/.exec(message) ?? [];
+  const [, program] = MISSING_IN_RUNC.exec(message) ?? MISSING_IN_CRUN.exec(message) ?? [];
   if (program !== undefined) return `program ${JSON.stringify(program)} not found in the image`;
   const [, denied] = /exec: "([^"]{1,200})": (?:stat .*)?permission denied/.exec(message) ?? [];
   if (denied !== undefined) return `its program ${JSON.stringify(denied)} can't be executed: permission denied`;
+  const [, kind, name] = /unable to find (user|group) ([\w.-]{1,200})/.exec(message) ?? [];
+  if (name !== undefined) return `${kind} ${JSON.stringify(name)} not found in the image`;
   return message.slice(0, limits.engineWordsMaxChars) || `Docker or Podman returned status ${error.status}`;
 }
 
@@ -30,7 +35,7 @@ export function reasonOf(error: unknown): string {
 export function pullReasonOf(error: unknown): string {
   const message = error instanceof EngineError ? error.message : "";
   // Exclude "permission denied", which comes from this machine's kernel rather than the registry.
-  if (/(?<!permission )denied|unauthorized|authentication required/i.test(message)) {
+  if (/(?<!permission )denied|unauthorized|authentication required|no basic auth credentials/i.test(message)) {
     return "image not found, or its registry requires different credentials in payload.registry";
   }
   if (/connection refused|no such host|i\/o timeout|Client\.Timeout|server misbehaving/i.test(message)) return "can't reach its registry";

@@ -1,7 +1,8 @@
 // Labels containers with their owner, and removes orphaned containers (H6h). Others may use the same engine, so a container is removed only
-// if it is certainly an orphan. There are two such cases:
+// if it is certainly an orphan. At startup, there are two such cases:
 // - It is labeled with this data directory's id, but this process hasn't started any containers yet.
 // - The process that created it is known to have exited.
+// Later, a container is removed once its attempt has ended.
 
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, readlinkSync, statSync, writeFileSync } from "node:fs";
@@ -9,9 +10,9 @@ import { hostname } from "node:os";
 import { join } from "node:path";
 import { orElse } from "../../base/values.ts";
 import type { System } from "../../system.ts";
-import type { RunContext, RunLogFields } from "../executor.ts";
+import type { RunContext } from "../executor.ts";
 import { processTable } from "../shell/processes.ts";
-import type { Engine } from "./engine.ts";
+import { EngineError, type Engine } from "./engine.ts";
 
 export type Labels = Readonly<Record<string, string>>;
 /** `id` identifies the data directory. `maker` identifies the process by boot id, PID namespace, PID and start time. */
@@ -24,7 +25,7 @@ const EXECUTION = "pawl.execution";
 
 let bootSession: string | undefined;
 
-export function randomId(system: System): string {
+function randomId(system: System): string {
   return Math.floor(system.random() * 2 ** 48)
     .toString(16)
     .padStart(12, "0");
@@ -48,10 +49,20 @@ export function processIdentity(pid: number): string | undefined {
   return orElse(() => (process.platform === "linux" ? makerFromProc(pid) : makerFromPs(pid)), undefined);
 }
 
-function makerFromProc(pid: number): string {
+function makerFromProc(pid: number): string | undefined {
   const boot = readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim();
   const found = processTable().read(pid);
+  if (found === undefined && isHidden(pid)) return undefined;
   return found?.hasEnded === false ? [boot, readlinkSync("/proc/self/ns/pid"), pid, found.startedAt].join(" ") : "";
+}
+
+/** With hidepid, /proc omits other users' processes, but signal 0 still finds them. */
+function isHidden(pid: number): boolean {
+  try {
+    return process.kill(pid, 0);
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === "EPERM";
+  }
 }
 
 function makerFromPs(pid: number): string | undefined {
@@ -67,7 +78,7 @@ function makerFromPs(pid: number): string | undefined {
 }
 
 /** Undefined if the process that created the container isn't visible from here. */
-function isCreatorAlive(labels: Labels, own: Owner): boolean | undefined {
+export function isCreatorAlive(labels: Labels, own: Owner): boolean | undefined {
   const maker = labels[MAKER] ?? "";
   const [boot = "", space = "", pid] = maker.split(" ");
   if (boot === "" || !own.maker.startsWith(`${boot} ${space} `)) return undefined;
@@ -75,41 +86,63 @@ function isCreatorAlive(labels: Labels, own: Owner): boolean | undefined {
   return current === undefined ? undefined : current === maker;
 }
 
-function isOrphan(labels: Labels, own: Owner, mayBeCopy: boolean): boolean {
+/**
+ * Only valid while `own` has no container running. Set `mayBeCopy` if the data directory may have been copied from a running node, in
+ * which case both directories have the same id.
+ */
+export function isOrphan(labels: Labels, own: Owner, mayBeCopy: boolean): boolean {
   const isAlive = isCreatorAlive(labels, own);
   if (labels[OWNER] !== own.id) return isAlive === false;
   return !(mayBeCopy && isAlive === true && labels[MAKER] !== own.maker);
 }
 
-type ContainerSummary = { readonly Id: string; readonly Labels: Labels | null };
+export function isCreatedBy(labels: Labels, { id, maker }: Owner): boolean {
+  return labels[OWNER] === id && labels[MAKER] === maker;
+}
 
-/**
- * Removes orphaned containers and returns their executions. Call this before `own` starts any container. Set `mayBeCopy` if the data
- * directory may have been copied from a running node, in which case both directories have the same id.
- */
-export async function removeOrphans(engine: Engine, own: Owner, mayBeCopy = false): Promise<RunLogFields[]> {
+/** The suffix is random, because fencing tokens and owner ids aren't unique if two clusters share an engine. */
+export function newContainerName(token: string, system: System): string {
+  return `pawl-${token}-${randomId(system)}`;
+}
+
+type ContainerSummary = { readonly Id: string; readonly Names: readonly string[] | null; readonly Labels: Labels | null };
+
+export type ListedContainer = {
+  readonly id: string;
+  readonly labels: Labels;
+  readonly jobId: string | undefined;
+  readonly executionId: string;
+  /** Read from the name, where older versions of Pawl put it too. It is "" if the container was renamed. */
+  readonly token: string;
+};
+
+/** Lists the containers that any Pawl process has created on this engine. */
+export async function listContainers(engine: Engine): Promise<ListedContainer[]> {
   const filters = JSON.stringify({ label: [OWNER] });
   const all = (await engine.ask("/containers/json", { query: { all: "true", filters } })) as readonly ContainerSummary[];
-  const orphans = all.filter(({ Labels: labels }) => isOrphan(labels ?? {}, own, mayBeCopy));
-  for (const { Id: id } of orphans) await removeContainer(engine, id);
-  return orphans.map(({ Labels: labels }) => ({ jobId: labels?.[JOB], executionId: labels?.[EXECUTION] ?? "" }));
+  return all.map(({ Id: id, Names: names, Labels: labels }) => ({
+    id,
+    labels: labels ?? {},
+    jobId: labels?.[JOB],
+    executionId: labels?.[EXECUTION] ?? "",
+    token: /^\/pawl-(\d+)-/.exec(names?.[0] ?? "")?.[1] ?? "",
+  }));
 }
 
-/** Cleans up after a create request whose outcome is unknown. */
-export async function removeIfOwn(engine: Engine, name: string, own: Owner): Promise<void> {
-  try {
-    const { Config: config } = (await engine.ask(`/containers/${name}/json`)) as { readonly Config?: Pick<ContainerSummary, "Labels"> };
-    if (config?.Labels?.[OWNER] === own.id && config.Labels[MAKER] === own.maker) await removeContainer(engine, name);
-  } catch (error) {
-    if ((error as { readonly status?: number }).status !== 404) throw error;
-  }
-}
-
-/** Removes the container, killing it if necessary. Also succeeds if the container is already gone or being removed. */
-export async function removeContainer(engine: Engine, name: string): Promise<void> {
+/** Kills and removes the container. Returns false if it was already gone or being removed. */
+export async function removeContainer(engine: Engine, name: string): Promise<boolean> {
+  // Podman lets a container run for ten more seconds, even if its removal is forced.
+  await signalContainer(engine, name, "SIGKILL");
   try {
     await engine.ask(`/containers/${name}`, { method: "DELETE", query: { force: "true", v: "true" } });
+    return true;
   } catch (error) {
-    if (![404, 409].includes((error as { readonly status?: number }).status ?? 0)) throw error;
+    if (error instanceof EngineError && [404, 409].includes(error.status)) return false;
+    throw error;
   }
+}
+
+/** Ignores errors, since the container may have exited already. */
+export async function signalContainer(engine: Engine, name: string, signal: string): Promise<void> {
+  await engine.ask(`/containers/${name}/kill`, { method: "POST", query: { signal } }).catch(() => undefined);
 }

@@ -5,7 +5,7 @@
 
 import { ByteWriter } from "../../base/bytes.ts";
 import { resultOutcome } from "../../jobs/items.ts";
-import { newContainerField } from "../../jobs/versions.ts";
+import { maxStateVersion, newContainerField } from "../../jobs/versions.ts";
 import { limits } from "../../limits.ts";
 import { detailsOf } from "../startdetails.ts";
 import type { ResultBatch, StartBatch } from "../types.ts";
@@ -18,17 +18,18 @@ export const STEPS_HEADER = "pawl-steps";
 export const OFFER_HEADER = "pawl-offer";
 const FIELDS_VERSION = 3;
 
-export function isOlderWorker(header: unknown): boolean {
-  return !(Number(header) >= FIELDS_VERSION);
+/** Returns the worker's state version if it is older than ours. */
+export function olderVersionIn(header: unknown): number | undefined {
+  return Number(header) >= maxStateVersion ? undefined : Number(header) || 0;
 }
 
 export type SiftedStarts = { readonly starts: StartBatch; readonly givenBack: ResultBatch | undefined };
 
-export function siftForOlder(batch: StartBatch, worker: string, wallMs: number): SiftedStarts {
+export function siftForOlder(batch: StartBatch, worker: string, wallMs: number, version = 0): SiftedStarts {
   const [taken, refused]: [number[], number[]] = [[], []];
   const texts: string[] = [];
   for (let i = 0; i < batch.count; i++) {
-    const unknown = unsupportedFeature(batch, i);
+    const unknown = unsupportedFeature(batch, i, version);
     (unknown === undefined ? taken : refused).push(i);
     if (unknown !== undefined) texts.push(`the worker ${worker} runs an older version of Pawl that doesn't support ${unknown}; upgrade it`);
   }
@@ -49,14 +50,17 @@ export function siftForOlder(batch: StartBatch, worker: string, wallMs: number):
 }
 
 /** If the batch's attempt at index `i` needs a feature that older workers lack, returns the feature's name. */
-function unsupportedFeature({ details, sequences, typeNames, types }: StartBatch, i: number): string | undefined {
-  const { codes, keepOutputMs, inputs, payload, news } = detailsOf(details, i, sequences[i] as number) ?? {};
+function unsupportedFeature({ details, sequences, typeNames, types }: StartBatch, i: number, version: number): string | undefined {
   const type = typeNames[types[i] as number];
+  if (version >= FIELDS_VERSION && type !== "container") return undefined;
+  const { codes, keepOutputMs, inputs, payload, news } = detailsOf(details, i, sequences[i] as number) ?? {};
+  const need = newContainerField(type, payload);
+  if (version >= FIELDS_VERSION) return need !== undefined && need.version > version ? need.field : undefined;
   if (codes !== undefined) return type === "http" ? "status_codes" : "exit_codes";
   if (inputs !== undefined) return "inputs";
   if (keepOutputMs !== undefined) return "keep_output";
   if (news?.events.some(({ event }) => event === "warned") === true) return "warnings";
-  return newContainerField(type, payload);
+  return need?.field;
 }
 
 function pickRows(column: ArrayLike<number>, rows: readonly number[]): Float64Array {

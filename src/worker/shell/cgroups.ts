@@ -4,6 +4,7 @@
 import { spawnSync } from "node:child_process";
 import fs from "node:fs";
 import path from "node:path";
+import { orElse } from "../../base/values.ts";
 import { processTable, readProcFile } from "./processes.ts";
 
 /** A process joins a cgroup by writing to this file. */
@@ -89,7 +90,7 @@ export function removeCgroup(group: string): void {
 
 /** Removes the cgroups of nodes that have exited. */
 function removeStale(own: string): void {
-  for (const name of fs.readdirSync(own)) {
+  for (const name of orElse(() => fs.readdirSync(own), [])) {
     const [, pid, startedAt] = /^pawl-(\d+)-(\d+)$/.exec(name) ?? [];
     if (pid !== undefined && table.startOf(Number(pid)) !== startedAt) removeCgroup(path.join(own, name));
   }
@@ -103,11 +104,14 @@ function ownGroup(): string | undefined {
       .split("\n")
       .map((line) => line.split(" "));
     // Fields: id, parent, device, root, mount point, options, optional fields..., "-", type
-    const mount = mounts.find((fields) => fields[fields.indexOf("-") + 1] === "cgroup2");
-    if (inside === undefined || mount === undefined) return undefined;
-    const [, , , root = "/", mountPoint = ""] = mount;
-    const relative = path.relative(root, inside);
-    return relative.startsWith("..") ? undefined : path.join(mountPoint, relative);
+    const unified = mounts.filter((fields) => fields[fields.indexOf("-") + 1] === "cgroup2");
+    if (inside === undefined) return undefined;
+    const groups = unified.flatMap(([, , , root = "/", mountPoint = ""]) => {
+      const relative = path.relative(root, inside);
+      return relative.startsWith("..") ? [] : [path.join(mountPoint, relative)];
+    });
+    // A mount stays in the list even if a later one covers it.
+    return groups.find((group) => fs.existsSync(procsFile(group)));
   } catch {
     return undefined;
   }

@@ -89,6 +89,8 @@ function killRuns(runs: readonly Endable[], families: Families): readonly Endabl
   return remaining.filter((run) => {
     const pids = families.of(run);
     for (const pid of pids) signal(pid, "SIGKILL");
+    // If /proc doesn't show the command, its process group is all that we can reach.
+    if (run.startedAt === "" && run.session !== undefined) signal(-run.session, "SIGKILL");
     return !isComplete || pids.length > 0 || states.get(run) === "killed";
   });
 }

@@ -5,10 +5,10 @@
 import { spawnSync } from "node:child_process";
 import fs from "node:fs";
 import net from "node:net";
-import os from "node:os";
 import path from "node:path";
 import { PawlError } from "../../base/errors.ts";
 import type { Account } from "../../base/children.ts";
+import { makeTemporaryFolder } from "../../base/temporary.ts";
 
 export type OutputPipe = {
   /** The command's end of the pipe. Close it in this process once the command has started. */
@@ -109,7 +109,7 @@ export function runtimeFolder(): string | undefined {
 
 /** Creates a results folder that is removed at exit. File names are guessable, so only the account's group may enter the folder. */
 function folderFor({ name, gid }: Account): string {
-  const folder = fs.mkdtempSync(path.join(runtimeFolder() ?? os.tmpdir(), "pawl-results-"));
+  const folder = makeTemporaryFolder("pawl-results-", runtimeFolder());
   process.once("exit", () => fs.rmSync(folder, { recursive: true, force: true }));
   // Running chgrp with the target gid avoids the need for CAP_CHOWN.
   if (spawnSync("chgrp", [String(gid), folder], { gid, stdio: "ignore" }).status !== 0) {

@@ -3,6 +3,7 @@
 
 import fs from "node:fs";
 import { spawnSync } from "node:child_process";
+import { orElse } from "../../base/values.ts";
 
 export type Process = {
   readonly parent: number;
@@ -42,8 +43,7 @@ const TOKEN = "\0PAWL_FENCING_TOKEN=";
 const procTable: ProcessTable = {
   tellsIds: true,
   list: () =>
-    fs
-      .readdirSync("/proc")
+    orElse(() => fs.readdirSync("/proc"), [])
       .map(Number)
       .filter((pid) => pid > 0),
   startOf: (pid) => procTable.read(pid)?.startedAt ?? "",

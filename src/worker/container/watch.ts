@@ -1,0 +1,124 @@
+// Watches the engine: withdraws the "container" type while it is down, and removes containers whose attempts have ended (H6h).
+
+import { messageOf } from "../../base/errors.ts";
+import { limits } from "../../limits.ts";
+import type { System, Timer } from "../../system.ts";
+import type { ExecutorHost, Logger, RunContext } from "../executor.ts";
+import { isOutage, type Engine } from "./engine.ts";
+import { isCreatedBy, isCreatorAlive, isOrphan, listContainers, removeContainer, type ListedContainer, type Owner } from "./owner.ts";
+
+export type WatchOptions = { readonly system: System; readonly engine: Engine; readonly owner: Owner; readonly logger: Logger };
+
+export class EngineWatch {
+  /** The attempts that run here. Any other container of this process is abandoned. */
+  readonly attempts = new Set<Pick<RunContext, "executionId" | "token">>();
+  readonly outageText: string;
+  isUp = true;
+  private readonly options: WatchOptions;
+  private host: ExecutorHost | undefined;
+  private timer: Timer | undefined;
+  private isFirstSweep = true;
+  private sweptAtMs = Number.NEGATIVE_INFINITY;
+  /** Whether the last sweep saw containers whose creator may be dead. */
+  private hasSuspects = false;
+  private lastSweep = Promise.resolve(true);
+  private isSweepQueued = false;
+
+  constructor(options: WatchOptions) {
+    this.options = options;
+    this.outageText = `can't reach Docker or Podman at ${options.engine.socket}`;
+  }
+
+  open(host: ExecutorHost): void {
+    this.host = host;
+    host.setOffered(this.isUp);
+    this.scheduleCheck();
+  }
+
+  close(): void {
+    this.host = undefined;
+    this.timer?.cancel();
+  }
+
+  /** Pings the engine. After an outage, the lost containers are removed before the type is offered again. */
+  async check(timeoutMs: number): Promise<void> {
+    const { engine, system } = this.options;
+    if (!(await engine.answers(timeoutMs))) this.setUp(false);
+    else if (!this.isUp || system.monotonicMs() - this.sweptAtMs >= limits.containerSweepMs) this.setUp(await this.sweep());
+  }
+
+  setUp(isUp: boolean): void {
+    if (isUp === this.isUp) return;
+    const { engine, logger } = this.options;
+    this.isUp = isUp;
+    if (isUp) logger.info({}, `Docker or Podman at ${engine.socket} is back: this node takes container jobs again`);
+    else logger.warn({}, `${this.outageText}: this node takes no container jobs until it responds`);
+    this.host?.setOffered(isUp);
+  }
+
+  /** Removes what a dead node left running. A first attempt can collide with that too, if they share a concurrency key. */
+  async clearWayFor({ attempt }: RunContext): Promise<void> {
+    if (this.isUp && (attempt > 1 || this.hasSuspects) && !(await this.sweep())) this.setUp(false);
+  }
+
+  /** Returns whether the engine responded. Callers share the next sweep, because one that is under way may have an outdated list. */
+  private sweep(): Promise<boolean> {
+    if (this.isSweepQueued) return this.lastSweep;
+    this.isSweepQueued = true;
+    this.lastSweep = this.lastSweep.then(() => this.sweepNow());
+    return this.lastSweep;
+  }
+
+  private scheduleCheck(): void {
+    if (this.host === undefined) return;
+    const check = (): void => void this.check(limits.enginePingTimeoutMs).then(() => this.scheduleCheck());
+    this.timer = this.options.system.after(limits.enginePingMs, check);
+  }
+
+  private async sweepNow(): Promise<boolean> {
+    const { engine, owner, system, logger } = this.options;
+    this.isSweepQueued = false;
+    this.sweptAtMs = system.monotonicMs();
+    try {
+      const all = await listContainers(engine);
+      const orphans = this.isFirstSweep ? all.filter(({ labels }) => isOrphan(labels, owner, true)) : [];
+      await this.remove(orphans, "removed a container left behind by an earlier process");
+      const abandoned = await this.abandonedAmong(all.filter((each) => !orphans.includes(each)));
+      await this.remove(abandoned, "removed a container whose attempt has ended");
+    } catch (error) {
+      if (isOutage(error)) return false;
+      logger.error({ reason: messageOf(error) }, "failed to list containers");
+    }
+    this.isFirstSweep = false;
+    return true;
+  }
+
+  private async abandonedAmong(all: readonly ListedContainer[]): Promise<ListedContainer[]> {
+    const { owner } = this.options;
+    // A live creator cleans up by itself, and may belong to the cluster that this one was restored from, which has the same id space.
+    const suspects = all.filter(({ labels }) => !isCreatedBy(labels, owner) && isCreatorAlive(labels, owner) !== true);
+    this.hasSuspects = suspects.length > 0;
+    const answer = this.hasSuspects ? await this.host?.endedTokens(suspects.map(({ token }) => token)) : undefined;
+    const ended = suspects.filter(({ executionId, token }) => answer?.ended.includes(token) && executionId.startsWith(`${answer.idSpace}-`));
+    const attempts = Map.groupBy(this.attempts, ({ executionId }) => executionId);
+    return all.filter((container) => {
+      const tokens = attempts.get(container.executionId)?.map(({ token }) => token) ?? [];
+      if (isCreatedBy(container.labels, owner) && !tokens.includes(container.token)) return true;
+      return ended.includes(container) || tokens.some((token) => BigInt(token) > BigInt(container.token));
+    });
+  }
+
+  /** A container that the engine refuses to remove doesn't hold up the others, or new runs. */
+  private async remove(containers: readonly ListedContainer[], message: string): Promise<void> {
+    const { engine, logger } = this.options;
+    const removals = containers.map(async ({ id, jobId, executionId }) => {
+      try {
+        if (await removeContainer(engine, id)) logger.warn({ jobId, executionId }, message);
+      } catch (error) {
+        if (isOutage(error)) throw error;
+        logger.error({ jobId, executionId, container: id, reason: messageOf(error) }, "failed to remove a container");
+      }
+    });
+    await Promise.all(removals);
+  }
+}
