@@ -116,6 +116,20 @@ test("a stream that a worker wrote to several members is followed on each", asyn
   assert.deepEqual(received.match(/one|two|six/g), ["one", "two", "six"]);
 });
 
+test("a pod's log that a new worker replays is followed without repeats, even if it was rotated", async (t) => {
+  const on = await face();
+  t.after(() => on.api.close());
+  on.backend.executions.set("c-1", execution);
+  const { next } = await follow(on);
+  await next();
+  const received: string[] = [];
+  for (const [replay, text] of ["one", "one two", "one two six", "ten"].entries()) {
+    on.backend.outputs.set("c-1", [{ attempt: 1, stream: "stdout", text, truncated: false, keptBy: `n${replay % 2}`, replay }]);
+    received.push(await next());
+  }
+  assert.deepEqual(received.join("").match(/one|two|six|ten/g), ["one", "two", "six", "ten"]);
+});
+
 test("polling stops when the reader disconnects, and never starts for a HEAD request", async (t) => {
   const on = await face();
   t.after(() => on.api.close());

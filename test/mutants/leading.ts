@@ -255,7 +255,7 @@ export const leading: readonly Mutant[] = [
     put: "",
   }),
   mutant("H6e", "attempts that a session took over don't end with it", "test/jobs/lostsessions.test.ts", {
-    file: "src/jobs/apply/applynodes.ts",
+    file: "src/jobs/apply/applypods.ts",
     find: "  state.live.bySession.moved(slot, row.session);\n",
     put: "",
   }),

@@ -1,6 +1,7 @@
 // Owns: all mutants, room by room.
 
 import { access } from "./access.ts";
+import { adoption } from "./adoption.ts";
 import { company } from "./company.ts";
 import { bulk } from "./bulk.ts";
 import { calendars } from "./calendars.ts";
@@ -73,4 +74,5 @@ export const mutants: readonly Mutant[] = [
   ...newStarts,
   ...results,
   ...steps,
+  ...adoption,
 ];

@@ -37,6 +37,7 @@ export const timelines: readonly string[] = [
   ...lettered("H28", "h"),
   ...lettered("H29", "c"),
   ...lettered("H30", "h"),
+  ...lettered("H31", "f"),
 ];
 
 /** Why there is nothing to put back. */

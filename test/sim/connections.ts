@@ -3,8 +3,10 @@
 
 import { EventEmitter } from "node:events";
 import { WebSocket } from "ws";
+import { PawlError } from "../../src/base/errors.ts";
+import { endedTokens } from "../../src/jobs/views/pods.ts";
 import { limits } from "../../src/limits.ts";
-import type { FromWorker, MemberFrame, ToWorker } from "../../src/worker/remote/messages.ts";
+import type { FromWorker, MemberFrame, ToWorker, WorkerFrame } from "../../src/worker/remote/messages.ts";
 import type { Socket } from "../../src/worker/remote/connection.ts";
 import { decodeWorkerFrame, encodeMemberFrame } from "../../src/worker/remote/wire.ts";
 import type { SimNode } from "./node.ts";
@@ -94,7 +96,20 @@ export class Connection {
     const connection = this.id;
     if (frame.kind === "hello") this.isAttached = true;
     if (frame.kind === "bye") this.gone(true);
+    else if (frame.kind === "pod" || frame.kind === "tokens") this.answer(frame);
     else if (frame.kind === "hello" || frame.kind === "beat" || frame.kind === "results") this.tell({ ...frame, connection });
+  }
+
+  private answer(frame: Extract<WorkerFrame, { kind: "pod" | "tokens" }>): void {
+    const { id } = frame;
+    const replica = this.node.assembled?.replica;
+    if (frame.kind === "tokens") {
+      replica?.readPoint((index) => this.send({ kind: "ended", id, found: index ? endedTokens(replica.state, frame.tokens) : undefined }));
+    } else {
+      replica?.submit({ kind: "pod", write: frame.write }, undefined, 200, (reply) => {
+        this.send({ kind: "saved", id, error: reply instanceof PawlError ? { code: reply.code, message: reply.message } : undefined });
+      });
+    }
   }
 
   private tell(message: FromWorker): void {
@@ -116,7 +131,7 @@ export class Connection {
   /** Forwards a message to the worker. */
   pass(message: ToWorker): void {
     if (!this.isAccepted) return;
-    if (message.kind === "welcome") return this.send({ kind: "welcome", clusterId: message.clusterId, servers: this.servers() });
+    if (message.kind === "welcome") return this.send({ kind: "welcome", clusterId: message.clusterId, servers: this.servers(), takesPods: true });
     if (message.kind === "start") {
       const leftMs = Math.max(0, message.batch.notAfterMs - (this.server?.monotonicMs(this.world.nowMs) ?? 0));
       return this.send({ kind: "start", batch: { ...message.batch, notAfterMs: Math.min(leftMs, limits.leaseNodeMs) } });

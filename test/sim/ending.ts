@@ -36,6 +36,7 @@ export async function settle(simulation: Simulation, faults: readonly Fault[]): 
   const found = simulation.counts.get("damage found");
   await simulation.until(Math.max(simulation.world.nowMs, endMs + QUIET_MS));
   await workersAreBack(simulation);
+  await podsAreDone(simulation);
   await becomesWhole(simulation);
   const isQuiet = termOf(simulation) === term || simulation.counts.get("damage found") !== found;
   demand(isQuiet, "liveness", "there was an election although nothing was wrong any more");
@@ -80,6 +81,12 @@ async function workersAreBack(simulation: Simulation): Promise<void> {
   if (remotes.areAttached) return;
   for (const endMs = world.nowMs + WHOLE_MS; !remotes.areAttached && world.nowMs < endMs; ) await simulation.until(world.nowMs + 500);
   await simulation.until(world.nowMs + limits.leaseLeaderMs);
+}
+
+async function podsAreDone(simulation: Simulation): Promise<void> {
+  const { judge: { pods }, world } = simulation;
+  for (const endMs = world.nowMs + WHOLE_MS; pods?.isIdle === false && world.nowMs < endMs; ) await simulation.until(world.nowMs + 500);
+  pods?.finished();
 }
 
 /** What was paused, limited or drained is so no longer. */

@@ -28,6 +28,7 @@
 //   I31                  upserts.ts: the last set of a job is followed by a run with its payload
 //   I32                  turns.ts: a job that starts in the entry that creates it overtakes nothing
 //   I33                  stepledger.ts: no stored step runs again, and no sleep ends early
+//   I34                  pods.ts: no attempt runs two pods, and no pod is left behind
 // I7 (versions), I8 (installed copies) and I9 (restores) need what is tested by itself.
 
 import { checksum } from "../../src/base/checksum.ts";
@@ -53,6 +54,7 @@ import { Causes } from "./causes.ts";
 import type { ChainJudge } from "./chainjudge.ts";
 import { Checkpoints } from "./checkpoints.ts";
 import { Executions } from "./executions.ts";
+import type { SimKubernetes } from "./pods.ts";
 import { STEP_TYPE, type StepPrograms } from "./steps.ts";
 import { Warnings } from "./warnings.ts";
 import type { StartSeen } from "./face.ts";
@@ -112,6 +114,7 @@ export class Judge {
   conversions: Conversions | undefined;
   upserts: Upserts | undefined;
   steps: StepPrograms | undefined;
+  pods: SimKubernetes | undefined;
   private readonly tokens: Tokens;
   private readonly world: World;
   private readonly executions: Executions;
@@ -188,6 +191,7 @@ export class Judge {
     if (!assembled) return;
     demand(node.mustBeFound === "no", "I5", `the data of ${node.id} was damaged, and it was opened all the same`);
     this.counts(assembled.replica.state, node.id);
+    if (this.pods && assembled.replica.state.pods.rows.size > 0) this.pods.counts.loadsWithPods++;
     if (this.steps && assembled.replica.state.steps.total.bytes > 0) this.steps.counts.loadsWithSteps++;
   }
 
@@ -292,6 +296,7 @@ export class Judge {
     this.conversions?.entry();
     this.upserts?.entry(entry.data, reference.replies, events);
     this.steps?.ledger.entry(entry.data, reference.replies, events);
+    this.pods?.entry();
     this.limitsHold();
   }
 
@@ -340,7 +345,8 @@ export class Judge {
         if (live.session[slot] === row.session && state.occupies(slot)) count++;
       }
       demand(row.session === 0 || row.running === count, "I3", `${where}: ${row.id} counts ${row.running} running, rows say ${count}`);
-      demand(count <= SLOTS || row.session === 0, "I10", `${where}: ${row.id} runs ${count} of ${SLOTS}`);
+      const mayAdopt = row.worker?.offer.pool !== undefined;
+      demand(count <= SLOTS || row.session === 0 || mayAdopt, "I10", `${where}: ${row.id} runs ${count} of ${SLOTS}`);
     }
   }
 

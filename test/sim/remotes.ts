@@ -6,13 +6,14 @@ import { limits } from "../../src/limits.ts";
 import { Attachment } from "../../src/worker/remote/attachment.ts";
 import { MemberConnection, type Socket } from "../../src/worker/remote/connection.ts";
 import { decodeMemberFrame } from "../../src/worker/remote/wire.ts";
-import type { ToWorker } from "../../src/worker/remote/messages.ts";
+import type { MemberFrame, ToWorker } from "../../src/worker/remote/messages.ts";
 import { SimHttpWorkers } from "./calling.ts";
 import { Connection } from "./connections.ts";
 import { SimFace, type FaceWeather, type StartSeen } from "./face.ts";
 import { SLOTS, type SimNode } from "./node.ts";
 import type { Judge } from "./judge.ts";
 import { demand } from "./oracle.ts";
+import { PodFace } from "./podface.ts";
 import { Silences } from "./silences.ts";
 import { seeded } from "../../src/testing/eventqueue.ts";
 import { Process, type World } from "./world.ts";
@@ -22,6 +23,7 @@ const POLL_MS = 50;
 /** Once the faults stop, every worker is reachable again within this time. */
 const AWAY_MS = 25_000;
 const offer = { types: ["noop"], namespaces: [], version: "sim", cpuMilli: 1_000, memoryMib: 1_000 };
+const poolOffer = { types: ["container"], pool: "sim" };
 
 /** The parts of the simulation that workers use. */
 export type WorkerSimContext = {
@@ -43,7 +45,7 @@ class SimWorker {
   readonly id: string;
   readonly process: Process;
   readonly attachment: Attachment;
-  readonly simFace: SimFace;
+  readonly simFace: SimFace | PodFace;
   readonly birth: number;
   connection: Connection | undefined;
   /** During this period, the worker's machine is silently cut off from the network. */
@@ -67,7 +69,7 @@ class SimWorker {
       {
         connected: () => this.attachment.connected(),
         disconnected: () => this.attachment.disconnected(),
-        received: (data) => this.attachment.received(decodeMemberFrame(data)),
+        received: (data) => this.received(decodeMemberFrame(data)),
         failed: (error) => {
           throw error;
         },
@@ -76,7 +78,9 @@ class SimWorker {
     );
     this.birth = 1 + Math.floor(world.random() * 2 ** 40);
     const lostAfterMs = world.pick([15_000, 15_000, 25_000, 60_000]);
-    const about = { node: id, slots: SLOTS, tags: [], offer: { ...offer, bootId }, lostAfterMs, birth: this.birth };
+    const { pods } = around.judge;
+    const tags = pods ? ["template:default"] : [];
+    const about = { node: id, slots: SLOTS, tags, offer: { ...offer, bootId, ...(pods && poolOffer) }, lostAfterMs, birth: this.birth };
     this.attachment = new Attachment(about, system, {
       send: (frame) => this.line.send(frame),
       start: (batch) => this.simFace.start(batch),
@@ -89,7 +93,7 @@ class SimWorker {
       silent: () => this.line.leaveMember(),
     });
     const report = (batch: Parameters<Attachment["results"]>[0]): void => this.attachment.results(batch);
-    this.simFace = new SimFace(
+    this.simFace = pods ? new PodFace(world, system, pods, this.attachment) : new SimFace(
       world,
       process,
       id,
@@ -105,6 +109,11 @@ class SimWorker {
     };
     beat();
     this.line.connect();
+  }
+
+  private received(frame: MemberFrame): void {
+    this.attachment.received(frame);
+    if (this.simFace instanceof PodFace) this.simFace.received(frame);
   }
 
   private dial(url: URL): Socket {
@@ -154,6 +163,7 @@ class SimWorker {
   leave(gone: () => void): void {
     const { world } = this.around;
     this.attachment.leave();
+    if (this.simFace instanceof PodFace) this.simFace.leave();
     const untilMs = world.nowMs + GRACE_MS;
     const poll = (): void => {
       const { runningCount, unsettled } = this.attachment;

@@ -21,6 +21,7 @@ import { Network } from "./network.ts";
 import type { Memberships } from "./memberships.ts";
 import { OFFER, SimNode } from "./node.ts";
 import { Operator } from "./operator.ts";
+import { SimKubernetes } from "./pods.ts";
 import { Readers } from "./readers.ts";
 import { Remotes } from "./remotes.ts";
 import { Sockets } from "./sockets.ts";
@@ -72,6 +73,8 @@ export type RunOptions = {
   readonly upserts?: boolean;
   /** Programs of steps and sleeps, which the HTTP workers run instead of other jobs (steps.ts). */
   readonly steps?: boolean;
+  /** The attached workers form a Kubernetes pool, and run only container jobs (pods.ts). */
+  readonly pods?: boolean;
   readonly trace?: (line: string) => void;
 };
 
@@ -149,6 +152,7 @@ export class Simulation implements Field {
       this.judge.everyNode = new EveryNode(this.judge.reference.state);
     }
     if (options.upserts) this.judge.upserts = new Upserts(this.judge.reference.state);
+    if (options.pods) this.judge.pods = new SimKubernetes(this);
     if (options.steps) this.judge.steps = new StepPrograms(this.judge.reference);
     if (options.conversions) this.judge.conversions = new Conversions(this.judge.reference.state);
     this.callers.acknowledged = (jobId, node) => {
@@ -377,8 +381,8 @@ export class Simulation implements Field {
     world.at(300, () => this.tellOffers());
     this.remotes.begin();
     this.judge.oneRun.begin(this.seed, world, this.nodes, () => !this.storming);
-    const { everyNode, conversions, upserts, steps } = this.judge;
-    for (const workload of [everyNode, conversions, upserts, steps]) workload?.begin(world, this.nodes, () => !this.storming);
+    const { everyNode, conversions, upserts, steps, pods } = this.judge;
+    for (const workload of [everyNode, conversions, upserts, steps, pods]) workload?.begin(world, this.nodes, () => !this.storming);
     if (!this.isEdge && world.chance(CHAIN_SHARE)) this.beginChain();
   }
 

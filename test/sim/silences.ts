@@ -59,7 +59,7 @@ export class Silences {
     for (let slot = live.pool.nextUsed(0); slot !== 0; slot = live.pool.nextUsed(slot)) {
       const [sequence, token] = [live.sequence[slot] as number, live.token[slot] as number];
       if (live.session[slot] !== row.session || token <= this.firstToken || !state.occupies(slot)) continue;
-      if (worker.holds(sequence, token)) continue;
+      if (worker.holds(sequence, token) || state.pods.isBound(sequence)) continue;
       if (state.classOfLive(slot).delivery === "at_most_once") continue;
       this.seen.add(token);
       const forMs = Math.round(world.nowMs - awayFromMs);

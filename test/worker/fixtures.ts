@@ -4,6 +4,7 @@ import fs from "node:fs";
 import type { System, Timer } from "../../src/system.ts";
 import type { Investigate } from "../../src/worker/alerts/context.ts";
 import type { Executor, Logger, OutputStream, RunContext, RunOutcome } from "../../src/worker/executor.ts";
+import type { WritePod } from "../../src/worker/pod-link.ts";
 import type { DetailColumns, StartDetails } from "../../src/worker/startdetails.ts";
 import type { SendSteps } from "../../src/worker/step-batches.ts";
 import type { ResultBatch, StartBatch, StopBatch } from "../../src/worker/types.ts";
@@ -108,7 +109,7 @@ function detailsFor(starts: readonly Start[]): DetailColumns {
     const { jobId = "job", payload = null, deliverOnce = false, secrets, checkpoint, heartbeatMs, news, outputEncoding } = details ?? {};
     const of = spec(at(0), { delivery: deliverOnce ? "at_most_once" : "at_least_once", heartbeatMs }, { payload, outputEncoding });
     const about = (secrets ?? checkpoint ?? news ?? details?.steps) && JSON.stringify({ secrets, checkpoint, news, steps: details?.steps });
-    writer.add(details && { jobId, specJson: specBytes(of) }, about);
+    writer.add(details && { jobId, specJson: specBytes(of) }, details?.isPod ? JSON.stringify(details) : about);
   }
   return writer.take("x");
 }
@@ -184,9 +185,9 @@ export function runnerWith(executors: readonly Executor[], slots = 100, vault = 
   const outputs = new OutputStore();
   const saved: string[] = [];
   /** What is saved is in the log when this has resolved. */
-  const log = { written: Promise.resolve(), storeSteps: (async () => []) as SendSteps };
+  const log = { written: Promise.resolve(), storeSteps: (async () => []) as SendSteps, writePod: (async () => true) as WritePod };
   const runner = new Runner({
-    vault, investigate, storeSteps: (writes) => log.storeSteps(writes),
+    vault, investigate, storeSteps: (writes) => log.storeSteps(writes), writePod: (write) => log.writePod(write),
     executors: new Map(executors.map((executor) => [executor.type, executor])),
     slots, shard: 3, system, outputs, logger, report: (batch) => batches.push(batch),
     saveCheckpoint: (executionId, token, { text }) => {

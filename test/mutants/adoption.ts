@@ -1,0 +1,83 @@
+// Mutants for attempts that run as pods.
+
+import { mutant, type Mutant } from "./mutant.ts";
+
+const state = "test/jobs/pods.test.ts";
+const worker = "test/worker/adoption.test.ts";
+const simulator = "test/sim/pods.test.ts";
+
+// oxfmt-ignore
+export const adoption: readonly Mutant[] = [
+  mutant("H31a", "an attempt binds a second pod", state, {
+    file: "src/jobs/apply/applypods.ts", find: "(row.pod ?? pod).uid !== pod.uid", put: "false",
+  }),
+  mutant("H31a", "an old token binds a pod to the next attempt", state, {
+    file: "src/jobs/apply/applypods.ts", find: " && live.token[live.find(sequence)] === token", put: "",
+  }),
+  mutant("H31a", "a pod starts although its bind may not be committed", worker, {
+    file: "src/worker/pod-link.ts", find: "isBound === true", put: "isBound !== false",
+  }),
+  mutant("H31b", "an attempt ends with its worker while its pod runs", simulator, {
+    file: "src/jobs/apply/applynodes.ts", find: "pod?.pod !== undefined", put: "false",
+  }),
+  mutant("H31b", "a pod that is handed over counts as never started", state, {
+    file: "src/jobs/apply/applyitems.ts", find: "isUnheld(item) && ", put: "false && ",
+  }),
+  mutant("H31b", "an attempt that never had a pod counts as lost", state, {
+    file: "src/jobs/apply/applynodes.ts", find: "else if (pod !== undefined &&", put: "else if (false &&",
+  }),
+  mutant("H31b", "a restart forgets the pods", state, {
+    file: "src/jobs/state.ts", find: "this.pods.restore(number(key), value)", put: "void [key, value]",
+  }),
+  mutant("H31c", "an earlier worker writes after an adoption", state, {
+    file: "src/jobs/apply/applypods.ts", find: "row?.adoptions === adoptions && ", put: "",
+  }),
+  mutant("H31c", "an earlier worker ends an attempt that has no worker", state, {
+    file: "src/dispatch/desk.ts", find: "isPod && session === 0", put: "false",
+  }),
+  mutant("H31c", "an adoption overtakes a result", state, {
+    file: "src/dispatch/desk.ts", find: "this.taken[slot] !== this.state.live.token[slot]", put: "slot > 0",
+  }),
+  mutant("H31c", "a worker stops a pod that it has lost to another", worker, {
+    file: "src/worker/runner.ts", find: ' && batch.reason === "void"', put: " && false",
+  }),
+  mutant("H31c", "a worker of another pool adopts", state, {
+    file: "src/jobs/apply/applypods.ts", find: "?.pool) return false;", put: "?.pool) return true;",
+  }),
+  mutant("H31d", "nobody tells a worker what it has adopted", simulator, {
+    file: "src/jobs/apply/applypods.ts", find: "state.watcher.adopted?.(slot, session);", put: "",
+  }),
+  mutant("H31d", "a handover counts as the attempt's one result", state, {
+    file: "src/dispatch/desk.ts", find: "this.taken[slot] = 0;", put: "void 0;",
+  }),
+  mutant("H31d", "a worker adopts what it is still letting go of", state, {
+    file: "src/worker/session.ts", find: "!alive || holds(running, sequence, token)", put: "!alive",
+  }),
+  mutant("H31d", "a cancellation is lost in an adoption", worker, {
+    file: "src/worker/runner.ts", find: "takeover?.isCancelled === true", put: "false",
+  }),
+  mutant("H31d", "a cancellation is lost while a worker changes members", state, {
+    file: "src/worker/session.ts", find: "this.repeatCancellations();", put: "",
+  }),
+  mutant("H31d", "an adoption restarts the timeout", worker, {
+    file: "src/worker/runner.ts", find: "Math.min(takeover.leftMs, timeoutMs)", put: "timeoutMs",
+  }),
+  mutant("H31e", "a pod without a worker is swept", state, {
+    file: "src/jobs/views/pods.ts", find: "if (state.occupies(slot))", put: "if (live.session[slot] !== 0)",
+  }),
+  mutant("H31e", "a paused restore sweeps the original's pods", state, {
+    file: "src/jobs/views/pods.ts", find: "mayBeCopy ? []", put: "false ? []",
+  }),
+  mutant("H31e", "no token ever ends, so pods are left behind", simulator, {
+    file: "src/jobs/views/pods.ts", find: "counter <= state.tokenCounter", put: "false",
+  }),
+  mutant("H31e", "a concurrency key is freed while its pod is still stopping", worker, {
+    file: "src/worker/runner.ts", find: " && attempt.pod?.mayBeBound !== true", put: "",
+  }),
+  mutant("H31f", "an adopter masks only a secret's new value", state, {
+    file: "src/jobs/views/abouts.ts", find: "? now : then", put: "? now : (now ?? then)",
+  }),
+  mutant("H14", "a pool attaches while older members ignore it", state, {
+    file: "src/cluster/attachedworkers.ts", find: "state.version < PODS_VERSION", put: "false",
+  }),
+];
