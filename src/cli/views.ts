@@ -75,14 +75,18 @@ function tagsText(tags: readonly string[]): string {
   return (count > 3 ? [...tags.filter((tag) => !isTemplateTag(tag)), `${count} templates (see --json)`] : tags).join(", ");
 }
 
+function typesText({ types, withdrawn_types: withdrawn }: Pick<Node, "types" | "withdrawn_types">): string | undefined {
+  return types?.map((type) => (withdrawn?.includes(type) === true ? `${type} (withdrawn)` : type)).join(", ");
+}
+
 export function nodeTable(nodes: readonly Node[], paint: Paint): TableView {
   const tells = nodes.some(({ offered }) => offered);
   const tellsKind = nodes.some(({ kind }) => kind);
-  const rows = nodes.map(({ node_id, state, slots, running, tags, draining, offered, reserved, kind, types, version }) => [
+  const rows = nodes.map(({ node_id, state, slots, running, tags, draining, offered, reserved, kind, version, ...node }) => [
     plain(node_id), statusText(paint, draining && state === "up" ? "draining" : state),
     plain(running), plain(slots), plain(tagsText(tags)),
     ...(tells ? (["cpu", "memory_mb"] as const).map((each) => (offered ? `${reserved?.[each] ?? 0} of ${offered[each]}` : "")) : []),
-    ...(tellsKind ? [kind, version, types?.join(", ")].map((each) => plain(each ?? "")) : []),
+    ...(tellsKind ? [kind, version, typesText(node)].map((each) => plain(each ?? "")) : []),
   ]);
   const more = [...(tells ? ["CPU", "MEMORY (MB)"] : []), ...(tellsKind ? ["KIND", "VERSION", "TYPES"] : [])];
   return { head: ["NODE", "STATE", "RUNNING", "SLOTS", "TAGS", ...more], rows };

@@ -20,7 +20,7 @@ export type PodWrite = PodAttempt & { readonly serial: number; readonly pod?: Po
 export type Adoption = PodAttempt & { readonly session: number };
 
 /** What a worker learns about an attempt that it takes over. `leftMs` is the rest of the timeout, and can be negative. */
-export type Takeover = {
+export type PodTakeover = {
   readonly pod: PodRef;
   readonly adoptions: number;
   readonly startAtMs: number;

@@ -3,7 +3,7 @@
 import { limits } from "../limits.ts";
 import type { EndedTokens, Executor, ExecutorHost } from "./executor.ts";
 
-export type ClusterLink = Pick<ExecutorHost, "endedTokens"> & { withdraw(types: readonly string[]): void };
+type ClusterLink = Pick<ExecutorHost, "endedTokens"> & { withdraw(types: readonly string[]): void };
 
 export function openExecutors(executors: ReadonlyMap<string, Executor>, link: ClusterLink): void {
   const withdrawn = new Set<string>();

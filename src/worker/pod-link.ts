@@ -1,6 +1,6 @@
 // A worker's side of one attempt that runs as a pod (H31). Its writes are repeated until they are decided, or the attempt ends.
 
-import type { PodAttempt, PodRef, PodWrite, Takeover } from "../jobs/pods.ts";
+import type { PodAttempt, PodRef, PodWrite, PodTakeover } from "../jobs/pods.ts";
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
 import type { PodHost } from "./executor.ts";
@@ -36,7 +36,7 @@ export class PodLink {
   private isReporting = false;
   private hasEnded = false;
 
-  constructor(sequence: number, token: number, takeover: Takeover | undefined, io: PodIo) {
+  constructor(sequence: number, token: number, takeover: PodTakeover | undefined, io: PodIo) {
     this.attempt = { sequence, token, adoptions: takeover?.adoptions ?? 0 };
     this.io = io;
     this.mayBeBound = takeover !== undefined;

@@ -7,7 +7,7 @@ import type { StepsAtStart } from "../definition/steps.ts";
 import type { News, UpstreamRun } from "../jobs/about.ts";
 import type { Definition } from "../jobs/definition.ts";
 import { specFrom } from "../definition/stored.ts";
-import type { Takeover } from "../jobs/pods.ts";
+import type { PodTakeover } from "../jobs/pods.ts";
 import type { RunLogFields } from "./executor.ts";
 import { inputsOfRun } from "../definition/inputs.ts";
 import type { InputValues } from "../definition/inputs.ts";
@@ -45,7 +45,7 @@ export type StartDetails = {
   readonly steps?: StepsAtStart;
   /** The cluster expects it to bind a pod before it runs, or has one for it to take over (H31). */
   readonly isPod?: true;
-  readonly takeover?: Takeover;
+  readonly takeover?: PodTakeover;
   /** What its payload refers to by name, sealed. */
   readonly secrets?: Readonly<Record<string, string>>;
   readonly namespace?: string;

@@ -20,7 +20,7 @@ class FakeReplica {
   isHeard = true;
   isOpen = true;
 
-  keep(): void {
+  keep(): ReturnType<typeof keepOffer> {
     const submit = (change: Change, _key: unknown, _bytes: number, answer: () => void): void => {
       this.changes.push(change);
       if (this.isHeard && change.kind === "set") {
@@ -28,7 +28,9 @@ class FakeReplica {
       }
       answer();
     };
-    keepOffer(this.system, { node: "n", offer } as CoreOptions, () => (this.isOpen ? { state: this.machine.state, submit } : "ended"));
+    return keepOffer(this.system, { node: "n", offer } as CoreOptions, () =>
+      this.isOpen ? { state: this.machine.state, submit } : "ended",
+    );
   }
 
   /** Advances the clock by `intervals` times limits.offerMs, and returns the number of changes submitted so far. */
@@ -57,4 +59,19 @@ test("a node publishes its resources once all members support it, and retries on
   replica.isOpen = false;
   replica.after(limits.settledLookMs / limits.offerMs);
   assert.equal(replica.system.timersCount, 0);
+});
+
+test("a withdrawn type is published at once, if all members support that", () => {
+  const replica = new FakeReplica();
+  const { machine } = replica;
+  machine.up("n");
+  machine.entry([{ kind: "bootstrap", clusterId: "c", idSpace: "s", shard: 0, ...machine.state.capacity }]);
+  const withdraw = replica.keep();
+  const published = (to: number, types: string[]): unknown => {
+    machine.entry([{ kind: "raiseVersion", to }]);
+    withdraw(types);
+    return machine.state.nodes.find("n")?.offer?.withdrawn;
+  };
+  assert.deepEqual([published(3, ["container"]), published(4, ["container"]), published(4, [])], [undefined, ["container"], undefined]);
+  assert.equal(replica.system.timersCount, 1);
 });

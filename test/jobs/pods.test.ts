@@ -101,7 +101,10 @@ test("a lost pod is unknown at most once, and otherwise uses no retry", () => {
   pool.bound("once");
   pool.bound("job", { delivery: "at_least_once", retry: { ...plainClass.retry, maxAttempts: 1 } });
   for (const jobId of ["once", "job"]) pool.result(pool.only(jobId), "lost", 0, "evicted");
-  assert.deepEqual(pool.history.map(({ how, note }) => [how, note]), [["unknown", "lost: evicted"]]);
+  assert.deepEqual(
+    pool.history.map(({ how, note }) => [how, note]),
+    [["unknown", "lost: evicted"]],
+  );
   assert.deepEqual([pool.view("job").status, pool.view("job").pod, mayRetry(pool.state, pool.only("job"))], ["queued", undefined, true]);
 });
 
@@ -141,7 +144,12 @@ test("nothing starts on a node that has withdrawn the type", () => {
 
 function leading(pool: Pool) {
   let nowMs = 0;
-  const desk = new LeaderDesk(pool.state, 1, nowMs, { send: () => undefined, retryAt: () => 0, later: () => 1, wallClock: () => undefined });
+  const desk = new LeaderDesk(pool.state, 1, nowMs, {
+    send: () => undefined,
+    retryAt: () => 0,
+    later: () => 1,
+    wallClock: () => undefined,
+  });
   return {
     report(node: string, outcome: "completed" | "notStarted"): void {
       desk.receive(node, { kind: "results", session: pool.session(node), items: pool.resultsOf([pool.only("job")], outcome) }, nowMs, "n1");
@@ -229,7 +237,11 @@ test("neither a pool nor a withdrawal reaches the log before every member unders
   const [toLeader, toWorkers]: [unknown[], unknown[]] = [[], []];
   const replica = { state: machine.state, submit: () => undefined, workers: { toLeader: (sent: unknown) => void toLeader.push(sent) } };
   const backend = { replica, history: { record: () => undefined } };
-  const attached = new AttachedWorkers({ monotonicMs: () => 0, soon: (run) => run() }, () => backend, (sent) => void toWorkers.push(sent));
+  const attached = new AttachedWorkers(
+    { monotonicMs: () => 0, soon: (run) => run() },
+    () => backend,
+    (sent) => void toWorkers.push(sent),
+  );
   for (const [connection, offer] of [poolOffer, { ...poolOffer, pool: undefined, withdrawn: ["container"] }].entries()) {
     attached.receive([{ kind: "hello", connection, hello: { ...poolWorker, node: "a", birth: 1, offer } }]);
   }

@@ -50,7 +50,9 @@ export class Pool extends Machine {
   }
 
   write(attempt: PodAttempt, fields: Partial<PodWrite>): boolean {
-    return this.one({ kind: "pod", key: undefined, text: JSON.stringify({ ...attempt, serial: 1, waiting: "", ...fields }) }).kind === "done";
+    return (
+      this.one({ kind: "pod", key: undefined, text: JSON.stringify({ ...attempt, serial: 1, waiting: "", ...fields }) }).kind === "done"
+    );
   }
 
   adopt(attempt: PodAttempt, session: number): void {

@@ -1,11 +1,12 @@
 // Hands an attempt from one real worker to the next on three real nodes (H31). The test plays the part of Kubernetes.
 
 import assert from "node:assert/strict";
+import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import type { Executor, ExecutorHost, RunContext, RunOutcome } from "../../src/worker/executor.ts";
 import { startWorker } from "../../src/workernode.ts";
 import { pod } from "../jobs/pool.ts";
-import { layOut, TOKEN, until } from "../support/processes.ts";
+import { gauge, layOut, Pawl, TOKEN, until, type RealNode } from "../support/processes.ts";
 
 async function poolWorker(t: TestContext, name: string, api: string) {
   const [opened, started] = [Promise.withResolvers<ExecutorHost>(), Promise.withResolvers<RunContext>()];
@@ -31,7 +32,7 @@ async function poolWorker(t: TestContext, name: string, api: string) {
 }
 
 test("a pod's attempt survives its worker and a restart of the cluster, and its output appears once", { timeout: 600_000 }, async (t) => {
-  const { nodes, client } = await layOut(t, ["n1", "n2", "n3"]);
+  const { nodes, client, folder } = await layOut(t, ["n1", "n2", "n3"]);
   const restart = async (): Promise<void> => {
     await Promise.all(nodes.map((node) => node.kill("SIGTERM")));
     for (const node of nodes) node.start();
@@ -40,10 +41,19 @@ test("a pod's attempt survives its worker and a restart of the cluster, and its 
   const soon = (what: RegExp, read: () => Promise<unknown>): Promise<unknown> =>
     until(String(what), 60_000, async () => what.test(JSON.stringify(await read().catch(String))) || undefined);
   const why = (): Promise<unknown> => client.jobs.why("job");
+  const [n1, n2] = nodes as [RealNode, RealNode];
+  const pawl = async (...args: string[]): Promise<string> => {
+    const command = new Pawl([...args, "--server", n1.api, "--token-file", join(folder, "admin.token")]);
+    await command.ended;
+    return command.stdout;
+  };
   await restart();
 
-  const first = await poolWorker(t, "first", nodes[0]?.api ?? "");
+  const first = await poolWorker(t, "first", n1.api);
   await soon(/"withdrawn_types":\["container"\],"pool":"k"/, () => client.nodes.list());
+  await soon(/container \(withdrawn\)/, () => pawl("node", "ls"));
+  await soon(/WARNING.*first can't reach the engine for container jobs/, () => pawl("cluster", "status", "--check"));
+  await soon(/^1$/, () => gauge(n1, "pawl_nodes_withdrawn"));
   const job = { job_id: "job", job_type: "container", payload: { image: "busybox" }, delivery: "at_most_once" } as const;
   await soon(/submitted/, () => client.jobs.submit({ ...job, timeout: "PT1H", schedule_time: new Date().toISOString() }));
   await soon(/first could run it, but can't reach the engine/, why);
@@ -57,9 +67,11 @@ test("a pod's attempt survives its worker and a restart of the cluster, and its 
   assert.equal(link?.released.aborted, true);
   await restart();
   await soon(/It is waiting for a worker to take over its pod/, why);
+  await soon(/waits for a worker to take over.*jobs\/pawl-1/, () => pawl("execution", "get", executionId));
+  await soon(/^1$/, () => gauge(n1, "pawl_pods_without_worker"));
   await soon(/"one\\n"/, () => client.executions.logs(executionId));
 
-  const second = await poolWorker(t, "second", nodes[1]?.api ?? "");
+  const second = await poolWorker(t, "second", n2.api);
   await soon(/"ended":\[\]/, () => second.host.endedTokens([token]));
   second.host.setOffered(true);
   const adopted = await second.started;

@@ -94,7 +94,9 @@ export class PodFace {
   /** Waits until a request would reach the API server. */
   private reach(longestMs: number): Promise<void> {
     const { world, kubernetes } = this;
-    return new Promise((resolve) => this.system.after(Math.max(0, kubernetes.downUntilMs - world.nowMs) + world.between(0, longestMs), resolve));
+    return new Promise((resolve) =>
+      this.system.after(Math.max(0, kubernetes.downUntilMs - world.nowMs) + world.between(0, longestMs), resolve),
+    );
   }
 
   private async run({ pod: given, executionId, tokenCounter: token, timeoutMs, signal }: RunContext): Promise<RunOutcome> {

@@ -93,16 +93,18 @@ class SimWorker {
       silent: () => this.line.leaveMember(),
     });
     const report = (batch: Parameters<Attachment["results"]>[0]): void => this.attachment.results(batch);
-    this.simFace = pods ? new PodFace(world, system, pods, this.attachment) : new SimFace(
-      world,
-      process,
-      id,
-      face,
-      () => system.wallMs(),
-      report,
-      (seen) => around.started(seen),
-      () => undefined,
-    );
+    this.simFace = pods
+      ? new PodFace(world, system, pods, this.attachment)
+      : new SimFace(
+          world,
+          process,
+          id,
+          face,
+          () => system.wallMs(),
+          report,
+          (seen) => around.started(seen),
+          () => undefined,
+        );
     const beat = (): void => {
       system.after(limits.workerBeatMs, beat);
       this.attachment.beat();

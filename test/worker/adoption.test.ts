@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Takeover } from "../../src/jobs/pods.ts";
+import type { PodTakeover } from "../../src/jobs/pods.ts";
 import { limits } from "../../src/limits.ts";
 import { failedWith, type PodHost, type RunContext } from "../../src/worker/executor.ts";
 import { pod } from "../jobs/pool.ts";
@@ -18,7 +18,7 @@ function worker() {
     made.runner.start({ ...batch, takesSteps: true, ...(details.takeover && { isAdoption: true }) });
     return executor.contexts.at(-1) as RunContext & { pod: PodHost };
   };
-  const adopt = (fields: Partial<Takeover> = {}, token = 5) =>
+  const adopt = (fields: Partial<PodTakeover> = {}, token = 5) =>
     start({ takeover: { pod, adoptions: 1, startAtMs: 7, leftMs: 30_000, isCancelled: false, secrets: 0, ...fields } }, token);
   return { ...made, executor, start, adopt, outcomes: () => made.rows().map(({ outcome }) => outcome) };
 }
@@ -52,7 +52,10 @@ test("adoptions need neither a new token nor a slot, and replace an earlier watc
   assert.equal(earlier.pod.released.aborted, true);
   await executor.end(0, lost);
   await executor.end(3);
-  assert.deepEqual(rows().map(({ token, outcome, startAtMs }) => [token, outcome, startAtMs]), [[9, "completed", 7]]);
+  assert.deepEqual(
+    rows().map(({ token, outcome, startAtMs }) => [token, outcome, startAtMs]),
+    [[9, "completed", 7]],
+  );
 });
 
 test("a cancelled pod is reported only once it has stopped", async () => {
@@ -100,5 +103,8 @@ test("a waiting pod owes no heartbeat, and only its newest reason is written", a
 test("output that can't be masked is omitted", () => {
   const { adopt, outputs } = worker();
   adopt({ secrets: 1 }).output.write("stdout", "hunter2");
-  assert.deepEqual(outputs.read("x-5").map(({ stream }) => stream), ["log"]);
+  assert.deepEqual(
+    outputs.read("x-5").map(({ stream }) => stream),
+    ["log"],
+  );
 });

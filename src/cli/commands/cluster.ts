@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
-import type { AlertState, Client, Cluster } from "../../client/index.ts";
+import type { AlertState, Cluster } from "../../client/index.ts";
 import { checkCodes, checkLine, healthOf, healthWithout } from "../operations/cluster-health.ts";
 import type { ClusterHealth } from "../operations/cluster-health.ts";
 import type { Context, GlobalOptions } from "../context.ts";
@@ -93,9 +93,10 @@ type Observation = { readonly status: Cluster; readonly alerts: readonly AlertSt
 async function observe(options: GlobalOptions, context: Context): Promise<Observation> {
   const client = context.connect(options);
   const status = await client.cluster.status();
-  const alerts = await alertsOf(client);
+  const alerts = await orNone(client.alerts.list({ consistency: "stale" }));
+  const nodes = await orNone(client.nodes.list({ consistency: "stale" }));
   const { hasNoMajority = false } = context.stale ?? {};
-  return { status, alerts, health: healthOf({ cluster: status, alerts, hasNoMajority, nowMs: context.io.system.wallMs() }) };
+  return { status, alerts, health: healthOf({ cluster: status, alerts, nodes, hasNoMajority, nowMs: context.io.system.wallMs() }) };
 }
 
 async function check(options: GlobalOptions, context: Context): Promise<void> {
@@ -117,9 +118,9 @@ function missingText({ members }: Cluster): string {
 }
 
 /** The members are told whatever becomes of the question: an older server has no alerts. */
-async function alertsOf({ alerts }: Client): Promise<readonly AlertState[]> {
+async function orNone<T>(list: Promise<readonly T[]>): Promise<readonly T[]> {
   try {
-    return await alerts.list({ consistency: "stale" });
+    return await list;
   } catch (error) {
     if (error instanceof PawlError) return [];
     throw error;

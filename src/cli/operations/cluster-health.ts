@@ -1,7 +1,7 @@
 // Classifies a cluster's problems for `pawl cluster status`. Severities and --check exit codes follow the Nagios plugin convention.
 
 import type { PawlError } from "../../base/errors.ts";
-import type { AlertState, Cluster, ClusterMember } from "../../client/index.ts";
+import type { AlertState, Cluster, ClusterMember, Node } from "../../client/index.ts";
 import { roughDuration } from "../durations.ts";
 import { counted, plain } from "../output.ts";
 
@@ -13,18 +13,23 @@ export type ClusterHealth = { readonly class: keyof typeof checkCodes; readonly 
 export type HealthInput = {
   readonly cluster: Cluster;
   readonly alerts: readonly Pick<AlertState, "job_id" | "error">[];
+  readonly nodes: readonly Pick<Node, "node_id" | "withdrawn_types">[];
   readonly hasNoMajority: boolean;
   readonly nowMs: number;
 };
 
 const CERTIFICATE_CRITICAL_MS = 7 * 86_400_000;
 
-export function healthOf({ cluster, alerts, hasNoMajority, nowMs }: HealthInput): ClusterHealth {
+export function healthOf({ cluster, alerts, nodes, hasNoMajority, nowMs }: HealthInput): ClusterHealth {
   const problems: Problem[] = [];
   if (hasNoMajority || cluster.leader_id === null) problems.push({ class: "critical", code: "no_majority", text: "no majority" });
   for (const member of cluster.members) problems.push(...stateProblems(member), ...certificateProblems(member, nowMs));
   for (const { job_id: id, error } of alerts) {
     if (error !== null) problems.push({ class: "warning", code: "alert_undelivered", text: `the alert ${id} can't be delivered` });
+  }
+  for (const { node_id: id, withdrawn_types: types } of nodes) {
+    if (types)
+      problems.push({ class: "warning", code: "type_withdrawn", text: `${id} can't reach the engine for ${types.join(", ")} jobs` });
   }
   if (cluster.paused) problems.push({ class: "warning", code: "paused", text: "the cluster is paused" });
   const critical = problems.filter((problem) => problem.class === "critical");

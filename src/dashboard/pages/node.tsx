@@ -91,6 +91,7 @@ function Facts({ node }: { readonly node: WorkerNode }) {
     ["Slots", `${running} of ${slots} busy`],
     ["Tags", tags.join(", ") || "none"],
     ["Job types", types?.join(", ") ?? "not reported"],
+    ...(node.withdrawn_types ? [["Engine down", node.withdrawn_types.join(", ")] as const] : []),
     ...(offered === null
       ? []
       : ([

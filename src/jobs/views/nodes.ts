@@ -59,7 +59,7 @@ export function nodeView(row: NodeRow): NodeView {
     running,
     tags,
     types: offer?.types,
-    ...(offer?.withdrawn && { withdrawn: offer.withdrawn }),
+    ...(session !== 0 && offer?.withdrawn && { withdrawn: offer.withdrawn }),
     ...(worker?.offer.pool !== undefined && { pool: worker.offer.pool }),
     version: worker?.offer.version,
     halt,

@@ -3,7 +3,7 @@
 import { parseToken } from "../../base/token.ts";
 import { limits } from "../../limits.ts";
 import { branchOf } from "../lineage.ts";
-import type { EndedAnswer, PodView, Takeover } from "../pods.ts";
+import type { EndedAnswer, PodView, PodTakeover } from "../pods.ts";
 import type { State } from "../state.ts";
 import { liveState } from "../tables/livetable.ts";
 import type { WaitingFor } from "../views.ts";
@@ -25,7 +25,7 @@ export function orphansOf({ pods, live }: State): number[] {
   return [...pods.rows.keys()].map((sequence) => live.find(sequence)).filter((slot) => live.session[slot] === 0);
 }
 
-export function takeoverOf({ pods, live, clockMs }: State, slot: number, secrets: number): Takeover | undefined {
+export function takeoverOf({ pods, live, clockMs }: State, slot: number, secrets: number): PodTakeover | undefined {
   const row = pods.of(live.sequence[slot] as number);
   if (row?.pod === undefined) return undefined;
   const leftMs = (live.timerAtMs[slot] as number) - limits.timeoutGraceMs - limits.podStopMs - clockMs;

@@ -139,6 +139,8 @@ class _ContainerPayloadOptional(TypedDict, total=False):
     entrypoint: list[str]
     command: list[str]
     cwd: str
+    user: str
+    template: str
     env: dict[str, Union[str, HttpPayloadHeadersValue2]]
     mounts: list[ContainerPayloadMountsItem]
     memory_mb: int
@@ -393,7 +395,7 @@ class JobCopies(_JobCopiesRequired, _JobCopiesOptional):
 
 
 class JobWaitingFor(TypedDict):
-    reason: Literal["slot", "self", "key", "queue", "rate", "paused", "placement", "steps", "upstream"]
+    reason: Literal["slot", "self", "key", "queue", "rate", "paused", "placement", "steps", "upstream", "pod", "adoption"]
     text: str
 
 
@@ -550,6 +552,14 @@ class JobSummary(_JobSummaryRequired, _JobSummaryOptional):
     pass
 
 
+class ExecutionPod(TypedDict):
+    namespace: str
+    name: str
+    uid: str
+    pool: str
+    adoptions: int
+
+
 class _ExecutionAttemptsItemRequired(TypedDict):
     attempt: int
     fencing_token: str
@@ -664,6 +674,7 @@ class _ExecutionOptional(TypedDict, total=False):
     warning: str
     kind: Literal["trigger", "redrive", "backfill"]
     waiting_for: JobWaitingFor
+    pod: ExecutionPod
     next_attempt_at: str
     sleep: str
     range_to: str
@@ -747,7 +758,7 @@ class NodeOffered(TypedDict):
     memory_mb: int
 
 
-class Node(TypedDict):
+class _NodeRequired(TypedDict):
     node_id: str
     kind: Literal["member", "worker"]
     state: Literal["up", "draining", "leaving", "down"]
@@ -760,6 +771,15 @@ class Node(TypedDict):
     draining: Optional[ExecutionPutAside]
     offered: Optional[NodeOffered]
     reserved: NodeOffered
+
+
+class _NodeOptional(TypedDict, total=False):
+    withdrawn_types: list[str]
+    pool: str
+
+
+class Node(_NodeRequired, _NodeOptional):
+    pass
 
 
 class QueueRateLimit(TypedDict):
