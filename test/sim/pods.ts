@@ -75,7 +75,7 @@ export class SimKubernetes {
       timeoutMs: world.chance(0.2) ? SHORT_TIMEOUT_MS : LONG_TIMEOUT_MS,
       ...(world.chance(0.2) && { concurrencyKey: "pods" }),
     };
-    return { kind: "create", jobId, spec: spec(at(state.clockMs), policy) };
+    return { kind: "create", jobId, spec: spec(at(Math.floor(world.wallMs)), policy) };
   }
 
   create(sequence: number, token: number, timeoutMs: number): string {
