@@ -1,5 +1,6 @@
-# Builds an image with the single executable `pawl` and its libraries. Put the executable next to this file.
-# The image contains nothing else, not even a shell. To run shell jobs, build your own image.
+# Builds Pawl's image from the single executable `pawl`. Put the executable next to this file.
+
+# The image contains only the executable and its libraries, not even a shell. To run shell jobs, build your own image.
 FROM debian:12-slim AS system
 COPY pawl /image/usr/local/bin/pawl
 RUN chmod 755 /image/usr/local/bin/pawl \
@@ -17,7 +18,7 @@ ENV MALLOC_ARENA_MAX=2 \
     PAWL_NODE_ID=node-a \
     PAWL_CLUSTER_NAME=pawl \
     PAWL_NODE_DATA_DIR=/var/lib/pawl \
-    PAWL_SERVER=http://127.0.0.1:7500 \
+    PAWL_IN_CONTAINER=1 \
     PAWL_TOKEN_FILE=/var/lib/pawl/admin.token
 EXPOSE 7500 7600
 HEALTHCHECK --interval=30s --timeout=10s --start-period=60s CMD ["/usr/local/bin/pawl", "health", "--live"]

@@ -39,6 +39,7 @@ export function addStart(program: Command, context: Context): void {
     .command("start")
     .description("run a node")
     .option("--config <file>", "TOML settings file; see cluster.example.toml")
+    .option("--self-signed [names]", "create a single node's certificate and admin token; names besides localhost are comma separated")
     .option("--check", "check the settings and exit without changing anything");
   for (const key of allKeys) {
     const value = key.kind === "boolean" ? "[true|false]" : "<value>";
@@ -68,6 +69,11 @@ async function start(options: StartOptions, context: Context): Promise<ExitCode>
   }
   const { complain, io: { system } } = context;
   const stops = stopRequests(context);
+  const names = options["selfSigned"];
+  if (names !== undefined) {
+    const { selfSign } = await import("./install/prepare.ts");
+    await selfSign(config, typeof names === "string" ? names : "", context.io);
+  }
   const parts: RestartParts = {
     system, complain,
     freeSpace: () => freeSpaceOf(config.node.dataDir),

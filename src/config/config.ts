@@ -28,7 +28,7 @@ import { withOAuth } from "./mailoauth.ts";
 import { parseMailServer } from "./mailserver.ts";
 import type { MailServer } from "./mailserver.ts";
 import type { KeySpec, LogLevel } from "./keys.ts";
-import { pathFrom } from "./paths.ts";
+import { pathFrom, refuseUnreadable } from "./paths.ts";
 import { refuse, shown, written } from "./place.ts";
 import type { Place } from "./place.ts";
 import { checkShape, memberRows, placeIn, pluginRows, requireAll, requiredSetting, settingOf } from "./settings.ts";
@@ -66,7 +66,7 @@ export type Config = {
     readonly members: readonly MemberConfig[];
     readonly join: boolean;
   };
-  /** The file exists and is sound; or it is absent, the API listens on loopback only, and `pawl start` makes it. */
+  /** The file exists and is sound; or it is absent, the API is on loopback or self-signed, and `pawl start` makes it. */
   readonly auth: { readonly adminTokenFile: string };
   readonly worker: {
     readonly slots: number;
@@ -177,8 +177,12 @@ export function loadConfig(given: ConfigSources): Config {
   const own = join ? rows.find((row) => row.fields.id === nodeId.value) : ownRow(rows, nodeId);
   const api = listenOf(settingOf(sources, keys.apiListen), own, "api", sources, API_DEFAULT);
   const peer = listenOf(settingOf(sources, keys.peerListen), own, "peer", sources, PEER_DEFAULT);
-  const tls = tlsOf(dataDir, nodeId.value, given.file, [[keys.apiListen, api], [keys.peerListen, peer]]);
-  const auth = adminToken(sources, dataDir, api.value);
+  const isSelfSigned = given.flags["self-signed"] !== undefined;
+  if (isSelfSigned && (join || rows.length > 1)) {
+    throw new PawlError("config", "--self-signed is for a single node; members need certificates from one CA: run pawl cluster certs");
+  }
+  const tls = isSelfSigned ? tlsIn(dataDir) : tlsOf(dataDir, nodeId.value, given.file, [[keys.apiListen, api], [keys.peerListen, peer]]);
+  const auth = adminToken(sources, dataDir, api.value, isSelfSigned);
   const plugins = checkedPlugins(pluginRows(sources, keys.plugins));
   const members = rows.map(memberOf);
   if (!own) members.push({ id: nodeId.value, peer: peer.value, api: formatAddress(api.value), isImplied: true });
@@ -306,19 +310,26 @@ function memberOf({ fields }: MemberRow): MemberConfig {
   return { id: fields.id, peer: parseAddress(fields.peer) ?? PEER_DEFAULT, api: fields.api };
 }
 
+function tlsIn(dataDir: string): TlsFiles {
+  const folder = join(dataDir, "tls");
+  const tls = { ca: join(folder, "ca.pem"), certificate: join(folder, "node.pem"), key: join(folder, "node-key.pem") };
+  for (const path of Object.values(tls)) refuseUnreadable(path);
+  return tls;
+}
+
 /** The TLS files of the data directory: all or none, and all of them beyond loopback (F2). */
 function tlsOf(
   dataDir: string, nodeId: string, file: string | undefined, listens: readonly (readonly [KeySpec, Setting<Address>])[],
 ): TlsFiles | undefined {
   const folder = join(dataDir, "tls");
-  const tls = { ca: join(folder, "ca.pem"), certificate: join(folder, "node.pem"), key: join(folder, "node-key.pem") };
+  const tls = tlsIn(dataDir);
   const missing = Object.values(tls).find((path) => !existsSync(path));
   if (missing === undefined) return tls;
   const make = `run pawl cluster certs --config ${file ?? "FILE"} --out DIR and copy DIR/${nodeId}/ to ${folder}/`;
   for (const [key, { value, place }] of listens) {
     if (isLoopback(value.host)) continue;
     const problem = `${formatAddress(value)} is not a loopback address, so it requires TLS, but ${missing} does not exist`;
-    refuse(place, key, problem, `${make}, or ${written(place, key)}`);
+    refuse(place, key, problem, `${make}, or ${written(place, key)}; a single node can use pawl start --self-signed`);
   }
   if (Object.values(tls).some((path) => existsSync(path))) {
     throw new PawlError("config", `${missing}: missing, but other TLS files exist; ${make}, or remove ${folder}`);
@@ -326,14 +337,15 @@ function tlsOf(
   return undefined;
 }
 
-function adminToken(sources: Sources, dataDir: string, api: Address): Config["auth"] {
+function adminToken(sources: Sources, dataDir: string, api: Address, isSelfSigned: boolean): Config["auth"] {
   const setting = settingOf<string>(sources, keys.adminTokenFile);
   const adminTokenFile = setting ? pathOf(setting) : join(dataDir, "admin.token");
   const place = setting?.place ?? placeIn(sources.toml, keys.adminTokenFile.path);
   const make = `create one with: (umask 077; openssl rand -hex 32 > ${adminTokenFile})`;
+  refuseUnreadable(adminTokenFile);
   if (!existsSync(adminTokenFile)) {
     if (setting) refuse(place, keys.adminTokenFile, `${adminTokenFile} does not exist`, make);
-    if (isLoopback(api.host)) return { adminTokenFile };
+    if (isLoopback(api.host) || isSelfSigned) return { adminTokenFile };
     const fix = `${written(place, keys.adminTokenFile)} and ${make.replace(adminTokenFile, "admin.token")}`;
     refuse(place, keys.adminTokenFile, `required because the API address ${formatAddress(api)} is not a loopback address`, fix);
   }

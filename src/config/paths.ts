@@ -1,8 +1,9 @@
 // Resolves paths given in settings, environment variables and --option=value. The shell doesn't expand ~ in these, so we do.
 
-import { existsSync } from "node:fs";
+import { closeSync, existsSync, openSync, statSync } from "node:fs";
 import { homedir } from "node:os";
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
+import { PawlError } from "../base/errors.ts";
 
 /** Resolves `path` against `folder`. A leading ~ means the home folder, unless the literal path exists. */
 export function pathFrom(folder: string, path: string): string {
@@ -16,4 +17,18 @@ export function pathMistake(folder: string, path: string): string | undefined {
   if (/\$[{A-Za-z_]/.test(path)) return "environment variables aren't expanded here";
   if (/^["']/.test(path)) return "the quotes would be part of the path";
   return /^\s|\s$|\p{Cc}/u.test(path) ? "it has a control character, or white space at one end" : undefined;
+}
+
+/** Throws if permissions keep this user from reading `file`. In a folder that the user can't enter, a file would seem to be missing. */
+export function refuseUnreadable(file: string): void {
+  try {
+    // Opening a named pipe would disturb its writer.
+    if (statSync(file).isFile()) closeSync(openSync(file, "r"));
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "EACCES") return;
+    let denied = file;
+    while (!existsSync(denied) && denied !== dirname(denied)) denied = dirname(denied);
+    const problem = `user ${process.geteuid?.()} can't read ${denied}, which belongs to user ${statSync(denied).uid}`;
+    throw new PawlError("config", `${problem}; change its owner or permissions, or run Pawl as another user`, { cause: error });
+  }
 }

@@ -12,4 +12,10 @@ export const serviceLimits = {
   installAloneMs: 5_000,
   /** After its grace period, a worker service gets this much extra time to kill its remaining runs and report them. */
   workerStopMs: 25_000,
+  /** How long unattended certificates last. They are renewed once half of this has passed. */
+  preparedCertificateDays: 825,
+  /** How long `pawl token add --ensure` waits for a cluster that is starting. */
+  tokenEnsureMs: 120_000,
+  /** How long `pawl health` waits for the worker in its container to respond. */
+  workerHealthMs: 5_000,
 } as const;

@@ -125,7 +125,7 @@ function checkNames(clusterName: string, members: readonly CertificateMember[]):
     throw new PawlError("invalid", `${JSON.stringify(name)} is not allowed in a certificate: use letters, digits, '.', '-' and '_'`);
   }
   for (const host of members.flatMap(({ hosts }) => hosts)) {
-    if (isIP(host) !== 0 || /^[A-Za-z0-9.-]{1,253}$/.test(host)) continue;
+    if (isIP(host) !== 0 || /^(?:\*\.)?[A-Za-z0-9.-]{1,253}$/.test(host)) continue;
     throw new PawlError("invalid", `${JSON.stringify(host)} is neither an IP address nor a host name`);
   }
 }

@@ -2,7 +2,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { serveWorkerHealth } from "../../src/cli/daemon/worker-health.ts";
 import { freePorts } from "../support/processes.ts";
+import { linux, requires } from "../support/requires.ts";
 import { fakeServer, ranWith } from "./helpers.ts";
 
 test("health asks each server, without a token, and names the one that is not ready", async (t) => {
@@ -27,4 +29,18 @@ test("health waits until a server is ready, up to the timeout", async (t) => {
   assert.equal((await ranWith(["health", "--server", slow.url, "--wait", "1s"])).code, 5);
   assert.equal(requests, 3);
   assert.equal((await ranWith(["health", "--server", slow.url, "--wait", "1s"])).code, 0);
+});
+
+test("in a container, health checks the worker if there is one", async (t) => {
+  if (!requires(t, linux)) return;
+  const server = await fakeServer(t, { "GET /readyz": { body: { status: "ok" } } });
+  const env = { ...server.env, PAWL_IN_CONTAINER: "1" };
+  const health = async (...argv: string[]): Promise<number> => (await ranWith(["health", ...argv], { env })).code;
+  assert.deepEqual([await health(), await health("--worker", "--live")], [0, 5]);
+  const attached = Promise.withResolvers<void>();
+  const listener = serveWorkerHealth(attached.promise, assert.fail);
+  t.after(() => listener.close());
+  assert.deepEqual([await health(), await health("--live"), await health("--server", server.url)], [5, 0, 0]);
+  attached.resolve();
+  assert.equal(await health("--worker"), 0);
 });

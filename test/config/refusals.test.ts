@@ -58,7 +58,8 @@ const cases: readonly Case[] = [
     'c.toml:7: [api] listen: expected host:port, got "127.0.0.1:65536"; set listen = "127.0.0.1:7500"'],
   ["beyond loopback", `${good}[api]\nlisten = "0.0.0.0:7500"\n`,
     "c.toml:7: [api] listen: 0.0.0.0:7500 is not a loopback address, so it requires TLS, but data/tls/ca.pem does not exist; "
-    + 'run pawl cluster certs --config c.toml --out DIR and copy DIR/a/ to data/tls/, or set listen = "127.0.0.1:7500"'],
+    + 'run pawl cluster certs --config c.toml --out DIR and copy DIR/a/ to data/tls/, or set listen = "127.0.0.1:7500"; '
+    + "a single node can use pawl start --self-signed"],
   ["slots as text", `${good}[worker]\nslots = "many"\n`,
     'c.toml:7: [worker] slots: expected an integer from 1 to 4096, got "many"; set slots = 100'],
   ["slots too many", `${good}[worker]\nslots = 4097\n`,

@@ -13,7 +13,7 @@ import { folder, ranWith } from "../cli/helpers.ts";
 import { installed } from "./installed.ts";
 import { root } from "./pages.ts";
 
-const cliVariables = ["PAWL_SERVER", "PAWL_TOKEN_FILE", "PAWL_CA_FILE"];
+const cliVariables = ["PAWL_SERVER", "PAWL_TOKEN_FILE", "PAWL_CA_FILE", "PAWL_IN_CONTAINER"];
 
 test("the manual shows the generated files, and their settings exist", () => {
   const variables = new Set([...allKeys.map(({ path }) => variableOf(path)), ...cliVariables]);

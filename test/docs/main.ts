@@ -2,6 +2,7 @@
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { sourceDockerfile } from "../../src/cli/install/docker.ts";
 import { openApiDocument, pythonFiles } from "../python/generator.ts";
 import { installed } from "./installed.ts";
 import { manualPages, root } from "./pages.ts";
@@ -14,4 +15,5 @@ for (const page of manualPages()) {
   console.log(`${page.path} is written anew`);
 }
 for (const { path, text } of installed) writeFileSync(join(root, path), text);
+writeFileSync(join(root, "Dockerfile"), sourceDockerfile);
 for (const { path, text } of pythonFiles(await openApiDocument())) writeFileSync(join(root, path), text);

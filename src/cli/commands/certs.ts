@@ -1,5 +1,6 @@
 // `pawl cluster certs`: creates a CA and member certificates, and adds or renews certificates later.
-// (T1) Certificates are written only to a new folder, so keys that may be in use are never overwritten.
+// `pawl cluster prepare` does this unattended, directly in the members' data directories.
+// (T1) `certs` writes only to a new folder, so keys that may be in use are never overwritten.
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -14,6 +15,7 @@ import { makeCertificates, type Certificate, type CertificateMember } from "../.
 import { readCertFolder, type CertFolder } from "../../net/certificatefolder.ts";
 import type { Context } from "../context.ts";
 import { DAY_MS } from "../../base/duration.ts";
+import { collect } from "../flags/job-fields.ts";
 
 type Options = {
   readonly config?: string;
@@ -22,21 +24,26 @@ type Options = {
   readonly trust?: string;
   readonly ca?: string;
   readonly add?: string;
-  readonly host: readonly string[];
+  readonly host?: readonly string[];
   readonly renew?: boolean;
 };
+
+type PrepareOptions = Pick<Options, "config" | "host"> & { readonly ca: string; readonly out: string; readonly clients?: string };
+
+const CONFIG_HELP = "TOML file with [cluster] and [[cluster.members]]; or set PAWL_CLUSTER_NAME and PAWL_CLUSTER_MEMBERS";
+const HOST_HELP = "another name or IP address for every certificate; repeatable";
 
 export function addCerts(cluster: Command, context: Context): void {
   cluster
     .command("certs")
     .description("create a CA and a certificate for each member; with --ca, add or renew certificates")
-    .option("--config <file>", "TOML file with [cluster] and [[cluster.members]]; or set PAWL_CLUSTER_NAME and PAWL_CLUSTER_MEMBERS")
+    .option("--config <file>", CONFIG_HELP)
     .option("--out <folder>", "a new folder for ca-key.pem and each member's ca.pem, node.pem and node-key.pem")
     .option("--days <n>", "how long the certificates are valid", "825")
     .option("--trust <file>", "the old CA's ca.pem, so that nodes trust both CAs while you replace it")
     .option("--ca <folder>", "sign with the existing CA in this folder, which an earlier --out created")
     .option("--add <node>", "with --ca: create a certificate for a new node")
-    .option("--host <address>", "with --add: the node's address; repeatable", (host: string, hosts: string[]) => [...hosts, host], [])
+    .option("--host <address>", `${HOST_HELP}. With --add, the new node's address`, collect)
     .option("--renew", "with --ca and --out: renew all certificates, keeping their names")
     .action(async (options: Options) => {
       if (options.ca === undefined) await makeAll(options, context);
@@ -44,25 +51,46 @@ export function addCerts(cluster: Command, context: Context): void {
       else if (options.renew === true) await renewAll(options.ca, options, context);
       else throw new PawlError("config", "--ca needs either --add NODE --host ADDRESS, or --renew --out FOLDER");
     });
+  cluster
+    .command("prepare")
+    .description("put certificates and an admin token in each member's data directory, as in Docker Compose; safe to repeat")
+    .option("--config <file>", CONFIG_HELP)
+    .requiredOption("--ca <folder>", "where to keep the CA; members must not have access to it")
+    .requiredOption("--out <folder>", "the folder with the data directories, each named after its member")
+    .option("--clients <folder>", "also copy ca.pem to this folder, for workers and applications")
+    .option("--host <address>", HOST_HELP, collect)
+    .action((options: PrepareOptions) => prepare(options, context));
 }
 
-async function makeAll({ config, out, days, trust }: Options, context: Context): Promise<void> {
-  const folder = newFolder("--out", out);
-  if (config === undefined && !context.io.env[variableOf(keys.members.path)]) {
+async function prepare(options: PrepareOptions, context: Context): Promise<void> {
+  const { name, members } = hostedMembers(options, context);
+  const { prepareCluster } = await import("../install/prepare.ts");
+  const placed = members.map((member) => ({ ...member, dataDir: join(options.out, member.id) }));
+  const issued = await prepareCluster({ name, members: placed, caFolder: options.ca }, options.clients, context.io);
+  for (const { id } of members) context.out.line(`${id} ${issued.includes(id) ? "has a new" : "keeps its"} certificate`);
+}
+
+function hostedMembers({ config, host = [] }: Options | PrepareOptions, { io }: Context): { name: string; members: CertificateMember[] } {
+  if (config === undefined && !io.env[variableOf(keys.members.path)]) {
     throw new PawlError("config", "--config is required: the settings file that lists [[cluster.members]]");
   }
-  const nowMs = context.io.system.wallMs();
-  const before = trust === undefined ? "" : readCaFile(trust);
-  const { name, members } = clusterOf({ file: config, flags: {}, env: context.io.env });
-  const hosted = members.map(({ id, peer, api }) => ({ id, hosts: [...new Set([peer.host, hostOf(api)])] }));
-  const { ca, nodes } = await makeCertificates(name, hosted, { days: parseDays(days), nowMs });
-  writeAll(folder, ca, hosted, nodes, before, context);
+  const { name, members } = clusterOf({ file: config, flags: {}, env: io.env });
+  return { name, members: members.map(({ id, peer, api }) => ({ id, hosts: [peer.host, hostOf(api), ...host] })) };
 }
 
-async function renewAll(folder: string, { out, days }: Options, context: Context): Promise<void> {
+async function makeAll(options: Options, context: Context): Promise<void> {
+  const folder = newFolder("--out", options.out);
+  const { name, members } = hostedMembers(options, context);
+  const before = options.trust === undefined ? "" : readCaFile(options.trust);
+  const { ca, nodes } = await makeCertificates(name, members, { days: parseDays(options.days), nowMs: context.io.system.wallMs() });
+  writeAll(folder, ca, members, nodes, before, context);
+}
+
+async function renewAll(folder: string, { out, days, host = [] }: Options, context: Context): Promise<void> {
   const target = newFolder("--out", out);
   const made = loadCa(folder, parseDays(days), context);
-  const { ca, nodes } = await makeCertificates(made.cluster, made.members, {
+  const members = made.members.map(({ id, hosts }) => ({ id, hosts: [...hosts, ...host] }));
+  const { ca, nodes } = await makeCertificates(made.cluster, members, {
     days: parseDays(days),
     nowMs: context.io.system.wallMs(),
     authority: made.authority,
@@ -70,7 +98,7 @@ async function renewAll(folder: string, { out, days }: Options, context: Context
   writeAll(target, ca, made.members, nodes, "", context);
 }
 
-async function addOne(folder: string, id: string, { host, days }: Options, context: Context): Promise<void> {
+async function addOne(folder: string, id: string, { host = [], days }: Options, context: Context): Promise<void> {
   if (host.length === 0) throw new PawlError("config", `--host is required: the address of ${id}, like 10.0.0.4`);
   const made = loadCa(folder, parseDays(days), context);
   const member = { id, hosts: host };

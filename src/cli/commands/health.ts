@@ -1,44 +1,68 @@
-// `pawl health`: checks /readyz or /livez on each server, for scripts and containers. It needs no token.
+// `pawl health`: checks /readyz or /livez on each server, or the worker in this container. It needs no token.
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import { TransportError, networkTransport, type Transport } from "../../client/transport.ts";
 import { limits } from "../../limits.ts";
+import { isInContainer } from "../connect/local-clusters.ts";
 import { withAdvice } from "../connect/tls-fallback.ts";
 import { findPlace } from "../connection.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { typedDuration } from "../durations.ts";
+import type { Io } from "../output.ts";
 
-type Options = GlobalOptions & { readonly live?: boolean; readonly wait?: string };
+type Options = GlobalOptions & { readonly live?: boolean; readonly worker?: boolean; readonly wait?: string };
+type Result = { readonly server: string; readonly trouble: string | undefined };
 
 export function addHealth(program: Command, context: Context): void {
   program
     .command("health")
     .description("check whether each server is ready; exits with 5 if not")
     .option("--live", "check liveness instead; a node without a majority is still alive")
+    .option("--worker", "check the worker in this container; the default if one is running")
     .option("--wait <duration>", "wait up to this long for the check to pass, like 5m")
     .action((options: Options) => health(options, context));
 }
 
 async function health(options: Options, { io, out }: Context): Promise<void> {
   const waitMs = options.wait === undefined ? 0 : typedDuration(options.wait, "--wait");
-  const { servers, ca } = findPlace(options, io.env);
+  for (let waitedMs = 0; ; waitedMs += limits.memberPollMs) {
+    const results = (await checkWorker(options, io.env)) ?? (await checkServers(options, io.env));
+    const troubles = results.flatMap(({ trouble }) => trouble ?? []);
+    if (troubles.length === 0) {
+      const status = options.live === true ? "alive" : "ready";
+      if (options.json === true) out.json(results.map(({ server }) => ({ server, status })));
+      else for (const { server } of results) out.line(`${server} is ${status}`);
+      return;
+    }
+    if (waitedMs >= waitMs) throw new PawlError("unavailable", troubles.join("; "));
+    await new Promise<void>((resolve) => io.system.after(limits.memberPollMs, resolve));
+  }
+}
+
+/** Returns undefined if the servers should be checked instead. */
+async function checkWorker({ worker = false, live = false, server }: Options, env: Io["env"]): Promise<Result[] | undefined> {
+  if (!worker && (server !== undefined || !isInContainer(env))) return undefined;
+  const found = await (await import("../daemon/worker-health.ts")).askWorkerHealth();
+  if (!worker && found === "absent") return undefined;
+  const troubles = {
+    absent: "no worker with PAWL_IN_CONTAINER=1 is running here",
+    silent: "the worker isn't responding",
+    joining: live ? undefined : "the worker hasn't joined the cluster yet; see its log",
+    joined: undefined,
+  };
+  return [{ server: "worker", trouble: troubles[found] }];
+}
+
+async function checkServers(options: Options, env: Io["env"]): Promise<Result[]> {
+  const { servers, ca } = findPlace(options, env);
   const transport = networkTransport(ca);
   const path = options.live === true ? "/livez" : "/readyz";
   try {
-    for (let waitedMs = 0; ; waitedMs += limits.memberPollMs) {
-      const results = await Promise.all(servers.map(async (server) => ({ server, trouble: await probe(transport, server, path) })));
-      const bad = results.filter(({ trouble }) => trouble !== undefined);
-      if (bad.length === 0) break;
-      if (waitedMs >= waitMs) throw new PawlError("unavailable", bad.map(({ trouble }) => trouble).join("; "));
-      await new Promise<void>((resolve) => io.system.after(limits.memberPollMs, resolve));
-    }
+    return await Promise.all(servers.map(async (server) => ({ server, trouble: await probe(transport, server, path) })));
   } finally {
     await transport.close();
   }
-  const word = options.live === true ? "alive" : "ready";
-  if (options.json === true) out.json(servers.map((server) => ({ server, status: word })));
-  else for (const server of servers) out.line(`${server} is ${word}`);
 }
 
 async function probe(transport: Transport, server: string, path: string): Promise<string | undefined> {

@@ -1,10 +1,17 @@
 // `pawl token`: manages service and personal tokens. A new token is written to a private file, or printed by itself on stdout.
 
 import type { Command } from "commander";
+import { isDeepStrictEqual } from "node:util";
 import { PawlError } from "../../base/errors.ts";
+import { unlessRefused } from "../../base/fallbacks.ts";
 import type { AccessToken, Client, MadeToken, NewAccessToken } from "../../client/index.ts";
+import { tokenInFile } from "../../config/admin-token.ts";
+import { limits } from "../../limits.ts";
+import { serviceLimits } from "../../limits/services.ts";
+import type { System } from "../../system.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { isoOfTyped } from "../durations.ts";
+import { exitCodeOf, exitCodes } from "../exitcodes.ts";
 import { plain, type Display } from "../output.ts";
 import { warnIfOutputIsPublic, writePrivately } from "../auth/private-file.ts";
 import { GRANT_HELP, collectList, parseRate } from "./user.ts";
@@ -15,6 +22,7 @@ type AddOptions = GlobalOptions & {
   readonly expires?: string;
   readonly out?: string;
   readonly own?: boolean;
+  readonly ensure?: boolean;
 };
 
 const examples = `
@@ -33,6 +41,7 @@ export function addToken(program: Command, context: Context): void {
     .option("--rate <n>", "rate limit: requests per second to each node")
     .option("--own", "create a personal token with your permissions, or fewer with --grant")
     .option("--out <file>", "write the token to this file, which only you can read")
+    .option("--ensure", "with --out: keep this token if the file has it and it's valid, or else replace it; waits for the cluster")
     .addHelpText("after", examples)
     .action((name: string, options: AddOptions) => add(name, options, context));
   token
@@ -63,11 +72,15 @@ async function add(name: string, options: AddOptions, context: Context): Promise
   const { io, out } = context;
   const until = expires === undefined ? undefined : isoOfTyped(expires, "--expires");
   const wanted = { name, grants, expires: until, rate: parseRate(options.rate) ?? undefined, own };
+  if (options.ensure === true && (file === "-" || own === true)) throw new PawlError("invalid", "--ensure needs --out FILE, and no --own");
   const client = context.connect(options);
   if (file !== "-") {
-    const { id, name: fullName, expires_at } = await createInFile(file, client, wanted);
+    const old = options.ensure === true ? (await listOnceUp(client, io.system)).find((each) => each.name === name) : undefined;
+    const kept = old !== undefined && isUsable(old, file, wanted, io.system.wallMs()) ? old : undefined;
+    const { id, name: fullName, expires_at } = kept ?? (await createInFile(file, client, wanted, old));
     if (json) return out.json({ id, name: fullName, expires_at, file });
-    return out.line(`wrote the token ${fullName} to ${file}; it expires at ${out.time(expires_at)}`);
+    if (kept !== undefined) return out.line(`${file} already has the token ${fullName}`);
+    return out.line(`wrote the token ${fullName} to ${file}; it expires at ${out.time(expires_at ?? "")}`);
   }
   const created = await createToken(client, wanted);
   if (json) return out.json(created);
@@ -76,11 +89,34 @@ async function add(name: string, options: AddOptions, context: Context): Promise
   out.line(created.token ?? "");
 }
 
-/** Creates a token and saves it to a file. If saving fails, the token is revoked. */
-async function createInFile(file: string, client: Client, wanted: NewAccessToken): Promise<MadeToken> {
+async function listOnceUp({ tokens }: Client, system: System): Promise<readonly AccessToken[]> {
+  const deadlineMs = system.monotonicMs() + serviceLimits.tokenEnsureMs;
+  for (;;) {
+    try {
+      return await tokens.list();
+    } catch (error) {
+      if (exitCodeOf(error) !== exitCodes.unavailable || system.monotonicMs() >= deadlineMs) throw error;
+    }
+    await new Promise<void>((resolve) => system.after(limits.memberPollMs, resolve));
+  }
+}
+
+/** Throws if the grants differ, so that a mistyped name or grant doesn't revoke a token. */
+function isUsable(token: AccessToken, file: string, { grants = [] }: NewAccessToken, nowMs: number): boolean {
+  const isInFile = unlessRefused(() => tokenInFile(file))?.includes(`_${token.id}_`) === true;
+  const hasExpired = token.expires_at !== null && Date.parse(token.expires_at) <= nowMs;
+  if (!isDeepStrictEqual(new Set(grants), new Set(token.grants))) {
+    throw new PawlError("conflict", `${token.name} exists with other grants; to replace it, first run \`pawl token rm ${token.name}\``);
+  }
+  return isInFile && !hasExpired;
+}
+
+/** Creates a token in place of `old`, and saves it to a file. If saving fails, the token is revoked. */
+async function createInFile(file: string, client: Client, wanted: NewAccessToken, old: AccessToken | undefined): Promise<MadeToken> {
   let created: MadeToken | undefined;
   try {
     return await writePrivately(file, async (write) => {
+      if (old !== undefined) await client.tokens.remove(old.name);
       created = await createToken(client, wanted);
       write(`${created.token}\n`);
       return created;

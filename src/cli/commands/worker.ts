@@ -10,6 +10,7 @@ import type { Config } from "../../config/config.ts";
 import { limits } from "../../limits.ts";
 import type { KubernetesSettings } from "../../worker/kubernetes/executor.ts";
 import type { WorkerEnd, WorkerOptions } from "../../workernode.ts";
+import { isInContainer } from "../connect/local-clusters.ts";
 import { findConnection } from "../connection.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { connectedDev, whenGone } from "../dev/attached.ts";
@@ -179,6 +180,7 @@ async function work(flags: Flags, context: Context): Promise<void> {
     ca,
     logger,
   });
+  if (isInContainer(io.env)) (await import("../daemon/worker-health.ts")).serveWorkerHealth(worker.attached, (text) => logger.warn(text));
   // `pawl worker install` waits for this file. A failure to attach is ignored here, because `worker.ended` reports it.
   if (io.env["RUNTIME_DIRECTORY"] === places.runtime) worker.attached.then(() => writeFileSync(places.attached, "")).catch(() => undefined);
   if (dev !== undefined) logger.info("this worker joins `pawl dev`, runs what its nodes run, and stops when it stops");

@@ -2,7 +2,9 @@
 
 import { accessSync, constants, existsSync, lstatSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { formatAddress, isLoopback, isUnspecified } from "../../base/address.ts";
 import { PawlError } from "../../base/errors.ts";
+import { parseAddress } from "../../config/address.ts";
 import { apiUrlsOf } from "../../config/config.ts";
 import { readClusterNotes, readDevNotes, readNodeNotes } from "../devfile.ts";
 import { places, parseEnvFile } from "../install/service.ts";
@@ -24,12 +26,28 @@ export type Nearby = {
 /** The same cluster may be listed several times: see `distinct`. */
 export function allNearby(env: Env): readonly Nearby[] {
   const clusters = readClusterNotes(env).filter(({ tokenFile }) => existsSync(tokenFile));
-  return [
+  const found = [
     ...readDevNotes(env).map((note): Nearby => ({ ...note, kind: "dev", title: "the running `pawl dev`" })),
     ...clusters.map((note): Nearby => ({ ...note, kind: "cluster", title: `the cluster ${note.name} in ${note.folder}` })),
     ...readNodeNotes(env).map((note): Nearby => ({ ...note, kind: "node", title: `the running node ${note.id}` })),
     ...service(env["PAWL_SERVICE_ROOT"] || "/"),
   ];
+  return found.length === 0 && isInContainer(env) ? [containerNode(env)] : found;
+}
+
+/** Pawl's image sets this variable. */
+export function isInContainer(env: Env): boolean {
+  return env["PAWL_IN_CONTAINER"] === "1";
+}
+
+/** A node in a container has no home folder for a note, but `docker exec` and health checks share its environment. */
+function containerNode(env: Env): Nearby {
+  const dataDir = env["PAWL_NODE_DATA_DIR"] || places.data;
+  const caFile = [join(dataDir, "tls", "ca.pem")].find(isReadable);
+  const { host = "127.0.0.1", port = 7500 } = parseAddress(env["PAWL_API_LISTEN"] ?? "") ?? {};
+  const address = formatAddress({ host: isUnspecified(host) ? "127.0.0.1" : host, port });
+  const servers = [`${caFile === undefined && isLoopback(host) ? "http" : "https"}://${address}`];
+  return { kind: "node", title: "the node in this container", servers, tokenFile: join(dataDir, "admin.token"), caFile };
 }
 
 export function distinct<T extends Pick<Nearby, "servers" | "members">>(all: readonly T[]): readonly T[] {

@@ -1,4 +1,4 @@
-// The Dockerfile for an image with only the single executable and its libraries. docs/install/Dockerfile is a copy.
+// The Dockerfile for an image with only the single executable and its libraries. `npm run docs` writes both of its forms.
 
 import { places, type ServiceFile } from "./service.ts";
 
@@ -6,20 +6,20 @@ export function dockerForm(): ServiceFile {
   return {
     file: "Dockerfile",
     mode: 0o644,
-    text: dockerfile,
+    text: executableDockerfile,
     next: [
       "docker build -t pawl .          # put the single executable `pawl` next to the Dockerfile first",
       "docker run -d --name pawl --restart unless-stopped --stop-timeout 45 \\",
-      "  --network host --read-only -v pawl:/var/lib/pawl pawl",
-      "docker exec pawl pawl cluster status",
+      "  -p 127.0.0.1:7500:7500 -v pawl:/var/lib/pawl pawl start --api-listen 0.0.0.0:7500 --self-signed",
+      "docker exec pawl pawl dashboard",
     ],
   };
 }
 
-const dockerfile = `# Builds an image with the single executable \`pawl\` and its libraries. Put the executable next to this file.
-# The image contains nothing else, not even a shell. To run shell jobs, build your own image.
+const stages = (executable: string): string => `
+# The image contains only the executable and its libraries, not even a shell. To run shell jobs, build your own image.
 FROM debian:12-slim AS system
-COPY pawl /image/usr/local/bin/pawl
+COPY ${executable} /image/usr/local/bin/pawl
 RUN chmod 755 /image/usr/local/bin/pawl \\
   && ldd /image/usr/local/bin/pawl | grep -o '/[^ ]*' | xargs cp --parents --dereference --target-directory=/image \\
   && mkdir /data && mkdir -m 1777 /image/tmp
@@ -35,10 +35,21 @@ ENV MALLOC_ARENA_MAX=2 \\
     PAWL_NODE_ID=node-a \\
     PAWL_CLUSTER_NAME=pawl \\
     PAWL_NODE_DATA_DIR=${places.data} \\
-    PAWL_SERVER=http://127.0.0.1:7500 \\
+    PAWL_IN_CONTAINER=1 \\
     PAWL_TOKEN_FILE=${places.data}/admin.token
 EXPOSE 7500 7600
 HEALTHCHECK --interval=30s --timeout=10s --start-period=60s CMD ["/usr/local/bin/pawl", "health", "--live"]
 ENTRYPOINT ["/usr/local/bin/pawl"]
 CMD ["start"]
 `;
+
+const executableDockerfile = `# Builds Pawl's image from the single executable \`pawl\`. Put the executable next to this file.
+${stages("pawl")}`;
+
+export const sourceDockerfile = `# Builds Pawl's image from this repository: docker build -t pawl .
+# \`npm run docs\` generates this file from src/cli/install/docker.ts.
+FROM node:24-bookworm-slim AS build
+WORKDIR /pawl
+COPY . .
+RUN npm run build:binary
+${stages("--from=build /pawl/dist.binary/pawl")}`;

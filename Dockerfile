@@ -1,0 +1,31 @@
+# Builds Pawl's image from this repository: docker build -t pawl .
+# `npm run docs` generates this file from src/cli/install/docker.ts.
+FROM node:24-bookworm-slim AS build
+WORKDIR /pawl
+COPY . .
+RUN npm run build:binary
+
+# The image contains only the executable and its libraries, not even a shell. To run shell jobs, build your own image.
+FROM debian:12-slim AS system
+COPY --from=build /pawl/dist.binary/pawl /image/usr/local/bin/pawl
+RUN chmod 755 /image/usr/local/bin/pawl \
+  && ldd /image/usr/local/bin/pawl | grep -o '/[^ ]*' | xargs cp --parents --dereference --target-directory=/image \
+  && mkdir /data && mkdir -m 1777 /image/tmp
+
+FROM scratch
+COPY --from=system /image /
+COPY --from=system --chown=65532:65532 /data /var/lib/pawl
+USER 65532:65532
+VOLUME /var/lib/pawl
+
+# A single node, reachable only from this machine. Every setting has an environment variable. The last two are for `docker exec`.
+ENV MALLOC_ARENA_MAX=2 \
+    PAWL_NODE_ID=node-a \
+    PAWL_CLUSTER_NAME=pawl \
+    PAWL_NODE_DATA_DIR=/var/lib/pawl \
+    PAWL_IN_CONTAINER=1 \
+    PAWL_TOKEN_FILE=/var/lib/pawl/admin.token
+EXPOSE 7500 7600
+HEALTHCHECK --interval=30s --timeout=10s --start-period=60s CMD ["/usr/local/bin/pawl", "health", "--live"]
+ENTRYPOINT ["/usr/local/bin/pawl"]
+CMD ["start"]

@@ -1,0 +1,123 @@
+// Tests Pawl's image and Compose file on real Docker, with the commands of docs/docker.md. The engine has no network, so the image is built
+// from the executable. That leaves out the first stage of the repository's Dockerfile.
+
+import assert from "node:assert/strict";
+import { chmodSync, copyFileSync, mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test, type TestContext } from "node:test";
+import { dockerForm } from "../../../src/cli/install/docker.ts";
+import { commandsOf, matchesOutput } from "../../docs/console.ts";
+import { blocksOf, pageAt, root } from "../../docs/pages.ts";
+import { temporaryFolder, until } from "../../support/processes.ts";
+import { requires } from "../../support/requires.ts";
+import { busyboxImage, dockerSocket, pawlImage, run } from "../engines.ts";
+
+type Shell = (line: string) => Promise<string>;
+
+const page = pageAt("docs/docker.md");
+/** Commands that can fail during an election, or before a run has ended. */
+const REPEATED = /cluster status|job logs/;
+
+/** Opens a shell in a new folder, with the image under test named `pawl`. */
+async function openShell(t: TestContext, cleanup: string): Promise<{ cwd: string; sh: Shell }> {
+  const sh: Shell = (line) => run("sh", ["-ec", line], { cwd, env: { COMPOSE_PROJECT_NAME: "pawl-test" } });
+  const cwd: string = temporaryFolder(t, () => sh(`${cleanup}; docker rmi pawl`));
+  await sh(`docker tag ${pawlImage.value} pawl`);
+  return { cwd, sh };
+}
+
+/** Uses the test's socket and BusyBox, and keeps clear of a container or volume that a reader of the page has created. */
+function localized(text: string): string {
+  return text
+    .replace("/var/run/docker.sock", dockerSocket.value)
+    .replace("--image busybox", `--image ${busyboxImage.value}`)
+    .replaceAll(/(?<=(?:--name|-v|docker (?:exec|cp|stop|rm)) )pawl\b/g, "pawl-test");
+}
+
+async function follow(heading: string, sh: Shell, after?: (line: string, output: string) => Promise<void>): Promise<void> {
+  const commands = commandsOf({ ...page, text: page.text.split(/^#+ /m).find((section) => section.startsWith(heading)) ?? "" });
+  assert.ok(commands.length > 0, heading);
+  for (const { line, printed } of commands) {
+    let output = "";
+    const matches = async (): Promise<boolean> => matchesOutput((output = await sh(localized(line)).catch(String)), printed);
+    if (REPEATED.test(line)) await until(line, 60_000, matches).catch(() => undefined);
+    else output = await sh(localized(line));
+    assert.ok(matchesOutput(output, printed), `$ ${line}\n${output}`);
+    await after?.(line, output);
+  }
+}
+
+/** Does what a browser on the host does with a link from `pawl dashboard`. */
+async function logIn(sh: Shell, link: string): Promise<void> {
+  const [origin, code] = link.split("/#code=");
+  const curl = (rest: string): Promise<string> => sh(`curl -sS --cacert ca.pem -b jar -c jar -H 'origin: ${origin}' ${origin}${rest}`);
+  assert.match(await curl("/"), /<script/);
+  assert.match(await curl("/api/v1/auth/me"), /unauthorized/);
+  await curl(`/api/v1/auth/login --json '${JSON.stringify({ code })}'`);
+  assert.match(await curl("/api/v1/auth/me"), /admin@\*/);
+}
+
+test("the image builds with and without BuildKit, and has a /tmp for everyone", async (t) => {
+  if (!requires(t, dockerSocket, pawlImage)) return;
+  const { cwd, sh } = await openShell(t, "docker rm -fv pawl-test");
+  await sh("docker create --name pawl-test pawl; docker cp pawl-test:/usr/local/bin/pawl .; docker rm -v pawl-test");
+  chmodSync(join(cwd, "pawl"), 0o600);
+  writeFileSync(join(cwd, "Dockerfile"), dockerForm().text);
+  for (const buildKit of [0, 1]) {
+    await follow("Build the image", (line) => sh(`DOCKER_BUILDKIT=${buildKit} ${line}`));
+    assert.match(await sh("docker run --name pawl-test pawl --version"), /^\d+\.\d+/);
+    assert.match(await sh("docker cp pawl-test:/tmp - | tar tv; docker rm -v pawl-test"), /^drwxrwxrwt/);
+  }
+});
+
+test("one docker run gives a node whose dashboard the host can log in to", async (t) => {
+  if (!requires(t, dockerSocket, pawlImage)) return;
+  const { sh } = await openShell(t, "docker rm -f pawl-test; docker volume rm -f pawl-test");
+  let link = "";
+  await follow("A single node", sh, async (line, output) => {
+    if (line.endsWith("dashboard")) link = output;
+    if (line.startsWith("curl")) await logIn(sh, link);
+  });
+});
+
+test("without flags, the image listens only inside its container", async (t) => {
+  if (!requires(t, dockerSocket, pawlImage)) return;
+  const { sh } = await openShell(t, "docker rm -fv pawl-test");
+  await sh("docker run -d --name pawl-test --read-only -p 127.0.0.1:7500:7500 pawl");
+  assert.equal(await sh("docker exec pawl-test pawl health --wait 2m"), "http://127.0.0.1:7500 is ready");
+  assert.match(await sh("docker exec pawl-test pawl cluster status"), /node-a/);
+  await assert.rejects(sh("curl -sS http://127.0.0.1:7500/livez"), /curl: \(/);
+});
+
+test("mounts that the image's user can't use get plain messages", async (t) => {
+  if (!requires(t, dockerSocket, pawlImage)) return;
+  const { cwd, sh } = await openShell(t, "true");
+  mkdirSync(join(cwd, "private"), { mode: 0o700 });
+  writeFileSync(join(cwd, "key"), "", { mode: 0o600 });
+  const cases = [
+    ["-v $PWD/private:/var/lib/pawl/tls pawl start --api-listen 0.0.0.0:7500", /user 65532 can't read \/var\/lib\/pawl\/tls,/],
+    ["-v $PWD/key:/var/lib/pawl/tls/node-key.pem pawl", /user 65532 can't read \S+node-key.pem,/],
+    ["-v $PWD/private:/secrets pawl start --auth-admin-token-file /secrets/token", /user 65532 can't read \/secrets,/],
+  ] as const;
+  for (const [args, message] of cases) await assert.rejects(sh(`docker run --rm --network none ${args}`), message);
+});
+
+test("Compose gives a cluster and a worker that survive a killed member, down and up", async (t) => {
+  if (!requires(t, dockerSocket, pawlImage, busyboxImage)) return;
+  const { cwd, sh } = await openShell(t, "docker compose down --volumes --timeout 0");
+  copyFileSync(join(root, "compose.yaml"), join(cwd, "compose.yaml"));
+  const workerFiles = "docker compose cp worker:/var/lib/pawl - | tar";
+  let credentials = "";
+  await follow("Three members", sh, async (line) => {
+    if (line.includes("compose cp")) credentials = await sh(`${workerFiles} xO`);
+    // Wait for the election, which a reader wouldn't notice.
+    if (line.includes("kill")) await until("a leader", 60_000, () => sh("docker compose exec pawl-2 pawl job ls").catch(() => false));
+  });
+  writeFileSync(join(cwd, "compose.override.yaml"), localized(blocksOf(page, "yaml").join("")));
+  await follow("Run container jobs", sh);
+  assert.match(await sh("docker compose exec pawl-1 pawl job ls"), /tick/);
+  await logIn(sh, await sh("docker compose exec pawl-3 pawl dashboard"));
+  assert.equal(await sh(`${workerFiles} xO`), credentials);
+  assert.equal(await sh(`${workerFiles} t`), "pawl/\npawl/ca.pem\npawl/worker.token");
+  assert.equal(await sh("docker compose exec worker pawl health --live"), "worker is alive");
+});
