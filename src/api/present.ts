@@ -189,8 +189,9 @@ const noAmounts: ResourcesSpec = { cpuMilli: 0, memoryMib: 0 };
 
 export function presentNode(view: NodeView): Json {
   const { nodeId, kind = "member", state, session, slots, running, tags, types, version, halt, offer, reserved = noAmounts } = view;
-  const told = { types: types ?? null, version: version ?? null, ...present("withdrawn_types", view.withdrawn) };
-  const own = { node_id: nodeId, kind, state, session, slots, running, tags, ...told, ...present("pool", view.pool), draining: presentHalt(halt) };
+  const engine = { ...present("withdrawn_types", view.withdrawn), ...present("pool", view.pool) };
+  const told = { types: types ?? null, version: version ?? null, ...engine };
+  const own = { node_id: nodeId, kind, state, session, slots, running, tags, ...told, draining: presentHalt(halt) };
   return { ...own, offered: offer === undefined ? null : presentAmounts(offer), reserved: presentAmounts(reserved) };
 }
 

@@ -462,7 +462,8 @@ export class Runner {
     const { sequence, token, startAtMs, timeoutMs } = attempt;
     const verdict = verdictOn(attempt, outcome);
     attempt.pod?.end();
-    if (verdict === "timeout") this.addCutOff(sequence, token, startAtMs, `timed out after ${timeoutMs} ms`);
+    const timeoutText = !outcome.ok && outcome.deadline === "missed" ? outcome.error : `timed out after ${timeoutMs} ms`;
+    if (verdict === "timeout") this.addCutOff(sequence, token, startAtMs, timeoutText);
     else if (verdict === "silent") this.addCutOff(sequence, token, startAtMs, silenceOf(attempt));
     else if (verdict === "given_back" && !outcome.ok && outcome.snooze?.name === undefined) this.addGivenBack(attempt);
     else if (verdict === "given_back") this.add(sequence, token, outcome, startAtMs);

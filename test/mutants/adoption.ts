@@ -75,7 +75,7 @@ export const adoption: readonly Mutant[] = [
     file: "src/worker/runner.ts", find: " && attempt.pod?.mayBeBound !== true", put: "",
   }),
   mutant("H31f", "an adopter masks only a secret's new value", state, {
-    file: "src/jobs/views/abouts.ts", find: "? now : then", put: "? now : (now ?? then)",
+    file: "src/jobs/run-secrets.ts", find: "? now : then", put: "? now : (now ?? then)",
   }),
   mutant("H14", "a pool attaches while older members ignore it", state, {
     file: "src/cluster/attachedworkers.ts", find: "state.version < PODS_VERSION", put: "false",

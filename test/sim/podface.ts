@@ -124,6 +124,8 @@ export class PodFace {
   private async sweep(): Promise<void> {
     for (;;) {
       await this.reach(3_000);
+      // The pods often come straight back, with the same tokens.
+      if (this.world.chance(0.15)) this.runner.releasePods();
       const pods = [...this.kubernetes.pods.values()];
       if (pods.length === 0) continue;
       const reply = await this.ask({ kind: "tokens", id: this.questions.size, tokens: pods.map(({ token }) => tokenText(token, 0)) });

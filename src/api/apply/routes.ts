@@ -6,7 +6,7 @@ import type { AppliedName, ApplyItem, ApplyStepItem, ItemError, PlannedItem, Pla
 import { runsPrograms } from "../../jobs/access.ts";
 import { EVERYWHERE, sourceDigest, type ClassHeadroom, type ItemLookup, type ManagedItemState, type SetRow } from "../../jobs/managed.ts";
 import type { ChangeOrigin } from "../../jobs/views.ts";
-import { secretNamesIn } from "../../jobs/views/abouts.ts";
+import { secretNamesIn } from "../../jobs/run-secrets.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import { need, type Requester } from "../access/authentication.ts";

@@ -7,7 +7,7 @@ import { formatInstant } from "../../base/time.ts";
 import { everything, type Rights } from "../../jobs/access.ts";
 import { BulkWriter, Bulk } from "../../jobs/bulk.ts";
 import type { ChangeOrigin, SecretView } from "../../jobs/views.ts";
-import { secretNamesIn } from "../../jobs/views/abouts.ts";
+import { secretNamesIn } from "../../jobs/run-secrets.ts";
 import type { JobSpec } from "../../definition/spec.ts";
 import { limits } from "../../limits.ts";
 import { supportsSecrets } from "../../worker/secrets/references.ts";

@@ -7,7 +7,7 @@
 import { PawlError } from "../../base/errors.ts";
 import type { ChangeOrigin, JobVersion, JobView } from "../../jobs/views.ts";
 import type { JobPatch } from "../../definition/spec.ts";
-import { secretNamesIn } from "../../jobs/views/abouts.ts";
+import { secretNamesIn } from "../../jobs/run-secrets.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import type { Requester } from "../access/authentication.ts";

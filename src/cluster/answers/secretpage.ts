@@ -2,7 +2,7 @@
 // an API response.
 
 import { utf8Text } from "../../base/bytes.ts";
-import type { StoredSecret } from "../../jobs/apply/applyaccess.ts";
+import type { StoredSecret } from "../../jobs/run-secrets.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
 import type { Page, Query, SecretView } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";

@@ -114,7 +114,7 @@ function following(out: Exposition, { state }: Assembled["replica"]): void {
     .gauge("pawl_nodes_withdrawn", "Members and workers that can't reach Docker, Podman or Kubernetes.", withdrawn.length)
     .gauge("pawl_pods", "Running attempts that have a Kubernetes pod, or are about to get one.", state.pods.rows.size)
     .gauge("pawl_pods_without_worker", "Pods that are waiting for a worker to take them over.", orphansOf(state).length)
-    .counter("pawl_pod_adoptions_total", "Pods that were given to another worker, in entries that this process applied.", state.pods.adopted)
+    .counter("pawl_pod_adoptions_total", "Pods given to another worker, in entries that this process applied.", state.pods.adopted)
     .gauge("pawl_alerts", "Alerts.", alerts.rows.size)
     .gauge("pawl_alerts_failing", "Alerts whose messages aren't being delivered, from the first failed attempt.", failing.length)
     .counter("pawl_alerts_late_total", "Alert messages delivered late, in entries that this process applied.", alerts.late)

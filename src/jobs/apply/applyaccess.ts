@@ -9,6 +9,7 @@ import { limits } from "../../limits.ts";
 import { takeActor, takeKey } from "../command.ts";
 import { groupGrantsIn } from "../companygroups.ts";
 import { refused, stale, type Reply } from "../reply.ts";
+import type { StoredSecret } from "../run-secrets.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { seenKey } from "../tables/keys.ts";
@@ -53,8 +54,6 @@ function isRepeated(state: State, inner: Uint8Array): boolean {
   const key = takeKey(new ByteReader(inner));
   return key !== undefined && seenKey(state, key) !== undefined;
 }
-
-export type StoredSecret = { readonly revision: number; readonly atMs: number; readonly by: string; readonly sealed: string };
 
 /** Whether a ciphertext was encrypted with the current key. The node that encrypted it may have missed a key rotation. */
 function usesCurrentKey({ settings }: State, ciphertext: string): boolean {

@@ -5,6 +5,7 @@ import { utf8Bytes, type ByteReader } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
 import type { Adoption, PodAttempt, PodWrite } from "../pods.ts";
 import { refused, type Reply } from "../reply.ts";
+import { secretRowsFor } from "../run-secrets.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { findDefinition } from "../tables/definitionrows.ts";
@@ -12,7 +13,6 @@ import { liveState } from "../tables/livetable.ts";
 import type { NodeRow } from "../tables/nodes.ts";
 import { countAt } from "../tables/occupancy.ts";
 import type { PodRow } from "../tables/pods.ts";
-import { secretRowsFor } from "../views/abouts.ts";
 import { acceptsJob, hasWithdrawn } from "./admission.ts";
 
 export function openPod(state: State, slot: number, pool: string): void {

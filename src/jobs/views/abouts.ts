@@ -6,13 +6,13 @@ import { decodeAbout, KEPT, type About, type UpstreamRun } from "../about.ts";
 import { specOf, type Definition } from "../definition.ts";
 import { endings, type HistoryRow } from "../history.ts";
 import type { UpstreamSpec } from "../../definition/spec.ts";
+import { secretRowsFor, secretRowsOfPod } from "../run-secrets.ts";
 import type { State } from "../state.ts";
 import { stepBytesAtStart, stepsAtStart } from "../steps.ts";
 import { coldKeys } from "../tables/cold.ts";
 import type { ExecutionView } from "../views.ts";
-import type { StoredSecret } from "../apply/applyaccess.ts";
 import { checkpointOf } from "../apply/checkpoints.ts";
-import { isUntimed, specFrom } from "../../definition/stored.ts";
+import { isUntimed } from "../../definition/stored.ts";
 import { omissionIn } from "../warnings.ts";
 import { takeoverOf } from "./pods.ts";
 
@@ -51,34 +51,6 @@ const WIDE_SPEC_BYTES = 2_048;
 export function aboutBytes(state: State, slot: number, definition: Definition | undefined, recordOf: RecordOf): number {
   const isWide = definition !== undefined && definition.specJson.length > WIDE_SPEC_BYTES && isUntimed(definition.specJson);
   return isWide ? startAbout(state, slot, definition, recordOf).length : stepBytesAtStart(state, slot);
-}
-
-/** The current rows of the secrets that a payload references, by name. Unknown names are left out. */
-export function secretRowsFor(state: State, { specJson }: Definition): [string, StoredSecret][] | undefined {
-  if (state.secrets === 0 || !utf8Text(specJson).includes('"$secret"')) return undefined;
-  const { namespace, payload } = specFrom(specJson);
-  return secretNamesIn(payload).flatMap((name): [string, StoredSecret][] => {
-    const stored = state.cold.get(coldKeys.secret(namespace, name));
-    return stored === undefined ? [] : [[name, JSON.parse(utf8Text(stored)) as StoredSecret]];
-  });
-}
-
-/** A pod prints the values that it started with. For an unchanged secret, the current row is better, because it has the newest key. */
-function secretRowsOfPod(state: State, sequence: number, definition: Definition): [string, StoredSecret][] | undefined {
-  const stored = state.cold.get(coldKeys.podSecrets(sequence));
-  if (stored === undefined) return undefined;
-  const current = new Map(secretRowsFor(state, definition));
-  return (JSON.parse(utf8Text(stored)) as [string, StoredSecret][]).map(([name, then]) => {
-    const now = current.get(name);
-    return [name, now?.atMs === then.atMs && now.revision === then.revision ? now : then];
-  });
-}
-
-/** Finds the names of the secrets that a payload uses. A reference like `{"$secret": "stripe"}` can appear at any depth. */
-export function secretNamesIn(value: unknown): string[] {
-  if (typeof value !== "object" || value === null) return [];
-  const name = (value as { readonly $secret?: unknown }).$secret;
-  return typeof name === "string" ? [name] : Object.values(value).flatMap(secretNamesIn);
 }
 
 /** Must match `origin` in apply/executions.ts. */
