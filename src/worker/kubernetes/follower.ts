@@ -120,7 +120,7 @@ export class PodFollower {
     }
     // Every reason is a replicated write, so an ordinary start gets one only to keep a heartbeat timeout from running.
     const isNotable = reason !== "" || waitedMs >= limits.podPollMs || this.context.heartbeat !== undefined;
-    if (isNotable) host.waiting(reason || "its pod is starting");
+    if (isNotable) host.waiting(reason || "it is starting");
     if (waitedMs >= startTimeoutMs)
       this.startFailure = `its pod didn't start within ${formatDuration(startTimeoutMs)}${reason && `: ${reason}`}`;
   }

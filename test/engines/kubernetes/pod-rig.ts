@@ -123,8 +123,8 @@ export class PodRig {
 
   /** The status and error of a job's run, once it has ended. */
   async outcome(id: string): Promise<string> {
-    const { status, error } = await this.ended(id);
-    return status === "completed" ? status : `${status}: ${error}`;
+    const { status, error, reason } = await this.ended(id);
+    return status === "completed" ? status : `${status}: ${error ?? reason}`;
   }
 
   async cancel(id: string): Promise<void> {

@@ -75,7 +75,7 @@ function checkRun(job: Job, run: Execution, ledger: readonly string[][]): boolea
   assert.equal(new Set(startTokens).size, startTokens.length, `an attempt started twice: ${about}`);
   const losses = run.attempts?.filter(({ error }) => error?.includes("without an exit code")).length ?? 0;
   assert.ok(startTokens.length <= 1 + (job.isAtMostOnce ? 0 : losses), `a run was repeated: ${about}`);
-  if (run.status !== "completed" && /^StartError|without an exit code/.test(run.error ?? "")) {
+  if (run.status !== "completed" && /^StartError|without an exit code/.test(run.error ?? run.reason ?? "")) {
     if (run.status === "failed") assert.deepEqual(own, [], about);
     else assert.ok(job.isAtMostOnce && run.status === "unknown", about);
     return false;

@@ -34,10 +34,10 @@ const jobCases: Record<string, (rig: PodRig, t: TestContext) => Promise<void>> =
     await rig.cluster.client.secrets.set("word", "swordfish-1234");
     const script = `echo "é $WORD" >&2; ${HOLD}; printf %20000s end; echo "[\${#WORD}]" > $PAWL_RESULT`;
     await rig.hold("output", script, { keep_result: true, payload: { env: { WORD: { $secret: "word" } } } });
-    await rig.printed("output", "é ***\n");
+    await rig.printed("output", "é [secret word]\n");
     rig.release("output");
     assert.deepEqual((await rig.ended("output")).result, [14]);
-    await rig.printed("output", `é ***\n${"end".padStart(20_000)}`);
+    await rig.printed("output", `é [secret word]\n${"end".padStart(20_000)}`);
   },
   async "a sidecar doesn't hold the run open, and a cut result isn't kept"(rig) {
     await rig.submit("sidecar", "seq 2000 > $PAWL_RESULT", { keep_result: true, ...using("sidecar") });
@@ -207,7 +207,7 @@ test("pods outlast the API server and the worker's token, and are lost with thei
   writeFileSync(rig.file("kube.token"), await rig.kubectl("create token worker"));
   await control("kill", "apiserver");
   const { nodes } = rig.cluster.client;
-  await eventually("the type is withdrawn", async () => !(await nodes.list()).some(({ types }) => types?.includes("container")));
+  await eventually("the type is withdrawn", async () => (await nodes.list()).some((node) => node.withdrawn_types?.includes("container")));
   await rig.submit("later", "true", atMostOnce);
   await rig.explained("kept", /can't reach Kubernetes/);
   rig.release("kept");
