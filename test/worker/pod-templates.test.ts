@@ -172,7 +172,7 @@ test("a template that names a service account leaves the token to that account's
 });
 
 test("variables, inputs, upstream results and the registry login are only in the Secret (T2)", () => {
-  const upstream = [{ jobId: "up", status: "succeeded", result: '"hunter2"' }] as RunContext["upstream"];
+  const upstream = [{ jobId: "up", status: "completed", result: '"hunter2"' }] as RunContext["upstream"];
   const payload = { image: "ghcr.io/acme/a", env: { KEY: { $secret: "k" } }, registry: { $secret: "k" } };
   const { pod, secret } = plan(payload, { inputs: { DAY: "hunter2" }, upstream });
   const stored = (key = ""): string => Buffer.from(secret?.data[key] ?? "", "base64").toString();

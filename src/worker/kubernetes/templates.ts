@@ -65,6 +65,9 @@ export function parseTemplates(text: string, file: string, ownNamespace?: string
   const names = Object.keys(all.object());
   if (problems.length === 0 && names.length === 0) all.refuse("needs at least one template");
   if (names.length > limits.podTemplatesMax) all.refuse(`a worker can have up to ${limits.podTemplatesMax}; split them between pools`);
+  for (const name of names.filter((each) => !TEMPLATE_NAME.test(each))) {
+    all.at(name).refuse(`a name can have up to ${TEMPLATE_NAME_MAX_CHARS} ASCII letters, digits or . _ -`);
+  }
   const templates = new Map(names.map((name) => [name, templateOf(name, all.at(name), ownNamespace)]));
   if (problems.length > 0) throw new PawlError("invalid", problems.map((problem) => `${file}: ${problem}`).join(";\n"));
   return templates;
@@ -116,7 +119,6 @@ function withoutNulls(value: unknown): unknown {
 }
 
 function templateOf(name: string, template: Field, ownNamespace: string | undefined): PodTemplate {
-  if (!TEMPLATE_NAME.test(name)) template.refuse(`a name can have up to ${TEMPLATE_NAME_MAX_CHARS} letters, digits or . _ -`);
   template.only("namespaces", "images", "host_paths", "users", "pod");
   const namespaces = template.at("namespaces").texts(new RegExp(`^\\*$|${NAMESPACE}`), 'a Pawl namespace or "*"');
   if (namespaces.length === 0) template.at("namespaces").refuse('list the Pawl namespaces that may use this template, or ["*"] for all');
@@ -125,7 +127,7 @@ function templateOf(name: string, template: Field, ownNamespace: string | undefi
   const users = template.at("users").texts(/^\d{1,10}(?::\d{1,10})?$/, 'numeric ids like "1000" or "1000:1000"');
   const pod = template.at("pod").only("metadata", "spec");
   const metadata = pod.at("metadata").only("namespace", "labels", "annotations");
-  const kubernetesNamespace = metadata.at("namespace").text(DNS_LABEL, "the Kubernetes namespace for the pods");
+  const kubernetesNamespace = metadata.at("namespace").text(DNS_LABEL, "a Kubernetes namespace, made of a-z, 0-9 and -");
   if (kubernetesNamespace === ownNamespace) {
     metadata.at("namespace").refuse(`Pawl itself runs in ${ownNamespace}, where pods could mount its tokens; use separate namespaces`);
   }
@@ -149,8 +151,10 @@ function labelsOf(labels: Field): Fields {
 function specOf(spec: Field): PodTemplate["spec"] {
   for (const [name, why] of Object.entries(UNSUPPORTED)) spec.optional(name)?.refuse(`isn't supported: ${why}`);
   spec.optional("restartPolicy")?.text(/^Never$/, "Never, because Pawl does the retrying");
-  const deadline = spec.optional("activeDeadlineSeconds");
-  if (!Number.isInteger(deadline?.value) || Number(deadline?.value) < 1) deadline?.refuse("expected a number of seconds");
+  for (const [name, min] of Object.entries({ activeDeadlineSeconds: 1, terminationGracePeriodSeconds: 0 })) {
+    const seconds = spec.optional(name);
+    if (!Number.isInteger(seconds?.value) || Number(seconds?.value) < min) seconds?.refuse(`expected an integer of ${min} or more`);
+  }
   spec.at("imagePullSecrets").named();
   for (const volume of spec.at("volumes").named()) {
     if (String(volume.at("name").value).startsWith(VOLUME_PREFIX)) volume.at("name").refuse("is reserved for Pawl");

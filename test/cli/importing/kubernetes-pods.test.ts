@@ -53,6 +53,8 @@ test("all obstacles are named at once, for pods and for Docker", () => {
     /2 pods.*5 fields.*several containers.*podFailurePolicy.*Indexed.*job-name.*\(7\).*schedulingGates/,
   );
   assert.equal(templates, undefined);
+  const mistyped = { ...cronJob({}, {}, { terminationGracePeriodSeconds: "30" }), metadata: { name: "größe" } };
+  assert.match(asPods(mistyped).refused[0]?.reason ?? "", /GracePeriodSeconds: expected an integer.*metadata\.name: expected/);
   assert.match(onlyReason(file), /2 pods.*5 fields.*several containers.*envFrom.*\(5\).*fieldRef; write its value instead$/);
   assert.match(onlyReason(cronJob({}, {}, {}, { envFrom: [{}] })), /--print-templates$/);
 });

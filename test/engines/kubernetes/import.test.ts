@@ -10,7 +10,7 @@ import { Pawl, TOKEN, layOut, program, until } from "../../support/processes.ts"
 import { requires } from "../../support/requires.ts";
 import { busyboxImage, kubeconfig, run } from "../engines.ts";
 
-const WAIT_MS = 120_000;
+const WAIT_MS = 60_000;
 const image = busyboxImage.value;
 const namespace = `import-${randomUUID().slice(0, 8)}`;
 const hostPath = `/run/${namespace}`;
@@ -72,7 +72,8 @@ const MANIFESTS = [
 ];
 
 const HOST_TEMPLATE = `
-  host: &host {namespaces: [${namespace}], images: [${image}], host_paths: [${hostPath}/allowed], pod: {metadata: {namespace: ${namespace}}}}`;
+  host: &host {namespaces: [${namespace}], images: [${image}], host_paths: [${hostPath}/allowed], users: ["7:8"],
+    pod: {metadata: {namespace: ${namespace}}}}`;
 /** More templates than an ordinary worker can have tags. */
 const COPIES = Array.from({ length: 400 }, (_, at) => `\n  copy-${at}: *host`).join("");
 
@@ -88,16 +89,30 @@ async function ownOutput(name: string): Promise<string> {
 
 /** Runs a job, and returns its output, or its record if it failed. */
 async function outputOf(client: Client, jobId: string): Promise<string> {
-  const id = (await client.jobs.trigger(jobId)).execution_id ?? "";
-  const ended = await until(`${jobId} ends`, WAIT_MS, async () => {
+  return outputOfRun(client, (await client.jobs.trigger(jobId)).execution_id ?? "");
+}
+
+async function outputOfRun(client: Client, id: string): Promise<string> {
+  const ended = await until(`${id} ends`, WAIT_MS, async () => {
     const execution = await client.executions.get(id);
-    return ["succeeded", "failed"].includes(execution.status) && execution;
+    return (execution.status === "completed" || execution.status === "failed") && execution;
   });
   if (ended.status === "failed") return JSON.stringify(ended);
   return (await client.executions.logs(id))
     .map(({ text }) => text)
     .join("")
     .trim();
+}
+
+/** One Secret holds the variables, the upstream runs and the registry login, but the container mustn't see the login. */
+async function checkSecret(client: Client): Promise<void> {
+  const command = ["sh", "-c", "echo $(id -u):$(id -g) $(ls /.pawl) $(env | grep -c hunter2) $(cat $PAWL_UPSTREAM_FILE)"];
+  const payload = { image, template: "host", user: "7:8", registry: { $secret: "login" }, memory_mb: 64, command };
+  await client.jobs.submit({ job_id: "first", job_type: "noop", namespace, schedule_time: "2040-01-01T00:00:00Z" });
+  await client.jobs.submit({ job_id: "second", job_type: "container", namespace, depends_on: [{ job_id: "first" }], payload });
+  await client.jobs.update("first", { schedule_time: new Date() });
+  const id = await until("it starts", WAIT_MS, async () => (await client.executions.list({ job_id: "second" })).items[0]?.execution_id);
+  assert.match(await outputOfRun(client, id), /^7:8 upstream 0 \[\{"job_id":"first"/);
 }
 
 async function checkLimits(client: Client): Promise<void> {
@@ -158,10 +173,11 @@ test("an imported CronJob sees what its own pod sees, and other jobs stay within
 
   assert.equal(await pawl(["job", "import", "-"], exported), "submitted 2");
   assert.equal(await pawl(["job", "import", "-"], await kubectl("get cronjobs -o json")), "submitted 0, unchanged 2");
+  await pawl(["secret", "set", "login", "--namespace", namespace], "me:hunter2");
   const compare = async (name: string, argument: string): Promise<void> => {
     const [own, imported] = await Promise.all([ownOutput(name), outputOf(client, `${namespace}.${name}`)]);
     assert.equal(imported, own);
     for (const part of [argument, "ACCOUNT=reporter", "URL=db://hunter2@north", "password 440 3456"]) assert.ok(own.includes(part), own);
   };
-  await Promise.all([compare("literal", "<$(KEY)><$$>"), compare("expanded", "<hunter2><$$>"), checkLimits(client)]);
+  await Promise.all([compare("literal", "<$(KEY)><$$>"), compare("expanded", "<hunter2><$$>"), checkLimits(client), checkSecret(client)]);
 });

@@ -68,6 +68,7 @@ export function cronJobOf(value: Fields, options: TranslationOptions, note: AddN
     return jobOf(fields);
   }
   const { fields, template } = splitPod(recordIn(spec, "jobTemplate"), target, note, obstacles);
+  if (!/^[\w.-]+$/.test(name)) obstacles.add("metadata.name: expected ASCII letters, digits or . _ -");
   if (engine === "none") obstacles.add("no worker has its pod template: write it with --print-templates, and give it to the workers");
   obstacles.refuseIfAny();
   if (!textIn(metadata, "namespace")) note("it has no metadata.namespace, so its template puts the pods in the namespace default");
