@@ -111,8 +111,8 @@ async function checkSecret(client: Client): Promise<void> {
   await client.jobs.submit({ job_id: "first", job_type: "noop", namespace, schedule_time: "2040-01-01T00:00:00Z" });
   await client.jobs.submit({ job_id: "second", job_type: "container", namespace, depends_on: [{ job_id: "first" }], payload });
   await client.jobs.update("first", { schedule_time: new Date() });
-  const id = await until("it starts", WAIT_MS, async () => (await client.executions.list({ job_id: "second" })).items[0]?.execution_id);
-  assert.match(await outputOfRun(client, id), /^7:8 upstream 0 \[\{"job_id":"first"/);
+  const second = await until("it starts", WAIT_MS, async () => (await client.executions.page({ job_id: "second" })).items[0]);
+  assert.match(await outputOfRun(client, second.execution_id ?? ""), /^7:8 upstream 0 \[\{"job_id":"first"/);
 }
 
 async function checkLimits(client: Client): Promise<void> {
