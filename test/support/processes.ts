@@ -28,7 +28,7 @@ export const TOKEN = "token-of-the-process-tests-0123456789";
  * A read that an election interrupts counts as "not yet".
  */
 export async function until<T>(
-  what: string, withinMs: number, look: () => T | undefined | false | Promise<T | undefined | false>,
+  what: string, withinMs: number, look: () => T | undefined | false | Promise<T | undefined | false>, everyMs = LOOK_EVERY_MS,
 ): Promise<T> {
   const beganMs = performance.now();
   for (;;) {
@@ -43,7 +43,7 @@ export async function until<T>(
       cause = error;
     }
     if (waitedMs > underLoad(withinMs)) throw new Error(`not within ${waitedMs} ms: ${what}`, { cause });
-    await pause(LOOK_EVERY_MS);
+    await pause(everyMs);
   }
 }
 

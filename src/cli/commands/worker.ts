@@ -124,7 +124,7 @@ export function addWorker(program: Command, context: Context): void {
       await installWorker({ server, tokenFile, caFile, json }, optionsOf(flags), context, new Machine());
     });
   withPoolFlags(worker.command("remove-pods"))
-    .description("delete all of a pool's Kubernetes pods, even running ones, after you have stopped its workers for good")
+    .description("delete all of a pool's Kubernetes pods, even running ones, after you have uninstalled its workers")
     .action(async (_: unknown, command: Command) => {
       const flags = withEnv(command.optsWithGlobals(), context.io);
       const settings = podSettingsOf(flags, context.io);

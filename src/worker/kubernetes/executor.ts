@@ -14,7 +14,7 @@ import { fromKubeconfig, inCluster } from "./credentials.ts";
 import { PodFollower } from "./follower.ts";
 import { removePod, Sweeper } from "./sweep.ts";
 import { kubernetesNamespacesOf, parseTemplates, type PodTemplates } from "./templates.ts";
-import { PodWatch, type WatchOptions } from "./watch.ts";
+import { PodWatch, type PodWatchOptions } from "./watch.ts";
 
 export type KubernetesSettings = {
   readonly templatesFile: string;
@@ -25,7 +25,7 @@ export type KubernetesSettings = {
   readonly startTimeoutMs: number;
 };
 
-type PoolOptions = CreateOptions & WatchOptions & { readonly logger: Logger; readonly startTimeoutMs: number };
+type PoolOptions = CreateOptions & PodWatchOptions & { readonly logger: Logger; readonly startTimeoutMs: number };
 
 /** Also returns the tags that bring the templates' jobs to this worker. */
 export function podExecutor(settings: KubernetesSettings, system: System, logger: Logger): { executor: Executor; tags: string[] } {

@@ -13,10 +13,10 @@ import { handedBack } from "./create.ts";
 import { PodLog } from "./log.ts";
 import { pause } from "./pause.ts";
 import { isDeleted, mainContainer, type Pod } from "./pod.ts";
-import { isEnding, reasonInEvents, verdictOn, type Ending, type Progress } from "./verdict.ts";
-import type { PodWatch, WatchOptions } from "./watch.ts";
+import { isEnding, reasonInEvents, verdictOn, type PodEnding, type PodProgress } from "./verdict.ts";
+import type { PodWatch, PodWatchOptions } from "./watch.ts";
 
-export type FollowOptions = WatchOptions & { readonly startTimeoutMs: number; readonly watch: PodWatch; readonly host: PodHost };
+export type FollowOptions = PodWatchOptions & { readonly startTimeoutMs: number; readonly watch: PodWatch; readonly host: PodHost };
 
 export class PodFollower {
   private readonly ref: PodRef;
@@ -81,7 +81,7 @@ export class PodFollower {
     this.wasDeletedWhileRunning ||= mainContainer(pod)?.state?.running !== undefined;
   }
 
-  private async advance(progress: Progress, pod: Pod): Promise<void> {
+  private async advance(progress: PodProgress, pod: Pod): Promise<void> {
     const { released, context } = this;
     const { api, host } = this.options;
     if (progress.kind === "running") {
@@ -140,7 +140,7 @@ export class PodFollower {
     return this.log;
   }
 
-  private async finish(ending: Ending, pod: Pod | undefined): Promise<RunOutcome> {
+  private async finish(ending: PodEnding, pod: Pod | undefined): Promise<RunOutcome> {
     const hasExited = pod !== undefined && Boolean(mainContainer(pod)?.state?.terminated?.finishedAt);
     await this.log?.close();
     if (hasExited) await this.logOf(pod)?.readRest(isDeleted(pod));

@@ -7,9 +7,9 @@ import type { ExecutorHost, Logger } from "../executor.ts";
 import { requestFailure, type KubernetesApi } from "./api.ts";
 import { pause } from "./pause.ts";
 import { isDeleted, marks, type Pod } from "./pod.ts";
-import { CONNECTING, type PodWatch, type WatchOptions } from "./watch.ts";
+import { CONNECTING, type PodWatch, type PodWatchOptions } from "./watch.ts";
 
-type SweepOptions = WatchOptions & { readonly logger: Logger };
+type SweepOptions = PodWatchOptions & { readonly logger: Logger };
 
 /** Kubernetes then deletes the pod's Secret, because the pod owns it. */
 export async function removePod(api: KubernetesApi, pod: Pod): Promise<void> {

@@ -14,20 +14,20 @@ const SIGNALLED = new Set([137, 143]);
 const UNOBSERVED = new Set(["ContainerStatusUnknown", "Unknown"]);
 const ROUTINE_WAITS = new Set(["ContainerCreating", "PodInitializing", undefined]);
 
-export type Progress =
+export type PodProgress =
   | { readonly kind: "gated" | "running" }
   /** An empty reason means that the status shows nothing unusual. */
   | { readonly kind: "waiting" | "initializing"; readonly reason: string }
   /** The pod won't start, but Kubernetes keeps trying until it is deleted. */
   | { readonly kind: "stuck"; readonly reason: string };
 
-export type Ending =
+export type PodEnding =
   /** `wasStopped`: the program exited with 0 when it was told to stop. */
   | { readonly kind: "exited"; readonly code: number; readonly result: WrittenText; readonly wasStopped: boolean }
   /** Only "unstarted" proves that nothing in the pod ran. "vanished" is a loss that no kubelet has confirmed. */
   | { readonly kind: "failed" | "timed_out" | "lost" | "vanished" | "unstarted"; readonly error: string };
 
-export type Verdict = Progress | Ending;
+export type PodVerdict = PodProgress | PodEnding;
 
 /** What the worker has seen earlier. */
 export type PodHistory = {
@@ -36,11 +36,11 @@ export type PodHistory = {
   readonly wasDeletedWhileRunning: boolean;
 };
 
-export function isEnding(verdict: Verdict): verdict is Ending {
+export function isEnding(verdict: PodVerdict): verdict is PodEnding {
   return verdict.kind === "exited" || "error" in verdict;
 }
 
-export function verdictOn(pod: Pod | undefined, history: PodHistory): Verdict {
+export function verdictOn(pod: Pod | undefined, history: PodHistory): PodVerdict {
   if (pod === undefined) return { kind: "vanished", error: "its pod is gone" };
   const { spec, status } = pod;
   // Kubernetes never assigns a deleted pod to a node.
@@ -70,7 +70,7 @@ function exitOf(container: ContainerStatus | undefined): Termination | undefined
   return UNOBSERVED.has(exit?.reason ?? "") ? undefined : exit;
 }
 
-function afterExit(pod: Pod, exit: Termination, history: PodHistory): Ending {
+function afterExit(pod: Pod, exit: Termination, history: PodHistory): PodEnding {
   const { exitCode: code, reason, message = "" } = exit;
   const deadlineMs = timeOf(pod.status.startTime) + 1_000 * (pod.spec.activeDeadlineSeconds ?? 0);
   if (pod.status.reason === "DeadlineExceeded" && timeOf(exit.finishedAt) >= deadlineMs) return timedOut(pod);
@@ -95,7 +95,7 @@ function wasDisrupted(pod: Pod, { exitCode, finishedAt }: Termination): boolean 
   return isDeleted(pod) && (SIGNALLED.has(exitCode) || [disruptedAtMs, deletedAtMs].some((atMs) => atMs <= timeOf(finishedAt)));
 }
 
-function withoutExit(pod: Pod): Ending {
+function withoutExit(pod: Pod): PodEnding {
   if (pod.status.reason === "DeadlineExceeded") return timedOut(pod);
   if (conditionOf(pod, "DisruptionTarget", "True")?.reason === "DeletionByPodGC") {
     return { kind: "vanished", error: `the Kubernetes node ${pod.spec.nodeName} is gone` };
@@ -108,7 +108,7 @@ function withoutExit(pod: Pod): Ending {
   return { kind: "failed", error: `the init container ${container?.name} failed with exit code ${exit.exitCode}` };
 }
 
-function progressOf(pod: Pod): Progress {
+function progressOf(pod: Pod): PodProgress {
   const main = mainContainer(pod);
   if (main?.state?.running !== undefined) return { kind: "running" };
   if (pod.spec.schedulingGates?.some(({ name }) => name === marks.gate)) return { kind: "gated" };
@@ -142,11 +142,11 @@ function startErrorOf(exit: Termination): string {
   return program === undefined ? describe(exit) : `program ${program} not found in the image`;
 }
 
-function timedOut({ spec }: Pod): Ending {
+function timedOut({ spec }: Pod): PodEnding {
   return { kind: "timed_out", error: `timed out after ${1_000 * (spec.activeDeadlineSeconds ?? 0)} ms` };
 }
 
-function lost(pod: Pod): Ending {
+function lost(pod: Pod): PodEnding {
   const cause = describe(conditionOf(pod, "DisruptionTarget", "True") ?? pod.status);
   if (cause !== "") return { kind: "lost", error: `its pod was evicted (${cause})` };
   return { kind: "lost", error: isDeleted(pod) ? "its pod was deleted" : "its pod ended without an exit code" };

@@ -7,7 +7,7 @@ import type { Pod } from "./pod.ts";
 
 export const CONNECTING = "the worker is connecting to Kubernetes";
 
-export type WatchOptions = { readonly api: KubernetesApi; readonly system: System; readonly pool: string; readonly closed: AbortSignal };
+export type PodWatchOptions = { readonly api: KubernetesApi; readonly system: System; readonly pool: string; readonly closed: AbortSignal };
 
 export class PodWatch {
   /** By UID. */
@@ -17,10 +17,10 @@ export class PodWatch {
   /** Why the copy is out of date, if it is. */
   problem: string | undefined = CONNECTING;
   private readonly namespace: string;
-  private readonly options: WatchOptions;
+  private readonly options: PodWatchOptions;
   private readonly onProblemChange: () => void;
 
-  constructor(namespace: string, options: WatchOptions, onProblemChange: () => void) {
+  constructor(namespace: string, options: PodWatchOptions, onProblemChange: () => void) {
     this.namespace = namespace;
     this.options = options;
     this.onProblemChange = onProblemChange;

@@ -3,7 +3,6 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { setTimeout as pause } from "node:timers/promises";
 import type { Execution, NewJob } from "../../../src/client/index.ts";
 import type { Pod } from "../../../src/worker/kubernetes/pod.ts";
 import { layOut, Pawl, root, until, type RealCluster } from "../../support/processes.ts";
@@ -21,7 +20,7 @@ type TemplateSpec = Readonly<Record<string, unknown>> & { readonly containers?: 
 
 /** Like until(), but polls slowly, because kubectl is expensive. */
 export function eventually<T>(what: string, look: () => Promise<T | undefined | false> | T | undefined | false): Promise<T> {
-  return until(what, WAIT_MS, async () => (await look()) || pause(POLL_MS, undefined));
+  return until(what, WAIT_MS, async () => (await look()) || undefined, POLL_MS);
 }
 
 /** Starts whatever a test has killed, and waits until the API server reaches the kubelet. */
@@ -177,7 +176,7 @@ export class PodRig {
     });
   }
 
-  private writeTemplates(specs: Readonly<Record<string, TemplateSpec>>): void {
+  writeTemplates(specs: Readonly<Record<string, TemplateSpec>>): void {
     const env = [{ name: "POD_UID", valueFrom: { fieldRef: { fieldPath: "metadata.uid" } } }];
     const main = { name: "job", env, volumeMounts: [{ name: "shared", mountPath: "/shared" }] };
     const volumes = [{ name: "shared", hostPath: { path: this.cluster.folder } }];
@@ -188,7 +187,7 @@ export class PodRig {
     writeFileSync(this.file("templates.json"), JSON.stringify({ templates: Object.fromEntries(templates) }));
   }
 
-  private async grantRole(): Promise<void> {
+  async grantRole(): Promise<void> {
     const [, role] = /```yaml\n([^`]*kind: Role\n[^`]*)```/.exec(readFileSync(join(root, "docs/pods.md"), "utf8")) ?? [];
     await this.kubectl(`create namespace ${this.namespace}`);
     await this.kubectl("create -f -", role);
@@ -201,7 +200,7 @@ export class PodRig {
     await eventually("the namespace takes pods", () => this.kubectl("get serviceaccount default --ignore-not-found"));
   }
 
-  private async stop(): Promise<void> {
+  async stop(): Promise<void> {
     await Promise.all(this.workers.map((worker) => worker.kill("SIGKILL")));
     await reviveKubernetes();
     await new Pawl(["worker", "remove-pods", ...this.poolFlags]).ended;

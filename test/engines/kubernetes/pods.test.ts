@@ -28,8 +28,10 @@ const templates = {
   patient: { terminationGracePeriodSeconds: 600 },
 };
 
+type Cases = Record<string, (rig: PodRig, t: TestContext) => Promise<void>>;
+
 /** These share one worker. */
-const jobCases: Record<string, (rig: PodRig, t: TestContext) => Promise<void>> = {
+const jobCases: Cases = {
   async "output arrives while the pod runs, with secrets masked, and the result is kept"(rig) {
     await rig.cluster.client.secrets.set("word", "swordfish-1234");
     const script = `echo "é $WORD" >&2; ${HOLD}; printf %20000s end; echo "[\${#WORD}]" > $PAWL_RESULT`;
@@ -112,7 +114,7 @@ function gatedPod(name: string, labels: object): object {
 }
 
 /** Each of these has its own cluster and namespace. */
-const workerCases: Record<string, (rig: PodRig, t: TestContext) => Promise<void>> = {
+const workerCases: Cases = {
   async "jobs behave as documented, and leave nothing behind"(rig, t) {
     await rig.startWorker();
     await Promise.all(Object.entries(jobCases).map(([name, check]) => t.test(name, (inner) => check(rig, inner))));
