@@ -323,7 +323,7 @@ export class Runner {
     const { heartbeatMs } = details;
     const pulse = heartbeatMs === undefined ? undefined : { heardAtMs: system.monotonicMs(), silentMaxMs: heartbeatMs };
     const progress = throttledProgress(system, (text) => this.options.reportProgress?.({ executionId: details.executionId, token, text }));
-    const saving = { ...context, pod: pod?.host, progress, save: (text: string) => checkpoints.save(text) };
+    const saving = { ...context, ...(pod && { pod: pod.host }), progress, save: (text: string) => checkpoints.save(text) };
     const answer = invoke(this.options, executor, pulse === undefined ? saving : listening(this.options, saving, pulse), details);
     if (!(answer instanceof Promise)) {
       pod?.end();

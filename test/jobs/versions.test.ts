@@ -57,7 +57,7 @@ test("H14: a build ends, before it applies any part of an entry, at what it does
     unknownKind.take(),
     entryOf([{ kind: "nodeUp", node: "n", incarnation: 1, slots: 1, tags: [], held: [] }, { kind: "plan", items: Uint8Array.of(9) }], NOON),
     entryOf([{ kind: "raiseVersion", to: maxStateVersion + 1 }], NOON),
-    entryOf([{ kind: "results", items: new Uint8Array(41).fill(9, 14, 15) }], NOON),
+    entryOf([{ kind: "results", items: new Uint8Array(41).fill(200, 14, 15) }], NOON),
   ];
   const before = create.image();
   for (const data of entries) {

@@ -80,4 +80,7 @@ export const adoption: readonly Mutant[] = [
   mutant("H14", "a pool attaches while older members ignore it", state, {
     file: "src/cluster/attachedworkers.ts", find: "state.version < PODS_VERSION", put: "false",
   }),
+  mutant("H14", "a pool's worker attaches to an older member", worker, {
+    file: "src/worker/remote/connection.ts", find: "if (readsOffer ||", put: "if (true ||",
+  }),
 ];

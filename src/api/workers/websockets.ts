@@ -86,6 +86,7 @@ export class WorkerSockets {
     this.system = system;
     this.access = access;
     this.connections = connections;
+    this.sockets.on("headers", (lines) => lines.push(`${OFFER_HEADER}: 1`));
     door.listen(
       (messages) => messages.forEach((message) => this.pass(message)),
       (executionId, token) => this.heard(executionId, token),

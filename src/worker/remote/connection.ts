@@ -6,6 +6,7 @@ import type { Readable } from "node:stream";
 import { WebSocket, type ClientOptions } from "ws";
 import { PawlError, messageOf } from "../../base/errors.ts";
 import type { WorkerOffer } from "../../jobs/attach.ts";
+import { PODS_PENDING } from "../../jobs/pods.ts";
 import { maxStateVersion } from "../../jobs/versions.ts";
 import { limits } from "../../limits.ts";
 import type { System, Timer } from "../../system.ts";
@@ -35,6 +36,7 @@ export interface Socket {
   readonly readyState: number;
   on(event: "open" | "close" | "pong", listener: () => void): unknown;
   on(event: "message", listener: (data: Buffer) => void): unknown;
+  on(event: "upgrade", listener: (response: { readonly headers: object }) => void): unknown;
   on(event: "error", listener: (error: Error) => void): unknown;
   on(event: "unexpected-response", listener: (request: unknown, response: UpgradeResponse) => void): unknown;
   once(event: "close", listener: () => void): unknown;
@@ -109,7 +111,9 @@ export class MemberConnection {
       return this.later(server, messageOf(error));
     }
     this.socket = socket;
-    socket.on("open", () => this.socket === socket && this.user.connected(server));
+    let readsOffer = false;
+    socket.on("upgrade", ({ headers }) => (readsOffer = OFFER_HEADER in headers));
+    socket.on("open", () => this.socket === socket && this.opened(server, readsOffer));
     socket.on("message", (data: Buffer) => this.socket === socket && this.user.received(data));
     socket.on("pong", () => this.socket === socket && this.user.answered?.());
     socket.on("unexpected-response", (_, response) => {
@@ -120,6 +124,12 @@ export class MemberConnection {
     });
     socket.on("error", (error) => this.lost(socket, server, error.message));
     socket.on("close", () => this.lost(socket, server, ""));
+  }
+
+  /** An older member would ignore the pool, and treat this worker's pods as lost with it. */
+  private opened(server: string, readsOffer: boolean): void {
+    if (readsOffer || this.options.offer?.().pool === undefined) this.user.connected(server);
+    else this.refused(PODS_PENDING);
   }
 
   private answered(server: string, status: number, body: string): void {

@@ -14,7 +14,7 @@ import type { ResultBatch, StartBatch } from "../types.ts";
 export const STATE_VERSION_HEADER = "pawl-state-version";
 /** A worker that skips stored steps sends "1". */
 export const STEPS_HEADER = "pawl-steps";
-/** The worker's `pool` and `withdrawn` types, as JSON. */
+/** The worker's `pool` and `withdrawn` types, as JSON. A member that reads it has this header in its response. */
 export const OFFER_HEADER = "pawl-offer";
 const FIELDS_VERSION = 3;
 

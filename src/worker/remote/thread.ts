@@ -3,7 +3,6 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { PawlError } from "../../base/errors.ts";
 import { tokenInFile } from "../../config/admin-token.ts";
-import { PODS_PENDING } from "../../jobs/pods.ts";
 import { limits } from "../../limits.ts";
 import { realSystem } from "../../system.ts";
 import { Attachment } from "./attachment.ts";
@@ -40,7 +39,6 @@ const connection = new MemberConnection(
       if (frame === undefined) return;
       if (frame.kind === "saved" || frame.kind === "heard" || frame.kind === "findings" || frame.kind === "stored") return post(frame);
       if (frame.kind === "ended") return post(frame);
-      if (frame.kind === "welcome" && pool !== undefined && frame.takesPods !== true) return leaveOlderMember();
       if (frame.kind === "welcome") investigates = frame.investigates === true;
       attachment.received(frame);
     },
@@ -107,11 +105,6 @@ function investigate(request: Extract<ToThread, { kind: "investigate" }>): void 
 
 function storeSteps(request: Extract<ToThread, { kind: "steps" }>): void {
   if (!attachment.steps(request)) post({ kind: "stored", id: request.id });
-}
-
-/** It has ignored the pool, and would treat this worker's pods as lost with it. */
-function leaveOlderMember(): void {
-  connection.refused(PODS_PENDING);
 }
 
 function ask(request: Extract<ToThread, { kind: "pod" | "tokens" }>): void {
