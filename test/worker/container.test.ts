@@ -308,7 +308,10 @@ test("after a failed create, a container of that name is removed only if its lab
   assert.match(await errorOf({}), /already in use/);
   engine.creating = () => undefined;
   assert.equal(await errorOf({}, { token: "515" }), "done");
-  assert.deepEqual([...engine.containers.values()].map(({ body }) => body.Labels["pawl.owner"]), ["another-cluster"]);
+  assert.deepEqual(
+    [...engine.containers.values()].map(({ body }) => body.Labels["pawl.owner"]),
+    ["another-cluster"],
+  );
 });
 
 test("a node on a copy of a data directory leaves the containers of the running original alone", async () => {

@@ -3,14 +3,21 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { until } from "../support/processes.ts";
-import { contract, executorOn, WAIT_MS, type Target } from "./engine-contract.ts";
+import { contract, executorOn, WAIT_MS, type TestEngine } from "./engine-contract.ts";
 import { FakeEngine } from "./engine.ts";
 
-async function mock(t: TestContext, kind: Target["kind"]): Promise<Target & { readonly engine: FakeEngine }> {
+async function mock(t: TestContext, kind: TestEngine["kind"]): Promise<TestEngine & { readonly engine: FakeEngine }> {
   const engine = await new FakeEngine(kind).open();
   t.after(() => engine.close());
   const images = { repository: "tool", privateRepository: "ghcr.io/acme/tool", login: "ann:right:one" };
-  return { ...images, kind, engine, socket: engine.socket, crash: async () => engine.crash(), restart: async () => void (await engine.open()) };
+  return {
+    ...images,
+    kind,
+    engine,
+    socket: engine.socket,
+    crash: async () => engine.crash(),
+    restart: async () => void (await engine.open()),
+  };
 }
 
 for (const kind of ["Docker", "Podman"] as const) {

@@ -11,7 +11,7 @@ import type { RunContext } from "../../src/worker/executor.ts";
 import { temporaryFolder, until } from "../support/processes.ts";
 import { contextOf, silent } from "./fixtures.ts";
 
-export type Target = {
+export type TestEngine = {
   readonly kind: "Docker" | "Podman";
   readonly socket: string;
   /** Its tag "1" has the programs that engine.ts lists. Its tag "sigint" also has STOPSIGNAL SIGINT. */
@@ -42,7 +42,7 @@ export async function connect(socket: string): Promise<Engine> {
 }
 
 /** Opens an executor. `join` connects it to a stand-in for the cluster, which starts its pings and sweeps. */
-export async function executorOn(t: TestContext, target: Target, settings: Partial<ContainerSettings> = {}) {
+export async function executorOn(t: TestContext, target: TestEngine, settings: Partial<ContainerSettings> = {}) {
   const [offers, warnings]: [boolean[], string[]] = [[], []];
   const logger = { ...silent, warn: (_: object, message: string) => void warnings.push(message) };
   const executor = await openEngine({ socket: target.socket, mounts: [], ...settings }, temporaryFolder(t), hurried, logger);
@@ -61,12 +61,12 @@ export async function executorOn(t: TestContext, target: Target, settings: Parti
   return { join, start, errorOf, offers, warnings };
 }
 
-export async function tokensOn({ socket }: Pick<Target, "socket">): Promise<string[]> {
+export async function tokensOn({ socket }: Pick<TestEngine, "socket">): Promise<string[]> {
   return (await listContainers(await connect(socket))).map(({ token }) => token).toSorted();
 }
 
 /** Starts a container as another process would. */
-async function plant(t: TestContext, target: Target, executionId: string, token: string, maker = "elsewhere") {
+async function plant(t: TestContext, target: TestEngine, executionId: string, token: string, maker = "elsewhere") {
   const engine = await connect(target.socket);
   const name = `pawl-${token}-planted`;
   const body = { Image: `${target.repository}:1`, Cmd: ["stay"], Labels: labelsOf({ id: "other", maker }, { jobId: "a", executionId }) };
@@ -79,7 +79,9 @@ async function plant(t: TestContext, target: Target, executionId: string, token:
 
 const succeeds = { command: ["exit", "0"] };
 
-export const contract: Readonly<Record<string, (t: TestContext, target: Target) => Promise<void>>> = {
+type Cases = Readonly<Record<string, (t: TestContext, target: TestEngine) => Promise<void>>>;
+
+const ordinaryRuns: Cases = {
   async "statuses and states"(t, target) {
     const { engine, create, path } = await plant(t, target, "space-1", "64");
     const state = async () => {
@@ -142,7 +144,9 @@ export const contract: Readonly<Record<string, (t: TestContext, target: Target) 
     assert.match(await withLogin(target.login, `${target.privateRepository}:9`), /:9: image not found$/);
     assert.deepEqual([await withLogin(target.login), await errorOf({ ...succeeds, image })], ["done", "done"]);
   },
+};
 
+const recovery: Cases = {
   async "a retry first removes its earlier attempt, even if the cluster doesn't respond"(t, target) {
     const { errorOf } = await executorOn(t, target);
     await plant(t, target, "space-1z", "64");
@@ -167,6 +171,9 @@ export const contract: Readonly<Record<string, (t: TestContext, target: Target) 
     const unaware = await executorOn(t, target);
     const running = start({ command: ["listen"] });
     await running.ready();
+    // Output can arrive before the engine has recorded the start. Inspecting the container waits for that.
+    const engine = await connect(target.socket);
+    for (const { id } of await listContainers(engine)) await engine.ask(`/containers/${id}/json`);
     join();
     await target.crash();
     const error = `can't reach Docker or Podman at ${target.socket}`;
@@ -184,3 +191,5 @@ export const contract: Readonly<Record<string, (t: TestContext, target: Target) 
     assert.deepEqual([await errorOf(succeeds), await late.errorOf(succeeds)], ["done", "done"]);
   },
 };
+
+export const contract: Cases = { ...ordinaryRuns, ...recovery };

@@ -99,7 +99,9 @@ export class EngineWatch {
     const suspects = all.filter(({ labels }) => !isCreatedBy(labels, owner) && isCreatorAlive(labels, owner) !== true);
     this.hasSuspects = suspects.length > 0;
     const answer = this.hasSuspects ? await this.host?.endedTokens(suspects.map(({ token }) => token)) : undefined;
-    const ended = suspects.filter(({ executionId, token }) => answer?.ended.includes(token) && executionId.startsWith(`${answer.idSpace}-`));
+    const ended = suspects.filter(
+      ({ executionId, token }) => answer?.ended.includes(token) && executionId.startsWith(`${answer.idSpace}-`),
+    );
     const attempts = Map.groupBy(this.attempts, ({ executionId }) => executionId);
     return all.filter((container) => {
       const tokens = attempts.get(container.executionId)?.map(({ token }) => token) ?? [];

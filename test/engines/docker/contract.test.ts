@@ -9,7 +9,7 @@ import { read } from "../../../src/worker/container/engine.ts";
 import { removeContainer } from "../../../src/worker/container/owner.ts";
 import { temporaryFolder } from "../../support/processes.ts";
 import { requires, rootUser } from "../../support/requires.ts";
-import { connect, contract, executorOn, type Target } from "../../worker/engine-contract.ts";
+import { connect, contract, executorOn, type TestEngine } from "../../worker/engine-contract.ts";
 import { busyboxImage, engineControl, registry } from "../engines.ts";
 import { controlsOf, daemons } from "./daemons.ts";
 
@@ -25,7 +25,7 @@ const programs = {
 };
 
 /** Builds the target's images from BusyBox, and moves the private one to the registry. */
-async function buildImages(t: TestContext, { socket, repository, privateRepository, login }: Target): Promise<void> {
+async function buildImages(t: TestContext, { socket, repository, privateRepository, login }: TestEngine): Promise<void> {
   const engine = await connect(socket);
   const [container, method] = ["contract-build", "POST"] as const;
   const remove = (image: string) => engine.ask(`/images/${image}`, { method: "DELETE", query: { force: "true" } });
@@ -48,7 +48,7 @@ async function buildImages(t: TestContext, { socket, repository, privateReposito
   await remove(`${privateRepository}:1`);
 }
 
-async function checkPrivileges(t: TestContext, target: Target): Promise<void> {
+async function checkPrivileges(t: TestContext, target: TestEngine): Promise<void> {
   const folder = temporaryFolder(t);
   writeFileSync(join(folder, "private"), "text", { mode: 0o600 });
   for (const path of [folder, join(folder, "private")]) chownSync(path, 1_000, 1_000);

@@ -22,7 +22,14 @@ async function clusterOn(t: TestContext, sockets: Readonly<Record<string, string
   const first = nodes[0] ?? assert.fail();
   const submit = (id: string, script: string, more: Partial<NewJob> = {}) => {
     const payload = { image: busyboxImage.value, command: ["sh", "-ec", script] };
-    return client.jobs.submit({ job_id: id, job_type: "container", payload, schedule_time: new Date().toISOString(), timeout: "10m", ...more });
+    return client.jobs.submit({
+      job_id: id,
+      job_type: "container",
+      payload,
+      schedule_time: new Date().toISOString(),
+      timeout: "10m",
+      ...more,
+    });
   };
   const runOf = async (id: string) => (await Array.fromAsync(client.executions.list({ job_id: id })))[0];
   const endOf = (id: string) =>
@@ -108,7 +115,7 @@ for (const daemon of daemons) {
     await startWorker();
     assert.equal((await untilRunning(socket, "retried", old)).length, 1);
     assert.equal((await endOf("once")).status, "unknown");
-    await client.jobs.cancel("retried");
+    await client.jobs.cancel("retried", { running: "cancel" });
     await Promise.all([untilGone(socket, "once"), untilGone(socket, "retried")]);
   });
 }
