@@ -110,8 +110,7 @@ async function startHeld(config: Config, options: NodeOptions, hold: Hold): Prom
   const certificates = new CertificateWatch(config, system, logger);
   const joinAtMs = config.cluster.join ? system.wallMs() : undefined;
   const claim = claimIdentity(config.node.dataDir, config.cluster.name, config.node.id, joinAtMs);
-  const folder = join(config.node.dataDir, "output");
-  const files = openOutputFiles({ folder, maxBytes: config.worker.outputMib * MIB, system, logger });
+  const files = openOutputFiles({ folder: join(config.node.dataDir, "output"), maxBytes: config.worker.outputMib * MIB, system, logger });
   const outputs = new OutputStore(undefined, undefined, files, system);
   const executors = await executorsOf(config, options, logger);
   clusterKeyFile(config.node.dataDir).read();
@@ -150,10 +149,9 @@ async function startHeld(config: Config, options: NodeOptions, hold: Hold): Prom
     metrics.start();
     files?.start();
     void link.failed.then((error) => noteDamage(error, config.node.dataDir, system, logger));
-    const { renew } = api;
     admin.begin(() => noteNewToken(backend, config.node.id, logger));
     certificates.begin((tls, end) => {
-      renew(tls);
+      api?.renew(tls);
       link.renew(tls, end);
     });
     logger.info({ api: apiAddress, incarnation: claim.incarnation }, "node started");

@@ -16,7 +16,7 @@ import { checkOrder, resolveMounts, parseContainerSpec, type ContainerSpec } fro
 import { labelsOf, newContainerName, removeContainer, signalContainer } from "./container/owner.ts";
 import { pull } from "./container/pull.ts";
 import { PollTimer } from "./container/poll-timer.ts";
-import type { EngineWatch, WatchOptions } from "./container/watch.ts";
+import type { EngineWatch, EngineOptions } from "./container/watch.ts";
 import { failedWith, type Executor, type RunContext, type RunOutcome } from "./executor.ts";
 import { missingSecret } from "./secrets/references.ts";
 import { environmentOf } from "./shell/environment.ts";
@@ -27,7 +27,7 @@ import { exitOutcome } from "./exit-codes.ts";
 const KILLED = 137;
 const LOST = "the container was lost";
 
-export type ContainerOptions = WatchOptions & {
+export type ContainerOptions = EngineOptions & {
   readonly watch: EngineWatch;
   /** Jobs may only mount paths under these directories. */
   readonly folders: readonly string[];

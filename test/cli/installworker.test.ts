@@ -137,11 +137,13 @@ test("with --container, the service gets the socket's group", async (t) => {
   await once(engine, "listening");
   chmodSync(machine.path("/"), 0o755);
   chmodSync(socket, 0o660);
-  const flags = { container: { socket: "/run/d.sock" } };
+  const flags = { container: { socket: "/run/d.sock", capabilities: ["CHOWN", "SETUID"] } };
   await assert.rejects(install(flags), /give a group other than root access/);
   chownSync(socket, 0, 987);
   await install(flags);
   assert.match(text(places.unit), /^SupplementaryGroups=987$/m);
+  assert.match(text(places.workerOptions), /^PAWL_WORKER_CONTAINER_CAPABILITIES=.?CHOWN,SETUID/m);
+  await assert.rejects(install({ container: { ...flags.container, capabilities: ["CHOWM"] } }), /container-capabilities: .* "CHOWM"/);
 });
 
 test("the OpenRC script passes the options and honors the grace period", async (t) => {

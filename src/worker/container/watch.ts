@@ -7,14 +7,14 @@ import type { ExecutorHost, Logger, RunContext } from "../executor.ts";
 import { isOutage, type Engine } from "./engine.ts";
 import { isCreatedBy, isCreatorAlive, isOrphan, listContainers, removeContainer, type ListedContainer, type Owner } from "./owner.ts";
 
-export type WatchOptions = { readonly system: System; readonly engine: Engine; readonly owner: Owner; readonly logger: Logger };
+export type EngineOptions = { readonly system: System; readonly engine: Engine; readonly owner: Owner; readonly logger: Logger };
 
 export class EngineWatch {
   /** The attempts that run here. Any other container of this process is abandoned. */
   readonly attempts = new Set<Pick<RunContext, "executionId" | "token">>();
   readonly outageText: string;
   isUp = true;
-  private readonly options: WatchOptions;
+  private readonly options: EngineOptions;
   private host: ExecutorHost | undefined;
   private timer: Timer | undefined;
   private isFirstSweep = true;
@@ -24,7 +24,7 @@ export class EngineWatch {
   private lastSweep = Promise.resolve(true);
   private isSweepQueued = false;
 
-  constructor(options: WatchOptions) {
+  constructor(options: EngineOptions) {
     this.options = options;
     this.outageText = `can't reach Docker or Podman at ${options.engine.socket}`;
   }
