@@ -193,6 +193,7 @@ const bare = join(work, "node");
 copyFileSync(node, bare);
 strip(bare);
 const assets = { ...(await code()), ...filesIn("dist/dashboard"), "package.json": at("package.json") };
+assets["docs/install/kubernetes.yaml"] = at("docs/install/kubernetes.yaml");
 for (const [name, packages] of Object.entries(addons)) assets[name] = addonOf(packages);
 const forkHandler = at("src", "base", "native", `children-${process.arch}.node`);
 if (existsSync(forkHandler)) assets["children.node"] = forkHandler;

@@ -45,7 +45,7 @@ export type CarryOptions = {
 
 const CLUSTER_ID_CHARS = 20;
 /** What may be in a directory that counts as empty: what an operator puts there before the first start. */
-const PUT_BEFORE: ReadonlySet<string> = new Set(["lock", "tls", "admin.token", "cluster.key"]);
+const PUT_BEFORE: ReadonlySet<string> = new Set(["lock", "tls", "admin.token", "cluster.key", "lost+found"]);
 
 /** Writes what `source` gives into a file that has its name when it is whole, checked and durable. */
 export async function saveBackup(

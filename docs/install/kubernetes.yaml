@@ -1,14 +1,65 @@
-# A three-node Pawl cluster. First build an image (`pawl install --for docker`) and set its name below.
-# Then create the Secret with these commands. Keep certs/: you need its CA to sign future certificates.
-#
-#   export PAWL_CLUSTER_NAME=production
-#   export PAWL_CLUSTER_MEMBERS=pawl-0=pawl-0.pawl:7600/pawl-0.pawl:7500,pawl-1=pawl-1.pawl:7600/pawl-1.pawl:7500,pawl-2=pawl-2.pawl:7600/pawl-2.pawl:7500
-#   pawl cluster certs --out certs
-#   (umask 077; openssl rand -hex 32 > admin.token)
-#   kubectl create secret generic pawl --from-file=admin.token --from-file=ca.pem=certs/pawl-0/ca.pem $(for id in pawl-0 pawl-1 pawl-2; do
-#     echo "--from-file=$id.pem=certs/$id/node.pem --from-file=$id-key.pem=certs/$id/node-key.pem"; done)
-#
-# Clients in the same namespace connect to https://pawl-0.pawl:7500,https://pawl-1.pawl:7500 with this token and ca.pem.
+# A Pawl cluster, rendered from the Helm chart (b6b0074c). Pawl's docs/kubernetes.md explains it.
+# Set your image in all three places. If you applied a wrong one, run `kubectl delete job pawl-setup` before you apply this again.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: pawl
+  labels: { app: pawl }
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app: pawl }
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: pawl-member
+  labels: { app: pawl }
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: pawl-setup
+  labels: { app: pawl }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: pawl-member
+  labels: { app: pawl }
+rules:
+  - { apiGroups: [apps], resources: [statefulsets], resourceNames: [pawl], verbs: [get] }
+  - { apiGroups: [""], resources: [configmaps], resourceNames: [pawl-volumes], verbs: [create, patch] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: pawl-setup
+  labels: { app: pawl }
+rules:
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [pawl, pawl-worker-token, pawl-metrics-token]
+    verbs: [get, create, patch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: pawl-member
+  labels: { app: pawl }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: pawl-member }
+subjects:
+  - { kind: ServiceAccount, name: pawl-member }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: pawl-setup
+  labels: { app: pawl }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: pawl-setup }
+subjects:
+  - { kind: ServiceAccount, name: pawl-setup }
+---
 apiVersion: v1
 kind: Service
 metadata:
@@ -23,14 +74,16 @@ spec:
     - { name: api, port: 7500 }
     - { name: peer, port: 7600 }
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
+apiVersion: v1
+kind: Service
 metadata:
-  name: pawl
+  name: pawl-api
+  labels: { app: pawl }
 spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: { app: pawl }
+  type: ClusterIP
+  selector: { app: pawl }
+  ports:
+    - { name: https, port: 7500 }
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -47,9 +100,11 @@ spec:
   template:
     metadata:
       labels: { app: pawl }
+      annotations: { kubectl.kubernetes.io/default-container: pawl }
     spec:
-      terminationGracePeriodSeconds: 45
-      automountServiceAccountToken: false
+      serviceAccountName: pawl-member
+      terminationGracePeriodSeconds: 120
+      enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -63,30 +118,77 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: { app: pawl }
+      initContainers:
+        # This issues the member's certificate. If the volume is empty, it also makes the member a learner.
+        - name: prepare
+          args: ["kubernetes","prepare","pawl","/tmp/members.toml","cluster.local"]
+          image: registry.example.com/pawl:1
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          resources:
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: 250m
+              memory: 512Mi
+          env:
+          - name: PAWL_NODE_ID
+            valueFrom: { fieldRef: { fieldPath: metadata.name } }
+          - { name: PAWL_CLUSTER_NAME, value: "production" }
+          - { name: PAWL_API_LISTEN, value: "0.0.0.0:7500" }
+          - { name: PAWL_PEER_LISTEN, value: "0.0.0.0:7600" }
+          - { name: PAWL_NODE_DATA_DIR, value: /var/lib/pawl }
+          - { name: PAWL_AUTH_ADMIN_TOKEN_FILE, value: /etc/pawl/admin.token }
+          - { name: PAWL_SERVER, value: "https://127.0.0.1:7500" }
+          - { name: PAWL_TOKEN_FILE, value: /etc/pawl/admin.token }
+          - { name: PAWL_CA_FILE, value: /var/lib/pawl/tls/ca.pem }
+          volumeMounts:
+          - { name: data, mountPath: /var/lib/pawl }
+          - { name: tmp, mountPath: /tmp }
+          - { name: secret, mountPath: /etc/pawl, readOnly: true }
       containers:
         - name: pawl
+          args: [start, --config, /tmp/members.toml]
           image: registry.example.com/pawl:1
-          args: [start]
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          resources:
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: 250m
+              memory: 512Mi
           env:
-            - name: PAWL_NODE_ID
-              valueFrom: { fieldRef: { fieldPath: metadata.name } }
-            - { name: PAWL_CLUSTER_NAME, value: production }
-            - { name: PAWL_CLUSTER_MEMBERS, value: "pawl-0=pawl-0.pawl:7600/pawl-0.pawl:7500,pawl-1=pawl-1.pawl:7600/pawl-1.pawl:7500,pawl-2=pawl-2.pawl:7600/pawl-2.pawl:7500" }
-            - { name: PAWL_API_LISTEN, value: "0.0.0.0:7500" }
-            - { name: PAWL_PEER_LISTEN, value: "0.0.0.0:7600" }
-            - { name: PAWL_NODE_DATA_DIR, value: /var/lib/pawl }
-            - { name: PAWL_AUTH_ADMIN_TOKEN_FILE, value: /etc/pawl/admin.token }
-            # For `kubectl exec pawl-0 -- pawl job ls`.
-            - { name: PAWL_SERVER, value: "https://127.0.0.1:7500" }
-            - { name: PAWL_TOKEN_FILE, value: /etc/pawl/admin.token }
-            - { name: PAWL_CA_FILE, value: /var/lib/pawl/tls/ca.pem }
+          - name: PAWL_NODE_ID
+            valueFrom: { fieldRef: { fieldPath: metadata.name } }
+          - { name: PAWL_CLUSTER_NAME, value: "production" }
+          - { name: PAWL_API_LISTEN, value: "0.0.0.0:7500" }
+          - { name: PAWL_PEER_LISTEN, value: "0.0.0.0:7600" }
+          - { name: PAWL_NODE_DATA_DIR, value: /var/lib/pawl }
+          - { name: PAWL_AUTH_ADMIN_TOKEN_FILE, value: /etc/pawl/admin.token }
+          - { name: PAWL_SERVER, value: "https://127.0.0.1:7500" }
+          - { name: PAWL_TOKEN_FILE, value: /etc/pawl/admin.token }
+          - { name: PAWL_CA_FILE, value: /var/lib/pawl/tls/ca.pem }
+          volumeMounts:
+          - { name: data, mountPath: /var/lib/pawl }
+          - { name: tmp, mountPath: /tmp }
+          - { name: token, mountPath: /etc/pawl, readOnly: true }
           ports:
             - { name: api, containerPort: 7500 }
             - { name: peer, containerPort: 7600 }
+          lifecycle:
+            # This removes the member from the cluster only if the StatefulSet was scaled down.
+            preStop:
+              exec: { command: [pawl, kubernetes, leave, pawl] }
           startupProbe:
             httpGet: { path: /livez, port: api, scheme: HTTPS }
-            periodSeconds: 2
-            failureThreshold: 60
+            periodSeconds: 1
+            timeoutSeconds: 5
+            failureThreshold: 300
           # A node without a majority still counts as live, because restarting it wouldn't help.
           livenessProbe:
             httpGet: { path: /livez, port: api, scheme: HTTPS }
@@ -95,41 +197,22 @@ spec:
             failureThreshold: 6
           readinessProbe:
             httpGet: { path: /readyz, port: api, scheme: HTTPS }
-            periodSeconds: 5
+            periodSeconds: 2
             timeoutSeconds: 2
-          resources:
-            requests: { cpu: 250m, memory: 512Mi }
-            limits: { memory: 2Gi }
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
-          volumeMounts:
-            - { name: data, mountPath: /var/lib/pawl }
-            - { name: token, mountPath: /etc/pawl, readOnly: true }
-            # Each node has its own certificate. To load new ones, restart the pods: kubectl rollout restart statefulset/pawl
-            - { name: certificates, mountPath: /var/lib/pawl/tls, subPathExpr: $(PAWL_NODE_ID), readOnly: true }
+            failureThreshold: 5
       volumes:
+        - { name: tmp, emptyDir: {} }
+        - name: secret
+          secret:
+            secretName: pawl
+            defaultMode: 288 # 0440
+        # The running node doesn't get the CA's key.
         - name: token
           secret:
             secretName: pawl
             defaultMode: 288 # 0440
             items:
               - { key: admin.token, path: admin.token }
-        - name: certificates
-          secret:
-            secretName: pawl
-            defaultMode: 288 # 0440
-            items:
-              - { key: pawl-0.pem, path: pawl-0/node.pem }
-              - { key: pawl-0-key.pem, path: pawl-0/node-key.pem }
-              - { key: ca.pem, path: pawl-0/ca.pem }
-              - { key: pawl-1.pem, path: pawl-1/node.pem }
-              - { key: pawl-1-key.pem, path: pawl-1/node-key.pem }
-              - { key: ca.pem, path: pawl-1/ca.pem }
-              - { key: pawl-2.pem, path: pawl-2/node.pem }
-              - { key: pawl-2-key.pem, path: pawl-2/node-key.pem }
-              - { key: ca.pem, path: pawl-2/ca.pem }
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -137,3 +220,38 @@ spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests: { storage: 20Gi }
+---
+# This creates the CA and the tokens, unless they exist.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: pawl-setup
+  labels: { app: pawl }
+spec:
+  ttlSecondsAfterFinished: 0
+  template:
+    spec:
+      serviceAccountName: pawl-setup
+      restartPolicy: OnFailure
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      containers:
+        - name: setup
+          args: ["kubernetes","setup","pawl","production","https://pawl-0.pawl:7500,https://pawl-1.pawl:7500,https://pawl-2.pawl:7500"]
+          image: registry.example.com/pawl:1
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          resources:
+            limits:
+              memory: 512Mi
+            requests:
+              cpu: 50m
+              memory: 128Mi

@@ -18,4 +18,8 @@ export const serviceLimits = {
   tokenEnsureMs: 120_000,
   /** How long `pawl health` waits for the worker in its container to respond. */
   workerHealthMs: 5_000,
+  /** How long the chart's containers wait before they exit and are restarted. It leaves time to restore a backup in one. */
+  podWaitMs: 86_400_000,
+  /** How long a pod that is scaled away retries its drain, and then its removal. Both must fit into the chart's grace period. */
+  podLeaveMs: 30_000,
 } as const;

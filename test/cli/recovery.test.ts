@@ -54,6 +54,7 @@ test("restore makes an empty directory that of a node which has not started, and
   const strange = await ranWith(["restore", file, ...flags]);
   assert.deepEqual([strange.code, /is not empty \(it contains history/.test(strange.stderr)], [1, true], strange.stderr);
   const { dataDir: empty, flags: others, dir: elsewhere } = placed(t);
+  mkdirSync(join(empty, "lost+found"), { recursive: true });
   const missing = await ranWith(["restore", join(dir, "none"), ...others]);
   assert.deepEqual([missing.code, readStandstill(empty)], [74, undefined], missing.stderr);
   const late = join(elsewhere, "late");
@@ -153,6 +154,16 @@ test("resync notes the members that the settings don't list, so that the node ca
   assert.equal((await ranWith(["resync", ...place.flags], { env: fake.env })).code, 0);
   claimIdentity(place.dataDir, "test", "a");
   assert.deepEqual(claimIdentity(place.dataDir, "test", "a").contacts, [{ id: "b", host: "127.0.0.1", port: 2, api: "127.0.0.1:12" }]);
+});
+
+test("resync asks the other members if PAWL_SERVER names the stopped node itself", async (t) => {
+  const fake = await server(t, cluster("learner"));
+  const dataDir = folder(t);
+  claimIdentity(dataDir, "test", "a");
+  const members = `a=127.0.0.1:1/127.0.0.1:11,b=127.0.0.1:2/${new URL(fake.url).host}`;
+  const env = { ...fake.env, PAWL_SERVER: "http://127.0.0.1:11", PAWL_CLUSTER_MEMBERS: members };
+  const { code, stderr } = await ranWith(["resync", "--node-id", "a", "--cluster-name", "test", "--data-dir", dataDir], { env });
+  assert.equal(code, 0, stderr);
 });
 
 test("H8: resync that was cut goes on with the folder that it began, and never moves what it made itself", async (t) => {

@@ -1,15 +1,15 @@
-// Checks that docs/install matches the output of `pawl install`, and uses only flags, variables, routes and Secret keys that exist.
+// Checks that docs/install matches the output of `pawl install`, and uses only flags and variables that exist.
 
 import assert from "node:assert/strict";
-import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { parseAllDocuments } from "yaml";
+import { rulesText } from "../../src/cli/monitoring/rules.ts";
 import { allKeys } from "../../src/config/keys.ts";
-import { loadConfig } from "../../src/config/config.ts";
 import { flagOf, variableOf } from "../../src/config/place.ts";
-import { ask, face } from "../api/harness.ts";
-import { folder, ranWith } from "../cli/helpers.ts";
+import { ranWith } from "../cli/helpers.ts";
+import { isManifestCurrent, rulesFile } from "./chart.ts";
 import { installed } from "./installed.ts";
 import { root } from "./pages.ts";
 
@@ -26,81 +26,18 @@ test("the manual shows the generated files, and their settings exist", () => {
   }
 });
 
-type Mount = { readonly name: string; readonly mountPath: string };
-type Item = { readonly key: string; readonly path: string };
-type Probe = { readonly httpGet: { readonly path: string; readonly port: string; readonly scheme: string } };
-type Container = Readonly<Record<"startupProbe" | "livenessProbe" | "readinessProbe", Probe>> & {
-  readonly args: readonly string[];
-  readonly env: readonly { readonly name: string; readonly value?: string }[];
-  readonly volumeMounts: readonly Mount[];
-};
-type Manifest = {
-  readonly kind: string;
-  readonly metadata: { readonly name: string };
-  readonly spec: {
-    readonly serviceName: string;
-    readonly replicas: number;
-    readonly template: {
-      readonly spec: {
-        readonly containers: readonly [Container];
-        readonly volumes: readonly { readonly name: string; readonly secret: { readonly items: readonly Item[] } }[];
-      };
-    };
-  };
-};
+test("the manifest and the chart's alert rules are up to date", () => {
+  assert.ok(isManifestCurrent(), "the chart has changed: run `npm run docs`, which needs Helm for this");
+  assert.ok(readFileSync(rulesFile, "utf8") === rulesText(), "the rules have changed: run `npm run docs`");
+});
 
-test("on Kubernetes each node starts with its own certificates, created as documented, and its probes succeed", async (t) => {
-  const text = installed.find(({ kind }) => kind === "kubernetes")?.text ?? "";
-  const documents = parseAllDocuments(text).map((each) => {
-    assert.deepEqual(each.errors, []);
-    return each.toJS() as Manifest;
-  });
-  assert.deepEqual(
-    documents.map(({ kind }) => kind),
-    ["Service", "PodDisruptionBudget", "StatefulSet"],
-  );
-  const [service, , set] = documents as [Manifest, Manifest, Manifest];
-  assert.equal(set.spec.serviceName, service.metadata.name);
-  const {
-    containers: [container],
-    volumes,
-  } = set.spec.template.spec;
-  assert.deepEqual(container.args, ["start"]);
-
-  const dir = folder(t);
-  const exported = Object.fromEntries([...text.matchAll(/export (\w+)=(\S+)/g)].map(([, name, value]) => [name, value]));
-  const made = await ranWith(["cluster", "certs", "--out", join(dir, "certs")], { env: exported });
-  assert.equal(made.code, 0, made.stderr);
-  writeFileSync(join(dir, "admin.token"), "0123456789abcdef-0123", { mode: 0o600 });
-  const files = new Map([
-    ["admin.token", "admin.token"],
-    ["ca.pem", "certs/pawl-0/ca.pem"],
-  ]);
-  for (let at = 0; at < set.spec.replicas; at++) {
-    files.set(`pawl-${at}.pem`, `certs/pawl-${at}/node.pem`).set(`pawl-${at}-key.pem`, `certs/pawl-${at}/node-key.pem`);
-  }
-  const items = volumes.flatMap(({ secret }) => secret.items);
-  assert.deepEqual([...new Set(items.map(({ key }) => key))].sort(), [...files.keys()].sort());
-  for (const { key, path } of items) {
-    mkdirSync(join(dir, "secret", path, ".."), { recursive: true });
-    copyFileSync(join(dir, files.get(key) ?? ""), join(dir, "secret", path));
-  }
-  for (let at = 0; at < set.spec.replicas; at++) {
-    const id = `pawl-${at}`;
-    const data = join(dir, id);
-    mkdirSync(join(data, "tls"), { recursive: true });
-    for (const file of ["ca.pem", "node.pem", "node-key.pem"]) copyFileSync(join(dir, "secret", id, file), join(data, "tls", file));
-    const set = Object.fromEntries(container.env.map(({ name, value = id }) => [name, value]));
-    const places = { PAWL_NODE_DATA_DIR: data, PAWL_AUTH_ADMIN_TOKEN_FILE: join(dir, "secret", "admin.token") };
-    const { node, tls, cluster } = loadConfig({ flags: {}, env: { ...set, ...places } });
-    assert.deepEqual([node.id, tls !== undefined, cluster.members.length], [id, true, 3]);
-    const checked = await ranWith(["start", "--check"], { env: { ...set, ...places } });
-    assert.equal(checked.code, 0, checked.stderr);
-  }
-
-  const { api } = await face();
-  t.after(() => api.close());
-  for (const probe of [container.startupProbe, container.livenessProbe, container.readinessProbe]) {
-    assert.equal((await ask(api, "GET", probe.httpGet.path)).statusCode, 200);
-  }
+test("the manifest takes a namespace, an image and a number of members", async () => {
+  const print = ["install", "--for", "kubernetes", "--print"];
+  const { stdout } = await ranWith([...print, "--namespace", "123", "--members", "5", "--image", "example/pawl:2"]);
+  const documents = parseAllDocuments(stdout);
+  assert.deepEqual(new Set(documents.map((each) => each.getIn(["metadata", "namespace"]))), new Set(["123"]));
+  assert.equal(documents.find((each) => each.get("kind") === "StatefulSet")?.getIn(["spec", "replicas"]), 5);
+  assert.deepEqual(new Set(stdout.match(/image: .*/g)), new Set(["image: example/pawl:2"]));
+  assert.match((await ranWith([...print, "--members", "4"])).stderr, /--members: expected 1, 3 or 5/);
+  assert.match((await ranWith(["install", "--for", "docker", "--print", "--image", "a"])).stderr, /--image needs --for kubernetes/);
 });

@@ -3,7 +3,9 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { sourceDockerfile } from "../../src/cli/install/docker.ts";
+import { rulesText } from "../../src/cli/monitoring/rules.ts";
 import { openApiDocument, pythonFiles } from "../python/generator.ts";
+import { isManifestCurrent, manifestFile, renderManifest, rulesFile } from "./chart.ts";
 import { installed } from "./installed.ts";
 import { manualPages, root } from "./pages.ts";
 import { withTables } from "./tables.ts";
@@ -16,4 +18,6 @@ for (const page of manualPages()) {
 }
 for (const { path, text } of installed) writeFileSync(join(root, path), text);
 writeFileSync(join(root, "Dockerfile"), sourceDockerfile);
+writeFileSync(rulesFile, rulesText());
+if (!isManifestCurrent()) writeFileSync(manifestFile, renderManifest());
 for (const { path, text } of pythonFiles(await openApiDocument())) writeFileSync(join(root, path), text);

@@ -63,7 +63,7 @@ async function submit(terminal: Terminal, job: string): Promise<void> {
 }
 
 const chosen = process.env["PAWL_PAGES"]?.split(",");
-const testedElsewhere = ["docs/three-machines.md", "docs/node.md", "docs/docker.md"];
+const testedElsewhere = ["docs/three-machines.md", "docs/node.md", "docs/docker.md", "docs/kubernetes.md"];
 const pages = manualPages().filter((page) => commandsOf(page).length + jobsOf(page).length > 0 && !testedElsewhere.includes(page.path));
 
 test("output comparison ignores times and ids, but nothing else", () => {

@@ -6,12 +6,13 @@ import { PawlError } from "../../base/errors.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { promptVisible } from "../auth/password-prompt.ts";
 import { places } from "../install/service.ts";
+import { checkManifestOptions, type ManifestOptions } from "../install/kubernetes.ts";
 import { Machine } from "../install/machine.ts";
 import { serviceFileFor, requireManager, kinds, planInstall, type Kind, type Plan } from "../install/plan.ts";
 import { planUninstall } from "../install/uninstall.ts";
 import { installFrom } from "./install-from.ts";
 
-export type InstallOptions = GlobalOptions & { readonly for?: string; readonly print?: boolean; readonly yes?: boolean };
+export type InstallOptions = GlobalOptions & ManifestOptions & { readonly for?: string; readonly print?: boolean; readonly yes?: boolean };
 type FolderOptions = { readonly from?: string; readonly certificates?: boolean };
 type UninstallOptions = GlobalOptions & { readonly purge?: boolean; readonly yes?: boolean };
 
@@ -24,11 +25,15 @@ export function addInstall(program: Command, context: Context): void {
     .option("--from <folder>", "install this machine's folder from `pawl cluster init` and start the service, without asking")
     .option("--certificates", "with --from: install only the folder's certificates, without a restart")
     .option("--for <what>", `${[...kinds, ...tools].join(", ")}; detected by default`)
+    .option("--image <name>", "for kubernetes: Pawl's image")
+    .option("--members <count>", "for kubernetes: 1, 3 (the default) or 5")
+    .option("--namespace <name>", "for kubernetes: the Kubernetes namespace; kubectl's by default")
     .option("--print", "only print the file; for prometheus, the alert rules")
     .option("--yes", "don't ask for confirmation")
     .action(async (_: unknown, command: Command) => {
       const { from, ...options } = command.optsWithGlobals<InstallOptions & FolderOptions>();
       if (from === undefined && options.certificates === true) throw new PawlError("invalid", "--certificates needs --from");
+      checkManifestOptions(options, options.for === "kubernetes");
       const machine = new Machine();
       const tool = tools.find((name) => name === options.for);
       if (tool !== undefined) {
@@ -66,8 +71,8 @@ export async function uninstall(options: UninstallOptions, context: Pick<Context
 export async function install(options: InstallOptions, context: Pick<Context, "io" | "out">, machine: Machine): Promise<void> {
   const { out } = context;
   const kind = options.for === undefined ? requireManager(machine) : kindNamed(options.for);
-  if (options.print === true) return out.line(serviceFileFor(kind, machine.program).text.trimEnd());
-  const plan = planInstall(kind, machine);
+  if (options.print === true) return out.line(serviceFileFor(kind, machine.program, options).text.trimEnd());
+  const plan = planInstall(kind, machine, options);
   const { form, steps, left } = plan;
   if (options.json !== true) printPlan(plan, context);
   if (steps.length > 0) {

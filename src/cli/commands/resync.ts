@@ -36,11 +36,18 @@ async function resync(options: ResyncOptions, context: Context): Promise<void> {
   if (aside !== undefined) out.line(`its old data is in ${dataDir}/${aside} until the next resync; delete it when you no longer need it`);
 }
 
+/** In a container, PAWL_SERVER usually names the node itself, which is stopped. */
+function isOwnApi(server: string, { api, node, cluster }: Config): boolean {
+  const own = [`127.0.0.1:${api.port}`, `localhost:${api.port}`, cluster.members.find(({ id }) => id === node.id)?.api];
+  return own.includes(server.replaceAll(/^https?:\/\/|\/$/g, ""));
+}
+
 /** The other members, as the settings name them, unless told otherwise; with this node's own token and authority. */
 function connectionOf(config: Config, options: ResyncOptions, { io: { env } }: Context): GlobalOptions {
   const scheme = config.tls === undefined ? "http" : "https";
   const others = config.cluster.members.filter(({ id }) => id !== config.node.id).map(({ api }) => `${scheme}://${api}`);
-  const server = options.server ?? (env["PAWL_SERVER"] || others.join(","));
+  const named = env["PAWL_SERVER"];
+  const server = options.server ?? (named && !isOwnApi(named, config) ? named : others.join(","));
   if (server === "") {
     const next = "specify another member with --server, or restore a backup with `pawl restore`";
     throw new PawlError("config", `${config.node.id} is the only member in its settings: ${next}`);
@@ -52,7 +59,7 @@ function connectionOf(config: Config, options: ResyncOptions, { io: { env } }: C
 }
 
 /** A term in which the node is known to vote no more (Y1), and the members at that time. */
-async function demoted(client: Client, id: string, { io: { system } }: Context): Promise<Demotion> {
+export async function demoted(client: Client, id: string, { io: { system } }: Pick<Context, "io">): Promise<Demotion> {
   const before = await client.cluster.status();
   const member = memberOf(before, id);
   if (before.members.length === 1 && member !== undefined) {

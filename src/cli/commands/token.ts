@@ -128,7 +128,7 @@ async function createInFile(file: string, client: Client, wanted: NewAccessToken
 }
 
 /** Creates a token. If the response containing its secret was lost, revokes the unusable token and creates another. */
-async function createToken({ tokens }: Client, wanted: NewAccessToken): Promise<MadeToken> {
+export async function createToken({ tokens }: Client, wanted: NewAccessToken): Promise<MadeToken> {
   const created = await tokens.add(wanted);
   if (created.token !== null) return created;
   await tokens.remove(created.name);

@@ -4,7 +4,7 @@
 import { PawlError } from "../../base/errors.ts";
 import { dockerForm } from "./docker.ts";
 import { places, type ServiceFile, type ServiceSetup } from "./service.ts";
-import { kubernetesForm } from "./kubernetes.ts";
+import { kubernetesForm, type ManifestOptions } from "./kubernetes.ts";
 import type { Machine } from "./machine.ts";
 import type { ManagerKind } from "./service-managers.ts";
 import { openrcForm } from "./openrc.ts";
@@ -47,13 +47,14 @@ export function refuseWorker(machine: Machine): void {
   throw new PawlError("conflict", "this machine runs a worker as a service. To replace it with a node, run `sudo pawl uninstall` first");
 }
 
-export function serviceFileFor(kind: Kind, program: ServiceSetup): ServiceFile {
+export function serviceFileFor(kind: Kind, program: ServiceSetup, manifest: ManifestOptions = {}): ServiceFile {
+  if (kind === "kubernetes") return kubernetesForm(manifest);
   const installed = program.isPacked && UNUSABLE_PATH.test(program.argv[0] ?? "") ? { ...program, argv: [PROGRAM_PATH] } : program;
-  return { systemd: systemdForm, openrc: openrcForm, docker: dockerForm, kubernetes: kubernetesForm }[kind](installed);
+  return { systemd: systemdForm, openrc: openrcForm, docker: dockerForm }[kind](installed);
 }
 
-export function planInstall(kind: Kind, machine: Machine): Plan {
-  const form = serviceFileFor(kind, machine.program);
+export function planInstall(kind: Kind, machine: Machine, manifest: ManifestOptions = {}): Plan {
+  const form = serviceFileFor(kind, machine.program, manifest);
   const isService = kind === "systemd" || kind === "openrc";
   if (isService) refuseWorker(machine);
   const steps = isService ? [...programSteps(machine), ...nodeSteps(machine)] : [];

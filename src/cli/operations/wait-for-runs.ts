@@ -9,7 +9,7 @@ export function inProgressText(count: number): string {
 }
 
 /** Waits up to `waitMs` for runs to finish on node `id` (by default, on every node). Returns the number still running. */
-export async function runsLeft(client: Client, waitMs: number, { io: { system } }: Context, id?: string): Promise<number> {
+export async function runsLeft(client: Client, waitMs: number, { io: { system } }: Pick<Context, "io">, id?: string): Promise<number> {
   for (let waitedMs = 0; ; waitedMs += limits.memberPollMs) {
     const nodes = (await client.nodes.list()).filter((each: Node) => id === undefined || each.node_id === id);
     const running = nodes.reduce((sum, node) => sum + node.running, 0);

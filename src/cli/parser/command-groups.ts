@@ -37,6 +37,7 @@ const groups: readonly Group[] = [
   { names: ["bench"], load: async () => (await import("../commands/bench.ts")).addBench },
   { names: ["restore", "recover"], load: async () => (await import("../commands/recovery.ts")).addRecovery },
   { names: ["resync"], load: async () => (await import("../commands/resync.ts")).addResync },
+  { names: ["kubernetes"], load: async () => (await import("../commands/kubernetes.ts")).addKubernetes },
   { names: ["licenses"], load: async () => (await import("../commands/licenses.ts")).addLicenses },
   { names: ["_simulate"], load: async () => (await import("../commands/simulate.ts")).addSimulate },
   { names: ["completion"], load: async () => (await import("../commands/completion.ts")).addCompletion },

@@ -1,0 +1,104 @@
+// What the Helm chart's pods share: the names in a release, its Kubernetes objects, and waiting for them.
+
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { formatAddress } from "../../base/address.ts";
+import { PawlError, messageOf } from "../../base/errors.ts";
+import { limits } from "../../limits.ts";
+import { serviceLimits } from "../../limits/services.ts";
+import { pause } from "../bench/crew.ts";
+import type { Context } from "../context.ts";
+
+export const API_PORT = 7500;
+export const PEER_PORT = 7600;
+const ACCOUNT_FOLDER = "/var/run/secrets/kubernetes.io/serviceaccount";
+/** Reasons alternate, because each attempt may end at another member. */
+const REASONS_KEPT = 8;
+
+type Kind = "Secret" | "ConfigMap" | "StatefulSet";
+type Data = Readonly<Record<string, string>>;
+export type KubernetesObject = {
+  readonly metadata?: { readonly annotations?: Data };
+  readonly spec?: { readonly replicas: number };
+  readonly data?: Data;
+};
+
+export type Release = {
+  readonly name: string;
+  readonly namespace: string;
+  /** Rejects with "not_found" if there is no such object. */
+  get(kind: Kind, name: string): Promise<KubernetesObject>;
+  /**
+   * Creates the object if necessary, sets the keys that belong to `owner`, and returns all keys. It rejects if someone else has given one
+   * of them another value. Unlike a plain create, a Role can limit this to certain names.
+   */
+  apply(kind: Kind, name: string, owner: string, data: Data): Promise<KubernetesObject>;
+};
+
+export function memberIds(release: string, count: number): string[] {
+  return Array.from({ length: count }, (_, ordinal) => `${release}-${ordinal}`);
+}
+
+/** Uses short host names, because certificates that were created by hand have no others. */
+export function serversOf(release: string, ids: readonly string[]): string[] {
+  return ids.map((id) => `https://${id}.${release}:${API_PORT}`);
+}
+
+/** Connects as the pod's service account. */
+export function openRelease(name: string, env: Context["io"]["env"]): Release {
+  const host = env["KUBERNETES_SERVICE_HOST"];
+  if (!host) throw new PawlError("config", "this command works only in the pods of Pawl's Helm chart; see docs/kubernetes.md");
+  const server = `https://${formatAddress({ host, port: Number(env["KUBERNETES_SERVICE_PORT"]) })}`;
+  const namespace = accountFile("namespace");
+  const urlOf = (kind: Kind, object: string): string =>
+    `${server}/${kind === "StatefulSet" ? "apis/apps" : "api"}/v1/namespaces/${namespace}/${kind.toLowerCase()}s/${object}`;
+  return {
+    name,
+    namespace,
+    get: (kind, object) => call("GET", urlOf(kind, object), null),
+    apply(kind, object, owner, data) {
+      const body = { apiVersion: "v1", kind, metadata: { name: object, labels: { app: name } }, data };
+      return call("PATCH", `${urlOf(kind, object)}?fieldManager=${owner}`, JSON.stringify(body));
+    },
+  };
+}
+
+function accountFile(name: string): string {
+  return readFileSync(join(ACCOUNT_FOLDER, name), "utf8").trim();
+}
+
+async function call(method: "GET" | "PATCH", url: string, body: string | null): Promise<KubernetesObject> {
+  const { Agent, request } = await import("undici");
+  const dispatcher = new Agent({ connect: { ca: accountFile("ca.crt"), timeout: limits.clientConnectMs } });
+  const headers = { authorization: `Bearer ${accountFile("token")}`, "content-type": "application/apply-patch+yaml" };
+  try {
+    const response = await request(url, { dispatcher, method, headers, body, signal: AbortSignal.timeout(limits.clientConnectMs) });
+    const object = (await response.body.json()) as KubernetesObject & { readonly message?: string };
+    if (response.statusCode < 300) return object;
+    throw new PawlError(response.statusCode === 404 ? "not_found" : "conflict", `Kubernetes refused a request: ${object.message}`);
+  } catch (error) {
+    if (error instanceof PawlError) throw error;
+    throw new PawlError("unavailable", `can't reach the Kubernetes API server: ${messageOf(error)}`, { cause: error });
+  } finally {
+    await dispatcher.destroy();
+  }
+}
+
+/** Repeats `attempt` until it succeeds, and logs each new reason for waiting. */
+export async function persist<T>(
+  { io: { system }, out }: Pick<Context, "io" | "out">,
+  attempt: () => Promise<T>,
+  withinMs: number = serviceLimits.podWaitMs,
+): Promise<T> {
+  const untilMs = system.monotonicMs() + withinMs;
+  for (let logged: readonly string[] = []; ; await pause(system, limits.memberPollMs)) {
+    try {
+      return await attempt();
+    } catch (error) {
+      if (!(error instanceof PawlError) || system.monotonicMs() >= untilMs) throw error;
+      if (logged.includes(error.message)) continue;
+      out.line(`waiting: ${error.message}`);
+      logged = [error.message, ...logged].slice(0, REASONS_KEPT);
+    }
+  }
+}

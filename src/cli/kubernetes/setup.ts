@@ -1,0 +1,59 @@
+// The chart's setup Job, which creates the Secrets. Helm never renders them, so no upgrade or `kubectl apply` can replace them.
+
+import { randomBytes } from "node:crypto";
+import { ignoreErrors } from "../../base/fallbacks.ts";
+import { formatDuration } from "../../base/time.ts";
+import { limits } from "../../limits.ts";
+import { makeCertificates } from "../../net/certificates.ts";
+import { createToken } from "../commands/token.ts";
+import type { Context } from "../context.ts";
+import { persist, type Release } from "./release.ts";
+
+type Files = Readonly<Record<string, string>>;
+
+const grants = { worker: "worker:run@*", metrics: "metrics:read@*" };
+
+export async function setUp(release: Release, cluster: string, servers: readonly string[], context: Context): Promise<void> {
+  const files = await persist(context, async () => (await readSecret(release, release.name)) ?? createMain(release, cluster, context));
+  const place = { servers, ca: files["ca.pem"] };
+  // During a rotation, the file has two tokens.
+  const admin = context.open(place, files["admin.token"]?.trim().split(/\s/)[0]);
+  await persist(context, () => admin.cluster.status());
+  for (const [purpose, grant] of Object.entries(grants)) {
+    const secret = `${release.name}-${purpose}-token`;
+    const stored = (await persist(context, () => readSecret(release, secret)))?.["token"];
+    const holder = stored === undefined ? undefined : context.open(place, stored.trim());
+    if (holder && (await persist(context, () => holder.auth.me().catch(ignoreErrors("unauthorized"))))) continue;
+    // Each token gets its own name, so that two Jobs that overlap never revoke each other's.
+    const wanted = { grants: [grant], expires: formatDuration(limits.tokenMaxMs) };
+    const token = await persist(context, () => createToken(admin, { ...wanted, name: `kubernetes-${purpose}-${randomHex(3)}` }));
+    await persist(context, () => writeSecret(release, secret, "pawl-setup", { token: token.token ?? "" }));
+    context.out.line(`stored the token ${token.name} in the Secret ${secret}`);
+  }
+}
+
+async function createMain(release: Release, cluster: string, { io, out }: Context): Promise<Files> {
+  const { ca } = await makeCertificates(cluster, [], { days: 1, nowMs: io.system.wallMs() });
+  const files = { "admin.token": randomHex(32), "ca.pem": ca.cert, "ca-key.pem": ca.key };
+  // With a unique owner, the slower of two Jobs gets a conflict and doesn't replace the CA.
+  await writeSecret(release, release.name, `pawl-setup-${randomHex(8)}`, files);
+  out.line(`stored a new CA and admin token in the Secret ${release.name}`);
+  return files;
+}
+
+function randomHex(bytes: number): string {
+  return randomBytes(bytes).toString("hex");
+}
+
+async function readSecret(release: Release, name: string): Promise<Files | undefined> {
+  const secret = await release.get("Secret", name).catch(ignoreErrors("not_found"));
+  return secret && converted(secret.data ?? {}, atob);
+}
+
+function writeSecret(release: Release, name: string, owner: string, files: Files): Promise<unknown> {
+  return release.apply("Secret", name, owner, converted(files, btoa));
+}
+
+function converted(files: Files, convert: (text: string) => string): Files {
+  return Object.fromEntries(Object.entries(files).map(([name, text]) => [name, convert(text)]));
+}
