@@ -62,19 +62,19 @@ services:
   certificates:
     <<: *container
     build: .
-    command: cluster prepare --ca /var/lib/pawl --out /members --clients /worker
+    command: cluster prepare --ca /var/lib/pawl --out /mnt --clients /mnt/worker
     environment: *settings
     network_mode: none
     healthcheck: { disable: true }
-    volumes: ["ca:/var/lib/pawl", "pawl-1:/members/pawl-1", "pawl-2:/members/pawl-2", "pawl-3:/members/pawl-3", "worker:/worker"]
+    volumes: ["ca:/var/lib/pawl", "pawl-1:/mnt/pawl-1", "pawl-2:/mnt/pawl-2", "pawl-3:/mnt/pawl-3", "worker:/mnt/worker"]
 
   # Gives the worker a token that can only run jobs, and exits.
   token:
     <<: *container
-    command: token add worker --grant worker:run@* --expires 3650d --out /worker/worker.token --ensure
-    environment: { PAWL_SERVER: *servers, PAWL_CA_FILE: /worker/ca.pem }
+    command: token add worker --grant worker:run@* --expires 3650d --out /mnt/worker/worker.token --ensure
+    environment: { PAWL_SERVER: *servers, PAWL_CA_FILE: /mnt/worker/ca.pem }
     healthcheck: { disable: true }
-    volumes: ["pawl-1:/var/lib/pawl:ro", "worker:/worker"]
+    volumes: ["pawl-1:/var/lib/pawl:ro", "worker:/mnt/worker"]
     depends_on: [pawl-1, pawl-2, pawl-3]
 
 volumes: { ca: {}, pawl-1: {}, pawl-2: {}, pawl-3: {}, worker: {} }

@@ -5,11 +5,13 @@ FROM debian:12-slim AS system
 COPY pawl /image/usr/local/bin/pawl
 RUN chmod 755 /image/usr/local/bin/pawl \
   && ldd /image/usr/local/bin/pawl | grep -o '/[^ ]*' | xargs cp --parents --dereference --target-directory=/image \
-  && mkdir /data && mkdir -m 1777 /image/tmp
+  && mkdir /data /mnt/pawl-1 /mnt/pawl-2 /mnt/pawl-3 /mnt/worker && mkdir -m 1777 /image/tmp
 
 FROM scratch
 COPY --from=system /image /
 COPY --from=system --chown=65532:65532 /data /var/lib/pawl
+# A new volume takes the owner of its mount point. These are for compose.yaml.
+COPY --from=system --chown=65532:65532 /mnt /mnt
 USER 65532:65532
 VOLUME /var/lib/pawl
 

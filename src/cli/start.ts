@@ -7,6 +7,7 @@
 import { dirname } from "node:path";
 import type { Command } from "commander";
 import type { Door } from "../api/http/startup-server.ts";
+import { PawlError } from "../base/errors.ts";
 import { freeSpaceOf } from "../base/freespace.ts";
 import { loadAlsoFrom, startThread } from "../base/packed.ts";
 import { limits } from "../limits.ts";
@@ -83,7 +84,7 @@ async function start(options: StartOptions, context: Context): Promise<ExitCode>
   const urls = apiUrlsOf(sources, config.tls !== undefined);
   loadAlsoFrom(config.node.dataDir);
   const node = await parts.start(context.door).catch(async (error: unknown) => {
-    return failed((await fullDiskError(error, parts.freeSpace)) ?? error, context);
+    return failed((await fullDiskError(error, parts.freeSpace)) ?? deniedError(error) ?? error, context);
   });
   if (typeof node === "number") return node;
   // Elsewhere stdout holds the log alone, which says the same.
@@ -120,6 +121,14 @@ async function loadNode(system: System): Promise<typeof import("../node.ts")> {
     await load();
   }
   return import("../node.ts");
+}
+
+/** A folder that is mounted into a container often belongs to another user. */
+function deniedError(error: unknown): PawlError | undefined {
+  const { code, path } = (error ?? {}) as NodeJS.ErrnoException;
+  if (path === undefined || (code !== "EACCES" && code !== "EROFS")) return undefined;
+  const problem = `user ${process.geteuid?.()} can't use ${path} (${code})`;
+  return new PawlError("config", `${problem}; the data directory must be writable by this user`, { cause: error });
 }
 
 function failed(error: unknown, context: Context): ExitCode {

@@ -8,7 +8,7 @@ import { isIP } from "node:net";
 import { dirname, join } from "node:path";
 import { isUnspecified } from "../../base/address.ts";
 import { DAY_MS } from "../../base/duration.ts";
-import { PawlError, messageOf } from "../../base/errors.ts";
+import { PawlError, assert, messageOf } from "../../base/errors.ts";
 import { orElse } from "../../base/values.ts";
 import { makeAdminToken } from "../../config/admin-token.ts";
 import type { Config } from "../../config/config.ts";
@@ -23,13 +23,15 @@ type Cluster = { readonly name: string; readonly members: readonly Member[]; rea
 
 /** Returns the members that got a new certificate. */
 export async function prepareCluster(cluster: Cluster, clientFolder: string | undefined, io: Io): Promise<readonly string[]> {
+  const [first] = cluster.members;
+  assert(first !== undefined, "a cluster has a member");
   return explainingFileErrors(async () => {
     const issued = await ensureCertificates(cluster, io);
     const files = cluster.members.map(({ dataDir }) => join(dataDir, "admin.token"));
-    const source = files.find((file) => existsSync(file)) ?? files[0];
+    const source = files.find((file) => existsSync(file)) ?? join(first.dataDir, "admin.token");
     makeAdminToken(source);
     for (const file of files) if (!existsSync(file)) writeDurably(file, readFileSync(source, "utf8"));
-    if (clientFolder !== undefined) writeCa(clientFolder, readFileSync(tlsFile(cluster.members[0], "ca.pem"), "utf8"));
+    if (clientFolder !== undefined) writeCa(clientFolder, readFileSync(tlsFile(first, "ca.pem"), "utf8"));
     return issued;
   });
 }
@@ -46,8 +48,9 @@ async function ensureCertificates(cluster: Cluster, { system, stderr }: Io): Pro
   const nowMs = system.wallMs();
   const authority = existingCa(cluster, nowMs);
   const states = members.map((member) => stateOf(member, authority, nowMs));
-  if (states.includes("foreign")) {
-    const problem = `${tlsFile(members[states.indexOf("foreign")], "node.pem")} isn't from the CA in ${caFolder}`;
+  const foreign = members.find((_, at) => states[at] === "foreign");
+  if (foreign !== undefined) {
+    const problem = `${tlsFile(foreign, "node.pem")} isn't from the CA in ${caFolder}`;
     const fix = "restore that folder, or delete every member's tls folder to start over";
     // A new certificate would be useless, because the other members wouldn't trust it.
     if (states.includes("missing")) throw new PawlError("config", `${problem}; ${fix}`);
@@ -64,9 +67,11 @@ async function ensureCertificates(cluster: Cluster, { system, stderr }: Io): Pro
   }
   for (const member of due) {
     const file = tlsFile(member, "node.pem");
+    const issued = nodes[member.id];
+    assert(issued !== undefined, "a certificate for every member");
     writeCa(dirname(file), ca.cert);
-    writeDurably(tlsFile(member, "node-key.pem"), nodes[member.id].key);
-    writeDurably(file, nodes[member.id].cert);
+    writeDurably(tlsFile(member, "node-key.pem"), issued.key);
+    writeDurably(file, issued.cert);
   }
   return due.map(({ id }) => id);
 }

@@ -64,7 +64,7 @@ test("the image builds with and without BuildKit, and has a /tmp for everyone", 
   chmodSync(join(cwd, "pawl"), 0o600);
   writeFileSync(join(cwd, "Dockerfile"), dockerForm().text);
   for (const buildKit of [0, 1]) {
-    await follow("Build the image", (line) => sh(`DOCKER_BUILDKIT=${buildKit} ${line}`));
+    await follow("Build the image", (line) => sh(`DOCKER_BUILDKIT=${buildKit} ${line} --quiet`));
     assert.match(await sh("docker run --name pawl-test pawl --version"), /^\d+\.\d+/);
     assert.match(await sh("docker cp pawl-test:/tmp - | tar tv; docker rm -v pawl-test"), /^drwxrwxrwt/);
   }
@@ -93,11 +93,14 @@ test("mounts that the image's user can't use get plain messages", async (t) => {
   if (!requires(t, dockerSocket, pawlImage)) return;
   const { cwd, sh } = await openShell(t, "true");
   mkdirSync(join(cwd, "private"), { mode: 0o700 });
+  mkdirSync(join(cwd, "public"));
+  chmodSync(join(cwd, "public"), 0o755);
   writeFileSync(join(cwd, "key"), "", { mode: 0o600 });
   const cases = [
     ["-v $PWD/private:/var/lib/pawl/tls pawl start --api-listen 0.0.0.0:7500", /user 65532 can't read \/var\/lib\/pawl\/tls,/],
     ["-v $PWD/key:/var/lib/pawl/tls/node-key.pem pawl", /user 65532 can't read \S+node-key.pem,/],
     ["-v $PWD/private:/secrets pawl start --auth-admin-token-file /secrets/token", /user 65532 can't read \/secrets,/],
+    ["-v $PWD/public:/var/lib/pawl pawl", /pawl: user 65532 can't use \/var\/lib\/pawl/],
   ] as const;
   for (const [args, message] of cases) await assert.rejects(sh(`docker run --rm --network none ${args}`), message);
 });
@@ -108,6 +111,8 @@ test("Compose gives a cluster and a worker that survive a killed member, down an
   copyFileSync(join(root, "compose.yaml"), join(cwd, "compose.yaml"));
   const workerFiles = "docker compose cp worker:/var/lib/pawl - | tar";
   let credentials = "";
+  // This must also work when no other container has used the volumes yet.
+  await sh("docker compose run --rm certificates");
   await follow("Three members", sh, async (line) => {
     if (line.includes("compose cp")) credentials = await sh(`${workerFiles} xO`);
     // Wait for the election, which a reader wouldn't notice.
@@ -119,5 +124,5 @@ test("Compose gives a cluster and a worker that survive a killed member, down an
   await logIn(sh, await sh("docker compose exec pawl-3 pawl dashboard"));
   assert.equal(await sh(`${workerFiles} xO`), credentials);
   assert.equal(await sh(`${workerFiles} t`), "pawl/\npawl/ca.pem\npawl/worker.token");
-  assert.equal(await sh("docker compose exec worker pawl health --live"), "worker is alive");
+  assert.equal(await sh("docker compose exec worker pawl health --live --wait 1m"), "worker is alive");
 });
