@@ -8,11 +8,12 @@ import { LeaderDesk } from "../../src/dispatch/desk.ts";
 import { mayRetry } from "../../src/jobs/apply/applyitems.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
 import { startAbout } from "../../src/jobs/views/abouts.ts";
-import { endedTokens } from "../../src/jobs/views/pods.ts";
+import { endedTokens, orphansOf } from "../../src/jobs/views/pods.ts";
 import { limits } from "../../src/limits.ts";
+import { Deadlines } from "../../src/planner/deadlines.ts";
 import { pinned, WorkerSession } from "../../src/worker/session.ts";
 import type { StartDetails } from "../../src/worker/startdetails.ts";
-import { Machine, NOON, plainClass } from "./machine.ts";
+import { fieldsOf, HOUR, hourly, Machine, NOON, plainClass, spec } from "./machine.ts";
 import { pod, Pool, poolOffer, poolWorker } from "./pool.ts";
 
 const halt = JSON.stringify({ by: "admin", reason: "", atMs: NOON });
@@ -94,6 +95,21 @@ test("a cancellation waits for the next worker, or for the deadline", () => {
   assert.deepEqual(toldOf(pool).takeover, { pod, adoptions: 1, startAtMs: NOON, leftMs: 40_000, isCancelled: true, secrets: 0 });
   pool.result(pool.only("job"), "cancelled");
   assert.deepEqual(pool.watched.at(-2), { what: "void", sequence: attempt.sequence, token: attempt.token, session: pool.session("b") });
+});
+
+test("a pod without a worker stays open when its job is deleted or replaced, until its deadline", () => {
+  const pool = new Pool();
+  const { state } = pool;
+  const due = ["deleted", "replaced"].map((jobId) => state.itemOfLive(state.live.find(pool.bound(jobId).sequence)));
+  pool.lose("a");
+  pool.one({ kind: "cancel", key: undefined, ref: pool.ref("deleted"), jobId: "deleted", cancelRunning: true });
+  pool.one({ kind: "replace", key: undefined, ref: pool.ref("replaced"), jobId: "replaced", nextDueMs: NOON, ...fieldsOf(spec(hourly)) });
+  assert.equal(orphansOf(state).length, 2);
+  const items = { due: { readDue: () => due.shift() ?? 0, rewind: () => undefined }, isProposed: () => false, note: () => undefined };
+  const deadlines = new Deadlines(state, items, 0, () => 0);
+  deadlines.plan((pool.clockMs += HOUR), HOUR, 2);
+  pool.entry([{ kind: "results", items: deadlines.timeouts.take() }]);
+  assert.deepEqual([pool.history.map(({ how }) => how), pool.cold.under("pod")], [["cancelled", "unknown"], []]);
 });
 
 test("a lost pod is unknown at most once, and otherwise uses no retry", () => {

@@ -15,7 +15,15 @@ test("H31: no attempt runs two pods, none is stuck, and no pod is left behind", 
     const seed = FIRST_SEED + done;
     // Faults of members let little work through, so every other seed has only those of workers and Kubernetes.
     const faults = seed % 2 === 1 ? { faults: [] } : {};
-    const simulation = new Simulation({ seed, ...faults, nodes: 3, attached: 1 + (seed % 3), everyNode: false, pods: true, stormMs: 40_000 });
+    const simulation = new Simulation({
+      seed,
+      ...faults,
+      nodes: 3,
+      attached: 1 + (seed % 3),
+      everyNode: false,
+      pods: true,
+      stormMs: 40_000,
+    });
     await simulation.run().catch((cause: unknown) => Promise.reject(new Error(`PAWL_FIRST_SEED=${seed} fails`, { cause })));
     for (const [name, count] of Object.entries(simulation.judge.pods?.counts ?? {})) seen[name] = (seen[name] ?? 0) + count;
   }
