@@ -44,7 +44,7 @@ test("a run is handed back only if the engine crashed before it was asked to sta
 test("a container that is still running hasn't succeeded, even if the wait for it ends", async (t) => {
   const target = await mock(t, "Podman");
   const { outcome } = (await executorOn(t, target)).start({ command: ["stay"] });
-  const container = await until("Pawl waits", WAIT_MS, () => target.engine.containers.values().find(({ waiting }) => waiting.length > 0));
+  const container = await until("Pawl waits", WAIT_MS, () => [...target.engine.containers.values()].find(({ waiting }) => waiting[0]));
   container.output?.end();
   container.waiting.pop()?.();
   assert.deepEqual(await outcome, { ok: false, error: "Docker or Podman stopped waiting for the container", isLost: true });

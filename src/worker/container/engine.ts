@@ -42,6 +42,8 @@ export type EngineRequest = {
 export class Engine {
   readonly socket: string;
   isPodman = false;
+  /** Whether the last ping failed because this user may not open the socket. */
+  isDenied = false;
   private readonly system: System;
   private readonly agent: Agent;
   private version = "";
@@ -59,13 +61,15 @@ export class Engine {
       return await this.bounded(timeoutMs, async (signal) => {
         const { statusCode, headers, body } = await this.send("/_ping", { signal });
         await body.dump();
+        this.isDenied = false;
         if (statusCode !== 200) return false;
         this.isPodman = "libpod-api-version" in headers;
         const minor = minorOf(headers["api-version"]);
         this.version = `/v1.${minor <= API_MINOR_PREFERRED ? minor : Math.max(API_MINOR_PREFERRED, await this.oldestMinor(signal))}`;
         return minor >= API_MINOR_MIN;
       });
-    } catch {
+    } catch (error) {
+      this.isDenied = (error as NodeJS.ErrnoException).code === "EACCES";
       return false;
     }
   }

@@ -12,7 +12,6 @@ export type EngineOptions = { readonly system: System; readonly engine: Engine; 
 export class EngineWatch {
   /** The attempts that run here. Any other container of this process is abandoned. */
   readonly attempts = new Set<Pick<RunContext, "executionId" | "token">>();
-  readonly outageText: string;
   isUp = true;
   private readonly options: EngineOptions;
   private host: ExecutorHost | undefined;
@@ -26,7 +25,11 @@ export class EngineWatch {
 
   constructor(options: EngineOptions) {
     this.options = options;
-    this.outageText = `can't reach Docker or Podman at ${options.engine.socket}`;
+  }
+
+  get outageText(): string {
+    const { socket, isDenied } = this.options.engine;
+    return `can't reach Docker or Podman at ${socket}${isDenied ? " (permission denied)" : ""}`;
   }
 
   open(host: ExecutorHost): void {

@@ -31,7 +31,10 @@ async function clusterOn(t: TestContext, sockets: Readonly<Record<string, string
       ...more,
     });
   };
-  const runOf = async (id: string) => (await Array.fromAsync(client.executions.list({ job_id: id })))[0];
+  const runOf = async (id: string) => {
+    for await (const found of client.executions.list({ job_id: id })) return found;
+    return undefined;
+  };
   const endOf = (id: string) =>
     until(`${id} has ended`, WAIT_MS, async () => {
       const found = await runOf(id);
@@ -100,7 +103,9 @@ for (const daemon of daemons) {
     if (!requires(t, daemon.socket, dockerSocket, busyboxImage, pawlImage)) return;
     const { first, client, submit, endOf } = await clusterOn(t, { a: "" });
     const startWorker = async (): Promise<string> => {
-      const access = ["--network=host", `--volume=${socket}:/var/run/docker.sock`, `--group-add=${statSync(socket).gid}`];
+      // Podman's socket may be open to its owner only.
+      const { uid, gid } = statSync(socket);
+      const access = ["--network=host", `--volume=${socket}:/var/run/docker.sock`, kind === "Docker" ? `--group-add=${gid}` : `--user=${uid}`];
       const worker = ["worker", "--join", first.api, "--name", "w", "--container", "--container-capabilities", "CHOWN"];
       const id = await run("docker", ["run", "--detach", ...access, `--env=PAWL_TOKEN=${TOKEN}`, pawlImage.value, ...worker]);
       t.after(() => run("docker", ["rm", "--force", "--volumes", id]));
