@@ -83,7 +83,8 @@ export class PodRig {
   async submit(id: string, script: string, fields: JobFields = {}): Promise<void> {
     const payload = { image: busyboxImage.value, command: ["sh", "-c", script], env: { IN_SECRET: "yes" }, ...fields.payload };
     const job = { job_id: id, job_type: "container", schedule_time: new Date().toISOString(), retry: { max_attempts: 1 } };
-    await this.cluster.client.jobs.submit({ ...job, ...fields, payload } as NewJob);
+    const { jobs } = this.cluster.client;
+    await eventually(`${id} is submitted`, () => jobs.submit({ ...job, ...fields, payload } as NewJob, { idempotencyKey: id }));
   }
 
   /** Submits a script that contains HOLD, and waits until it gets there. */

@@ -3,6 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { forEachLimited } from "../../../src/base/concurrency.ts";
 import type { Execution } from "../../../src/client/index.ts";
 import { KubernetesApi } from "../../../src/worker/kubernetes/api.ts";
 import { fromKubeconfig } from "../../../src/worker/kubernetes/credentials.ts";
@@ -32,7 +33,7 @@ async function crash(daemon: "apiserver" | "kubelet"): Promise<void> {
 async function crashLeader({ cluster }: PodRig): Promise<void> {
   const leader = await eventually("a leader", async () => {
     const status = await cluster.client.cluster.status();
-    return cluster.nodes.find(({ id }) => id === status.leader);
+    return cluster.nodes.find(({ id }) => id === status.leader_id);
   });
   await leader.kill("SIGKILL");
   leader.start();
@@ -97,9 +98,9 @@ test("no attempt gets two pods and no pod is left, whatever is killed", async (t
   const rig = await PodRig.start(t, ["n1", "n2", "n3"]);
   const tokens = observePods(rig, t.signal);
   await Promise.all([rig.startWorker(...SLOTS), rig.startWorker(...SLOTS)]);
-  for (const [at, job] of jobs.entries()) {
+  await forEachLimited(jobs.entries(), 50, async ([at, job]) => {
     await rig.submit(`job-${at}`, scriptOf(job), { keep_result: true, delivery: job.isAtMostOnce ? "at_most_once" : "at_least_once" });
-  }
+  });
   for (const [at, fault] of order.entries()) {
     await eventually("more pods have run", () => rig.ledger().length > (at * RUNS) / 4);
     await fault(rig);
