@@ -22,7 +22,9 @@ const overlaps: ReadonlyMap<string, string> = new Map([
   ["Forbid", "skip"],
   ["Replace", "cancel_running"],
 ]);
-const BOTH_RUN = `unless you suspend the CronJob, both it and the job will run: kubectl patch cronjob NAME -p '{"spec":{"suspend":true}}'`;
+const BOTH_RUN =
+  "unless you suspend the CronJob, both it and the job will run: " +
+  `kubectl patch cronjob NAME -n NAMESPACE -p '{"spec":{"suspend":true}}'`;
 const BACKOFF_LIMIT_DEFAULT = 6;
 /** These only control how long Kubernetes keeps finished pods. */
 const POD_HISTORY = ["successfulJobsHistoryLimit", "failedJobsHistoryLimit"];
