@@ -3,7 +3,7 @@
 import { stringify } from "yaml";
 import { PawlError } from "../../base/errors.ts";
 import { ignoreErrors } from "../../base/fallbacks.ts";
-import type { Client } from "../../client/index.ts";
+import type { Node } from "../../client/index.ts";
 import { isTemplateTag, templateTag } from "../../definition/pod-templates.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { exitCodes } from "../exitcodes.ts";
@@ -12,13 +12,19 @@ import { tagsOf } from "./placement.ts";
 import { ImportTally } from "./report.ts";
 import type { EngineOf } from "./schedulers/translation.ts";
 import type { Source } from "./source.ts";
+import type { Fields } from "./unknown-values.ts";
+
+type ClusterReader = {
+  readonly nodes: { list(): Promise<readonly Pick<Node, "tags" | "types">[]> };
+  readonly jobs: { find(ids: readonly string[]): Promise<ReadonlyMap<string, Fields>> };
+};
 
 const HEADER = `# Pod templates for \`pawl worker --kubernetes\`. Review them first: anyone who may add container jobs in a template's
 # namespaces can use its service account, volumes and Secrets.
 `;
 
 /** Returns undefined if the cluster has nothing to do with Kubernetes. */
-export async function enginesIn(client: Client, jobIds: readonly string[]): Promise<EngineOf | undefined> {
+export async function enginesIn(client: ClusterReader, jobIds: readonly string[]): Promise<EngineOf | undefined> {
   // A user who may only submit jobs can still import.
   const nodes = (await client.nodes.list().catch(ignoreErrors("forbidden"))) ?? [];
   const jobs = await client.jobs.find(jobIds.filter((id) => /^[\w.:-]{1,128}$/.test(id))).catch(ignoreErrors("forbidden"));

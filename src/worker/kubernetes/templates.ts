@@ -162,8 +162,8 @@ function specOf(spec: Field): PodTemplate["spec"] {
   const [main, ...sidecars] = spec.at("containers").named();
   for (const other of [...sidecars, ...spec.at("initContainers").named()]) other.at("image").text(/./, "an image");
   if (main !== undefined) checkContainer(main);
-  const containers = [main?.object() ?? { name: "main" }, ...sidecars.map((each) => each.object())];
-  return { ...spec.object(), containers } as unknown as PodTemplate["spec"];
+  const first = (main?.object() ?? { name: "main" }) as TemplateContainer;
+  return { ...spec.object(), containers: [first, ...sidecars.map((each) => each.object() as Named)] };
 }
 
 function checkContainer(container: Field): void {

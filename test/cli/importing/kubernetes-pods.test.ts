@@ -6,7 +6,6 @@ import { parse } from "yaml";
 import { readDocuments } from "../../../src/cli/import/documents/documents.ts";
 import type { ImportedFile } from "../../../src/cli/import/imported-jobs.ts";
 import { enginesIn } from "../../../src/cli/import/pod-templates.ts";
-import type { Client } from "../../../src/client/index.ts";
 import { parseTemplates } from "../../../src/worker/kubernetes/templates.ts";
 import { NOW_MS, ranWith, type Ran } from "../helpers.ts";
 import { cronJob, onlyJob, onlyReason } from "./translated.ts";
@@ -83,7 +82,7 @@ test("a CronJob runs as a pod if a worker has its template, or if its job alread
   const engine = async (nodeTags: readonly string[][], tags: readonly string[] = []): Promise<string | undefined> => {
     const nodes = { list: async () => nodeTags.map((each) => ({ tags: each, types: ["container"] })) };
     const jobs = { find: async () => new Map([["a", { placement: { tags } }]]) };
-    return (await enginesIn({ nodes, jobs } as unknown as Client, ["a"]))?.("shop.a", "a");
+    return (await enginesIn({ nodes, jobs }, ["a"]))?.("shop.a", "a");
   };
   assert.equal(await engine([[]]), undefined);
   assert.equal(await engine([[], ["template:shop.a"]]), "kubernetes");
