@@ -47,7 +47,8 @@ export class EngineWatch {
   async check(timeoutMs: number): Promise<void> {
     const { engine, system } = this.options;
     if (!(await engine.answers(timeoutMs))) this.setUp(false);
-    else if (!this.isUp || system.monotonicMs() - this.sweptAtMs >= limits.containerSweepMs) this.setUp(await this.sweep());
+    else if (!this.isUp) this.setUp(await this.sweep());
+    else if (system.monotonicMs() - this.sweptAtMs >= limits.containerSweepMs && !(await this.sweep())) this.setUp(false);
   }
 
   setUp(isUp: boolean): void {

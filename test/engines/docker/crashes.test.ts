@@ -105,7 +105,11 @@ for (const daemon of daemons) {
     const startWorker = async (): Promise<string> => {
       // Podman's socket may be open to its owner only.
       const { uid, gid } = statSync(socket);
-      const access = ["--network=host", `--volume=${socket}:/var/run/docker.sock`, kind === "Docker" ? `--group-add=${gid}` : `--user=${uid}`];
+      const access = [
+        "--network=host",
+        `--volume=${socket}:/var/run/docker.sock`,
+        kind === "Docker" ? `--group-add=${gid}` : `--user=${uid}`,
+      ];
       const worker = ["worker", "--join", first.api, "--name", "w", "--container", "--container-capabilities", "CHOWN"];
       const id = await run("docker", ["run", "--detach", ...access, `--env=PAWL_TOKEN=${TOKEN}`, pawlImage.value, ...worker]);
       t.after(() => run("docker", ["rm", "--force", "--volumes", id]));
