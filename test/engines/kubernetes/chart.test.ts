@@ -40,7 +40,9 @@ async function connectFromShop(reader: Reader): Promise<void> {
 
 async function startLedger(reader: Reader): Promise<void> {
   const readinessProbe = { tcpSocket: { port: 8080 }, periodSeconds: 1 };
-  await startInShop(reader, "ledger", { image: busyboxImage.value, command: ["sh", "-c", LEDGER], readinessProbe });
+  // Without a request, a busy node starves the ledger, and Pawl rightly retries the calls that time out.
+  const resources = { requests: { cpu: "500m" } };
+  await startInShop(reader, "ledger", { image: busyboxImage.value, command: ["sh", "-c", LEDGER], readinessProbe, resources });
   await reader.expect("kubectl -n shop get pod ledger", /1\/1/);
   const url = `http://${await reader.sh("kubectl -n shop get pod ledger -o 'jsonpath={.status.podIP}'")}:8080/cgi-bin/run`;
   for (const id of LEDGER_JOBS) {
