@@ -12,6 +12,9 @@ const POD_MESSAGE_BYTES = 12_288;
 const SIGNALLED = new Set([137, 143]);
 /** With these reasons, the exit code is made up. */
 const UNOBSERVED = new Set(["ContainerStatusUnknown", "Unknown"]);
+const START_ERRORS = new Set(["StartError", "ContainerCannotRun"]);
+/** After any other start error, such as when the kubelet dies, the program may have run. */
+const NEVER_RAN = /exec: "|error mounting|chdir to cwd|executable file|permission denied|OOM-killed/i;
 const ROUTINE_WAITS = new Set(["ContainerCreating", "PodInitializing", undefined]);
 
 export type PodProgress =
@@ -48,11 +51,13 @@ export function verdictOn(pod: Pod | undefined, history: PodHistory): PodVerdict
   const graceSeconds = pod.metadata.deletionGracePeriodSeconds || (spec.terminationGracePeriodSeconds ?? 0);
   const isOverdue = history.deletedForMs >= 1_000 * graceSeconds + limits.podLostMs;
   const hasEnded = status.phase === "Failed" || status.phase === "Succeeded";
-  const exit = exitOf(mainContainer(pod));
-  if (exit !== undefined) {
+  const main = mainContainer(pod);
+  if (main?.state?.terminated !== undefined) {
     // The kubelet reveals an eviction or a deadline only with the final phase, but a sidecar can put that off forever.
     const hasSidecar = allContainers(pod).some(({ state }) => state?.terminated === undefined);
-    return hasEnded || hasSidecar || isOverdue ? afterExit(pod, exit, history) : { kind: "running" };
+    const exit = exitOf(main);
+    if (hasEnded || hasSidecar || isOverdue) return exit === undefined ? withoutExit(pod) : afterExit(pod, exit, history);
+    return exit === undefined ? { kind: "waiting", reason: "" } : { kind: "running" };
   }
   if (hasEnded) return withoutExit(pod);
   if (isOverdue) return { kind: "vanished", error: `its pod was deleted, and the Kubernetes node ${spec.nodeName} doesn't respond` };
@@ -67,17 +72,18 @@ export function reasonInEvents(events: readonly PodEvent[]): string {
 
 function exitOf(container: ContainerStatus | undefined): Termination | undefined {
   const exit = container?.state?.terminated;
-  return UNOBSERVED.has(exit?.reason ?? "") ? undefined : exit;
+  const { reason = "", message = "" } = exit ?? {};
+  return UNOBSERVED.has(reason) || (START_ERRORS.has(reason) && !NEVER_RAN.test(message)) ? undefined : exit;
 }
 
 function afterExit(pod: Pod, exit: Termination, history: PodHistory): PodEnding {
-  const { exitCode: code, reason, message = "" } = exit;
+  const { exitCode: code, reason = "", message = "" } = exit;
   const deadlineMs = timeOf(pod.status.startTime) + 1_000 * (pod.spec.activeDeadlineSeconds ?? 0);
   if (pod.status.reason === "DeadlineExceeded" && timeOf(exit.finishedAt) >= deadlineMs) return timedOut(pod);
   if (code !== 0 && reason === "OOMKilled") return { kind: "failed", error: "ran out of memory (OOMKilled)" };
   const wasStopped = history.wasDeletedWhileRunning || wasDisrupted(pod, exit);
   if (wasStopped && code !== 0) return lost(pod);
-  if (reason === "StartError" || reason === "ContainerCannotRun") return { kind: "failed", error: startErrorOf(exit) };
+  if (START_ERRORS.has(reason)) return { kind: "failed", error: startErrorOf(exit) };
   const fullBytes = Math.min(CONTAINER_MESSAGE_BYTES, Math.floor(POD_MESSAGE_BYTES / allContainers(pod).length));
   const isCut = Buffer.byteLength(message) >= fullBytes;
   const result = isCut ? { problem: `must be smaller than ${fullBytes} bytes in this pod` } : { text: message };
@@ -149,7 +155,9 @@ function timedOut({ spec }: Pod): PodEnding {
 function lost(pod: Pod): PodEnding {
   const cause = describe(conditionOf(pod, "DisruptionTarget", "True") ?? pod.status);
   if (cause !== "") return { kind: "lost", error: `its pod was evicted (${cause})` };
-  return { kind: "lost", error: isDeleted(pod) ? "its pod was deleted" : "its pod ended without an exit code" };
+  if (isDeleted(pod)) return { kind: "lost", error: "its pod was deleted" };
+  const detail = describe(mainContainer(pod)?.state?.terminated ?? {});
+  return { kind: "lost", error: `its pod ended without an exit code${detail && ` (${detail})`}` };
 }
 
 function conditionOf(pod: Pod, type: string, status: "True" | "False"): Condition | undefined {

@@ -19,6 +19,8 @@ const RUNS = Number(process.env["PAWL_POD_RUNS"] ?? 200);
 const SLOTS = ["--slots", "15"];
 
 type Job = { readonly isAtMostOnce: boolean; readonly code: number; readonly seconds: number };
+/** `interrupted` has the tokens of pods whose exit the kubelet missed. */
+type Observed = { readonly tokens: Map<string, string | undefined>; readonly interrupted: Set<string | undefined> };
 
 async function replaceWorker(rig: PodRig, signal: NodeJS.Signals): Promise<void> {
   await rig.workers.find(({ isRunning }) => isRunning)?.kill(signal);
@@ -55,30 +57,31 @@ function scriptOf({ seconds, code }: Job): string {
 }
 
 /** Collects the token of every pod by UID, including pods that never start and so aren't in the ledger. */
-function observePods(rig: PodRig, closed: AbortSignal): Map<string, string | undefined> {
+function observePods(rig: PodRig, closed: AbortSignal): Observed {
   const api = new KubernetesApi(fromKubeconfig(rig.file("kubeconfig")));
   const watch = new PodWatch(rig.namespace, { api, closed, system: realSystem, pool: "kubernetes" }, () => undefined);
   const tokens = new Map<string, string | undefined>();
-  watch.pods.set = (uid, { metadata }) => {
+  const interrupted = new Set<string | undefined>();
+  watch.pods.set = (uid, { metadata, status }) => {
+    if (/StartError|Unknown/.test(JSON.stringify(status.containerStatuses ?? []))) interrupted.add(metadata.labels?.[marks.token]);
     tokens.set(uid, metadata.labels?.[marks.token]);
     return watch.pods;
   };
   closed.addEventListener("abort", () => api.close());
   void watch.run();
-  return tokens;
+  return { tokens, interrupted };
 }
 
-/** Returns false if Kubernetes itself failed the run, which a kubelet can do if it dies while it starts a container. */
-function checkRun(job: Job, run: Execution, ledger: readonly string[][]): boolean {
+/** Returns false if Kubernetes lost the outcome, which happens if the kubelet dies while it starts a container. */
+function checkRun(job: Job, run: Execution, ledger: readonly string[][], { interrupted }: Observed): boolean {
   const own = ledger.filter(([, id]) => id === run.job_id);
   const about = JSON.stringify({ job, run, own });
   const startTokens = own.filter(([event]) => event === "start").map(([, , token]) => token);
   assert.equal(new Set(startTokens).size, startTokens.length, `an attempt started twice: ${about}`);
-  const losses = run.attempts?.filter(({ error }) => error?.includes("without an exit code")).length ?? 0;
-  assert.ok(startTokens.length <= 1 + (job.isAtMostOnce ? 0 : losses), `a run was repeated: ${about}`);
-  if (run.status !== "completed" && /^StartError|without an exit code/.test(run.error ?? run.reason ?? "")) {
-    if (run.status === "failed") assert.deepEqual(own, [], about);
-    else assert.ok(job.isAtMostOnce && run.status === "unknown", about);
+  const unexplained = startTokens.filter((token) => token !== run.fencing_token && (job.isAtMostOnce || !interrupted.has(token)));
+  assert.deepEqual(unexplained, [], `a run was repeated: ${about}`);
+  if (run.status === "unknown") {
+    assert.ok(job.isAtMostOnce && run.reason?.includes("without an exit code"), about);
     return false;
   }
   const [, , , uid] = own.find(([event, , token]) => event === "end" && token === run.fencing_token) ?? assert.fail(`never ran: ${about}`);
@@ -96,7 +99,8 @@ test("no attempt gets two pods and no pod is left, whatever is killed", async (t
   const [order = []] = fc.sample(fc.shuffledSubarray([...faults], { minLength: faults.length }), { seed, numRuns: 1 });
 
   const rig = await PodRig.start(t, ["n1", "n2", "n3"]);
-  const tokens = observePods(rig, t.signal);
+  const observed = observePods(rig, t.signal);
+  const { tokens } = observed;
   await Promise.all([rig.startWorker(...SLOTS), rig.startWorker(...SLOTS)]);
   await forEachLimited(jobs.entries(), 50, async ([at, job]) => {
     await rig.submit(`job-${at}`, scriptOf(job), { keep_result: true, delivery: job.isAtMostOnce ? "at_most_once" : "at_least_once" });
@@ -110,7 +114,7 @@ test("no attempt gets two pods and no pod is left, whatever is killed", async (t
   for (const at of jobs.keys()) runs.push(await rig.ended(`job-${at}`));
   await rig.onlyLeft("");
   const ledger = rig.ledger().map((line) => line.split(" "));
-  const exact = jobs.filter((job, at) => checkRun(job, runs[at] as Execution, ledger)).length;
+  const exact = jobs.filter((job, at) => checkRun(job, runs[at] as Execution, ledger, observed)).length;
   for (const [, , token, uid = ""] of ledger) tokens.set(uid, token);
   t.diagnostic(`${tokens.size} pods; ${exact} of ${RUNS} runs ended with their program's exit code`);
   assert.equal(new Set(tokens.values()).size, tokens.size, "an attempt had two pods");
