@@ -2,6 +2,7 @@
 // and the state records where the log of each earlier cluster was cut off (H28h).
 
 import { hashText } from "../base/checksum.ts";
+import { tokenText } from "../base/token.ts";
 import { RESTORED_PREFIX } from "./loginstate.ts";
 import type { Receipt } from "./results.ts";
 import type { State } from "./state.ts";
@@ -15,6 +16,17 @@ export function branchOf({ clusterId }: State): number {
 /** Call this before the cluster gets its new id. `index` is the first entry of the new cluster. */
 export function endBranch(state: State, index: number): void {
   if (state.version > 3) state.settings.put(settingNames.branches, JSON.stringify({ ...branchEnds(state), [branchOf(state)]: index }));
+}
+
+/** Call this once a restore or recovery has raised the token counter. */
+export function noteInheritedTokens(state: State): void {
+  if (state.version > 3) state.settings.put(settingNames.inheritedTokens, String(state.tokenCounter));
+}
+
+/** The highest token that an earlier cluster may have issued. If the restore didn't record it, that goes for every token. */
+export function lastInheritedToken(state: State): string | undefined {
+  if (branchOf(state) === 0) return undefined;
+  return tokenText(Number(state.settings.get(settingNames.inheritedTokens) || state.tokenCounter), state.shard);
 }
 
 /** Whether the request with this receipt is missing from the cluster's state. */

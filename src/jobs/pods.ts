@@ -32,7 +32,7 @@ export type PodTakeover = {
 
 export type PodView = PodRef & { readonly pool: string; readonly adoptions: number };
 
-/** `idSpace` names the cluster, and survives a restore. */
-export type EndedTokens = { readonly idSpace: string; readonly ended: readonly string[] };
+/** `idSpace` names the cluster, and survives a restore. After one, the original may still run tokens up to `inheritedUpTo`. */
+export type EndedTokens = { readonly idSpace: string; readonly ended: readonly string[]; readonly inheritedUpTo?: string | undefined };
 export type EndedQuestion = { readonly kind: "ended_tokens"; readonly tokens: readonly string[] };
 export type EndedAnswer = { readonly kind: "ended_tokens" } & EndedTokens;

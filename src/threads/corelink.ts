@@ -343,7 +343,7 @@ export class CoreLink {
   async endedTokens(tokens: readonly string[]): Promise<EndedTokens | undefined> {
     const asked = this.opened.then(() => this.query({ kind: "ended_tokens", tokens }, "linearizable"));
     const { answer } = (await asked.catch(() => undefined)) ?? {};
-    return answer?.kind === "ended_tokens" ? { idSpace: answer.idSpace, ended: answer.ended } : undefined;
+    return answer?.kind === "ended_tokens" ? answer : undefined;
   }
 
   withdraw(types: readonly string[]): void {

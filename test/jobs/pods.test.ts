@@ -151,6 +151,15 @@ test("a token has ended once its attempt has, but not while a restored cluster i
   assert.deepEqual(ended(), []);
 });
 
+test("a restored cluster says which tokens it didn't issue itself", () => {
+  const pool = new Pool();
+  assert.equal(endedTokens(pool.state, []).inheritedUpTo, undefined);
+  pool.entry([{ kind: "restored", reason: "restore", clusterId: "r-1", atMs: NOON, catchUp: false, tokenFloor: 100 }]);
+  pool.attach("a");
+  assert.equal(pool.run("job").token, 101);
+  assert.equal(endedTokens(pool.state, []).inheritedUpTo, tokenText(100, 0));
+});
+
 test("nothing starts on a node that has withdrawn the type", () => {
   const pool = new Pool();
   pool.attach("a", { withdrawn: ["container"] });

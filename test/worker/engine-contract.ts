@@ -47,8 +47,11 @@ export async function executorOn(t: TestContext, target: TestEngine, settings: P
   const logger = { ...silent, warn: (_: object, message: string) => void warnings.push(message) };
   const executor = await openEngine({ socket: target.socket, mounts: [], ...settings }, temporaryFolder(t), hurried, logger);
   t.after(() => executor.close?.());
-  const join = (ended?: readonly string[]) =>
-    executor.open?.({ setOffered: (is) => void offers.push(is), endedTokens: async () => ended && { idSpace: "space", ended } });
+  const join = (ended?: readonly string[], inheritedUpTo?: string) =>
+    executor.open?.({
+      setOffered: (is) => void offers.push(is),
+      endedTokens: async () => ended && { idSpace: "space", ended, inheritedUpTo },
+    });
   const start = (payload: object, overrides: Partial<RunContext> = {}) => {
     const run = contextOf({ image: `${target.repository}:1`, ...payload }, { attempt: 1, mayGiveBack: true, ...overrides });
     const ready = () => until("the program is ready", WAIT_MS, () => run.text("stdout") === "ready");
@@ -147,10 +150,11 @@ const ordinaryRuns: Cases = {
 };
 
 const recovery: Cases = {
-  async "a retry first removes its earlier attempt, even if the cluster doesn't respond"(t, target) {
-    const { errorOf } = await executorOn(t, target);
-    await plant(t, target, "space-1z", "64");
+  async "a retry first removes its earlier attempt, even that of a live process"(t, target) {
+    const { join, errorOf } = await executorOn(t, target);
+    await plant(t, target, "space-1z", "64", processIdentity(process.pid));
     await plant(t, target, "space-1z", "1024");
+    join([]);
     assert.equal(await errorOf(succeeds, { attempt: 2, token: "128" }), "done");
     assert.deepEqual(await tokensOn(target), ["1024"]);
   },
@@ -164,6 +168,19 @@ const recovery: Cases = {
     join(["1", "3", "4"]);
     assert.equal(await errorOf(succeeds), "done");
     assert.deepEqual(await tokensOn(target), ["2", "3", "4"]);
+  },
+
+  async "a restored copy spares the original's containers, unless their creator is dead"(t, target) {
+    const { join, errorOf } = await executorOn(t, target);
+    await plant(t, target, "space-1z", "1", processIdentity(process.pid));
+    await plant(t, target, "space-2", "2", `${processIdentity(process.pid)}0`);
+    await plant(t, target, "space-3", "3");
+    await plant(t, target, "space-4", "4");
+    assert.equal(await errorOf(succeeds, { attempt: 2, token: "64" }), "done");
+    join(["1", "2", "3", "4"], "3");
+    assert.equal(await errorOf(succeeds, { attempt: 3, token: "128" }), "done");
+    await until("the sweep has ended", WAIT_MS, async () => (await tokensOn(target)).length <= 2);
+    assert.deepEqual(await tokensOn(target), ["1", "3"]);
   },
 
   async "a crash loses what ran and hands back the rest, until the engine returns"(t, target) {

@@ -13,7 +13,7 @@ import { ending, endExecution, retryExecution } from "./executions.ts";
 import { liveState } from "../tables/livetable.ts";
 import type { State } from "../state.ts";
 import { makeUnsure } from "../unsure.ts";
-import { endBranch } from "../lineage.ts";
+import { endBranch, noteInheritedTokens } from "../lineage.ts";
 
 /** Starts per execution that token floors leave room for: execution numbers are raised to a 16th of the token floor. */
 const TOKENS_PER_SEQUENCE = 16;
@@ -25,6 +25,7 @@ export function applyRestored(state: State, body: ByteReader, index: number): vo
   state.clusterId = command.clusterId;
   state.clockMs = Math.max(state.clockMs, command.atMs);
   state.tokenCounter = Math.max(state.tokenCounter, command.tokenFloor);
+  noteInheritedTokens(state);
   // Execution ids are Idempotency-Keys at the jobs' targets: one that the earlier cluster gave must not come again for another run.
   state.lastSequence = Math.max(state.lastSequence, Math.floor(command.tokenFloor / TOKENS_PER_SEQUENCE));
   endAttempts(state, command.reason);

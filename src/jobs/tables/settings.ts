@@ -31,6 +31,8 @@ export const settingNames = {
   scopedTypes: "scoped-types",
   /** Where each restore or recovery cut off the log (lineage.ts). */
   branches: "branches",
+  /** The token counter right after the last restore or recovery. */
+  inheritedTokens: "inherited-tokens",
 } as const;
 
 export type Trouble = { readonly name: string; readonly text: string };

@@ -2,7 +2,7 @@
 
 import { parseToken } from "../../base/token.ts";
 import { limits } from "../../limits.ts";
-import { branchOf } from "../lineage.ts";
+import { branchOf, lastInheritedToken } from "../lineage.ts";
 import type { EndedAnswer, PodView, PodTakeover } from "../pods.ts";
 import type { State } from "../state.ts";
 import { liveState } from "../tables/livetable.ts";
@@ -45,5 +45,5 @@ export function endedTokens(state: State, tokens: readonly string[]): EndedAnswe
   for (let slot = live.pool.nextUsed(0); slot !== 0 && ended.size > 0; slot = live.pool.nextUsed(slot)) {
     if (state.occupies(slot)) ended.delete(live.token[slot] as number);
   }
-  return { kind: "ended_tokens", idSpace, ended: [...ended.values()] };
+  return { kind: "ended_tokens", idSpace, ended: [...ended.values()], inheritedUpTo: lastInheritedToken(state) };
 }

@@ -99,19 +99,22 @@ export class EngineWatch {
 
   private async abandonedAmong(all: readonly ListedContainer[]): Promise<ListedContainer[]> {
     const { owner } = this.options;
-    // A live creator cleans up by itself, and may belong to the cluster that this one was restored from, which has the same id space.
-    const suspects = all.filter(({ labels }) => !isCreatedBy(labels, owner) && isCreatorAlive(labels, owner) !== true);
+    const attempts = Map.groupBy(this.attempts, ({ executionId }) => executionId);
+    const tokensOf = ({ executionId }: ListedContainer): string[] => attempts.get(executionId)?.map(({ token }) => token) ?? [];
+    const isRetried = (container: ListedContainer): boolean => tokensOf(container).some((token) => BigInt(token) > BigInt(container.token));
+    const own = all.filter((each) => isCreatedBy(each.labels, owner) && (!tokensOf(each).includes(each.token) || isRetried(each)));
+    // A live creator cleans up by itself, but a retry can't wait for that.
+    const suspects = all.filter((each) => !isCreatedBy(each.labels, owner) && (isRetried(each) || !isCreatorAlive(each.labels, owner)));
     this.hasSuspects = suspects.length > 0;
     const answer = this.hasSuspects ? await this.host?.endedTokens(suspects.map(({ token }) => token)) : undefined;
-    const ended = suspects.filter(
-      ({ executionId, token }) => answer?.ended.includes(token) && executionId.startsWith(`${answer.idSpace}-`),
-    );
-    const attempts = Map.groupBy(this.attempts, ({ executionId }) => executionId);
-    return all.filter((container) => {
-      const tokens = attempts.get(container.executionId)?.map(({ token }) => token) ?? [];
-      if (isCreatedBy(container.labels, owner) && !tokens.includes(container.token)) return true;
-      return ended.includes(container) || tokens.some((token) => BigInt(token) > BigInt(container.token));
+    const ended = suspects.filter((container) => {
+      const { labels, token, executionId } = container;
+      // The cluster that this one was restored from has the same id space, and may still be running the attempt.
+      const mayBeInherited = answer === undefined || BigInt(token) <= BigInt(answer.inheritedUpTo ?? -1);
+      if (mayBeInherited && isCreatorAlive(labels, owner) !== false) return false;
+      return isRetried(container) || (answer?.ended.includes(token) && executionId.startsWith(`${answer.idSpace}-`));
     });
+    return [...own, ...ended];
   }
 
   /** A container that the engine refuses to remove doesn't hold up the others, or new runs. */
