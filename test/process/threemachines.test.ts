@@ -11,6 +11,7 @@ import { blocksOf, pageAt, root } from "../docs/pages.ts";
 import { ADMIN, Lan, lanObstacle } from "../support/lan/lan.ts";
 import { until } from "../support/processes.ts";
 import { noObstacle, requires } from "../support/requires.ts";
+import { FakeEngine } from "../worker/engine.ts";
 
 const page = pageAt("docs/three-machines.md");
 const executable = process.env["PAWL_TEST_EXECUTABLE"] || join(root, "dist.binary", "pawl");
@@ -181,4 +182,29 @@ test("the first machine can still start the cluster if a second one was added be
   const install = "./pawl install --from pawl-cluster/web1";
   await runOn(lan, "web1", /run `(sudo .*?)`/.exec(await runOn(lan, "web1", install, 1))?.[1] ?? assert.fail("no advice"));
   assert.match(await runOn(lan, "web1", `${install} && systemctl is-enabled pawl`), /^Installed and started web1.*is up\.\nenabled\n$/s);
+});
+
+test("systemd removes the containers of a killed worker or member that can't start again", async (t) => {
+  const lan = await startLan(t, { web1: MACHINES.web1, web2: MACHINES.web2 });
+  if (lan === undefined) return;
+  const killDuringRun = async (machine: string, install: string): Promise<void> => {
+    const engine = await new FakeEngine("Docker", lan.path(machine, "/run/engine.sock")).open();
+    t.after(() => engine.close());
+    await runOn(lan, machine, `chgrp anna /run/engine.sock && chmod 666 /run/engine.sock && ${install}`);
+    await runOn(lan, "web1", `pawl job add --id ${machine} --at-most-once --image tool:1 -- wait`);
+    await until("the container has started", 60_000, () => engine.asked.some((request) => request.includes("/start")));
+    assert.equal(engine.containers.size, 1);
+    // A restart would remove the container too.
+    await runOn(lan, machine, "sed -i /^Restart=/d /etc/systemd/system/pawl.service && systemctl daemon-reload");
+    await runOn(lan, machine, "echo invalid > /etc/pawl/pawl.toml && kill -9 $(systemctl show --value -p MainPID pawl)");
+    await until(`the container on ${machine} is gone`, 30_000, () => engine.containers.size === 0);
+  };
+  for (const machine of ["web1", "web2"]) copyFileSync(executable, lan.path(machine, "/usr/local/bin/pawl"));
+  const member = "pawl install --from pawl-cluster/web1";
+  await runOn(lan, "web1", `pawl cluster init web1=10.0.0.1 && ${member} && pawl token add worker --grant 'worker:run@*' --out token`);
+  copyFileSync(lan.path("web1", "/root/token"), lan.path("web2", "/root/token"));
+  copyFileSync(lan.path("web1", "/var/lib/pawl/tls/ca.pem"), lan.path("web2", "/root/ca.pem"));
+  const worker = "pawl worker install --join https://10.0.0.1:7500 --token-file token --ca-file ca.pem";
+  await killDuringRun("web2", `${worker} --container --container-socket /run/engine.sock`);
+  await killDuringRun("web1", `pawl cluster init --set container.enabled=true --set container.socket=/run/engine.sock && ${member}`);
 });

@@ -100,9 +100,9 @@ export class FakeEngine {
   private readonly server: http.Server;
   private readonly isPodman: boolean;
 
-  constructor(kind: "Docker" | "Podman" = "Docker") {
+  constructor(kind: "Docker" | "Podman" = "Docker", socket?: string) {
     this.isPodman = kind === "Podman";
-    this.socket = join(this.folder, "engine.sock");
+    this.socket = socket ?? join(this.folder, "engine.sock");
     this.server = http.createServer((request, response) => void this.answer(request, response));
   }
 

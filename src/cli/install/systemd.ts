@@ -16,6 +16,9 @@ const ARENAS = `# Stop glibc from holding on to unused memory.
 Environment=MALLOC_ARENA_MAX=2
 `;
 
+/** Written by src/worker/remote/start-guardian.ts, and only if container jobs are on. */
+const CLEANUP = `${places.runtime}/remove-containers.sh`;
+
 const HARDENED = `# These restrictions also apply to the commands and plugins that jobs run.
 # If jobs need more, run \`systemctl edit pawl\` and add this under [Service]:
 #   other directories       ReadWritePaths=/srv/reports       in /home: ProtectHome=no
@@ -54,8 +57,6 @@ function shellJobLines(user: string, role: string): string {
 # Pawl needs these capabilities to start and stop them. The jobs inherit none of them.
 AmbientCapabilities=CAP_CHOWN CAP_DAC_READ_SEARCH CAP_KILL CAP_SETGID CAP_SETUID
 UMask=0022
-# Holds job results and checkpoints.
-RuntimeDirectory=pawl
 `;
 }
 
@@ -83,7 +84,7 @@ TimeoutStopSec=45
 KillMode=mixed`;
 }
 
-function workerLines({ argv, isPacked, jobsUser }: ServiceSetup, { stopSeconds, socketGroup }: WorkerSetup): string {
+function workerLines({ argv, isPacked }: ServiceSetup, { stopSeconds, socketGroup }: WorkerSetup): string {
   const group = socketGroup === undefined ? "" : `# The group of the Docker or Podman socket.\nSupplementaryGroups=${socketGroup}\n`;
   return `Type=exec
 ExecStart=${argv.join(" ")} worker --token-file \${CREDENTIALS_DIRECTORY}/worker.token
@@ -94,7 +95,7 @@ EnvironmentFile=-${places.environment}
 EnvironmentFile=${places.workerOptions}
 ${isPacked ? ARENAS : ""}
 User=${places.user}
-${group}${jobsUser === undefined ? "RuntimeDirectory=pawl\n" : ""}
+${group}
 # Covers --grace, and the time to stop what still runs and report it.
 TimeoutStopSec=${stopSeconds}
 KillMode=mixed`;
@@ -112,6 +113,9 @@ After=network-online.target time-sync.target
 
 [Service]
 ${worker === undefined ? nodeLines(setup) : workerLines(setup, worker)}
+# Holds job results, checkpoints, and a script that removes the containers of a killed ${role}.
+RuntimeDirectory=pawl
+ExecStopPost=-/bin/sh -c 'test ! -f ${CLEANUP} || . ${CLEANUP}'
 # Exit code 2 means invalid settings, which a restart won't fix.
 Restart=on-failure
 RestartSec=3

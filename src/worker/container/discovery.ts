@@ -5,7 +5,7 @@ import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import { containerExecutor } from "../container.ts";
 import type { Executor, Logger } from "../executor.ts";
-import { startGuardian } from "../remote/start-guardian.ts";
+import { startGuardian, writeCleanupScript } from "../remote/start-guardian.ts";
 import { Engine } from "./engine.ts";
 import { isOrphan, listContainers, ownerIn, removeContainer, type Labels } from "./owner.ts";
 import { EngineWatch } from "./watch.ts";
@@ -30,6 +30,7 @@ export async function openEngine(
 ): Promise<Executor> {
   const options = { system, logger, engine: new Engine(socket, system), owner: ownerIn(dataDir, system) };
   if (needsGuardian === true) startGuardian({ socket, owner: options.owner }, logger);
+  writeCleanupScript(socket, options.owner, logger);
   const watch = new EngineWatch(options);
   await watch.check(limits.engineHelloMs);
   return containerExecutor({ ...options, watch, folders: mounts, capabilities });

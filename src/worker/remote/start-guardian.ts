@@ -1,10 +1,15 @@
 // Starts the process in guardian.ts, which cleans up after this one.
 
 import { spawn } from "node:child_process";
+import { writeFileSync } from "node:fs";
 import { Socket } from "node:net";
+import { join } from "node:path";
+import { messageOf } from "../../base/errors.ts";
 import { processArguments } from "../../base/packed.ts";
+import { shellQuote } from "../../base/values.ts";
 import type { Owner } from "../container/owner.ts";
 import type { Logger } from "../executor.ts";
+import { runtimeFolder } from "../shell/pipes.ts";
 
 /** A worker passes its temporary `folder`, which the guardian deletes. A member passes its `owner` instead. */
 type Guarded = { readonly socket: string | undefined; readonly folder?: string; readonly owner?: Owner };
@@ -12,8 +17,23 @@ type Guarded = { readonly socket: string | undefined; readonly folder?: string; 
 /** A node that restarts within one process keeps its guardian. */
 const started = new Set<string>();
 
-export function startGuardian({ folder = "", socket = "", owner }: Guarded, logger: Logger): void {
-  const args = [...processArguments("worker/remote/guardian"), folder, socket, ...(owner ? [owner.id, owner.maker] : [])];
+function argumentsFor({ folder = "", socket = "", owner }: Guarded): string[] {
+  return [...processArguments("worker/remote/guardian"), folder, socket, ...(owner ? [owner.id, owner.maker] : [])];
+}
+
+/** systemd kills the guardian along with its node. The unit's ExecStopPost then runs this script, which starts another. */
+export function writeCleanupScript(socket: string, owner: Owner, logger: Logger): void {
+  const command = [process.execPath, ...argumentsFor({ socket, owner })].map(shellQuote).join(" ");
+  try {
+    const folder = runtimeFolder();
+    if (folder !== undefined) writeFileSync(join(folder, "remove-containers.sh"), `exec ${command} < /dev/null\n`, { mode: 0o600 });
+  } catch (error) {
+    logger.warn({ reason: messageOf(error) }, "can't write the script that removes containers if this process is killed");
+  }
+}
+
+export function startGuardian(guarded: Guarded, logger: Logger): void {
+  const args = argumentsFor(guarded);
   if (started.has(args.join())) return;
   started.add(args.join());
   const guardian = spawn(process.execPath, args, { detached: true, stdio: ["pipe", "ignore", "ignore"] });
