@@ -102,7 +102,8 @@ export async function restore(
 }
 
 function mustBeEmpty(dataDir: string): void {
-  const stray = readdirSync(dataDir).find((name) => !PUT_BEFORE.has(name));
+  const marker = readStandstill(dataDir)?.by === "loss" ? "quarantined.json" : undefined;
+  const stray = readdirSync(dataDir).find((name) => !PUT_BEFORE.has(name) && name !== marker);
   if (stray === undefined) return;
   throw new PawlError("exists", `${dataDir} is not empty (it contains ${stray}); restore into an empty data directory`);
 }

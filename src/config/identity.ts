@@ -69,6 +69,12 @@ export function isClaimed(dataDir: string): boolean {
   return readIdentity(dataDir) !== undefined;
 }
 
+/** Whether the node here has been part of a cluster (I5). Throws like `isClaimed`. */
+export function isEstablished(dataDir: string): boolean {
+  const identity = readIdentity(dataDir);
+  return identity !== undefined && identity.isNew !== true;
+}
+
 /** Makes the directory if there is none, durably. Throws as checkIdentity does. */
 export function makeDataDir(dataDir: string, clusterName: string, nodeId: string): void {
   checkIdentity(dataDir, clusterName, nodeId);

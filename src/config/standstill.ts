@@ -10,8 +10,8 @@ import { removeDurably, writeDurably } from "./durable.ts";
 export type Standstill = {
   readonly atMs: number;
   readonly reason: string;
-  /** What was begun and is to be done again; "damage" when a node found its data damaged. */
-  readonly by: "damage" | "restore" | "resync";
+  /** What was begun and is to be done again; "damage" when a node found its data damaged, "loss" when it has none. */
+  readonly by: "damage" | "loss" | "restore" | "resync";
   /** Folder into which a resync moves what was damaged. */
   readonly aside?: string | undefined;
 };
@@ -35,7 +35,7 @@ function parsed(text: string): Standstill | undefined {
   try {
     const value: Partial<Record<keyof Standstill, unknown>> | null = JSON.parse(text);
     const { atMs, reason, by, aside } = value ?? {};
-    const isKnown = by === "damage" || by === "restore" || by === "resync";
+    const isKnown = by === "damage" || by === "loss" || by === "restore" || by === "resync";
     if (typeof atMs !== "number" || typeof reason !== "string" || !isKnown) return undefined;
     return { atMs, reason, by, aside: typeof aside === "string" ? aside : undefined };
   } catch (error) {
@@ -54,6 +54,7 @@ export function clearStandstill(dataDir: string): void {
 
 const nextSteps: Readonly<Record<Standstill["by"], string>> = {
   damage: "run `pawl resync` to rebuild this node from the other members",
+  loss: 'see "Replace lost volumes" in docs/docker.md',
   restore: "run `pawl restore` again",
   resync: "run `pawl resync` again",
 };

@@ -7,6 +7,8 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { DAY_MS } from "../../src/base/duration.ts";
 import { sourceDockerfile } from "../../src/cli/install/docker.ts";
+import { claimIdentity, noteAccepted } from "../../src/config/identity.ts";
+import { readStandstill } from "../../src/config/standstill.ts";
 import { pageAt } from "../docs/pages.ts";
 import { NOW_MS, fakeServer, folder, ranWith, stillSystem, type Ran } from "./helpers.ts";
 
@@ -63,6 +65,21 @@ test("after the CA is lost, prepare lets the members start, but never gives them
     assert.match(stderr, /node.pem isn't from the CA/);
   }
   assert.deepEqual([readdirSync(dir), read(dir, "b/tls/node.pem")], [["b"], before]);
+});
+
+test("prepare blocks an empty member once another has data", async (t) => {
+  const dir = folder(t);
+  const blocked = async (): Promise<string[]> => {
+    rmSync(join(dir, "a"), { recursive: true, force: true });
+    assert.equal((await prepare(dir)).code, 0);
+    return ["a", "b"].filter((id) => readStandstill(join(dir, id)) !== undefined);
+  };
+  claimIdentity(join(dir, "b"), "pawl", "b");
+  assert.deepEqual(await blocked(), []);
+  noteAccepted(join(dir, "b"));
+  assert.deepEqual(await blocked(), ["a"]);
+  writeFileSync(join(dir, "b/identity.json"), "damaged");
+  assert.deepEqual(await blocked(), ["a"]);
 });
 
 test("--self-signed creates nothing with --check, a bad name or several members", async (t) => {

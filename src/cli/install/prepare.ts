@@ -1,6 +1,7 @@
 // Creates and renews certificates unattended, for `pawl cluster prepare` and `pawl start --self-signed`.
 // (R1) A CA, an admin token and a certificate from another CA are never replaced.
 // (R2) If a run is interrupted, the next one completes it.
+// (R3) Once a member has data, an empty one can't start until it is resynced. Otherwise two empty members would found a second cluster.
 
 import { X509Certificate, createPrivateKey } from "node:crypto";
 import { chmodSync, existsSync, mkdirSync, readFileSync } from "node:fs";
@@ -13,6 +14,8 @@ import { orElse } from "../../base/values.ts";
 import { makeAdminToken } from "../../config/admin-token.ts";
 import type { Config } from "../../config/config.ts";
 import { writeDurably } from "../../config/durable.ts";
+import { isClaimed, isEstablished } from "../../config/identity.ts";
+import { readStandstill, writeStandstill } from "../../config/standstill.ts";
 import { serviceLimits } from "../../limits/services.ts";
 import { readCertFolder } from "../../net/certificatefolder.ts";
 import { makeCertificates, type Certificate, type CertificateMember } from "../../net/certificates.ts";
@@ -26,6 +29,8 @@ export async function prepareCluster(cluster: Cluster, clientFolder: string | un
   const [first] = cluster.members;
   assert(first !== undefined, "a cluster has a member");
   return explainingFileErrors(async () => {
+    // This comes first, because certificates are all that a member needs to start.
+    blockEmptyMembers(cluster, io);
     const issued = await ensureCertificates(cluster, io);
     const files = cluster.members.map(({ dataDir }) => join(dataDir, "admin.token"));
     const source = files.find((file) => existsSync(file)) ?? join(first.dataDir, "admin.token");
@@ -34,6 +39,18 @@ export async function prepareCluster(cluster: Cluster, clientFolder: string | un
     if (clientFolder !== undefined) writeCa(clientFolder, readFileSync(tlsFile(first, "ca.pem"), "utf8"));
     return issued;
   });
+}
+
+/** (R3) A directory whose identity can't be read counts as having data. */
+function blockEmptyMembers({ members }: Cluster, { system, stderr }: Io): void {
+  if (!members.some(({ dataDir }) => orElse(() => isEstablished(dataDir), true))) return;
+  for (const { id, dataDir } of members) {
+    if (orElse(() => isClaimed(dataDir), true) || readStandstill(dataDir) !== undefined) continue;
+    const reason = `${id} is empty, but another member has data`;
+    mkdirSync(dataDir, { recursive: true, mode: 0o700 });
+    writeStandstill(dataDir, { atMs: system.wallMs(), reason, by: "loss" });
+    stderr.write(`warning: ${reason}, so it won't start until it is resynced\n`);
+  }
 }
 
 /** `names` are host names and IP addresses, separated by commas. */
