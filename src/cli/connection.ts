@@ -13,7 +13,7 @@ import { pathFrom } from "../config/paths.ts";
 import { limits } from "../limits.ts";
 import { withAdvice } from "./connect/tls-fallback.ts";
 import { findLogin } from "./auth/login-file.ts";
-import { allNearby, distinct, isReadable } from "./connect/local-clusters.ts";
+import { allNearby, distinct, isReadable, serverVariable } from "./connect/local-clusters.ts";
 import type { Nearby } from "./connect/local-clusters.ts";
 
 export type ConnectionOptions = {
@@ -108,7 +108,7 @@ function namedServers(options: ConnectionOptions, env: Env): readonly string[] |
 }
 
 function textsOf({ server }: ConnectionOptions, env: Env): readonly string[] | undefined {
-  return (server ?? (env["PAWL_SERVER"] || undefined))?.split(",").map((text) => text.trim());
+  return (server ?? serverVariable(env))?.split(",").map((text) => text.trim());
 }
 
 function guessedServers(options: ConnectionOptions, env: Env): readonly string[] {

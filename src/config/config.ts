@@ -310,10 +310,10 @@ function memberOf({ fields }: MemberRow): MemberConfig {
   return { id: fields.id, peer: parseAddress(fields.peer) ?? PEER_DEFAULT, api: fields.api };
 }
 
-function tlsIn(dataDir: string): TlsFiles {
+function tlsIn(dataDir: string, isRequired = true): TlsFiles {
   const folder = join(dataDir, "tls");
   const tls = { ca: join(folder, "ca.pem"), certificate: join(folder, "node.pem"), key: join(folder, "node-key.pem") };
-  for (const path of Object.values(tls)) refuseUnreadable(path);
+  for (const path of Object.values(tls)) if (isRequired || existsSync(path)) refuseUnreadable(path);
   return tls;
 }
 
@@ -322,7 +322,7 @@ function tlsOf(
   dataDir: string, nodeId: string, file: string | undefined, listens: readonly (readonly [KeySpec, Setting<Address>])[],
 ): TlsFiles | undefined {
   const folder = join(dataDir, "tls");
-  const tls = tlsIn(dataDir);
+  const tls = tlsIn(dataDir, listens.some(([, { value }]) => !isLoopback(value.host)));
   const missing = Object.values(tls).find((path) => !existsSync(path));
   if (missing === undefined) return tls;
   const make = `run pawl cluster certs --config ${file ?? "FILE"} --out DIR and copy DIR/${nodeId}/ to ${folder}/`;

@@ -1,22 +1,23 @@
 // Detects exposed secrets, such as world-readable files or a weak token. These are only warnings, so existing setups keep working.
 
 import { statSync } from "node:fs";
-import { dirname } from "node:path";
+import { dirname, join } from "node:path";
 import { isLoopback } from "../base/address.ts";
 import { orElse } from "../base/values.ts";
 import { unlessRefused } from "../base/fallbacks.ts";
 import { limits } from "../limits.ts";
 import { readAdminToken } from "./admin-token.ts";
 import type { Config } from "./config.ts";
+import { whyUnreadable } from "./paths.ts";
 
-export type Exposure = { readonly about: "admin_token" | "node_key" | "shell_user"; readonly text: string };
+export type Exposure = { readonly about: "admin_token" | "node_key" | "shell_user" | "tls"; readonly text: string };
 
 const OTHERS_READ = 0o004;
 const OTHERS_ENTER = 0o001;
 
-type Settings = Pick<Config, "auth" | "tls" | "shell" | "api">;
+type Settings = Pick<Config, "auth" | "tls" | "shell" | "api"> & Partial<Pick<Config, "node">>;
 
-export function exposures({ auth: { adminTokenFile }, tls, shell, api }: Settings): readonly Exposure[] {
+export function exposures({ auth: { adminTokenFile }, tls, shell, api, node }: Settings): readonly Exposure[] {
   const found: Exposure[] = [];
   const note = (about: Exposure["about"], text: string): void => void found.push({ about, text });
   if (isWorldReadable(adminTokenFile)) {
@@ -28,6 +29,8 @@ export function exposures({ auth: { adminTokenFile }, tls, shell, api }: Setting
   if (tls !== undefined && isWorldReadable(tls.key)) {
     note("node_key", `${tls.key} is readable by every user of this machine, which lets them join the cluster: chmod 600 it`);
   }
+  const denied = tls === undefined && node !== undefined ? whyUnreadable(join(node.dataDir, "tls", "ca.pem")) : undefined;
+  if (denied !== undefined) note("tls", `TLS is off, because ${denied}`);
   if (shell.enabled && shell.account === undefined && !isLoopback(api.host)) {
     note("shell_user", "shell jobs can read this node's token, certificates and data: set shell.user to run them as another user");
   }

@@ -19,16 +19,22 @@ export function pathMistake(folder: string, path: string): string | undefined {
   return /^\s|\s$|\p{Cc}/u.test(path) ? "it has a control character, or white space at one end" : undefined;
 }
 
-/** Throws if permissions keep this user from reading `file`. In a folder that the user can't enter, a file would seem to be missing. */
-export function refuseUnreadable(file: string): void {
+/** Explains why this user may not read `file`, if so. In a folder that the user can't enter, a file would seem to be missing. */
+export function whyUnreadable(file: string): string | undefined {
   try {
     // Opening a named pipe would disturb its writer.
     if (statSync(file).isFile()) closeSync(openSync(file, "r"));
+    return undefined;
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== "EACCES") return;
+    if ((error as NodeJS.ErrnoException).code !== "EACCES") return undefined;
     let denied = file;
     while (!existsSync(denied) && denied !== dirname(denied)) denied = dirname(denied);
     const problem = `user ${process.geteuid?.()} can't read ${denied}, which belongs to user ${statSync(denied).uid}`;
-    throw new PawlError("config", `${problem}; change its owner or permissions, or run Pawl as another user`, { cause: error });
+    return `${problem}; change its owner or permissions, or run Pawl as another user`;
   }
+}
+
+export function refuseUnreadable(file: string): void {
+  const problem = whyUnreadable(file);
+  if (problem !== undefined) throw new PawlError("config", problem);
 }

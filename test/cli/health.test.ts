@@ -31,16 +31,16 @@ test("health waits until a server is ready, up to the timeout", async (t) => {
   assert.equal((await ranWith(["health", "--server", slow.url, "--wait", "1s"])).code, 0);
 });
 
-test("in a container, health checks the worker if there is one", async (t) => {
+test("in a container, health checks the worker only if it is asked to", async (t) => {
   if (!requires(t, linux)) return;
   const server = await fakeServer(t, { "GET /readyz": { body: { status: "ok" } } });
   const env = { ...server.env, PAWL_IN_CONTAINER: "1" };
   const health = async (...argv: string[]): Promise<number> => (await ranWith(["health", ...argv], { env })).code;
-  assert.deepEqual([await health(), await health("--worker", "--live")], [0, 5]);
+  assert.deepEqual([await health("--local"), await health("--worker", "--live")], [0, 5]);
   const attached = Promise.withResolvers<void>();
   const listener = serveWorkerHealth(attached.promise, assert.fail);
   t.after(() => listener.close());
-  assert.deepEqual([await health(), await health("--live"), await health("--server", server.url)], [5, 0, 0]);
+  assert.deepEqual([await health(), await health("--local"), await health("--local", "--live")], [0, 5, 0]);
   attached.resolve();
   assert.equal(await health("--worker"), 0);
 });

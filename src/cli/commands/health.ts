@@ -4,14 +4,13 @@ import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import { TransportError, networkTransport, type Transport } from "../../client/transport.ts";
 import { limits } from "../../limits.ts";
-import { isInContainer } from "../connect/local-clusters.ts";
 import { withAdvice } from "../connect/tls-fallback.ts";
 import { findPlace } from "../connection.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { typedDuration } from "../durations.ts";
 import type { Io } from "../output.ts";
 
-type Options = GlobalOptions & { readonly live?: boolean; readonly worker?: boolean; readonly wait?: string };
+type Options = GlobalOptions & { readonly live?: boolean; readonly worker?: boolean; readonly local?: boolean; readonly wait?: string };
 type Result = { readonly server: string; readonly trouble: string | undefined };
 
 export function addHealth(program: Command, context: Context): void {
@@ -19,7 +18,8 @@ export function addHealth(program: Command, context: Context): void {
     .command("health")
     .description("check whether each server is ready; exits with 5 if not")
     .option("--live", "check liveness instead; a node without a majority is still alive")
-    .option("--worker", "check the worker in this container; the default if one is running")
+    .option("--worker", "check the worker in this container")
+    .option("--local", "check the worker in this container if there is one, and otherwise the servers")
     .option("--wait <duration>", "wait up to this long for the check to pass, like 5m")
     .action((options: Options) => health(options, context));
 }
@@ -27,7 +27,7 @@ export function addHealth(program: Command, context: Context): void {
 async function health(options: Options, { io, out }: Context): Promise<void> {
   const waitMs = options.wait === undefined ? 0 : typedDuration(options.wait, "--wait");
   for (let waitedMs = 0; ; waitedMs += limits.memberPollMs) {
-    const results = (await checkWorker(options, io.env)) ?? (await checkServers(options, io.env));
+    const results = (await checkWorker(options)) ?? (await checkServers(options, io.env));
     const troubles = results.flatMap(({ trouble }) => trouble ?? []);
     if (troubles.length === 0) {
       const status = options.live === true ? "alive" : "ready";
@@ -41,8 +41,8 @@ async function health(options: Options, { io, out }: Context): Promise<void> {
 }
 
 /** Returns undefined if the servers should be checked instead. */
-async function checkWorker({ worker = false, live = false, server }: Options, env: Io["env"]): Promise<Result[] | undefined> {
-  if (!worker && (server !== undefined || !isInContainer(env))) return undefined;
+async function checkWorker({ worker = false, live = false, local = false }: Options): Promise<Result[] | undefined> {
+  if (!worker && !local) return undefined;
   const found = await (await import("../daemon/worker-health.ts")).askWorkerHealth();
   if (!worker && found === "absent") return undefined;
   const troubles = {

@@ -10,6 +10,7 @@ import type { Config } from "../../config/config.ts";
 import type { Contact } from "../../config/identity.ts";
 import { limits } from "../../limits.ts";
 import type { Demotion } from "../../offline.ts";
+import { serverVariable } from "../connect/local-clusters.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { addDirectory, configOf } from "../directory.ts";
 import type { DirectoryOptions } from "../directory.ts";
@@ -46,7 +47,7 @@ function isOwnApi(server: string, { api, node, cluster }: Config): boolean {
 function connectionOf(config: Config, options: ResyncOptions, { io: { env } }: Context): GlobalOptions {
   const scheme = config.tls === undefined ? "http" : "https";
   const others = config.cluster.members.filter(({ id }) => id !== config.node.id).map(({ api }) => `${scheme}://${api}`);
-  const named = env["PAWL_SERVER"];
+  const named = serverVariable(env);
   const server = options.server ?? (named && !isOwnApi(named, config) ? named : others.join(","));
   if (server === "") {
     const next = "specify another member with --server, or restore a backup with `pawl restore`";

@@ -40,6 +40,12 @@ export function isInContainer(env: Env): boolean {
   return env["PAWL_IN_CONTAINER"] === "1";
 }
 
+/** The image sets a default for plugins and scripts. Commands ignore it, because the node may use TLS or another port. */
+export function serverVariable(env: Env): string | undefined {
+  const named = env["PAWL_SERVER"] || undefined;
+  return isInContainer(env) && named === "http://127.0.0.1:7500" ? undefined : named;
+}
+
 /** A node in a container has no home folder for a note, but `docker exec` and health checks share its environment. */
 function containerNode(env: Env): Nearby {
   const dataDir = env["PAWL_NODE_DATA_DIR"] || places.data;

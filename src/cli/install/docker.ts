@@ -32,15 +32,16 @@ COPY --from=system --chown=65532:65532 /mnt /mnt
 USER 65532:65532
 VOLUME ${places.data}
 
-# A single node, reachable only from this machine. Every setting has an environment variable. The last two are for \`docker exec\`.
+# A single node, reachable only from this machine. Every setting has an environment variable. The last three are for \`docker exec\`.
 ENV MALLOC_ARENA_MAX=2 \\
     PAWL_NODE_ID=node-a \\
     PAWL_CLUSTER_NAME=pawl \\
     PAWL_NODE_DATA_DIR=${places.data} \\
     PAWL_IN_CONTAINER=1 \\
+    PAWL_SERVER=http://127.0.0.1:7500 \\
     PAWL_TOKEN_FILE=${places.data}/admin.token
 EXPOSE 7500 7600
-HEALTHCHECK --interval=30s --timeout=10s --start-period=60s CMD ["/usr/local/bin/pawl", "health", "--live"]
+HEALTHCHECK --interval=30s --timeout=10s --start-period=60s CMD ["/usr/local/bin/pawl", "health", "--live", "--local"]
 ENTRYPOINT ["/usr/local/bin/pawl"]
 CMD ["start"]
 `;

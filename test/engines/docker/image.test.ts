@@ -89,6 +89,19 @@ test("without flags, the image listens only inside its container", async (t) => 
   await assert.rejects(sh("curl -sS http://127.0.0.1:7500/livez"), /curl: \(/);
 });
 
+test("on the host's network, commands and workers find a node that can't read its tls folder", async (t) => {
+  if (!requires(t, dockerSocket, pawlImage)) return;
+  const { cwd, sh } = await openShell(t, "docker rm -fv pawl-test-worker pawl-test");
+  mkdirSync(join(cwd, "private"), { mode: 0o700 });
+  await sh("docker run -d --name pawl-test --network host --read-only -v $PWD/private:/var/lib/pawl/tls pawl");
+  assert.equal(await sh("docker exec pawl-test pawl health --local --wait 2m"), "http://127.0.0.1:7500 is ready");
+  assert.match(await sh("docker logs pawl-test"), /TLS is off, because user 65532 can't read/);
+  const beside = "--network host --volumes-from pawl-test pawl";
+  assert.match(await sh(`docker run --rm ${beside} cluster status`), /node-a/);
+  await sh(`docker run -d --name pawl-test-worker ${beside} worker`);
+  assert.equal(await sh("docker exec pawl-test-worker pawl health --worker --wait 2m"), "worker is ready");
+});
+
 test("mounts that the image's user can't use get plain messages", async (t) => {
   if (!requires(t, dockerSocket, pawlImage)) return;
   const { cwd, sh } = await openShell(t, "true");
@@ -105,7 +118,7 @@ test("mounts that the image's user can't use get plain messages", async (t) => {
   for (const [args, message] of cases) await assert.rejects(sh(`docker run --rm --network none ${args}`), message);
 });
 
-test("Compose gives a cluster and a worker that survive a killed member, down and up", async (t) => {
+test("Compose gives a cluster and a worker that survive a killed member, down and up, and lost volumes", async (t) => {
   if (!requires(t, dockerSocket, pawlImage, busyboxImage)) return;
   const { cwd, sh } = await openShell(t, "docker compose down --volumes --timeout 0");
   copyFileSync(join(root, "compose.yaml"), join(cwd, "compose.yaml"));
@@ -124,5 +137,9 @@ test("Compose gives a cluster and a worker that survive a killed member, down an
   await logIn(sh, await sh("docker compose exec pawl-3 pawl dashboard"));
   assert.equal(await sh(`${workerFiles} xO`), credentials);
   assert.equal(await sh(`${workerFiles} t`), "pawl/\npawl/ca.pem\npawl/worker.token");
-  assert.equal(await sh("docker compose exec worker pawl health --live --wait 1m"), "worker is alive");
+  assert.equal(await sh("docker compose exec worker pawl health --live --local --wait 1m"), "worker is alive");
+  await sh("docker compose down --timeout 0; docker volume rm pawl-test_pawl-1 pawl-test_pawl-2");
+  await assert.rejects(sh("docker compose run --rm pawl-1"), /another member has data/);
+  await follow("Replace lost volumes", sh);
+  assert.match(await sh("docker compose exec pawl-1 pawl job ls"), /tick/);
 });
