@@ -1,4 +1,4 @@
-# A Pawl cluster, rendered from the Helm chart (b6b0074c). Pawl's docs/kubernetes.md explains it.
+# A Pawl cluster, rendered from the Helm chart (26d12d9e). Pawl's docs/kubernetes.md explains it.
 # Set your image in all three places. If you applied a wrong one, run `kubectl delete job pawl-setup` before you apply this again.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -144,6 +144,11 @@ spec:
           - { name: PAWL_SERVER, value: "https://127.0.0.1:7500" }
           - { name: PAWL_TOKEN_FILE, value: /etc/pawl/admin.token }
           - { name: PAWL_CA_FILE, value: /var/lib/pawl/tls/ca.pem }
+          # `pawl recover` and `pawl restore` run here, and record this address for the other members to dial.
+          - name: NAMESPACE
+            valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+          - name: PAWL_CLUSTER_MEMBERS
+            value: $(PAWL_NODE_ID)=$(PAWL_NODE_ID).pawl.$(NAMESPACE).svc:7600/$(PAWL_NODE_ID).pawl.$(NAMESPACE).svc:7500
           volumeMounts:
           - { name: data, mountPath: /var/lib/pawl }
           - { name: tmp, mountPath: /tmp }

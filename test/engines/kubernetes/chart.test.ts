@@ -122,6 +122,8 @@ async function moveAndRecover(t: TestContext): Promise<void> {
   for (const pod of ["pawl-0", "pawl-1"]) await reader.expect(`kubectl -n pawl logs ${pod} -c prepare`, /has no usable data/);
   await reader.follow("Recover the cluster");
   await reader.voters(3);
+  // If the recovery recorded a wrong address, a new member could get stuck on it before it's corrected.
+  assert.doesNotMatch(await reader.sh("kubectl -n pawl logs pawl-2"), /member addresses changed/);
   await reader.sh("kubectl -n pawl scale statefulset pawl --replicas 1");
   await reader.voters(1);
   assert.match(await reader.pawl("job ls"), /order/);

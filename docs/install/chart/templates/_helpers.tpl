@@ -74,6 +74,9 @@ env:
 {{- if hasKey $.Values.env $name }}{{ fail (printf "env: remove %s, because the chart manages the members" $name) }}{{ end }}
 {{- end }}
 {{- include "pawl.env" .Values.env }}
+{{- end }}
+
+{{- define "pawl.memberMounts" -}}
 volumeMounts:
 {{- range .Values.volumeMounts }}
 - {{ toJson . }}

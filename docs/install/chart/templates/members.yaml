@@ -72,11 +72,19 @@ spec:
         - name: prepare
           args: {{ concat (list "kubernetes" "prepare" $name "/tmp/members.toml" .Values.clusterDomain) .Values.hosts | toJson }}
           {{- include "pawl.memberContainer" . | nindent 10 }}
+          # `pawl recover` and `pawl restore` run here, and record this address for the other members to dial.
+          - name: NAMESPACE
+            valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+          {{- $host := printf "$(PAWL_NODE_ID).%s.$(NAMESPACE).svc" $name }}
+          - name: PAWL_CLUSTER_MEMBERS
+            value: $(PAWL_NODE_ID)={{ $host }}:7600/{{ $host }}:7500
+          {{- include "pawl.memberMounts" . | nindent 10 }}
           - { name: secret, mountPath: /etc/pawl, readOnly: true }
       containers:
         - name: pawl
           args: [start, --config, /tmp/members.toml]
           {{- include "pawl.memberContainer" . | nindent 10 }}
+          {{- include "pawl.memberMounts" . | nindent 10 }}
           - { name: token, mountPath: /etc/pawl, readOnly: true }
           ports:
             - { name: api, containerPort: 7500 }
