@@ -20,6 +20,6 @@ export const serviceLimits = {
   workerHealthMs: 5_000,
   /** How long the chart's containers wait before they exit and are restarted. It leaves time to restore a backup in one. */
   podWaitMs: 86_400_000,
-  /** How long a pod that is scaled away retries its drain, and then its removal. Both must fit into the chart's grace period. */
-  podLeaveMs: 30_000,
+  /** How long a pod that is scaled away tries to leave the cluster. This and the node's stop must fit into the chart's grace period. */
+  podLeaveMs: 80_000,
 } as const;

@@ -47,7 +47,8 @@ class World {
 
   private respond({ method, path, body = "{}" }: TransportRequest): unknown {
     const members = [...this.roles].map(([id, role]) => ({ id, role, peer: `${id}:7600`, api: `${id}:7500` }));
-    if (method === "GET") return path.includes("/nodes") ? [this.node] : { term: 7, members };
+    const nodes = this.node.state === "down" && !this.roles.has(this.node.node_id) ? [] : [this.node];
+    if (method === "GET") return path.includes("/nodes") ? nodes : { term: 7, members };
     const sent = JSON.parse(String(body)) as { id: string; reason: string };
     const [, id = sent.id, action = method === "DELETE" ? "remove" : "add"] = /(pawl-\d)(?:\/(\w+))?/.exec(path) ?? [];
     this.calls.push(action);
@@ -124,7 +125,7 @@ test("a pod leaves only if it's scaled away, and doesn't return on its old data"
   await assert.rejects(world.prepare(pod), /previous session/);
   world.node.state = "down";
   await world.prepare(pod);
-  assert.deepEqual([world.calls, hasJoined(pod.dataDir)], [["drain", "remove", "resume", "add"], true]);
+  assert.deepEqual([world.calls, hasJoined(pod.dataDir)], [["drain", "remove", "add", "demote", "resume"], true]);
 });
 
 test("a certificate has the names of the pod and both Services, unless the Secret was created by hand", async (t) => {

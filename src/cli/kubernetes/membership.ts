@@ -58,8 +58,7 @@ export async function prepareVolume(member: MemberPod, config: Config, parts: Po
     throw new PawlError("no_quorum", `${id} has no usable data, and can't copy it from the other members (${why}). ${next}`);
   }
   const client = parts.connect(others);
-  await undoDrain(client, id);
-  if (isUsable && isListed(cluster, id)) return;
+  if (isUsable && isListed(cluster, id)) return undoDrain(client, id);
   await rejoin(member, config, isListed(cluster, id), client, parts);
 }
 
@@ -94,6 +93,8 @@ async function rejoin(member: MemberPod, config: Config, isMember: boolean, clie
   if (hasData && readStandstill(dataDir) === undefined) markLeft(member, parts);
   // Demote even a learner, because an earlier demotion may be visible without being committed.
   await (isMember ? client.cluster.demote(id, { force: true }) : client.cluster.add({ id, peer, api: `https://${api}`, role: "voter" }));
+  // The list of nodes hides a removed member, so this must come after adding it.
+  await undoDrain(client, id);
   const { resync } = await import("../../offline.ts");
   const aside = await resync(config, hasData, parts.io.system, () => demoted(client, id, parts));
   parts.out.line(`${id} joins as a learner, and votes once it has caught up${aside === undefined ? "" : `; its old data is in ${aside}`}`);
@@ -122,7 +123,11 @@ async function undoDrain(client: Client, id: string): Promise<void> {
 /** Runs before the node is stopped, because its vote may be needed to remove it. Scaling to zero only stops the cluster. */
 export async function leaveIfScaledDown(member: MemberPod, parts: PodContext): Promise<void> {
   const { release, id } = member;
-  const set = await release.get("StatefulSet", release.name).catch(ignoreErrors("not_found"));
+  const { system } = parts.io;
+  const untilMs = system.monotonicMs() + serviceLimits.podLeaveMs;
+  const inTime = <T>(step: () => Promise<T>): Promise<T> => persist(parts, step, untilMs - system.monotonicMs());
+  // After an uninstall, the StatefulSet or the right to read it is gone.
+  const set = await inTime(() => release.get("StatefulSet", release.name).catch(ignoreErrors("not_found", "forbidden")));
   const staying = memberIds(release.name, set?.spec?.replicas ?? 0);
   if (staying.length === 0 || staying.includes(id)) return;
   const client = parts.connect(staying);
@@ -135,6 +140,6 @@ export async function leaveIfScaledDown(member: MemberPod, parts: PodContext): P
     if (isListed(await client.cluster.status(), id)) throw new PawlError("change_pending", `${id} is still a member`);
   };
   // A removed member can't report results, so its runs must finish first.
-  for (const step of [drain, remove]) await persist(parts, step, serviceLimits.podLeaveMs);
+  for (const step of [drain, remove]) await inTime(step);
   markLeft(member, parts);
 }

@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { formatAddress } from "../../base/address.ts";
-import { PawlError, messageOf } from "../../base/errors.ts";
+import { PawlError, messageOf, type ErrorCode } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import { serviceLimits } from "../../limits/services.ts";
 import { pause } from "../bench/crew.ts";
@@ -14,6 +14,7 @@ export const PEER_PORT = 7600;
 const ACCOUNT_FOLDER = "/var/run/secrets/kubernetes.io/serviceaccount";
 /** Reasons alternate, because each attempt may end at another member. */
 const REASONS_KEPT = 8;
+const ERROR_CODES: Readonly<Partial<Record<number, ErrorCode>>> = { 401: "forbidden", 403: "forbidden", 404: "not_found" };
 
 type Kind = "Secret" | "ConfigMap" | "StatefulSet";
 type Data = Readonly<Record<string, string>>;
@@ -75,7 +76,7 @@ async function call(method: "GET" | "PATCH", url: string, body: string | null): 
     const response = await request(url, { dispatcher, method, headers, body, signal: AbortSignal.timeout(limits.clientConnectMs) });
     const object = (await response.body.json()) as KubernetesObject & { readonly message?: string };
     if (response.statusCode < 300) return object;
-    throw new PawlError(response.statusCode === 404 ? "not_found" : "conflict", `Kubernetes refused a request: ${object.message}`);
+    throw new PawlError(ERROR_CODES[response.statusCode] ?? "unavailable", `Kubernetes refused a request: ${object.message}`);
   } catch (error) {
     if (error instanceof PawlError) throw error;
     throw new PawlError("unavailable", `can't reach the Kubernetes API server: ${messageOf(error)}`, { cause: error });

@@ -126,6 +126,9 @@ async function moveAndRecover(t: TestContext): Promise<void> {
   assert.doesNotMatch(await reader.sh("kubectl -n pawl logs pawl-2"), /member addresses changed/);
   await reader.sh("kubectl -n pawl scale statefulset pawl --replicas 1");
   await reader.voters(1);
+  await reader.sh("kubectl -n pawl scale statefulset pawl --replicas 2");
+  await reader.voters(2);
+  await reader.expect("kubectl -n pawl exec pawl-0 -- pawl node ls", /^pawl-1 +up/m);
   assert.match(await reader.pawl("job ls"), /order/);
 }
 
