@@ -163,7 +163,7 @@ export async function startWorker(
   for (const [type, executor] of executors) {
     if (type === "http" || (type === "container" && container !== undefined)) executors.set(type, handingBack(executor, name, realSystem));
   }
-  if (options.containerExecutor !== undefined) executors.set("container", options.containerExecutor);
+  if (options.containerExecutor !== undefined) executors.set("container", handingBack(options.containerExecutor, name, realSystem));
   return new RemoteWorker(name, options, executors, logger);
 }
 
@@ -196,11 +196,14 @@ function defaultName(): string {
   }-${digits}`;
 }
 
-function checkOptions(options: WorkerOptions, name: string): void {
+function checkOptions(options: Parameters<typeof startWorker>[0], name: string): void {
   const { servers, namespaces = [], tags = [], slots = 1, lostAfterMs = limits.workerLostMinMs, graceMs = 0 } = options;
   const refuse = (field: string, expected: string): never => {
     throw new PawlError("config", `${field}: expected ${expected}`, { field });
   };
+  if (options.containerExecutor?.pool !== undefined && lostAfterMs !== limits.workerLostMinMs) {
+    refuse("lost-after", "15s for a Kubernetes worker, so that another takes over its pods before they time out");
+  }
   if (servers.length === 0) refuse("servers", "the URL of a member, like https://10.0.0.1:7500");
   for (const server of servers) {
     const url = URL.parse(server);

@@ -5,6 +5,19 @@ import type { Adoption } from "../jobs/pods.ts";
 import type { State } from "../jobs/state.ts";
 import { limits } from "../limits.ts";
 
+/** The slots of the attempts whose worker can't reach Kubernetes, while another can. In a general outage, every pod stays where it is. */
+export function strandedPods(state: State, isUsable: (session: number) => boolean): number[] {
+  const { live, pods, nodes } = state;
+  const workers = nodes.rows.filter(({ worker, session }) => worker?.offer.pool !== undefined && session !== 0);
+  const cutOff = new Set(workers.filter(({ offer }) => offer?.withdrawn?.includes("container")).map(({ session }) => session));
+  const others = workers.filter(({ session }) => !cutOff.has(session) && isUsable(session));
+  if (cutOff.size === 0 || others.length === 0) return [];
+  return [...pods.rows.keys()]
+    .map((sequence) => live.find(sequence))
+    .filter((slot) => cutOff.has(live.session[slot] as number) && others.some((node) => mayAdopt(state, slot, node)))
+    .slice(0, limits.adoptionsAtOnceMax);
+}
+
 /** The least busy worker goes first. A drained one is the last resort, because the pod's outcome would otherwise be lost. */
 export function planAdoptions(state: State, orphans: readonly number[], isUsable: (session: number) => boolean): Adoption[] {
   const { live, pods, nodes } = state;

@@ -22,7 +22,7 @@ import { rowsBySession } from "../jobs/tables/sessionrows.ts";
 import { orphansOf } from "../jobs/views/pods.ts";
 import { splitWarned } from "../jobs/warnings.ts";
 import { limits } from "../limits.ts";
-import { planAdoptions } from "./adoptions.ts";
+import { planAdoptions, strandedPods } from "./adoptions.ts";
 import { attachRefusal } from "./attaching.ts";
 import type { AttachMessage } from "./attaching.ts";
 import type { LeaderMessage, Refused, WorkerMessage } from "./messages.ts";
@@ -152,6 +152,7 @@ export class LeaderDesk {
   private adopt(nowMs: number): void {
     if (this.isAdopting || nowMs - this.adoptedAtMs < limits.adoptionLookMs) return;
     this.adoptedAtMs = nowMs;
+    for (const slot of strandedPods(this.state, (session) => this.usable(session, nowMs))) this.takeBack(slot);
     const orphans = orphansOf(this.state).filter((slot) => this.taken[slot] !== this.state.live.token[slot]);
     const adoptions = planAdoptions(this.state, orphans, (session) => this.usable(session, nowMs));
     this.isAdopting = adoptions.length > 0;
@@ -177,7 +178,7 @@ export class LeaderDesk {
     if (newest.size > 0) for (const slot of unconfirmedStarts(this.state, newest)) this.takeBack(slot);
   }
 
-  /** Others are to start it: nobody there has, as far as is known. */
+  /** Others are to start it: nobody there has, as far as is known. An attempt with a pod only loses its worker. */
   private takeBack(slot: number): void {
     const { live } = this.state;
     const token = live.token[slot] as number;

@@ -5,7 +5,7 @@ import { copyId, copySpec } from "../definition/copies.ts";
 import type { ClassSpec } from "../definition/spec.ts";
 import { classText, scheduleText, specBytes, splitText } from "../definition/stored.ts";
 import { limits } from "../limits.ts";
-import { matchesTags, acceptsJob } from "./apply/admission.ts";
+import { acceptsJob, hasWithdrawn, matchesTags } from "./apply/admission.ts";
 import { calendarProblem } from "./apply/applycalendars.ts";
 import { quotaProblem, roomFor, tableIsFull } from "./apply/newjob.ts";
 import type { DefinitionFields, JobRef } from "./command.ts";
@@ -118,10 +118,12 @@ export function firstCopyProblem(state: State, text: string, count: number): Rep
   return state.jobs.pool.count + count > state.jobsMax ? refused("capacity", `${why}: the cluster may have ${state.jobsMax}`) : undefined;
 }
 
-/** Returns a copy's node, provided that the node has a session and isn't draining. */
-export function readyNodeOf({ everyNode, nodes }: State, copy: number): NodeRow | undefined {
+/** Returns a copy's node, provided that the node has a session, isn't draining, and can reach the job's engine. */
+export function readyNodeOf(state: State, copy: number): NodeRow | undefined {
+  const { everyNode, nodes } = state;
   const node = nodes.find(everyNode.copies.get(copy)?.node ?? "");
-  return node !== undefined && node.session !== 0 && node.halt === undefined ? node : undefined;
+  if (node === undefined || hasWithdrawn(node, state.classOf(copy).spec)) return undefined;
+  return node.session !== 0 && node.halt === undefined ? node : undefined;
 }
 
 /** Returns when the job last became able to start (H9). Returns Infinity for a per-node copy whose node is away. */

@@ -6,6 +6,7 @@ import { tokenText } from "../base/token.ts";
 import { RESTORED_PREFIX } from "./loginstate.ts";
 import type { Receipt } from "./results.ts";
 import type { State } from "./state.ts";
+import type { StoredHalt } from "./tables/groups.ts";
 import { settingNames } from "./tables/settings.ts";
 
 /** Identifies this cluster among those that descend from the same original, which is 0. */
@@ -32,6 +33,21 @@ export function lastInheritedToken(state: State): string | undefined {
 /** Whether the request with this receipt is missing from the cluster's state. */
 export function wasLost(state: State, { branch = 0, index }: Receipt): boolean {
   return branch !== branchOf(state) && index >= (branchEnds(state)[branch] ?? 0);
+}
+
+/** Who a restore's own pause is attributed to. */
+export const PAUSED_BY_RESTORE = "restore";
+
+/** Whether this is a restored cluster that has never run. It may be only a copy, beside an original that still does. */
+export function isPausedSinceRestore(state: State): boolean {
+  const branch = branchOf(state);
+  return state.settings.halt !== undefined && branch !== 0 && state.settings.get(settingNames.activeBranch) !== String(branch);
+}
+
+/** Call this before the cluster is paused. */
+export function notePause(state: State, { by }: StoredHalt): void {
+  const hasRun = state.settings.halt === undefined && by !== PAUSED_BY_RESTORE;
+  if (hasRun && state.version > 3 && branchOf(state) !== 0) state.settings.put(settingNames.activeBranch, String(branchOf(state)));
 }
 
 function branchEnds({ settings }: State): Record<number, number> {

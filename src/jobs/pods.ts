@@ -30,9 +30,18 @@ export type PodTakeover = {
   readonly secrets: number;
 };
 
+/** Whether a node outside the pool would take a run that a template refuses. Docker and Podman need none, so they are "certain". */
+export type Alternative = "certain" | "possible";
+
 export type PodView = PodRef & { readonly pool: string; readonly adoptions: number };
 
 /** `idSpace` names the cluster, and survives a restore. After one, the original may still run tokens up to `inheritedUpTo`. */
-export type EndedTokens = { readonly idSpace: string; readonly ended: readonly string[]; readonly inheritedUpTo?: string | undefined };
+export type EndedTokens = {
+  readonly idSpace: string;
+  readonly ended: readonly string[];
+  readonly inheritedUpTo?: string | undefined;
+  /** A restored cluster doesn't say which tokens have ended until it is resumed. */
+  readonly isOnHold?: true;
+};
 export type EndedQuestion = { readonly kind: "ended_tokens"; readonly tokens: readonly string[] };
 export type EndedAnswer = { readonly kind: "ended_tokens" } & EndedTokens;

@@ -1,5 +1,6 @@
 // Proposes a timeout when an attempt is past its deadline and grace period, and its node still hasn't ended it (H7).
 
+import type { ClassSpec } from "../definition/spec.ts";
 import { ResultWriter, resultOutcome } from "../jobs/items.ts";
 import { lane, type State } from "../jobs/state.ts";
 import { countedAttempts } from "../jobs/steps.ts";
@@ -50,24 +51,29 @@ export class Deadlines {
       const slot = this.state.liveOfItem(item);
       if (this.items.isProposed(item) || (live.timerAtMs[slot] as number) > nowMs || !this.state.occupies(slot)) continue;
       const spec = this.state.classOfLive(slot);
-      if (monotonicMs - this.electedAtMs < spec.timeoutMs + limits.timeoutGraceMs) {
+      const stopMs = this.state.pods.isBound(live.sequence[slot] as number) ? limits.podStopMs : 0;
+      if (monotonicMs - this.electedAtMs < spec.timeoutMs + limits.timeoutGraceMs + stopMs) {
         this.werePassed = true;
         continue;
       }
-      const attempt = countedAttempts(this.state, slot);
-      const outcome = live.state[slot] === liveState.cancelling ? resultOutcome.cancelled : resultOutcome.timeout;
-      this.timeouts.add(
-        live.sequence[slot] as number,
-        live.token[slot] as number,
-        outcome,
-        live.startedAtMs[slot] as number,
-        nowMs,
-        retryAt(spec.retry, attempt, nowMs, this.random()),
-        "timeout: no result was reported by the deadline",
-      );
+      this.expire(slot, spec, nowMs);
       this.items.note(item, live.timerAtMs[slot] as number);
       left--;
     }
     return left;
+  }
+
+  private expire(slot: number, { retry }: ClassSpec, nowMs: number): void {
+    const { live, pods } = this.state;
+    const [sequence, token] = [live.sequence[slot] as number, live.token[slot] as number];
+    // An attempt that still lacks its pod never ran. If a bind overtakes this result, the attempt only loses its worker (H31).
+    if (pods.of(sequence) !== undefined && !pods.isBound(sequence)) {
+      this.timeouts.add(sequence, token, resultOutcome.notStarted, 0, 0, 0, "");
+      return;
+    }
+    const outcome = live.state[slot] === liveState.cancelling ? resultOutcome.cancelled : resultOutcome.timeout;
+    const retryAtMs = retryAt(retry, countedAttempts(this.state, slot), nowMs, this.random());
+    const error = "timeout: no result was reported by the deadline";
+    this.timeouts.add(sequence, token, outcome, live.startedAtMs[slot] as number, nowMs, retryAtMs, error);
   }
 }

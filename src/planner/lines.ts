@@ -5,10 +5,11 @@
 // (L3) A line is set aside ("parked") while its concurrency key is full. A single run is parked while its job is at its concurrency limit.
 //      Both are rechecked when an execution of that key or job ends. The first few parked entries are also polled, in case a wakeup is
 //      missed or a limit changes.
-// (L4) An execution needs the type and resources in its pinned definition (H12). If the job's needs have since changed, it joins a
+// (L4) An execution needs the type, resources and template in its pinned definition (H12). If the job's needs have changed, it joins a
 //      separate line. Otherwise it would be proposed for nodes where it doesn't fit, or be stuck behind larger runs.
 //      Runs with steps have their own lines too, because only some workers take them.
 
+import { needsOf } from "../jobs/apply/admission.ts";
 import { stepsObstacle } from "../jobs/steps.ts";
 import type { ShardClass } from "../jobs/tables/classes.ts";
 import type { ConcurrencyKey } from "../jobs/tables/groups.ts";
@@ -102,7 +103,7 @@ export class Lines {
     const job = slot === 0 ? item : (state.live.job[slot] as number);
     const shared = state.classOf(job);
     const isPinned = slot !== 0 && state.live.version[slot] !== state.jobs.revision[job];
-    const own = isPinned ? state.classOfLive(slot) : shared.spec;
+    const own = isPinned ? needsOf(state, slot) : shared.spec;
     if (!isPinned && state.live.kindOf(slot) === runKind.durable) return this.durableLine(slot, shared);
     if (state.live.needsSteps(slot) || (isPinned && !sameNeeds(own, shared.spec))) return this.pinnedLine(slot, shared, own);
     const place = 2 * (state.jobs.class[job] as number) + (slot === 0 ? 0 : 1);
@@ -128,14 +129,15 @@ export class Lines {
   }
 
   /** Finds or creates a line for executions with steps or pinned needs (L4). Each is freed once empty. */
-  private pinnedLine(slot: number, shared: ShardClass, { jobType, namespace, resources }: ClassSpec): Line {
+  private pinnedLine(slot: number, shared: ShardClass, { jobType, namespace, resources, placement }: ClassSpec): Line {
     const { live, jobs } = this.state;
     const [needsSteps, needsRoom] = [live.needsSteps(slot), live.kindOf(slot) === runKind.waiting];
     const size = `${resources?.cpuMilli} ${resources?.memoryMib}`;
-    const name = `${jobs.class[live.job[slot] as number]} ${jobType} ${namespace} ${needsSteps} ${needsRoom} ${size}`;
+    const where = placement === shared.spec.placement ? "" : JSON.stringify(placement);
+    const name = `${jobs.class[live.job[slot] as number]} ${jobType} ${namespace} ${needsSteps} ${needsRoom} ${size} ${where}`;
     const known = this.pinned.get(name);
     if (known !== undefined && known.shared === shared) return known;
-    const created = this.make(shared, { ...shared.spec, jobType, namespace, resources, needsSteps, needsRoom }, true);
+    const created = this.make(shared, { ...shared.spec, jobType, namespace, resources, placement, needsSteps, needsRoom }, true);
     created.isOver = true;
     created.pinnedAs = name;
     this.pinned.set(name, created);
@@ -260,7 +262,7 @@ export class Lines {
   }
 }
 
-function sameNeeds({ jobType, resources }: ClassSpec, other: ClassSpec): boolean {
+function sameNeeds({ jobType, resources, placement }: ClassSpec, other: ClassSpec): boolean {
   const isSameSize = resources?.cpuMilli === other.resources?.cpuMilli && resources?.memoryMib === other.resources?.memoryMib;
-  return jobType === other.jobType && isSameSize;
+  return jobType === other.jobType && isSameSize && placement === other.placement;
 }

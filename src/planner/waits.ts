@@ -32,7 +32,7 @@ export function waitsIn(state: State, lines: Lines, nowMs: number): Waits {
     const usual = obstacle === undefined ? (hasNode.get(flow) === true ? "slot" : "placement") : obstacleReason[obstacle];
     const reason = lines.lacksRoom(line) ? "steps" : usual;
     reasons[reason] += line.count;
-    if (reason === "slot" || reason === "placement") addNeed(needs, shared.spec, line.count);
+    if (reason === "slot" || reason === "placement") addNeed(needs, line.needs, line.count);
     const waiting = { count: line.count, reason, dueAtMs: line.headDueAtMs };
     count(sums.queues, shared.queue, waiting);
     if (state.tellsSpace(shared)) count(queuesOf(sums, shared.space), shared.queue, waiting);

@@ -5,7 +5,7 @@
 
 import type { FinishedStep, Snooze, StepsAtStart } from "../definition/steps.ts";
 import type { UpstreamRun } from "../jobs/about.ts";
-import type { EndedTokens, PodRef } from "../jobs/pods.ts";
+import type { Alternative, EndedTokens, PodRef } from "../jobs/pods.ts";
 import type { Usage } from "../jobs/views.ts";
 import type { System } from "../system.ts";
 import type { Briefing } from "./alerts/context.ts";
@@ -41,6 +41,9 @@ export type StepHost = {
 export type PodHost = {
   /** The pod that an earlier worker bound to this attempt. Follow it, and never create another. */
   readonly adopted: PodRef | undefined;
+  /** When the attempt timed out, if that was before the adoption. */
+  readonly overdueSinceMs?: number | undefined;
+  readonly alternative?: Alternative | undefined;
   /** Commits the pod to the attempt. The pod may start only after true. With false, the attempt's signal has aborted. */
   bind(pod: PodRef): Promise<boolean>;
   /** Reports why the attempt waits, or "" once it no longer does. Each change is a replicated write. */
@@ -53,7 +56,7 @@ export type { EndedTokens };
 
 /** What an executor can ask of its node, apart from any attempt. */
 export type ExecutorHost = {
-  /** Withdraws the executor's job type, or offers it again. Running attempts go on. */
+  /** Withdraws the executor's job type, or offers it again. Running attempts go on, but pods move to a worker that offers it. */
   setOffered(isOffered: boolean): void;
   /** Finds out, by a linearizable read, which of these fencing tokens can never run again. Undefined if the cluster doesn't answer. */
   endedTokens(tokens: readonly string[]): Promise<EndedTokens | undefined>;

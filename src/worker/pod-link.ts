@@ -1,6 +1,6 @@
 // A worker's side of one attempt that runs as a pod (H31). Its writes are repeated until they are decided, or the attempt ends.
 
-import type { PodAttempt, PodRef, PodWrite, PodTakeover } from "../jobs/pods.ts";
+import type { Alternative, PodAttempt, PodRef, PodTakeover, PodWrite } from "../jobs/pods.ts";
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
 import type { PodHost } from "./executor.ts";
@@ -14,6 +14,12 @@ export function isWritten(error: { readonly code: string } | undefined): boolean
   return error.code === "stale_token" ? false : undefined;
 }
 
+type PodStart = Omit<PodAttempt, "adoptions"> & {
+  readonly timeoutMs: number;
+  readonly takeover: PodTakeover | undefined;
+  readonly alternative: Alternative | undefined;
+};
+
 type PodIo = {
   readonly system: Pick<System, "after">;
   readonly write: WritePod;
@@ -25,7 +31,6 @@ type PodIo = {
 
 export class PodLink {
   readonly host: PodHost;
-  readonly wasOverdue: boolean;
   /** Whether the cluster may know of a pod. */
   mayBeBound: boolean;
   private readonly attempt: PodAttempt;
@@ -36,13 +41,14 @@ export class PodLink {
   private isReporting = false;
   private hasEnded = false;
 
-  constructor(sequence: number, token: number, takeover: PodTakeover | undefined, io: PodIo) {
+  constructor({ sequence, token, timeoutMs, takeover, alternative }: PodStart, io: PodIo) {
     this.attempt = { sequence, token, adoptions: takeover?.adoptions ?? 0 };
     this.io = io;
     this.mayBeBound = takeover !== undefined;
-    this.wasOverdue = takeover !== undefined && takeover.leftMs <= 0;
     this.host = {
       adopted: takeover?.pod,
+      overdueSinceMs: takeover !== undefined && takeover.leftMs <= 0 ? takeover.startAtMs + timeoutMs : undefined,
+      alternative,
       released: this.released.signal,
       bind: (pod) => this.bind(pod),
       waiting: (reason) => void this.report(cut(reason).toWellFormed()),

@@ -312,12 +312,13 @@ export class Runner {
   private run(batch: StartBatch, i: number, executor: Executor, details: StartDetails, startAtMs: number): void {
     const { system, writePod: write } = this.options;
     const [sequence, token, timeoutMs] = [batch.sequences[i] as number, batch.tokens[i] as number, batch.timeoutsMs[i] as number];
-    const { takeover, isPod } = details;
+    const { takeover, isPod, alternative } = details;
     const leftMs = takeover === undefined ? timeoutMs : Math.max(Math.min(takeover.leftMs, timeoutMs), limits.adoptionGraceMs);
     const deadlineMs = system.monotonicMs() + leftMs;
     const controller = new AbortController();
     const { signal } = controller;
-    const pod = isPod && write && new PodLink(sequence, token, takeover, { system, write, signal, refused: () => this.release(attempt) });
+    const start = { sequence, token, timeoutMs, takeover, alternative };
+    const pod = isPod && write && new PodLink(start, { system, write, signal, refused: () => this.release(attempt) });
     const context = this.contextOf(batch, i, details, signal);
     const checkpoints = this.checkpointsOf(context);
     const { heartbeatMs } = details;
@@ -520,8 +521,8 @@ export class Runner {
 function verdictOn({ verdict, pod }: Attempt, outcome: RunOutcome): Attempt["verdict"] {
   if (verdict === "cancelled" || verdict === "given_back") return verdict;
   if (outcome.deadline !== undefined) return outcome.deadline === "met" ? undefined : "timeout";
-  // The pod of an overdue attempt is probably gone because its last worker stopped it.
-  return pod?.wasOverdue === true && !outcome.ok && outcome.isLost === true ? "timeout" : verdict;
+  // The pod of an overdue attempt that is gone, or didn't exit by itself, was probably stopped by its last worker.
+  return pod?.host.overdueSinceMs !== undefined && (outcome.ok || outcome.isLost === true) ? "timeout" : verdict;
 }
 
 function silenceOf({ pulse }: Attempt): string {

@@ -7,7 +7,7 @@ import type { StepsAtStart } from "../definition/steps.ts";
 import type { News, UpstreamRun } from "../jobs/about.ts";
 import type { Definition } from "../jobs/definition.ts";
 import { specFrom } from "../definition/stored.ts";
-import type { PodTakeover } from "../jobs/pods.ts";
+import type { Alternative, PodTakeover } from "../jobs/pods.ts";
 import type { RunLogFields } from "./executor.ts";
 import { inputsOfRun } from "../definition/inputs.ts";
 import type { InputValues } from "../definition/inputs.ts";
@@ -46,6 +46,7 @@ export type StartDetails = {
   /** The cluster expects it to bind a pod before it runs, or has one for it to take over (H31). */
   readonly isPod?: true;
   readonly takeover?: PodTakeover;
+  readonly alternative?: Alternative;
   /** What its payload refers to by name, sealed. */
   readonly secrets?: Readonly<Record<string, string>>;
   readonly namespace?: string;
@@ -115,7 +116,8 @@ export function withOpenSecrets(
   return { idSpace: columns.idSpace, ends, bytes: out.take() };
 }
 
-type Besides = Pick<StartDetails, "upstream" | "news" | "secrets" | "checkpoint" | "inputs" | "steps" | "isPod" | "takeover">;
+type PodFields = "isPod" | "takeover" | "alternative";
+type Besides = Pick<StartDetails, "upstream" | "news" | "secrets" | "checkpoint" | "inputs" | "steps" | PodFields>;
 
 /** Undefined where there are none. */
 export function detailsOf(columns: DetailColumns, i: number, sequence: number): StartDetails | undefined {

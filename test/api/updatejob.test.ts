@@ -256,8 +256,17 @@ test("a job requires the tag of its pod template, through every kind of update",
     [{ job_type: "container", payload: { image: "i" } }, ["eu"]],
     [{ job_type: "noop", payload: null }, ["eu"]],
     [{ placement: null }, ["template:a"]],
+    [{ job_type: "noop", payload: null, placement: { tags: ["eu", "template:a"], mode: "all" } }, ["eu"]],
+    [{ job_type: "container", payload: { image: "i", template: "b" }, placement: null }, ["template:b"]],
     [{ placement: { tags: ["us", "template:b"], mode: "any" } }, ["template:a", "us"]],
   ];
   for (const [body, tags] of cases) assert.deepEqual((await (await setUp(pod, own)).change(body))["placement"], { tags, mode: "all" });
   assert.equal((await (await setUp(pod, own)).change({ placement }))["status"], 422);
+});
+
+test("an update that gives the type, payload and placement doesn't read the job first", async () => {
+  const { api, backend } = await setUp();
+  backend.queries.length = 0;
+  assert.equal((await ask(api, "PUT", URL, { job_type: "noop", payload: null, placement })).statusCode, 200);
+  assert.deepEqual(backend.queries, []);
 });

@@ -100,6 +100,20 @@ test("H26c: a node that is down or draining holds up no other, and its misfire p
   for (const copy of ["j@b", "j@c"]) assert.deepEqual(play.records(copy), ["13 missed 2", "15 completed"]);
 });
 
+test("H26c: a node whose engine is down counts as away for jobs of that type only", () => {
+  const play = new Play(["a"]);
+  const offer = { ...amounts, types: ["noop", "container"] };
+  play.set(settingNames.offer("a"), { ...offer, withdrawn: ["container"] });
+  play.add("j", everywhere(hourly, { jobType: "container" }));
+  play.add("other", everywhere(hourly));
+  for (let hours = 0; hours < 3; hours++) play.pass(HOUR);
+  const during = play.sum("j");
+  play.set(settingNames.offer("a"), offer);
+  play.pass(SECOND);
+  assert.deepEqual(play.records("j@a"), ["13 missed 2", "15 completed"]);
+  assert.deepEqual([during, play.records("other@a").length], ["0 of 1, a is down", 3]);
+});
+
 test("H26d: a copy is removed with its node and its missed runs are recorded, unless the node returns first", () => {
   const play = new Play([]);
   play.attach("w", ["web"]);

@@ -13,6 +13,7 @@ import { limits } from "../../src/limits.ts";
 import { Deadlines } from "../../src/planner/deadlines.ts";
 import { pinned, WorkerSession } from "../../src/worker/session.ts";
 import type { StartDetails } from "../../src/worker/startdetails.ts";
+import { Play } from "./copyplay.ts";
 import { fieldsOf, HOUR, hourly, Machine, NOON, plainClass, spec } from "./machine.ts";
 import { pod, Pool, poolOffer, poolWorker } from "./pool.ts";
 
@@ -20,6 +21,15 @@ const halt = JSON.stringify({ by: "admin", reason: "", atMs: NOON });
 
 function toldOf(pool: Pool): Partial<StartDetails> {
   return JSON.parse(startAbout(pool.state, pool.only("job"), pinned(pool.state, pool.only("job")), () => undefined)) as StartDetails;
+}
+
+function passDeadlines(pool: Pool, sinceElectionMs: number): void {
+  const { state } = pool;
+  const due = [...state.pods.rows.keys()].map((sequence) => state.itemOfLive(state.live.find(sequence)));
+  const items = { due: { readDue: () => due.shift() ?? 0, rewind: () => undefined }, isProposed: () => false, note: () => undefined };
+  const deadlines = new Deadlines(state, items, 0, () => 0);
+  deadlines.plan((pool.clockMs += HOUR), sinceElectionMs, due.length);
+  pool.entry([{ kind: "results", items: deadlines.timeouts.take() }]);
 }
 
 test("an attempt without a pod moves elsewhere, even at most once, and its old token binds nothing", () => {
@@ -100,16 +110,22 @@ test("a cancellation waits for the next worker, or for the deadline", () => {
 test("a pod without a worker stays open when its job is deleted or replaced, until its deadline", () => {
   const pool = new Pool();
   const { state } = pool;
-  const due = ["deleted", "replaced"].map((jobId) => state.itemOfLive(state.live.find(pool.bound(jobId).sequence)));
+  for (const jobId of ["deleted", "replaced"]) pool.bound(jobId);
   pool.lose("a");
   pool.one({ kind: "cancel", key: undefined, ref: pool.ref("deleted"), jobId: "deleted", cancelRunning: true });
   pool.one({ kind: "replace", key: undefined, ref: pool.ref("replaced"), jobId: "replaced", nextDueMs: NOON, ...fieldsOf(spec(hourly)) });
   assert.equal(orphansOf(state).length, 2);
-  const items = { due: { readDue: () => due.shift() ?? 0, rewind: () => undefined }, isProposed: () => false, note: () => undefined };
-  const deadlines = new Deadlines(state, items, 0, () => 0);
-  deadlines.plan((pool.clockMs += HOUR), HOUR, 2);
-  pool.entry([{ kind: "results", items: deadlines.timeouts.take() }]);
+  passDeadlines(pool, HOUR);
   assert.deepEqual([pool.history.map(({ how }) => how), pool.cold.under("pod")], [["cancelled", "unknown"], []]);
+});
+
+test("the deadline requeues an attempt without a pod, and a new leader gives a pod time to stop", () => {
+  const pool = new Pool();
+  pool.run("unbound");
+  pool.bound("job");
+  passDeadlines(pool, plainClass.timeoutMs + limits.timeoutGraceMs);
+  assert.deepEqual(pool.history, []);
+  assert.deepEqual([pool.view("unbound").status, pool.view("job").status], ["queued", "running"]);
 });
 
 test("a lost pod is unknown at most once, and otherwise uses no retry", () => {
@@ -139,7 +155,7 @@ test("the next worker masks the secrets that the pod started with", () => {
   assert.deepEqual(pool.cold.under("pod"), []);
 });
 
-test("a token has ended once its attempt has, but not while a restored cluster is paused", () => {
+test("a token has ended once its attempt has, but not before a restored cluster is resumed", () => {
   const pool = new Pool();
   const [open, requeued] = [pool.bound("job"), pool.run("other")].map(({ token }) => tokenText(token, 0)) as [string, string];
   const ended = (): readonly string[] => endedTokens(pool.state, [open, requeued, tokenText(3, 0), tokenText(2, 1), "0", "x"]).ended;
@@ -147,7 +163,13 @@ test("a token has ended once its attempt has, but not while a restored cluster i
   assert.deepEqual(ended(), [requeued]);
   pool.entry([{ kind: "restored", reason: "restore", clusterId: "r-1", atMs: NOON, catchUp: false, tokenFloor: 0 }]);
   assert.deepEqual([ended(), pool.cold.under("pod")], [[open, requeued], []]);
-  pool.one({ kind: "put", key: undefined, name: settingNames.halt, text: halt });
+  const pause = (text: string): unknown => pool.one({ kind: "put", key: undefined, name: settingNames.halt, text });
+  for (const text of [halt.replace("admin", "restore"), halt]) pause(text);
+  assert.deepEqual([ended(), endedTokens(pool.state, []).isOnHold], [[], true]);
+  assert.equal(endedTokens(pool.state, []).inheritedUpTo, requeued);
+  for (const text of ["", halt]) pause(text);
+  assert.deepEqual(ended(), [open, requeued]);
+  pool.entry([{ kind: "restored", reason: "restore", clusterId: "r-2", atMs: NOON, catchUp: false, tokenFloor: 0 }]);
   assert.deepEqual(ended(), []);
 });
 
@@ -158,6 +180,51 @@ test("a restored cluster says which tokens it didn't issue itself", () => {
   pool.attach("a");
   assert.equal(pool.run("job").token, 101);
   assert.equal(endedTokens(pool.state, []).inheritedUpTo, tokenText(100, 0));
+});
+
+test("a sweep finds running and cancelling attempts without visiting the runs that wait", (t) => {
+  const pool = new Pool();
+  const first = pool.bound("job", { concurrencyKey: "k" });
+  pool.run("waiting", { concurrencyKey: "k" });
+  const tokens = [first, ...["ended", "second", "third"].map((jobId) => pool.bound(jobId))].map(({ token }) => tokenText(token, 0));
+  pool.result(pool.only("ended"), "completed");
+  pool.one({ kind: "cancelExecution", key: undefined, sequence: first.sequence });
+  const visits = t.mock.method(pool.state.live.pool, "nextUsed");
+  assert.deepEqual([endedTokens(pool.state, tokens).ended, visits.mock.callCount()], [[tokens[1]], 0]);
+});
+
+test("a waiting run stays with the template that its payload names", () => {
+  const placed = (tags: string[]) => ({ placement: { tags, mode: "all" } }) as const;
+  for (const [before, after] of [
+    [placed(["template:old"]), placed(["template:new"])],
+    [placed(["template:old"]), placed([])],
+    [placed([]), placed(["template:new"])],
+    [placed([]), { jobType: "noop" }],
+  ] as const) {
+    const pool = new Pool();
+    const play = new Play([], pool);
+    pool.lose("a");
+    pool.run("job", before, { schedule: hourly });
+    play.ask({ kind: "update", jobId: "job", patch: { class: after } });
+    pool.start(pool.only("job"), pool.attach("new", {}, { tags: ["template:new"] }));
+    assert.equal(pool.view("job").waitingFor?.reason, "placement");
+    pool.attach("old", {}, { tags: before.placement.tags });
+    play.leader.pass(limits.rereadMs);
+    play.leader.settle();
+    assert.equal(pool.view("job").nodeId, "old");
+  }
+});
+
+test("a worker learns whether a node outside its pool could take the run", () => {
+  const pool = new Pool();
+  pool.run("job");
+  pool.attach("same");
+  pool.attach("unfit", { pool: undefined, namespaces: ["team"] });
+  assert.equal(toldOf(pool).alternative, undefined);
+  pool.attach("other", { pool: "other" });
+  assert.equal(toldOf(pool).alternative, "possible");
+  pool.attach("docker", { pool: undefined, withdrawn: ["container"] }, { tags: [] });
+  assert.equal(toldOf(pool).alternative, "certain");
 });
 
 test("nothing starts on a node that has withdrawn the type", () => {
@@ -210,6 +277,21 @@ test("the leader hands a pod on, to a drained worker last, and takes only that w
   leader.report("drained", "completed");
   leader.commitResults();
   assert.equal(pool.history[0]?.how, "completed");
+});
+
+test("a worker that can't reach Kubernetes keeps its pods only until another worker can", () => {
+  const pool = new Pool();
+  const attempt = pool.bound("job");
+  for (const node of ["a", "b"]) pool.attach(node, { withdrawn: ["container"] }, { held: [attempt] });
+  const workerAfterLook = (): string | undefined => {
+    const leader = leading(pool);
+    leader.adopter();
+    leader.commitResults();
+    return leader.adopter();
+  };
+  assert.equal(workerAfterLook(), "a");
+  pool.attach("b");
+  assert.deepEqual([workerAfterLook(), workerAfterLook(), pool.view("job").attempt, pool.view("job").pod?.adoptions], ["b", "b", 1, 1]);
 });
 
 test("an attempt isn't adopted while its result is on its way", () => {

@@ -1,7 +1,7 @@
 // A state machine with a pool of Kubernetes workers, for tests of H31.
 
 import type { ClassSpec, JobSpec } from "../../src/definition/spec.ts";
-import type { WorkerOffer } from "../../src/jobs/attach.ts";
+import type { AttachFields, WorkerOffer } from "../../src/jobs/attach.ts";
 import type { PodAttempt, PodWrite } from "../../src/jobs/pods.ts";
 import type { ExecutionView } from "../../src/jobs/views.ts";
 import { showLive } from "../../src/jobs/views/show.ts";
@@ -25,9 +25,9 @@ export class Pool extends Machine {
   }
 
   /** Starts a new process with this name. */
-  attach(node: string, offer: Partial<WorkerOffer> = {}): number {
+  attach(node: string, offer: Partial<WorkerOffer> = {}, rest: Partial<AttachFields> = {}): number {
     const process = { node, birth: ++this.births, connection: this.births, replaces: this.session(node) };
-    this.entry([{ kind: "attach", ...poolWorker, ...process, offer: { ...poolOffer, ...offer } }]);
+    this.entry([{ kind: "attach", ...poolWorker, ...process, ...rest, offer: { ...poolOffer, ...offer } }]);
     return this.session(node);
   }
 

@@ -4,6 +4,7 @@ import { mutant, type Mutant } from "./mutant.ts";
 
 const state = "test/jobs/pods.test.ts";
 const worker = "test/worker/adoption.test.ts";
+const executor = "test/worker/pod-executor.test.ts";
 const simulator = "test/sim/pods.test.ts";
 
 // oxfmt-ignore
@@ -63,16 +64,43 @@ export const adoption: readonly Mutant[] = [
     file: "src/worker/runner.ts", find: "Math.min(takeover.leftMs, timeoutMs)", put: "timeoutMs",
   }),
   mutant("H31e", "a pod without a worker is swept", state, {
-    file: "src/jobs/views/pods.ts", find: "if (state.occupies(slot))", put: "if (live.session[slot] !== 0)",
+    file: "src/jobs/views/pods.ts", find: "ended.delete(", put: "if (live.session[slot] !== 0) ended.delete(",
   }),
   mutant("H31e", "a paused restore sweeps the original's pods", state, {
-    file: "src/jobs/views/pods.ts", find: "mayBeCopy ? []", put: "false ? []",
+    file: "src/jobs/views/pods.ts", find: "isPausedSinceRestore(state)", put: "false",
   }),
   mutant("H31e", "no token ever ends, so pods are left behind", simulator, {
     file: "src/jobs/views/pods.ts", find: "counter <= state.tokenCounter", put: "false",
   }),
   mutant("H31e", "a concurrency key is freed while its pod is still stopping", worker, {
     file: "src/worker/runner.ts", find: " && attempt.pod?.mayBeBound !== true", put: "",
+  }),
+  mutant("H31b", "the deadline ends an attempt that never had a pod", state, {
+    file: "src/planner/deadlines.ts", find: "!pods.isBound(sequence)", put: "false",
+  }),
+  mutant("H31b", "a worker that can't reach Kubernetes keeps its pods", state, {
+    file: "src/dispatch/adoptions.ts", find: "cutOff.size === 0", put: "true",
+  }),
+  mutant("H31d", "a pod that exits with 0 at its timeout completes", executor, {
+    file: "src/worker/kubernetes/verdict.ts", find: "atMs !== undefined && isDeleted(pod)", put: "false",
+  }),
+  mutant("H31d", "an overdue pod starts", executor, {
+    file: "src/worker/kubernetes/follower.ts", find: " || isTooLate", put: "",
+  }),
+  mutant("H31e", "a new leader gives a pod no time to stop", state, {
+    file: "src/planner/deadlines.ts", find: "limits.podStopMs", put: "0",
+  }),
+  mutant("H31e", "retries start beside the pods from before a restore", executor, {
+    file: "src/worker/kubernetes/sweep.ts", find: "response.isOnHold === true", put: "false",
+  }),
+  mutant("H31e", "a restored cluster stops sweeping in every pause", state, {
+    file: "src/jobs/lineage.ts", find: "if (hasRun &&", put: "if (false &&",
+  }),
+  mutant("H12", "a waiting run goes to its job's new pod template", state, {
+    file: "src/jobs/apply/admission.ts", find: "return hasOtherTemplate &&", put: "return false &&",
+  }),
+  mutant("H26c", "the misfire policy ignores an outage of a member's engine", "test/jobs/everynode.test.ts", {
+    file: "src/jobs/apply/applycopies.ts", find: "offer?.withdrawn !== undefined", put: "false",
   }),
   mutant("H31f", "an adopter masks only a secret's new value", state, {
     file: "src/jobs/run-secrets.ts", find: "? now : then", put: "? now : (now ?? then)",

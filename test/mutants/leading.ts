@@ -171,7 +171,7 @@ export const leading: readonly Mutant[] = [
   }),
   mutant("H7c", "deadlines don't restart after a failover", plannerPlanner, {
     file: "src/planner/deadlines.ts",
-    find: "if (monotonicMs - this.electedAtMs < spec.timeoutMs + limits.timeoutGraceMs) {",
+    find: "if (monotonicMs - this.electedAtMs < spec.timeoutMs + limits.timeoutGraceMs + stopMs) {",
     put: "if (monotonicMs < this.electedAtMs) {",
   }),
   mutant("H9", "every late run is a misfire", plannerPlanner, {

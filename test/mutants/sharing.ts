@@ -67,7 +67,7 @@ export const limiting: readonly Mutant[] = [
   }),
   mutant("H17a", "an older definition is placed by the job's current needs", sharing, {
     file: "src/planner/lines.ts",
-    find: "const own = isPinned ? state.classOfLive(slot) : shared.spec;",
+    find: "const own = isPinned ? needsOf(state, slot) : shared.spec;",
     put: "const own = isPinned && slot < 0 ? state.classOfLive(slot) : shared.spec;",
   }),
   mutant("H17d", "a queue keeps waiting by its old rate", sharing, {

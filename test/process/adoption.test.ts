@@ -78,9 +78,15 @@ test("a pod's attempt survives its worker and a restart of the cluster, and its 
   assert.deepEqual([adopted.token, adopted.attempt, adopted.pod?.adopted], [token, 1, pod]);
   await soon(/"node_id":"second".*"uid":"u1","pool":"k"/, () => client.executions.get(executionId));
   adopted.output.write("stdout", "one\ntwo\n");
-  second.end({ ok: true });
+
+  const third = await poolWorker(t, "third", n1.api);
+  second.host.setOffered(false);
+  third.host.setOffered(true);
+  (await third.started).output.write("stdout", "one\ntwo\n");
+  await soon(/true/, async () => adopted.pod?.released.aborted);
+  third.end({ ok: true });
   await soon(new RegExp(`"ended":\\["${token}"`), () => second.host.endedTokens([token]));
-  await second.worker.stop();
+  await Promise.all([second.worker.stop(), third.worker.stop()]);
   await restart();
   await soon(/"status":"completed"/, () => client.executions.get(executionId));
   await soon(/two/, () => client.executions.logs(executionId));

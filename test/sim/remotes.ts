@@ -111,6 +111,16 @@ class SimWorker {
     };
     beat();
     this.line.connect();
+    if (pods) this.withdrawNowAndThen(about.offer);
+  }
+
+  /** The leader then takes pods from a worker that is still binding them and reporting their outcomes. */
+  private withdrawNowAndThen(current: object, wasWithdrawn = false): void {
+    const { world, storming } = this.around;
+    const isWithdrawn = storming && world.chance(0.15);
+    Object.assign(current, { withdrawn: isWithdrawn ? ["container"] : undefined });
+    if (isWithdrawn !== wasWithdrawn) this.line.leaveMember("");
+    world.at(world.between(0, 6_000), () => this.withdrawNowAndThen(current, isWithdrawn), this.process);
   }
 
   private received(frame: MemberFrame): void {

@@ -3,11 +3,14 @@
 import assert from "node:assert/strict";
 import { EventEmitter } from "node:events";
 import { test } from "node:test";
+import { PawlError } from "../../src/base/errors.ts";
 import { PODS_PENDING, type PodTakeover } from "../../src/jobs/pods.ts";
 import { limits } from "../../src/limits.ts";
 import { failedWith, type PodHost, type RunContext } from "../../src/worker/executor.ts";
 import { MemberConnection } from "../../src/worker/remote/connection.ts";
+import { handingBack } from "../../src/worker/remote/hand-back.ts";
 import { OFFER_HEADER } from "../../src/worker/remote/older-workers.ts";
+import { startWorker } from "../../src/workernode.ts";
 import { pod } from "../jobs/pool.ts";
 import { HandMade, runnerWith, settled, startBatch, stopBatch, TestSystem, type Start } from "./fixtures.ts";
 
@@ -77,7 +80,8 @@ test("the timeout goes on across an adoption, and the pod's own exit counts", as
     [30_000, 30_000, failedWith("stopped"), "timeout"],
     [30_000, 30_000, { ok: true, deadline: "met" }, "completed"],
     [30_000, 0, { ok: false, error: "stopped", deadline: "missed" }, "timeout"],
-    [-1, limits.adoptionGraceMs - 1, { ok: true }, "completed"],
+    [-1, limits.adoptionGraceMs - 1, { ok: true, deadline: "met" }, "completed"],
+    [-1, 0, { ok: true }, "timeout"],
     [-1, 0, lost, "timeout"],
   ] as const) {
     const { adopt, system, executor, outcomes } = worker();
@@ -86,6 +90,33 @@ test("the timeout goes on across an adoption, and the pod's own exit counts", as
     await executor.end(0, outcome);
     assert.deepEqual(outcomes(), [expected]);
   }
+});
+
+test("an adopter is told of a deadline that has passed", () => {
+  const { adopt } = worker();
+  const overdue = adopt({ leftMs: 0 });
+  assert.deepEqual([overdue.pod.overdueSinceMs, adopt().pod.overdueSinceMs], [7 + overdue.timeoutMs, undefined]);
+});
+
+test("a run that a template refuses is handed back only if it has somewhere else to go", async () => {
+  const error = "payload.template: the pod template default doesn't allow jobs in the namespace b";
+  const refusing = { type: "container", validate: () => undefined, run: () => Promise.reject(new PawlError("unprocessable", error)) };
+  for (const [details, attempt, expected] of [
+    [{}, 1, undefined],
+    [{ alternative: "possible" }, 1, true],
+    [{ alternative: "possible" }, limits.unfitGivenBackMax + 1, undefined],
+    [{ alternative: "certain" }, limits.unfitGivenBackMax + 1, true],
+  ] as const) {
+    const { start, system } = worker();
+    const outcome = await handingBack(refusing, "w", system).run({ ...start(details), attempt, mayGiveBack: true });
+    assert.ok(!outcome.ok && outcome.error.endsWith(error));
+    assert.equal(outcome.isGivenBack, expected);
+  }
+});
+
+test("a pool's worker can't put off the adoption of its pods", async () => {
+  const containerExecutor = { type: "container", pool: "k", validate: () => undefined, run: () => lost };
+  await assert.rejects(startWorker({ servers: [], containerExecutor, lostAfterMs: 300_000 }), /lost-after: expected 15s for/);
 });
 
 test("a waiting pod owes no heartbeat, and only its newest reason is written", async () => {

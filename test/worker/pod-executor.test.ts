@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { pino } from "pino";
 import { realSystem, type System } from "../../src/system.ts";
-import type { EndedTokens, PodHost, RunOutcome } from "../../src/worker/executor.ts";
+import type { EndedTokens, Executor, PodHost, RunOutcome } from "../../src/worker/executor.ts";
 import { fromKubeconfig, inCluster } from "../../src/worker/kubernetes/credentials.ts";
 import { podExecutor } from "../../src/worker/kubernetes/executor.ts";
 import { marks } from "../../src/worker/kubernetes/pod.ts";
@@ -19,8 +19,10 @@ import { temporaryFolder } from "../support/processes.ts";
 type Script = Readonly<Record<string, (response: ServerResponse) => unknown>>;
 
 const hurried: System = { ...realSystem, after: (delayMs, run) => realSystem.after(delayMs / 100, run) };
+const logger = pino({ level: "silent" });
 const ref = { namespace: "jobs", name: "pod", uid: "1" };
 const metadata = { ...ref, annotations: { [marks.container]: "main" } };
+const deleted = { ...metadata, deletionTimestamp: "2026-01-01T00:01:02Z" };
 const gated = { metadata, spec: { schedulingGates: [{ name: marks.gate }] }, status: {} };
 const containerStatuses = [{ name: "main", state: { terminated: { exitCode: 0 } } }];
 const finished = { metadata, spec: { nodeName: "n1" }, status: { phase: "Succeeded", containerStatuses } };
@@ -34,7 +36,7 @@ function writeKubeconfig(folder: string, server: string, user: object = {}): str
 }
 
 /** By default, the pod finishes as soon as it is ungated. Every watch has expired, so only a new list shows that. */
-async function attempt(t: TestContext, host: Partial<PodHost>, script: Script = {}): Promise<{ outcome: RunOutcome; writes: string[] }> {
+async function scripted(t: TestContext, script: Script): Promise<{ executor: Executor; writes: string[] }> {
   const writes: string[] = [];
   const pod = (): object => (writes.includes("PATCH pod") ? finished : gated);
   const server = createServer(({ method, url = "" }, response) => {
@@ -50,9 +52,13 @@ async function attempt(t: TestContext, host: Partial<PodHost>, script: Script = 
   const templatesFile = join(folder, "templates");
   writeFileSync(templatesFile, 'templates: {default: {namespaces: ["*"], images: ["*"], pod: {metadata: {namespace: jobs}}}}');
   const kubeconfig = writeKubeconfig(folder, `http://127.0.0.1:${(server.address() as AddressInfo).port}`);
-  const logger = pino({ level: "silent" });
   const { executor } = podExecutor({ templatesFile, kubeconfig, pool: "p", env: {}, startTimeoutMs: 60_000 }, hurried, logger);
   t.after(() => executor.close?.());
+  return { executor, writes };
+}
+
+async function attempt(t: TestContext, host: Partial<PodHost>, script: Script = {}): Promise<{ outcome: RunOutcome; writes: string[] }> {
+  const { executor, writes } = await scripted(t, script);
   const endedTokens = (): Promise<EndedTokens> => Promise.resolve({ idSpace: "space", ended: [] });
   await new Promise<void>((resolve) => executor.open?.({ endedTokens, setOffered: (isOffered) => isOffered && resolve() }));
   const bind = (): Promise<boolean> => Promise.resolve(writes.push("commit") > 0);
@@ -79,6 +85,49 @@ test("an adopter ungates its pod, but never replaces it or touches a namesake", 
   assert.deepEqual([same.outcome.ok, [...new Set(same.writes)]], [true, ["PATCH pod"]]);
   const other = await attempt(t, { adopted: { ...ref, uid: "0" } });
   assert.deepEqual(other, { outcome: { ok: false, error: "its pod is gone", isLost: true }, writes: [] });
+});
+
+test("an overdue pod is never ungated", async (t) => {
+  let pod: object = gated;
+  const script: Script = {
+    "GET pods": (response) => send(response, { metadata: {}, items: [pod] }),
+    "PATCH pod": (response) => send(response, (pod = finished)),
+    "DELETE pod": (response) => send(response, (pod = { ...gated, metadata: deleted })),
+  };
+  const { outcome, writes } = await attempt(t, { adopted: ref, overdueSinceMs: 1 }, script);
+  assert.deepEqual([!outcome.ok && outcome.isGivenBack, [...new Set(writes)]], [true, ["DELETE pod"]]);
+});
+
+test("a pod that an earlier worker stopped at its timeout has timed out, whatever its exit code", async (t) => {
+  for (const [marked, finishedAt, expected] of [
+    [deleted, "2026-01-01T00:01:00Z", "missed"],
+    [deleted, "2026-01-01T00:00:50Z", "met"],
+    [metadata, "2026-01-01T00:01:00Z", "met"],
+  ] as const) {
+    const status = { phase: "Succeeded", containerStatuses: [{ name: "main", state: { terminated: { exitCode: 0, finishedAt } } }] };
+    const script: Script = {
+      "GET pods": (response) => send(response, { metadata: {}, items: [{ ...finished, metadata: marked, status }] }),
+      "GET log": (response) => response.end(),
+    };
+    const { outcome } = await attempt(t, { adopted: ref, overdueSinceMs: Date.parse("2026-01-01T00:01:00.9Z") }, script);
+    assert.equal(outcome.deadline, expected);
+  }
+});
+
+test("after a paused restore, the old pods are deleted before the worker takes runs", async (t) => {
+  const old = { ...gated, metadata: { ...metadata, labels: { [marks.cluster]: "space", [marks.token]: "64" } } };
+  const { executor, writes } = await scripted(t, { "GET pods": (response) => send(response, { metadata: {}, items: [old] }) });
+  const responses: Partial<EndedTokens>[] = [{}, { isOnHold: true }, { ended: ["64"] }];
+  await new Promise<void>((resolve) =>
+    executor.open?.({
+      endedTokens: async () => ({ idSpace: "space", ended: [], ...responses.shift() }),
+      setOffered(isOffered) {
+        writes.push(isOffered ? "offer" : "withdraw");
+        if (responses.length === 0) resolve();
+      },
+    }),
+  );
+  assert.deepEqual(writes, ["withdraw", "offer", "withdraw", "DELETE pod", "offer"]);
 });
 
 test("a proxy's 404 doesn't mean that the pod is gone", async (t) => {

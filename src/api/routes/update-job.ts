@@ -5,6 +5,7 @@
 //      succeeded gets its original response, whatever has happened to the job since (H11a).
 
 import { PawlError } from "../../base/errors.ts";
+import { isTemplateTag } from "../../definition/pod-templates.ts";
 import type { ChangeOrigin, JobVersion, JobView } from "../../jobs/views.ts";
 import type { JobPatch } from "../../definition/spec.ts";
 import { secretNamesIn } from "../../jobs/run-secrets.ts";
@@ -77,7 +78,10 @@ function needsJob(body: JobChangeBody): boolean {
   if (body.job_type === undefined && (body.exit_codes || body.status_codes)) return true;
   if (body.inputs != null) return true;
   // A payload must fit its type, and its pod template is part of the placement.
-  if (body.payload !== undefined || body.job_type !== undefined || body.placement !== undefined) return true;
+  const related = [body.payload, body.job_type, body.placement];
+  if (related.includes(undefined) && related.some((field) => field !== undefined)) return true;
+  // A template's tag may be left over from the current payload. Secrets are looked up in the job's namespace.
+  if (body.placement?.tags?.some(isTemplateTag) === true || secretNamesIn(body.payload).length > 0) return true;
   return !isCompletePatch(body) || typeof body.max_concurrent === "number";
 }
 

@@ -10,6 +10,7 @@ import { PawlError } from "../../base/errors.ts";
 import { TOKEN_FLOOR_END, tokenFloorAt } from "../../base/token.ts";
 import { beginEntry, encodeCommand } from "../../jobs/command.ts";
 import type { Command, RestoredCommand } from "../../jobs/command.ts";
+import { PAUSED_BY_RESTORE } from "../../jobs/lineage.ts";
 import type { Capacity } from "../../jobs/state.ts";
 import { settingNames } from "../../jobs/tables/settings.ts";
 import { maxStateVersion } from "../../jobs/versions.ts";
@@ -57,7 +58,7 @@ export function beginning(heir: Heir, reason: RestoredCommand["reason"], index: 
 }
 
 function haltOf(reason: string, atMs: number): Command {
-  return { kind: "put", key: undefined, name: settingNames.halt, text: JSON.stringify({ reason, by: "restore", atMs }) };
+  return { kind: "put", key: undefined, name: settingNames.halt, text: JSON.stringify({ reason, by: PAUSED_BY_RESTORE, atMs }) };
 }
 
 /** (K2) */

@@ -49,7 +49,7 @@ export function mayStart(state: State, slot: number, node: NodeRow | undefined):
   const shared = state.classOf(job);
   if (runsMost(state, slot, shared) || sharedObstacle(state, shared, state.clockMs) !== undefined) return false;
   if (live.kindOf(slot) === runKind.waiting && stepsObstacle(state, shared.space) !== undefined) return false;
-  return hasRoom(node, shared.spec, state.classOfLive(slot));
+  return hasRoom(node, needsOf(state, slot));
 }
 
 /** Whether the job already has its maximum number of live executions. */
@@ -102,10 +102,22 @@ function wouldOverlap(state: State, job: number, slot: number): boolean {
   return false;
 }
 
-/** Whether a node may run the job and has a free slot and enough resources. `pinned` is the execution's own spec (H12). */
-export function hasRoom(node: NodeRow, spec: ClassSpec, pinned = spec): boolean {
-  if (hasWithdrawn(node, pinned) || lacksDefaultTemplate(node, spec)) return false;
-  return node.running < node.slots && placeable(node, spec.placement) && acceptsJob(node, pinned) && hasResources(node, pinned);
+/**
+ * An execution's pinned spec (H12), with its job's current placement. If the job has changed its pod template, the placement stays pinned
+ * too, because the pinned payload names the old template.
+ */
+export function needsOf(state: State, slot: number): ClassSpec {
+  const pinned = state.classOfLive(slot);
+  const { placement } = state.classOf(state.live.job[slot] as number).spec;
+  if (pinned.placement === placement) return pinned;
+  const hasOtherTemplate = pinned.placement.tags.find(isTemplateTag) !== placement.tags.find(isTemplateTag);
+  return hasOtherTemplate && state.version > 3 ? pinned : { ...pinned, placement };
+}
+
+/** Whether a node may run the job and has a free slot and enough resources. */
+export function hasRoom(node: NodeRow, spec: ClassSpec): boolean {
+  if (hasWithdrawn(node, spec) || lacksDefaultTemplate(node, spec)) return false;
+  return node.running < node.slots && placeable(node, spec.placement) && acceptsJob(node, spec) && hasResources(node, spec);
 }
 
 /** Whether a node is eligible for a class of jobs, regardless of its load. */

@@ -34,7 +34,18 @@ export function settingChanged(state: State, name: string, before: string): void
   if (name === settingNames.nodeHalt(node.id) && before !== "" && node.halt === undefined) nodeChanged(state, node, true);
   if (name !== settingNames.offer(node.id)) return;
   nodeChanged(state, node, false);
-  noteBoot(state, node, before === "" ? undefined : (JSON.parse(before) as NodeOffer));
+  const offer = before === "" ? undefined : (JSON.parse(before) as NodeOffer);
+  noteBoot(state, node, offer);
+  if (offer?.withdrawn !== undefined) noteEngineBack(state, node, offer.withdrawn);
+}
+
+/** A member keeps its session through an outage of its engine, unlike a worker. */
+function noteEngineBack(state: State, node: NodeRow, withdrawn: readonly string[]): void {
+  const { everyNode } = state;
+  for (const parent of everyNode.sortedParents()) {
+    const copy = everyNode.copyOn(parent, node.id);
+    if (copy !== 0 && withdrawn.includes(state.classOf(copy).spec.jobType)) everyNode.changeCopy(copy, { backAtMs: state.clockMs });
+  }
 }
 
 /** Makes a node's at-boot jobs due if the node reports a new boot id. */

@@ -3,7 +3,9 @@
 import type { ByteReader } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
 import { checkRoom } from "../capacity.ts";
+import { notePause } from "../lineage.ts";
 import { refused, type Reply } from "../reply.ts";
+import type { StoredHalt } from "../tables/groups.ts";
 import type { NodeOffer } from "../tables/nodes.ts";
 import { knownTypes, settingNames } from "../tables/settings.ts";
 import type { State } from "../state.ts";
@@ -25,6 +27,7 @@ export function applyPut(state: State, body: ByteReader, index: number): Reply {
     return refused("capacity", "too many queues and nodes have settings; delete the settings you no longer need");
   }
   if (name === settingNames.trouble) notifyTroubles(state, settings.get(name), text);
+  if (name === settingNames.halt && text !== "") notePause(state, JSON.parse(text) as StoredHalt);
   const before = settings.get(name);
   if (text === "" && isHalt(name)) settings.resume(name, state.clockMs);
   else settings.put(name, text);

@@ -33,6 +33,8 @@ export const settingNames = {
   branches: "branches",
   /** The token counter right after the last restore or recovery. */
   inheritedTokens: "inherited-tokens",
+  /** The last restored cluster that was paused after it had run (lineage.ts). */
+  activeBranch: "active-branch",
 } as const;
 
 export type Trouble = { readonly name: string; readonly text: string };

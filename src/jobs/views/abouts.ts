@@ -14,7 +14,7 @@ import type { ExecutionView } from "../views.ts";
 import { checkpointOf } from "../apply/checkpoints.ts";
 import { isUntimed } from "../../definition/stored.ts";
 import { omissionIn } from "../warnings.ts";
-import { takeoverOf } from "./pods.ts";
+import { alternativeFor, takeoverOf } from "./pods.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -41,7 +41,8 @@ export function startAbout(state: State, slot: number, definition: Definition | 
   if ((after ?? news ?? secrets ?? checkpoint ?? inputs ?? steps ?? isPod) === undefined) return "";
   const upstream = after && upstreamRuns(state, definition, after, recordOf);
   const takeover = isPod && takeoverOf(state, slot, Object.keys(secrets ?? {}).length);
-  return JSON.stringify({ news, upstream, secrets, checkpoint, inputs, steps, isPod, takeover });
+  const alternative = isPod && alternativeFor(state, slot);
+  return JSON.stringify({ news, upstream, secrets, checkpoint, inputs, steps, isPod, takeover, alternative });
 }
 
 /** A smaller definition has room for only a few upstream jobs. Their results then add up to two payloads' worth at most. */

@@ -2,6 +2,7 @@
 
 import { copyId, splitCopyId } from "../../definition/copies.ts";
 import { limits } from "../../limits.ts";
+import { hasWithdrawn } from "../apply/admission.ts";
 import { findJob } from "../apply/applychanges.ts";
 import { decodeDefinition, lastEndingOf } from "../definition.ts";
 import { copyProblem, lacksCopy } from "../everynode.ts";
@@ -88,9 +89,10 @@ function withWarning(state: State, parent: number, view: CopyView, history: Reco
   return record !== undefined && isWarned(record.ending, record.note !== "") ? { ...view, warning: record.note } : view;
 }
 
-function statusOf({ jobs, live }: State, parent: number, copy: number, { session, halt }: NodeRow): CopyStatus {
-  if (session === 0) return "down";
-  if (halt !== undefined) return "draining";
+function statusOf(state: State, parent: number, copy: number, node: NodeRow): CopyStatus {
+  const { jobs, live } = state;
+  if (node.session === 0 || hasWithdrawn(node, state.classOf(parent).spec)) return "down";
+  if (node.halt !== undefined) return "draining";
   if (jobs.has(copy, jobFlags.paused) && !jobs.has(parent, jobFlags.paused)) return "paused";
   if (jobs.has(copy, jobFlags.dead)) return endings[jobs.lastEnding(copy)] === "unknown" ? "unknown" : "failed";
   const unfinished = live.state[jobs.liveHead[copy] as number] === liveState.sleeping ? "sleeping" : "running";

@@ -2,11 +2,15 @@
 
 import { parseToken } from "../../base/token.ts";
 import { limits } from "../../limits.ts";
-import { branchOf, lastInheritedToken } from "../lineage.ts";
-import type { EndedAnswer, PodView, PodTakeover } from "../pods.ts";
+import { acceptsJob, hasResources, lacksDefaultTemplate, matchesTags, needsOf } from "../apply/admission.ts";
+import { isPausedSinceRestore, lastInheritedToken } from "../lineage.ts";
+import type { Alternative, EndedAnswer, PodTakeover, PodView } from "../pods.ts";
 import type { State } from "../state.ts";
 import { liveState } from "../tables/livetable.ts";
 import type { WaitingFor } from "../views.ts";
+import { listedNodes } from "./nodes.ts";
+
+const UNUSED = { cpuMilli: 0, memoryMib: 0 };
 
 export function showPod({ pods, live }: State, slot: number): { readonly pod: PodView } | undefined {
   const row = pods.of(live.sequence[slot] as number);
@@ -33,17 +37,33 @@ export function takeoverOf({ pods, live, clockMs }: State, slot: number, secrets
   return { pod: row.pod, adoptions: row.adoptions, startAtMs: live.startedAtMs[slot] as number, leftMs, isCancelled, secrets };
 }
 
-/** A restored cluster reports none while it is paused, because the original may still be running them. */
+/** Nodes count even while they are busy, drained or restarting. A member that is down may have been removed for good. */
+export function alternativeFor(state: State, slot: number): Alternative | undefined {
+  const pool = state.pods.of(state.live.sequence[slot] as number)?.pool;
+  const needs = needsOf(state, slot);
+  const others = listedNodes(state, state.clockMs)
+    .filter(({ worker, offer, slots }) => worker?.offer.pool !== pool && slots > 0 && hasResources({ offer, ...UNUSED }, needs))
+    .filter((node) => acceptsJob(node, needs) && matchesTags(node, needs.placement) && !lacksDefaultTemplate(node, needs));
+  if (others.length === 0) return undefined;
+  return others.some(({ worker, session }) => (worker ? worker.offer.pool === undefined : session !== 0)) ? "certain" : "possible";
+}
+
+/** A restored cluster reports none until it is resumed, because the original may still be running them. */
 export function endedTokens(state: State, tokens: readonly string[]): EndedAnswer {
   const { live, idSpace } = state;
-  const mayBeCopy = state.settings.halt !== undefined && branchOf(state) !== 0;
+  const about = { kind: "ended_tokens", idSpace, inheritedUpTo: lastInheritedToken(state) } as const;
+  if (isPausedSinceRestore(state)) return { ...about, ended: [], isOnHold: true };
   const ended = new Map<number, string>();
-  for (const text of mayBeCopy ? [] : tokens.filter((each) => /^[1-9]\d{0,18}$/.test(each))) {
+  for (const text of tokens.filter((each) => /^[1-9]\d{0,18}$/.test(each))) {
     const { counter, shard } = parseToken(text);
     if (shard === state.shard && counter <= state.tokenCounter) ended.set(counter, text);
   }
-  for (let slot = live.pool.nextUsed(0); slot !== 0 && ended.size > 0; slot = live.pool.nextUsed(slot)) {
-    if (state.occupies(slot)) ended.delete(live.token[slot] as number);
+  // A native search of one column skips a million sleepers much faster than a loop over their rows.
+  for (const open of [liveState.running, liveState.cancelling]) {
+    for (let left = live.counts[open] as number, slot = 0; left > 0 && ended.size > 0; left--) {
+      slot = live.state.indexOf(open, slot + 1);
+      ended.delete(live.token[slot] as number);
+    }
   }
-  return { kind: "ended_tokens", idSpace, ended: [...ended.values()], inheritedUpTo: lastInheritedToken(state) };
+  return { ...about, ended: [...ended.values()] };
 }

@@ -8,6 +8,7 @@ import {
   hasWithdrawn,
   isFull,
   lacksDefaultTemplate,
+  needsOf,
   mayRun,
   placeable,
   runsMost,
@@ -70,12 +71,7 @@ export function executionWaitsFor(state: State, slot: number): WaitingFor | unde
   }
   const room = live.kindOf(slot) === runKind.waiting ? roomWait(state, shared.space) : undefined;
   if (room !== undefined) return room;
-  // Placement comes from the job's current definition, but resource needs come from the definition that the execution is pinned to.
-  const wait = sharedWait(state, shared, {
-    ...state.classOfLive(slot),
-    placement: shared.spec.placement,
-    needsSteps: live.needsSteps(slot),
-  });
+  const wait = sharedWait(state, shared, { ...needsOf(state, slot), needsSteps: live.needsSteps(slot) });
   if (wait !== undefined || !isSuspect(state, slot)) return wait;
   const text = `waits for its turn: it was lost with its node ${live.lostNodes(slot)} times, and such runs are retried apart`;
   return { reason: "slot", text };
@@ -103,7 +99,7 @@ function sharedWait(state: State, shared: ShardClass, pinned: RunNeeds): Waiting
   const obstacle = sharedObstacle(state, shared, state.clockMs);
   if (obstacle !== undefined) return { reason: obstacleReason[obstacle], text: obstacleText(state, shared, obstacle) };
   const up = state.nodes.rows.filter(({ session }) => session !== 0);
-  if (up.some((node) => hasRoom(node, shared.spec, pinned))) return undefined;
+  if (up.some((node) => hasRoom(node, pinned))) return undefined;
   const eligible = eligibleNodes(state, pinned);
   if (eligible.length === 0) return { reason: "placement", text: explainNoNode(state, pinned) };
   const [running, slots] = [sumOf(eligible, ({ running: count }) => count), sumOf(eligible, (node) => node.slots)];

@@ -13,7 +13,7 @@ import { handedBack } from "./create.ts";
 import { PodLog } from "./log.ts";
 import { pause } from "./pause.ts";
 import { isDeleted, mainContainer, type Pod } from "./pod.ts";
-import { isEnding, reasonInEvents, verdictOn, type PodEnding, type PodProgress } from "./verdict.ts";
+import { isEnding, reasonInEvents, verdictOn, wasStoppedAt, type PodEnding, type PodProgress } from "./verdict.ts";
 import type { PodWatch, PodWatchOptions } from "./watch.ts";
 
 export type FollowOptions = PodWatchOptions & { readonly startTimeoutMs: number; readonly watch: PodWatch; readonly host: PodHost };
@@ -94,7 +94,8 @@ export class PodFollower {
     if (isDeleted(pod)) return;
     if (progress.kind === "stuck") this.startFailure = progress.reason;
     else if ("reason" in progress) await this.wait(progress.reason, progress.kind === "initializing");
-    if (context.signal.aborted || this.startFailure !== undefined) await api.delete(pod, released);
+    const isTooLate = progress.kind === "gated" && host.overdueSinceMs !== undefined;
+    if (context.signal.aborted || isTooLate || this.startFailure !== undefined) await api.delete(pod, released);
     else if (progress.kind === "gated") await this.ungate();
   }
 
@@ -145,6 +146,9 @@ export class PodFollower {
     await this.log?.close();
     if (hasExited) await this.logOf(pod)?.readRest(isDeleted(pod));
     const { context, startFailure } = this;
+    if (hasExited && wasStoppedAt(pod, this.options.host.overdueSinceMs)) {
+      return { ...failedWith(`timed out after ${context.timeoutMs} ms`), deadline: "missed" };
+    }
     if (ending.kind === "exited") {
       const exit = exitOutcome(ending.code, context.codes, false);
       const outcome = exit.ok && context.keepsResult === true ? keepingWarning(exit, resultIn(ending.result, context)) : exit;

@@ -48,7 +48,7 @@ export class Sweeper {
     }
   }
 
-  /** Returns false if the cluster didn't answer. */
+  /** Returns false if the cluster didn't say which attempts have ended. */
   private async sweep(watches: readonly PodWatch[], host: ExecutorHost): Promise<boolean> {
     const { api, logger } = this.options;
     const candidates = watches
@@ -57,6 +57,10 @@ export class Sweeper {
     if (candidates.length === 0) return true;
     const response = await host.endedTokens(candidates.map((pod) => labelOf(pod, marks.token)));
     if (response === undefined) return false;
+    if (response.isOnHold === true) {
+      host.setOffered(false);
+      return false;
+    }
     const tokens = new Set(response.ended);
     const ended = candidates.filter((pod) => labelOf(pod, marks.cluster) === response.idSpace && tokens.has(labelOf(pod, marks.token)));
     await forEachLimited(ended, limits.podRemovalsAtOnce, (pod) =>

@@ -70,6 +70,11 @@ export function reasonInEvents(events: readonly PodEvent[]): string {
   return newest?.type === "Warning" || newest?.reason === "Pulling" ? describe(newest) : "";
 }
 
+/** Whether a deleted pod's program still ran at this time. Kubernetes rounds times down to a second. */
+export function wasStoppedAt(pod: Pod, atMs: number | undefined): boolean {
+  return atMs !== undefined && isDeleted(pod) && timeOf(exitOf(mainContainer(pod))?.finishedAt) + 1_000 > atMs;
+}
+
 function exitOf(container: ContainerStatus | undefined): Termination | undefined {
   const exit = container?.state?.terminated;
   const { reason = "", message = "" } = exit ?? {};

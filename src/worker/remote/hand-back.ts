@@ -17,19 +17,38 @@ const REMEDIES: readonly (readonly [onMember: RegExp, onWorker: string])[] = [
   [/^(payload\.mounts\.\d+\.source: .* is outside the directories that) container\.mounts/, "$1 container.mounts (--container-mounts)"],
 ];
 
+const TEMPLATE_REFUSAL = /^[\w.-]+: the pod template /;
+
 export function handingBack(executor: Executor, worker: string, system: Pick<System, "random">): Executor {
   return {
     ...executor,
     async run(context) {
       const outcome = await outcomeOf(executor, context);
+      if (!outcome.ok && TEMPLATE_REFUSAL.test(outcome.error)) return refusedByTemplate(outcome.error, context, system);
       const remedy = outcome.ok ? undefined : REMEDIES.find(([onMember]) => onMember.test(outcome.error));
       if (outcome.ok || remedy === undefined) return outcome;
       const error = `on the worker ${worker}: ${outcome.error.replace(...remedy)}`;
-      if (context.mayGiveBack !== true || context.attempt > limits.unfitGivenBackMax) return failedWith(error);
-      // Add jitter: nodes are picked round-robin, so runs that return in lockstep could hit the same worker every time.
-      return { ok: false, error, isGivenBack: true, waitMs: Math.ceil(limits.unfitGivenBackMs * (1 + system.random())) };
+      return handedBackOrFailed(error, context, system);
     },
   };
+}
+
+/** A node with Docker or Podman may be busy for hours, so the run keeps trying, with growing delays. */
+function refusedByTemplate(error: string, context: RunContext, system: Pick<System, "random">): RunOutcome {
+  const { pod, attempt } = context;
+  if (pod?.alternative === undefined) return failedWith(error);
+  if (pod.alternative === "possible") return handedBackOrFailed(error, context, system);
+  return handedBack(error, Math.min(attempt * limits.unfitGivenBackMs, limits.podQuotaWaitMs), system);
+}
+
+function handedBackOrFailed(error: string, context: RunContext, system: Pick<System, "random">): RunOutcome {
+  if (context.mayGiveBack !== true || context.attempt > limits.unfitGivenBackMax) return failedWith(error);
+  return handedBack(error, limits.unfitGivenBackMs, system);
+}
+
+/** Adds jitter: nodes are picked round-robin, so runs that return in lockstep could hit the same worker every time. */
+function handedBack(error: string, waitMs: number, system: Pick<System, "random">): RunOutcome {
+  return { ok: false, error, isGivenBack: true, waitMs: Math.ceil(waitMs * (1 + system.random())) };
 }
 
 async function outcomeOf(executor: Executor, context: RunContext): Promise<RunOutcome> {
