@@ -20,7 +20,9 @@ export class Reader {
 
   constructor(t: TestContext, namespace: string) {
     this.namespace = namespace;
-    this.folder = temporaryFolder(t, () => this.sh(`kubectl delete namespace ${namespace}{,-shop,-jobs} --ignore-not-found --wait=false`));
+    const cleanUp = `helm uninstall pawl -n pawl --ignore-not-found
+      kubectl delete namespace ${namespace}{,-shop,-jobs} --ignore-not-found --wait=false`;
+    this.folder = temporaryFolder(t, () => this.sh(cleanUp));
     mkdirSync(join(this.folder, "bin"));
     writeFileSync(join(this.folder, "bin/pawl"), `#!/bin/sh\nexec "${launcher.join('" "')}" "$@"\n`, { mode: 0o755 });
     writeFileSync(join(this.folder, "templates.yaml"), this.adapted(blocksOf(page, "yaml")[0] ?? ""));
@@ -48,7 +50,8 @@ export class Reader {
     const commands = blocksOf({ ...page, text }, "console")[block]?.replaceAll(/^\$ /gm, "");
     assert.ok(commands !== undefined, `"${heading}" has no block ${block}`);
     const small = ["", "workers.", "podWorkers."].map((of) => `${of}resources.requests.cpu=50m,${of}resources.requests.memory=64Mi`);
-    return this.sh(commands.replace(/helm (?:install|upgrade)/, `$& --set ${[...small, ...values].join(",")}`));
+    const flags = [...(commands.includes("helm install") ? small : []), ...values].map((value) => ` --set ${value}`);
+    return this.sh(commands.replace(/helm (?:install|upgrade)/, `$&${flags.join("")}`));
   }
 
   async createNamespace(): Promise<void> {

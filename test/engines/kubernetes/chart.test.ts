@@ -41,7 +41,7 @@ async function connectFromShop(reader: Reader): Promise<void> {
 async function startLedger(reader: Reader): Promise<void> {
   const readinessProbe = { tcpSocket: { port: 8080 }, periodSeconds: 1 };
   // Without a request, a busy node starves the ledger, and Pawl rightly retries the calls that time out.
-  const resources = { requests: { cpu: "500m" } };
+  const resources = { requests: { cpu: "250m" } };
   await startInShop(reader, "ledger", { image: busyboxImage.value, command: ["sh", "-c", LEDGER], readinessProbe, resources });
   await reader.expect("kubectl -n shop get pod ledger", /1\/1/);
   const url = `http://${await reader.sh("kubectl -n shop get pod ledger -o 'jsonpath={.status.podIP}'")}:8080/cgi-bin/run`;
@@ -90,7 +90,9 @@ async function installToUninstall(t: TestContext): Promise<void> {
   const reader = new Reader(t, "chart");
   await reader.createNamespace();
   const allowed = ["env.PAWL", "workers.env.PAWL_WORKER"].map((prefix) => `${prefix}_HTTP_ALLOW_ADDRESSES=10.0.0.0/8`);
-  await reader.follow("Install", 0, ...allowed, "workers.replicas=1", "podWorkers.replicas=1");
+  // A node that is starved for longer than its lease loses its runs, so these pods get more CPU than the other tests'.
+  const cpu = ["resources.requests.cpu=200m", "workers.resources.requests.cpu=150m"];
+  await reader.follow("Install", 0, ...allowed, ...cpu, "workers.replicas=1", "podWorkers.replicas=1");
   await connectFromShop(reader);
   await reader.follow("Add workers", 0, "workers.enabled=true");
   await reader.pawl("job wait hello --timeout 5m");
