@@ -231,7 +231,7 @@ test("nothing starts on a node that has withdrawn the type", () => {
   const pool = new Pool();
   pool.attach("a", { withdrawn: ["container"] });
   pool.run("job");
-  assert.equal(pool.view("job").waitingFor?.text, "a could run it, but can't reach the engine for container jobs");
+  assert.equal(pool.view("job").waitingFor?.text, "a could run it, but the engine for container jobs isn't ready");
 });
 
 function leading(pool: Pool) {

@@ -52,11 +52,11 @@ test("a pod's attempt survives its worker and a restart of the cluster, and its 
   const first = await poolWorker(t, "first", n1.api);
   await soon(/"withdrawn_types":\["container"\],"pool":"k"/, () => client.nodes.list());
   await soon(/container \(withdrawn\)/, () => pawl("node", "ls"));
-  await soon(/WARNING.*first can't reach the engine for container jobs/, () => pawl("cluster", "status", "--check"));
+  await soon(/WARNING.*first isn't taking container jobs/, () => pawl("cluster", "status", "--check"));
   await soon(/^1$/, () => gauge(n1, "pawl_nodes_withdrawn"));
   const job = { job_id: "job", job_type: "container", payload: { image: "busybox" }, delivery: "at_most_once" } as const;
   await soon(/submitted/, () => client.jobs.submit({ ...job, timeout: "PT1H", schedule_time: new Date().toISOString() }));
-  await soon(/first could run it, but can't reach the engine/, why);
+  await soon(/first could run it, but the engine/, why);
   first.host.setOffered(true);
   const { executionId, token, output, pod: link } = await first.started;
   assert.equal(await link?.bind(pod), true);

@@ -29,7 +29,7 @@ export function healthOf({ cluster, alerts, nodes, hasNoMajority, nowMs }: Healt
   }
   for (const { node_id: id, withdrawn_types: types } of nodes) {
     if (types)
-      problems.push({ class: "warning", code: "type_withdrawn", text: `${id} can't reach the engine for ${types.join(", ")} jobs` });
+      problems.push({ class: "warning", code: "type_withdrawn", text: `${id} isn't taking ${types.join(", ")} jobs (its log says why)` });
   }
   if (cluster.paused) problems.push({ class: "warning", code: "paused", text: "the cluster is paused" });
   const critical = problems.filter((problem) => problem.class === "critical");

@@ -164,7 +164,7 @@ function explainNoNode(state: State, { needsSteps, ...spec }: RunNeeds): string 
   if (fitting.length === 0) return "it names no pod template, and no Kubernetes worker has one named default";
   const able = fitting.filter((node) => offers(node, resources));
   const cutOff = able.filter((node) => hasWithdrawn(node, spec)).map(({ id }) => id);
-  if (cutOff.length > 0) return `${cutOff.slice(0, NODES_NAMED).join(", ")} could run it, but can't reach the engine for ${jobType} jobs`;
+  if (cutOff.length > 0) return `${cutOff.slice(0, NODES_NAMED).join(", ")} could run it, but the engine for ${jobType} jobs isn't ready`;
   const drained = `${able.map(({ id }) => id).join(", ")} could run it, but ${able.length === 1 ? "is" : "are"} drained`;
   if (able.length > 0) return `${drained}: \`pawl node resume\` undoes that`;
   const max = (of: (offer: ResourcesSpec) => number): number => Math.max(0, ...fitting.map(({ offer }) => (offer ? of(offer) : 0)));

@@ -21,6 +21,7 @@ export class Sweeper {
   private readonly watches: ReadonlyMap<string, PodWatch>;
   private readonly options: SweepOptions;
   private hurried = new AbortController();
+  private isOnHold = false;
 
   constructor(watches: ReadonlyMap<string, PodWatch>, options: SweepOptions) {
     this.watches = watches;
@@ -57,7 +58,10 @@ export class Sweeper {
     if (candidates.length === 0) return true;
     const response = await host.endedTokens(candidates.map((pod) => labelOf(pod, marks.token)));
     if (response === undefined) return false;
-    if (response.isOnHold === true) {
+    const wasOnHold = this.isOnHold;
+    this.isOnHold = response.isOnHold === true;
+    if (this.isOnHold) {
+      if (!wasOnHold) logger.warn({}, "no pods will start until the restored cluster is resumed and its old pods are deleted");
       host.setOffered(false);
       return false;
     }
