@@ -224,6 +224,8 @@ test("why a job isn't running", () => {
   const stopped = now({ nextDueAtMs: undefined, spec: { ...spec, schedule: workdays } });
   assert.deepEqual(stopped, ["holiday", "It has no more runs: all its scheduled times fall on days off in the calendar de-by."]);
   assert.equal(now({ status: "cancelled", endedAtMs: at("07:00:00") })[0], "deleted");
+  const gaveUp = now({ status: "failed", endedAtMs: at("07:00:00"), execution: { ...run, status: "failed", error: "exit code 2" } });
+  assert.deepEqual(gaveUp, ["ended", "Its last run failed: exit code 2. The job finished at 07:00 and had no more runs."]);
 });
 
 test("a sentence about the present includes the date unless the time is today", () => {

@@ -179,7 +179,7 @@ export function causeNow(facts: Facts): Cause {
 function ownCauseNow(facts: Facts): Cause {
   const { job, nowMs, clock } = facts;
   const ended = explainEnd(facts, Number.POSITIVE_INFINITY);
-  if (ended !== undefined) return ended;
+  if (ended !== undefined) return ended.code === "ended" ? withLastRun(ended, job.execution) : ended;
   const { execution, waitingFor, nextDueAtMs, jobId } = job;
   const isLive = execution !== undefined && execution.endAtMs === undefined;
   if (isLive && execution.startAtMs !== undefined) return explainRun(facts, execution, execution.scheduledAtMs);
@@ -199,8 +199,12 @@ function ownCauseNow(facts: Facts): Cause {
   const result = isDone ? ", and that run completed" : "";
   const last = job.lastScheduledAtMs === undefined ? "" : ` It was last due at ${clock.at(job.lastScheduledAtMs)}${result}.`;
   const text = `It isn't due now. Its next run is at ${clock.at(nextDueAtMs)}.${last}`;
-  const trouble = execution && lastRunProblem(execution);
-  return { code: "not_due", text: trouble ? `${trouble.text} ${text}` : text, next: trouble?.next ?? runNow(jobId), dueAtMs: nextDueAtMs };
+  return withLastRun({ code: "not_due", text, next: runNow(jobId), dueAtMs: nextDueAtMs }, execution);
+}
+
+function withLastRun(cause: Cause, run: ExecutionView | undefined): Cause {
+  const problem = run && lastRunProblem(run);
+  return problem ? { ...cause, ...problem, text: `${problem.text} ${cause.text}` } : cause;
 }
 
 /** Describes a failed, cancelled or unknown outcome of the last run. Doesn't suggest rerunning, which could repeat work. */
