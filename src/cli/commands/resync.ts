@@ -48,7 +48,7 @@ function connectionOf(config: Config, options: ResyncOptions, { io: { env } }: C
   const scheme = config.tls === undefined ? "http" : "https";
   const others = config.cluster.members.filter(({ id }) => id !== config.node.id).map(({ api }) => `${scheme}://${api}`);
   const named = serverVariable(env);
-  const server = options.server ?? (named && !isOwnApi(named, config) ? named : others.join(","));
+  const server = options.server ?? (named && (others.length === 0 || !isOwnApi(named, config)) ? named : others.join(","));
   if (server === "") {
     const next = "specify another member with --server, or restore a backup with `pawl restore`";
     throw new PawlError("config", `${config.node.id} is the only member in its settings: ${next}`);
