@@ -56,7 +56,8 @@ function outlineOf(events: readonly Event[], text: string): Outline | undefined 
     else if (event.type === EVENT_ID.SEQUENCE && depth > 0) depth++;
     else if (event.type === EVENT_ID.SCALAR) {
       const { valueStart: start, valueEnd: end, style } = event;
-      // An empty value has no offset, so check the text after the previous scalar.
+      // The parser reports no offset for an empty value, so inspect the text after the previous scalar instead. If the value may be empty
+      // by mistake, as in `key: #text`, leave the file to the slower parser.
       if (start < 0 && /^["']?[ \t]*(?::|\n\s*-)[ \t]+#[^\s#]/.test(text.slice(lastEnd, lastEnd + 256))) return undefined;
       if (start < 0 && isFree && !/^["']?[ \t]*:/.test(text.slice(lastEnd, lastEnd + 256))) return undefined;
       if (start < 0) continue;

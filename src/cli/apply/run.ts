@@ -78,7 +78,8 @@ class ApplyRun {
   private readonly flags: ApplyFlags;
   private readonly context: Context;
   /**
-   * The id of the latest `pawl apply` that we know of, which may be ours. If the cluster reports a different id, someone else has run it.
+   * The id of the latest `pawl apply` that we know of, which may be our own. If the cluster reports a different id, someone else has run
+   * `pawl apply` in the meantime.
    */
   private knownApply: number | undefined;
   private hasBegun = false;
@@ -172,7 +173,10 @@ class ApplyRun {
     throw new PawlError("conflict", `${other}; ${this.soFar}. ${hint}`);
   }
 
-  /** Returns the commit to record. An older cluster would show a dirty commit as clean, so in that case none is recorded. */
+  /**
+   * Returns the git commit to record. Older clusters can't record that the working tree had uncommitted changes. Rather than have them show
+   * such a commit as clean, this returns undefined.
+   */
   private commitFor({ features }: FullPlan): ApplyCommit | undefined {
     const { commit } = this;
     if (commit === undefined || features?.includes("commit_details") === true) return commit;

@@ -147,7 +147,7 @@ function tableOf(records: readonly AuditRecord[], { time }: Display): TableView 
   const rows = records.map(({ at, book, principal, via, from, action, target, count, until, namespace, change }) => {
     const what = count === undefined ? (target ?? "") : `${count}, ${target ?? ""} to ${until ?? ""}`;
     const changed = Object.entries(change ?? {}).flatMap(([name, [before, after]]) => changeTexts(action, name, before, after));
-    // Actions in the "work" log are named after commands, so they need no description.
+    // Only records in the "access" audit log get a description. Actions in the "work" log are named after commands, so they need none.
     const words = book === "access" && Object.hasOwn(auditLabels, action) ? `${auditLabels[action]} ${what}`.trim() : "";
     return [
       time(at),

@@ -184,7 +184,10 @@ async function planOf(options: Options, given: readonly PlannedMachine[], before
   return { name: options.name ?? base.name, machines, apiPort, peerPort, ...rightsOf(options, before), emailUrl, emailFrom, settings };
 }
 
-/** Reads the jobs' permissions from flags. Environment variables are ignored, because they configure only the local machine. */
+/**
+ * Reads the flags that control what jobs may do, such as run shell commands. The equivalent environment variables are ignored, because they
+ * configure only the local machine.
+ */
 function rightsOf(options: Options, before: ClusterPlan | undefined): Pick<ClusterPlan, "shell" | "shellUser" | "allowAddresses"> {
   const flags = { "shell-user": options.shellUser, "http-allow-addresses": options.httpAllowAddresses };
   const sources = { toml: undefined, env: {}, flags };

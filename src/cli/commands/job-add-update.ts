@@ -103,7 +103,7 @@ async function update(id: string, words: readonly string[], flags: Flags, contex
 
 function checkWork({ type }: Flags, body: Partial<NewJob>): void {
   const needsPayload = type === undefined || ["shell", "http", "container"].includes(type);
-  // Use the server's error codes, so the exit codes match.
+  // Use the error codes that the server would return, so the exit code is the same whichever side catches the mistake.
   if (body.payload === undefined && needsPayload) throw new PawlError(type === undefined ? "invalid" : "unprocessable", NO_WORK);
   if (body.job_type === undefined) throw new PawlError("invalid", "--payload needs --type, which says what kind of job it is for");
 }

@@ -1,4 +1,4 @@
-// `pawl kubernetes`: what the Helm chart runs in its pods. Only `copy` is meant for people.
+// `pawl kubernetes`: the commands that the Helm chart runs inside its pods. Only `copy` is meant to be run by hand.
 
 import { createReadStream, createWriteStream, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -20,7 +20,7 @@ const SECRET_DIR = "/etc/pawl";
 export function addKubernetes(program: Command, context: Context): void {
   const { env, system } = context.io;
   const group = program.command("kubernetes").description("work inside the Helm chart's pods");
-  // A container's first process ignores signals that it has no handler for.
+  // Handle stop signals explicitly. The command may be PID 1 in its container, and PID 1 ignores signals that it has no handler for.
   group.hook("preAction", () => onStopSignal(context, () => context.exitNow(exitCodes.refused)));
   group
     .command("copy <from> <to>")
@@ -44,7 +44,7 @@ export function addKubernetes(program: Command, context: Context): void {
     .action((name: string) => leaveIfScaledDown(memberOf(name, context), partsOf(name, context)));
 }
 
-/** Reads the environment directly, because the settings don't load until the certificate exists. */
+/** Describes this pod's member. Reads environment variables directly, since the settings can't be loaded until the certificate exists. */
 function memberOf(name: string, { io: { env } }: Context): MemberPod {
   const release = openRelease(name, env);
   const { PAWL_NODE_ID: id, PAWL_CLUSTER_NAME: cluster, PAWL_NODE_DATA_DIR: dataDir } = env;

@@ -1,4 +1,4 @@
-// The hidden command behind Python's `test_pawl`.
+// `pawl _simulate`: a hidden command that the Python test helper `test_pawl` starts and controls through stdin and stdout.
 
 import type { Command } from "commander";
 import type { Context } from "../context.ts";

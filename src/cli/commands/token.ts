@@ -101,7 +101,10 @@ async function listOnceUp({ tokens }: Client, system: System): Promise<readonly 
   }
 }
 
-/** Throws if the grants differ, so that a mistyped name or grant doesn't revoke a token. */
+/**
+ * Whether an existing token can be reused: it must be stored in `file` and must not have expired. Throws if its grants differ from the
+ * requested grants, so that a mistyped name or grant doesn't cause the token to be revoked and replaced.
+ */
 function isUsable(token: AccessToken, file: string, { grants = [] }: NewAccessToken, nowMs: number): boolean {
   const isInFile = unlessRefused(() => tokenInFile(file))?.includes(`_${token.id}_`) === true;
   const hasExpired = token.expires_at !== null && Date.parse(token.expires_at) <= nowMs;

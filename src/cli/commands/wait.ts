@@ -38,7 +38,10 @@ export function addWait(job: Command, context: Context): void {
     });
 }
 
-/** The first request doesn't wait, and fails like any command. Later requests are repeated through an outage. */
+/**
+ * Polls until the job's run ends or --timeout expires. The first request asks for an immediate response, and the command fails if that
+ * request does. Later requests are long polls, which are retried if the cluster is unavailable.
+ */
 async function lastOutcome(id: string, options: Options, context: Context): Promise<JobOutcome> {
   const { system, stderr } = context.io;
   const { timeout, receipt, json } = options;
@@ -70,7 +73,7 @@ async function lastOutcome(id: string, options: Options, context: Context): Prom
   }
 }
 
-/** An older server has no route for results, so this reads the job and its newest run. */
+/** The fallback for older servers, which lack the job result endpoint. Works out the outcome from the job and its newest run. */
 async function polledOutcome(id: string, { jobs, executions }: Client): Promise<JobOutcome> {
   const job = await jobs.get(id);
   const { status, execution_id: runId, schedule } = job;

@@ -166,7 +166,7 @@ async function work(flags: Flags, context: Context): Promise<void> {
     http: false,
     containerExecutor: pods.executor,
     tags: [...new Set([...parseList(flags.tags), ...pods.tags])],
-    // Pods don't run on this machine, so its size is no limit.
+    // The pods run elsewhere, so the worker's default capacity doesn't depend on this machine's CPUs and memory.
     cpu: own.cpu ?? limits.podWorkerCpus,
     memoryMb: own.memoryMb ?? limits.memoryMaxMib,
   };

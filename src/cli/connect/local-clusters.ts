@@ -23,7 +23,7 @@ export type Nearby = {
   readonly caFile?: string | undefined;
 };
 
-/** The same cluster may be listed several times: see `distinct`. */
+/** Returns every cluster known on this machine. The same cluster may be listed several times: see `distinct`. */
 export function allNearby(env: Env): readonly Nearby[] {
   const clusters = readClusterNotes(env).filter(({ tokenFile }) => existsSync(tokenFile));
   const found = [
@@ -35,18 +35,24 @@ export function allNearby(env: Env): readonly Nearby[] {
   return found.length === 0 && isInContainer(env) ? [containerNode(env)] : found;
 }
 
-/** Pawl's image sets this variable. */
+/** Whether this process runs in Pawl's container image, which sets PAWL_IN_CONTAINER. */
 export function isInContainer(env: Env): boolean {
   return env["PAWL_IN_CONTAINER"] === "1";
 }
 
-/** The image sets a default for plugins and scripts. Commands ignore it, because the node may use TLS or another port. */
+/**
+ * Returns PAWL_SERVER, unless it has the default value that Pawl's container image sets for plugins and scripts. The CLI ignores that
+ * default, because the node may use TLS or another port.
+ */
 export function serverVariable(env: Env): string | undefined {
   const named = env["PAWL_SERVER"] || undefined;
   return isInContainer(env) && named === "http://127.0.0.1:7500" ? undefined : named;
 }
 
-/** A node in a container has no home folder for a note, but `docker exec` and health checks share its environment. */
+/**
+ * Finds the node in this container from environment variables, which `docker exec` and health checks share with the node. Elsewhere, a node
+ * records its address in a file in the home directory, but a node in a container has no home directory.
+ */
 function containerNode(env: Env): Nearby {
   const dataDir = env["PAWL_NODE_DATA_DIR"] || places.data;
   const caFile = [join(dataDir, "tls", "ca.pem")].find(isReadable);

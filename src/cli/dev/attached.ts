@@ -17,7 +17,7 @@ export type RunningDev = { readonly pid: number; readonly folder: string };
 export function connectedDev({ servers, token }: Pick<Connection, "servers" | "token">, env: Env): RunningDev | undefined {
   const note = readDevNotes(env).find((each) => servers.every((server) => each.servers.includes(server)));
   if (note === undefined) return undefined;
-  // The file can't be read if the dev cluster's folder was just removed.
+  // Treat an unreadable token file as a mismatch, because the dev cluster's folder may have just been removed.
   const found = unlessRefused(() => tokenInFile(note.tokenFile) === token);
   return found ? { pid: note.pid, folder: dirname(note.tokenFile) } : undefined;
 }

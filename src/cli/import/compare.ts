@@ -29,7 +29,7 @@ export function normalizeJob(text: string, nowMs: number, rights: Rights = every
   const view = { jobId: given.job_id ?? "", spec, status: "scheduled", uid: 0, createdAtMs: 0, revision: 0, runningCount: 0 } as const;
   const whole = JSON.parse(JSON.stringify({ ...emptyFields(given), ...definitionOf(presentJob(view)) })) as NewJob;
   if (given.job_id === undefined) delete whole.job_id;
-  // A manually paused job stays paused unless the file says otherwise.
+  // Include `paused` only if the file sets it, so that an import doesn't resume a job that was paused by hand.
   return given.paused === undefined ? whole : { ...whole, paused: given.paused };
 }
 

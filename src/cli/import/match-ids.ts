@@ -9,7 +9,7 @@ import { nodeIn, requiredTags, tagsOf, type ImportPlace } from "./placement.ts";
 export async function matchedWithCluster(imported: ImportedFile, client: Client): Promise<ImportedFile> {
   const idsOf = ({ job, line }: ImportedJob): string[] => [job.job_id ?? "", ...(imported.formerIdsAt?.(line) ?? [])];
   const ids = imported.jobs.flatMap(idsOf).filter((id) => /^[\w.:-]{1,128}$/.test(id));
-  // A user who may only submit jobs can still import.
+  // Ignore a "forbidden" error, so that a user who can submit jobs but can't read them can still import.
   const existing = await client.jobs.find(ids).catch(ignoreErrors("forbidden"));
   const jobs: ImportedJob[] = [];
   const refused: RefusedEntry[] = [...imported.refused];

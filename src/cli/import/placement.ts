@@ -45,7 +45,7 @@ export function tagsOf(job: Fields): string[] {
   return listIn(recordIn(job, "placement"), "tags").map(String).sort();
 }
 
-/** The job's tags, together with the one that the server adds for its pod template. */
+/** Returns the tags that a node needs to run the job: its placement tags, plus the tag that the server adds for its pod template. */
 export function requiredTags(job: Fields): string[] {
   const template = job["job_type"] === "container" ? textIn(recordIn(job, "payload"), "template") : undefined;
   return template === undefined ? tagsOf(job) : [...new Set([...tagsOf(job), templateTag(template)])];

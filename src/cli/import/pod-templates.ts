@@ -23,12 +23,16 @@ const HEADER = `# Pod templates for \`pawl worker --kubernetes\`. Review them fi
 # namespaces can use its service account, volumes and Secrets.
 `;
 
-/** Returns undefined if the cluster has nothing to do with Kubernetes. */
+/**
+ * Returns a function that decides whether a CronJob runs on Kubernetes or Docker. Returns undefined if no node offers a pod template and
+ * none of the jobs in `jobIds` already uses one.
+ */
 export async function enginesIn(client: ClusterReader, jobIds: readonly string[]): Promise<EngineOf | undefined> {
-  // A user who may only submit jobs can still import.
+  // Ignore "forbidden" errors, so that a user who can submit jobs but can't read nodes or jobs can still import.
   const nodes = (await client.nodes.list().catch(ignoreErrors("forbidden"))) ?? [];
   const jobs = await client.jobs.find(jobIds.filter((id) => /^[\w.:-]{1,128}$/.test(id))).catch(ignoreErrors("forbidden"));
-  // The jobs count too, or importing again while the workers are away would move them to Docker.
+  // Include the templates that existing jobs use. Otherwise, reimporting while the Kubernetes workers are offline would move those jobs to
+  // Docker.
   const known = new Set([...nodes.flatMap(({ tags }) => tags), ...[...(jobs?.values() ?? [])].flatMap(tagsOf)].filter(isTemplateTag));
   if (known.size === 0) return undefined;
   const hasDocker = nodes.some(({ types, tags }) => types?.includes("container") && !tags.some(isTemplateTag));

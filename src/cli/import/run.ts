@@ -128,7 +128,7 @@ function stepsOf(source: Source, { jobs }: Client, options: ImportOptions): Asyn
   );
 }
 
-/** Resolves conflicts with existing jobs before counting the step as done. */
+/** Adds one batch of import results to the tally, after handling the lines whose jobs already exist. */
 async function recordStep(step: ImportProgress, tally: ImportTally, flags: ImportFlags, client: Client, { io }: Context): Promise<void> {
   const existing = step.errors.filter(({ code }) => code === "exists");
   const settled = existing.length === 0 ? [] : await settleAll(existing, flags, client, io.system.wallMs());

@@ -45,7 +45,7 @@ export type SourceOptions = CrontabOptions & {
   readonly namespace?: string | undefined;
   readonly overlap?: string | undefined;
   readonly isAtMostOnce?: boolean;
-  /** Every CronJob runs as a pod. Otherwise `askCluster` decides. */
+  /** If true, every imported CronJob runs as a Kubernetes pod. Otherwise `askCluster` decides between Kubernetes and Docker. */
   readonly isPods?: boolean;
   readonly askCluster?: (jobIds: readonly string[]) => Promise<EngineOf | undefined>;
 };
@@ -84,7 +84,10 @@ export async function sourceOf(file: string, crontab: boolean, options: SourceOp
   return { ...source, brought: { ...source.brought, jobs, notes: [...notes, ...pileUpNotes(jobs.map(({ job }) => job))] } };
 }
 
-/** Whether --run-as applies to this source. For a Dkron file, the reader has already wrapped the commands in sudo. */
+/**
+ * Whether --run-as applies to this source. It applies to crontabs and timers. It also applies to a Dkron file, which we recognize by the
+ * fact that its reader has already wrapped the commands in sudo.
+ */
 function takesRunAs(source: Source): boolean {
   if ("listed" in source) return false;
   const {

@@ -1,4 +1,5 @@
-// The Dockerfile for an image with only the single executable and its libraries. `npm run docs` writes both of its forms.
+// Generates the Dockerfile for an image that contains only Pawl's single executable and its libraries. One variant uses a prebuilt
+// executable, and the other builds it from source. `npm run docs` writes both.
 
 import { places, type ServiceFile } from "./service.ts";
 

@@ -97,7 +97,7 @@ export class Machine {
     return this.has(path) && fs.lstatSync(this.at(path)).isSymbolicLink() ? fs.realpathSync(this.at(path)) : undefined;
   }
 
-  /** False for symlinks, such as the ones npm creates. */
+  /** Whether `path` is a regular file. Returns false for a symlink, such as the link that npm creates for a command. */
   hasFile(path: string): boolean {
     return fs.lstatSync(this.at(path), { throwIfNoEntry: false })?.isFile() === true;
   }
@@ -106,7 +106,10 @@ export class Machine {
     return wrapFileErrors(path, "read", () => fs.readFileSync(this.at(path)).equals(fs.readFileSync(this.program.argv[0] as string)));
   }
 
-  /** Avoids copyFile, which would keep the uploader as the file's owner. That user could then modify a program that root runs. */
+  /**
+   * Copies the Pawl executable to `path`, owned by the current user. With copyFile, the copy would still belong to whoever uploaded the
+   * original, and that user could then modify a program that root runs.
+   */
   copyProgram(path: string): void {
     const source = this.program.argv[0] as string;
     const self = { uid: process.geteuid?.() ?? 0, gid: process.getegid?.() ?? 0 };

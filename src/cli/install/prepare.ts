@@ -1,7 +1,8 @@
 // Creates and renews certificates unattended, for `pawl cluster prepare` and `pawl start --self-signed`.
-// (R1) A CA, an admin token and a certificate from another CA are never replaced.
-// (R2) If a run is interrupted, the next one completes it.
-// (R3) Once a member has data, an empty one can't start until it is resynced. Otherwise two empty members would found a second cluster.
+// (R1) An existing CA or admin token is never replaced. Neither is a certificate that another CA issued.
+// (R2) If the command is interrupted, running it again completes the work.
+// (R3) Once any member has data, a member with an empty data directory can't start until it is resynced. Otherwise two empty members would
+//      bootstrap a second cluster.
 
 import { X509Certificate, createPrivateKey } from "node:crypto";
 import { chmodSync, existsSync, mkdirSync, readFileSync } from "node:fs";
@@ -24,12 +25,12 @@ import type { Io } from "../output.ts";
 type Member = CertificateMember & { readonly dataDir: string };
 type Cluster = { readonly name: string; readonly members: readonly Member[]; readonly caFolder: string };
 
-/** Returns the members that got a new certificate. */
+/** Creates or renews the members' certificates, and gives each member the admin token. Returns the ids of those with a new certificate. */
 export async function prepareCluster(cluster: Cluster, clientFolder: string | undefined, io: Io): Promise<readonly string[]> {
   const [first] = cluster.members;
   assert(first !== undefined, "a cluster has a member");
   return explainingFileErrors(async () => {
-    // This comes first, because certificates are all that a member needs to start.
+    // Block the empty members before issuing certificates, because a member can start as soon as it has a certificate.
     blockEmptyMembers(cluster, io);
     const issued = await ensureCertificates(cluster, io);
     const files = cluster.members.map(({ dataDir }) => join(dataDir, "admin.token"));
@@ -41,7 +42,10 @@ export async function prepareCluster(cluster: Cluster, clientFolder: string | un
   });
 }
 
-/** (R3) A directory whose identity can't be read counts as having data. */
+/**
+ * If any member has data, prevents the members with empty data directories from starting (R3). If the node identity stored in a directory
+ * can't be read, the directory is assumed to have data.
+ */
 function blockEmptyMembers({ members }: Cluster, { system, stderr }: Io): void {
   if (!members.some(({ dataDir }) => orElse(() => isEstablished(dataDir), true))) return;
   for (const { id, dataDir } of members) {
@@ -53,7 +57,7 @@ function blockEmptyMembers({ members }: Cluster, { system, stderr }: Io): void {
   }
 }
 
-/** `names` are host names and IP addresses, separated by commas. */
+/** Creates or renews a single node's certificate, using its own CA. `names` is a comma-separated list of host names and IP addresses. */
 export async function selfSign({ node, cluster, api }: Config, names: string, io: Io): Promise<void> {
   const hosts = [api.host, ...names.split(",").map((name) => name.trim())].filter((host) => host !== "" && !isUnspecified(host));
   const alone = { name: cluster.name, members: [{ ...node, hosts }], caFolder: join(node.dataDir, "ca") };
@@ -69,7 +73,7 @@ async function ensureCertificates(cluster: Cluster, { system, stderr }: Io): Pro
   if (foreign !== undefined) {
     const problem = `${tlsFile(foreign, "node.pem")} isn't from the CA in ${caFolder}`;
     const fix = "restore that folder, or delete every member's tls folder to start over";
-    // A new certificate would be useless, because the other members wouldn't trust it.
+    // Fail if a member has no certificate. Issuing one wouldn't help, because members that use a different CA wouldn't trust it.
     if (states.includes("missing")) throw new PawlError("config", `${problem}; ${fix}`);
     stderr.write(`warning: ${problem}, so certificates aren't renewed; ${fix}\n`);
     return [];
@@ -77,7 +81,7 @@ async function ensureCertificates(cluster: Cluster, { system, stderr }: Io): Pro
   const due = members.filter((_, at) => states[at] !== "current");
   if (due.length === 0) return [];
   const { ca, nodes } = await makeCertificates(name, due, { days: serviceLimits.preparedCertificateDays, nowMs, authority });
-  // In each folder, write the file that later runs look for last (R2).
+  // The next invocation checks for ca-key.pem and node.pem to see what is already done, so each is written last in its folder (R2).
   if (authority === undefined) {
     writeCa(caFolder, ca.cert);
     writeDurably(join(caFolder, "ca-key.pem"), ca.key);
@@ -122,7 +126,7 @@ function tlsFile({ dataDir }: Member, name: string): string {
 function writeCa(folder: string, text: string): void {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   writeDurably(join(folder, "ca.pem"), text);
-  // It's public, and clients may run as other users.
+  // Make the CA certificate world-readable. It isn't secret, and the clients that need it may run as other users.
   chmodSync(join(folder, "ca.pem"), 0o644);
 }
 

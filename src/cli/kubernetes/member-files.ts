@@ -7,7 +7,7 @@ import { serviceLimits } from "../../limits/services.ts";
 import { makeCertificates, type Certificate } from "../../net/certificates.ts";
 import { API_PORT, PEER_PORT, type Release } from "./release.ts";
 
-/** `secretDir` is where the release's Secret is mounted. */
+/** The pod of one cluster member. `secretDir` is where the Helm release's Secret is mounted. */
 export type MemberPod = {
   readonly release: Release;
   readonly id: string;
@@ -16,7 +16,10 @@ export type MemberPod = {
   readonly secretDir: string;
 };
 
-/** A Secret that was created by hand has no CA key. It has a certificate for each member, with only the short host name. */
+/**
+ * Whether the Secret contains the CA key, so that the pod can sign its own certificate. A Secret that was created by hand lacks the key.
+ * Instead it holds a certificate for each member, which is valid only for that member's short host name.
+ */
 function canSign({ secretDir }: MemberPod): boolean {
   return existsSync(join(secretDir, "ca-key.pem"));
 }
@@ -32,7 +35,10 @@ export function membersToml(member: MemberPod, ids: readonly string[]): string {
   return rows.map(({ id, peer, api }) => `[[cluster.members]]\nid = "${id}"\npeer = "${peer}"\napi = "${api}"\n`).join("");
 }
 
-/** The files are on the data volume on purpose. If it's wiped under a running pod, the node can't start until it's prepared again. */
+/**
+ * Writes the member's TLS files. They are deliberately stored on the data volume: if the volume is wiped while the pod is running, the
+ * files are lost too, so the node can't start until the volume has been prepared again.
+ */
 export async function writeCertificate(member: MemberPod, domain: string, extraHosts: readonly string[], nowMs: number): Promise<void> {
   const { release, id, cluster, dataDir, secretDir } = member;
   const { name, namespace } = release;
@@ -48,7 +54,7 @@ export async function writeCertificate(member: MemberPod, domain: string, extraH
   };
   const { cert, key } = canSign(member) ? await issue() : { cert: read(`${id}.pem`), key: read(`${id}-key.pem`) };
   const folder = join(dataDir, "tls");
-  // An earlier manifest leaves an empty mount point here, which belongs to root.
+  // Recreate the folder, because an older version of the Kubernetes manifest leaves an empty, root-owned mount point at this path.
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { mode: 0o700 });
   for (const [file, text] of Object.entries({ "ca.pem": read("ca.pem"), "node.pem": cert, "node-key.pem": key })) {

@@ -1,7 +1,8 @@
-// Keeps the cluster's members in step with the StatefulSet: a pod joins before its node starts, and leaves when it's scaled away.
-// (K1) Only the first pod founds a cluster, alone. It does so only if every pod has reported an empty volume, and none has ever had data.
-//      The reports are in a ConfigMap, so they outlive all volumes.
-// (K2) Any other empty volume is resynced, so a majority has committed that the member doesn't vote before it starts (H8).
+// Keeps the cluster's membership in sync with the StatefulSet. A pod joins the cluster before its node starts, and leaves the cluster when
+// a scale-down removes the pod.
+// (K1) Only the first pod can bootstrap a cluster, with itself as the only member. It does so only if every pod has reported an empty
+//      volume and no pod has ever had data. The reports are stored in a ConfigMap, so they survive the loss of all volumes.
+// (K2) Any other member with an empty volume is resynced. Before it starts, a majority must have committed that it is a non-voter (H8).
 // (K3) A member with data starts without waiting for the others, because they may need its vote.
 
 import { existsSync } from "node:fs";
@@ -21,7 +22,7 @@ import { runsLeft } from "../operations/wait-for-runs.ts";
 import { addressesOf, type MemberPod } from "./member-files.ts";
 import { memberIds, persist } from "./release.ts";
 
-/** `connect` returns a client of the given members. */
+/** `connect` returns an API client that talks to the members with the given ids. */
 export type PodContext = Pick<Context, "io" | "out"> & { readonly connect: (ids: readonly string[]) => Client };
 
 const HOLD = "pawl.dev/hold";
@@ -29,12 +30,15 @@ const FOUNDER_FILE = "founded-alone";
 const DRAIN_REASON = "the StatefulSet was scaled down";
 const EARLIER_FOUNDERS = 3;
 
-/** Until a founder's log records a membership, its settings decide who votes. The earlier manifest had three founders. */
+/**
+ * Returns the members to list in this node's settings. A founding member treats that list as the voters until its Raft log records a
+ * membership. A node that neither joined a cluster nor founded one alone dates from an older manifest, which had three founding members.
+ */
 export function listedMembers({ release, id, dataDir }: MemberPod): readonly string[] {
   return hasJoined(dataDir) || existsSync(join(dataDir, FOUNDER_FILE)) ? [id] : memberIds(release.name, EARLIER_FOUNDERS);
 }
 
-/** Resolves if the node can start. Otherwise it rejects with the reason, and is safe to repeat. */
+/** Prepares the data volume, and resolves once the node can start. Otherwise it rejects with the reason, and can safely be retried. */
 export async function prepareVolume(member: MemberPod, config: Config, parts: PodContext): Promise<void> {
   const { release, id, dataDir } = member;
   const { metadata, spec } = await release.get("StatefulSet", release.name);
@@ -70,7 +74,7 @@ function noteFounded({ release }: MemberPod): Promise<unknown> {
   return release.apply("ConfigMap", `${release.name}-volumes`, "pawl-founded", { founded: "true" });
 }
 
-/** (K1) Returns false if the cluster already exists. */
+/** Reports this pod's volume as empty, and bootstraps a new cluster if (K1) allows it. Returns false if the cluster already exists. */
 async function foundIfNew(member: MemberPod, ids: readonly string[]): Promise<boolean> {
   const { release, id, dataDir } = member;
   const { data = {} } = await release.apply("ConfigMap", `${release.name}-volumes`, id, { [id]: "started empty" });
@@ -78,22 +82,22 @@ async function foundIfNew(member: MemberPod, ids: readonly string[]): Promise<bo
   if (id !== ids[0]) throw new PawlError("not_ready", `${ids[0]} hasn't started the cluster yet`);
   const silent = ids.filter((each) => data[each] === undefined);
   if (silent.length > 0) throw new PawlError("not_ready", `a new cluster needs all its pods, but these are missing: ${silent.join(", ")}`);
-  // In the other order, a crash in between would look like a lost volume.
+  // Mark the volume before updating the ConfigMap. In the reverse order, a crash between the two writes would look like a lost volume.
   writeDurably(join(dataDir, FOUNDER_FILE), "");
   await noteFounded(member);
   return true;
 }
 
-/** (K2) */
+/** Makes this node a learner and sets any old data aside, so that the node copies its state from the other members (K2). */
 async function rejoin(member: MemberPod, config: Config, isMember: boolean, client: Client, parts: PodContext): Promise<void> {
   const { id, dataDir } = member;
   const hasData = isClaimed(dataDir);
   const { peer, api } = addressesOf(member);
-  // Once the node is a member again, nothing else would show that its data is out of date.
+  // Mark the old data as unusable first. Once the node is a member again, nothing else would show that the data is out of date.
   if (hasData && readStandstill(dataDir) === undefined) markLeft(member, parts);
-  // Demote even a learner, because an earlier demotion may be visible without being committed.
+  // Demote the member even if it already appears to be a learner, because an earlier demotion may be visible but not yet committed.
   await (isMember ? client.cluster.demote(id, { force: true }) : client.cluster.add({ id, peer, api: `https://${api}`, role: "voter" }));
-  // The list of nodes hides a removed member, so this must come after adding it.
+  // Undo the drain only after adding the member, because `undoDrain` reads the node list, which omits removed members.
   await undoDrain(client, id);
   const { resync } = await import("../../offline.ts");
   const aside = await resync(config, hasData, parts.io.system, () => demoted(client, id, parts));
@@ -115,18 +119,21 @@ async function nodeOf(client: Client, id: string): Promise<Node | undefined> {
 async function undoDrain(client: Client, id: string): Promise<void> {
   const node = await nodeOf(client, id);
   if (node?.draining?.reason !== DRAIN_REASON) return;
-  // The leader would otherwise give runs to a process that has exited.
+  // Keep the node drained until its old session has ended. Otherwise the leader would assign runs to a process that has exited.
   if (node.state !== "down") throw new PawlError("not_ready", `the previous session of ${id} hasn't ended yet`);
   await client.nodes.resume(id);
 }
 
-/** Runs before the node is stopped, because its vote may be needed to remove it. Scaling to zero only stops the cluster. */
+/**
+ * Removes this member from the cluster if a scale-down is removing its pod. This runs before the node is stopped, because the node's own
+ * vote may be needed to commit the removal. Scaling to zero stops the cluster without removing any members.
+ */
 export async function leaveIfScaledDown(member: MemberPod, parts: PodContext): Promise<void> {
   const { release, id } = member;
   const { system } = parts.io;
   const untilMs = system.monotonicMs() + serviceLimits.podLeaveMs;
   const inTime = <T>(step: () => Promise<T>): Promise<T> => persist(parts, step, untilMs - system.monotonicMs());
-  // After an uninstall, the StatefulSet or the right to read it is gone.
+  // After an uninstall, the StatefulSet may be gone, or the pod may no longer be allowed to read it. Treat both cases as zero replicas.
   const set = await inTime(() => release.get("StatefulSet", release.name).catch(ignoreErrors("not_found", "forbidden")));
   const staying = memberIds(release.name, set?.spec?.replicas ?? 0);
   if (staying.length === 0 || staying.includes(id)) return;

@@ -1,4 +1,5 @@
-// What the Helm chart's pods share: the names in a release, its Kubernetes objects, and waiting for them.
+// Helpers shared by the Helm chart's pods. They build member names and URLs, read and write the Helm release's Kubernetes objects, and
+// retry steps that can't succeed yet.
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -12,7 +13,10 @@ import type { Context } from "../context.ts";
 export const API_PORT = 7500;
 export const PEER_PORT = 7600;
 const ACCOUNT_FOLDER = "/var/run/secrets/kubernetes.io/serviceaccount";
-/** Reasons alternate, because each attempt may end at another member. */
+/**
+ * How many recent error messages `persist` remembers, to avoid logging them again. Remembering only the last message isn't enough, because
+ * each attempt may reach a different member and get a different error.
+ */
 const REASONS_KEPT = 8;
 const ERROR_CODES: Readonly<Partial<Record<number, ErrorCode>>> = { 401: "forbidden", 403: "forbidden", 404: "not_found" };
 
@@ -30,8 +34,9 @@ export type Release = {
   /** Rejects with "not_found" if there is no such object. */
   get(kind: Kind, name: string): Promise<KubernetesObject>;
   /**
-   * Creates the object if necessary, sets the keys that belong to `owner`, and returns all keys. It rejects if someone else has given one
-   * of them another value. Unlike a plain create, a Role can limit this to certain names.
+   * Performs a server-side apply with `owner` as the field manager. Creates the object if necessary, sets the keys in `data`, and returns
+   * the whole object. Rejects if another owner has set any of those keys to a different value. We use apply because an RBAC Role can
+   * restrict it to specific object names, which isn't possible for a plain create.
    */
   apply(kind: Kind, name: string, owner: string, data: Data): Promise<KubernetesObject>;
 };
@@ -40,12 +45,12 @@ export function memberIds(release: string, count: number): string[] {
   return Array.from({ length: count }, (_, ordinal) => `${release}-${ordinal}`);
 }
 
-/** Uses short host names, because certificates that were created by hand have no others. */
+/** Returns the members' API URLs. They use short host names, because manually created certificates are valid only for those names. */
 export function serversOf(release: string, ids: readonly string[]): string[] {
   return ids.map((id) => `https://${id}.${release}:${API_PORT}`);
 }
 
-/** Connects as the pod's service account. */
+/** Returns a client for the Helm release's Kubernetes objects. It authenticates as the pod's service account. */
 export function openRelease(name: string, env: Context["io"]["env"]): Release {
   const host = env["KUBERNETES_SERVICE_HOST"];
   if (!host) throw new PawlError("config", "this command works only in the pods of Pawl's Helm chart; see docs/kubernetes.md");

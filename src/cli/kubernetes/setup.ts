@@ -1,4 +1,5 @@
-// The chart's setup Job, which creates the Secrets. Helm never renders them, so no upgrade or `kubectl apply` can replace them.
+// Implements the Helm chart's setup Job, which creates Pawl's Secrets. The Secrets aren't part of the chart's templates, so neither an
+// upgrade nor `kubectl apply` can replace them.
 
 import { randomBytes } from "node:crypto";
 import { ignoreErrors } from "../../base/fallbacks.ts";
@@ -16,7 +17,7 @@ const grants = { worker: "worker:run@*", metrics: "metrics:read@*" };
 export async function setUp(release: Release, cluster: string, servers: readonly string[], context: Context): Promise<void> {
   const files = await persist(context, async () => (await readSecret(release, release.name)) ?? createMain(release, cluster, context));
   const place = { servers, ca: files["ca.pem"] };
-  // During a rotation, the file has two tokens.
+  // Use the first token in the file. While the admin token is being rotated, the file contains two tokens.
   const admin = context.open(place, files["admin.token"]?.trim().split(/\s/)[0]);
   await persist(context, () => admin.cluster.status());
   for (const [purpose, grant] of Object.entries(grants)) {
@@ -24,7 +25,7 @@ export async function setUp(release: Release, cluster: string, servers: readonly
     const stored = (await persist(context, () => readSecret(release, secret)))?.["token"];
     const holder = stored === undefined ? undefined : context.open(place, stored.trim());
     if (holder && (await persist(context, () => holder.auth.me().catch(ignoreErrors("unauthorized"))))) continue;
-    // Each token gets its own name, so that two Jobs that overlap never revoke each other's.
+    // Add a random suffix to the token's name, so that two setup Jobs running at once never revoke each other's tokens.
     const wanted = { grants: [grant], expires: formatDuration(limits.tokenMaxMs) };
     const token = await persist(context, () => createToken(admin, { ...wanted, name: `kubernetes-${purpose}-${randomHex(3)}` }));
     await persist(context, () => writeSecret(release, secret, "pawl-setup", { token: token.token ?? "" }));
@@ -35,7 +36,7 @@ export async function setUp(release: Release, cluster: string, servers: readonly
 async function createMain(release: Release, cluster: string, { io, out }: Context): Promise<Files> {
   const { ca } = await makeCertificates(cluster, [], { days: 1, nowMs: io.system.wallMs() });
   const files = { "admin.token": randomHex(32), "ca.pem": ca.cert, "ca-key.pem": ca.key };
-  // With a unique owner, the slower of two Jobs gets a conflict and doesn't replace the CA.
+  // Use a unique field manager name. If two setup Jobs race, the slower Job then gets a conflict instead of replacing the CA.
   await writeSecret(release, release.name, `pawl-setup-${randomHex(8)}`, files);
   out.line(`stored a new CA and admin token in the Secret ${release.name}`);
   return files;

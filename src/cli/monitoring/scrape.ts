@@ -35,6 +35,6 @@ export function scrapeText({ members, hasTls, ca }: ScrapedCluster): string {
     ...(ca !== undefined && { tls_config: { ca_file: prometheusFiles.ca } }),
     static_configs: members.map(({ id, address }) => ({ targets: [address], labels: { instance: id } })),
   };
-  // Prometheus reads YAML 1.1, where an unquoted node name like "no" is a boolean.
+  // Write YAML 1.1, the version that Prometheus reads. A node name like "no" then gets quotes, so it isn't mistaken for a boolean.
   return HEADER + stringify({ rule_files: [prometheusFiles.rules], scrape_configs: [job] }, { version: "1.1" });
 }

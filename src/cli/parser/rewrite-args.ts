@@ -99,7 +99,10 @@ export function reworded(root: Command, line: TypedLine): { readonly command: Co
   return { command, argv };
 }
 
-/** Rejects commands that name no job, like `run -- date` and `delete jobs`. In other tools, a bare `delete jobs` deletes nothing. */
+/**
+ * Rejects commands that name no job, like `run -- date` and `delete jobs`. In other tools, `delete jobs` without a name deletes nothing, so
+ * the user wouldn't expect it to delete every matching job.
+ */
 function checkUnnamed(command: Command, argv: Words, literal: Words): void {
   const path = commandPath(command);
   if (path === "job trigger" && literal.length > 1) {

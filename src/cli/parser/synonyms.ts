@@ -103,7 +103,10 @@ export const formatOptions: readonly string[] = ["-o", "--output", "--format"];
 /** `ls` ignores these options, because it already lists everything. */
 export const everythingOptions: readonly string[] = ["-a", "-A", "--all", "--all-namespaces"];
 
-/** Hints override synonyms. In the values, "job -e" means -e on any `job` command, and NAME means any unexpected argument. */
+/**
+ * Each entry pairs a hint with the mistaken commands that trigger it. A hint takes precedence over a synonym. In the lists of commands,
+ * "job -e" means -e on any `job` command, and NAME means any unexpected argument.
+ */
 export const hints = invertTable({
   "To stop a run: pawl execution cancel ID. To stop scheduling a job: pawl job pause JOB. To delete it: pawl job rm JOB":
     "stop, kill, cancel, job stop, job kill, job cancel, execution stop, execution kill, execution rm, execution delete",

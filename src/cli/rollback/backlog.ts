@@ -44,7 +44,7 @@ export async function backlogSince(since: string, client: Client): Promise<Backl
   const jobs = (await jobsWhere(isPending, client))
     .filter((job) => isOneOff(job) || job.schedule !== null)
     .map((job) => ({ job_id: job.job_id, next_run: isOneOff(job) ? job.schedule_time : since }));
-  // Those can sleep for months, so cancelling them would leave their work half done.
+  // Keep waiting runs that have steps. Such a run can sleep for months between steps, and cancelling it would leave its work half done.
   return { jobs, waiting: (await waitingRuns(client)).filter((run) => run.has_steps) };
 }
 

@@ -27,7 +27,10 @@ export function findDisplaced(history: readonly Execution[], maxConcurrent: numb
   return { periods, isTooSlow: periods.length > 0 && busyMs / ran.length / maxConcurrent >= meanIntervalMs(history) };
 }
 
-/** Whether the run started after the restore. Check its status, as a cancelled or lost run may have an older start time. */
+/**
+ * Whether the run started after the restore. This checks the status rather than the start time, because a cancelled or lost run may have a
+ * start time from before the restore.
+ */
 function hasRun({ status }: Execution): boolean {
   return status === "running" || status === "completed" || status === "failed";
 }

@@ -39,7 +39,7 @@ export async function checkWorker(command: readonly string[], options: WorkerChe
         const verdict = await running;
         if (verdict !== "skipped") verdicts.push(verdict);
         if (controller.signal.aborted) continue;
-        // Scripts expect each case in the JSON to have passed or failed.
+        // With --json, report skipped cases on stderr only, because scripts expect every case in the JSON to have passed or failed.
         if (verdict === "skipped")
           (options.json === true ? io.stderr : io.stdout).write(`skip  ${name}: ${NO_STEPS}, or ignores payload.steps\n`);
         else if (options.json !== true) for (const line of formatVerdict(verdict)) out.line(line);
@@ -80,7 +80,10 @@ async function withCluster(
   }
 }
 
-/** The first case for steps finds out whether the worker has them. If it doesn't, the others need no process. */
+/**
+ * Starts the test cases concurrently. With `maySkip`, the first case that tests steps also detects whether the worker supports steps. The
+ * other step cases wait for its verdict. If steps aren't supported, they are skipped without starting a worker process.
+ */
 function startCases(names: readonly string[], setting: CheckSetup, maySkip: boolean): [string, Promise<CaseVerdict | "skipped">][] {
   let first: Promise<CaseVerdict | "skipped"> | undefined;
   return names.map((name) => {

@@ -4,17 +4,17 @@
 import type { TakeAnswer } from "../../client/index.ts";
 import { expect, type CallFault, type CaseHarness, type ForwardedCall, type WorkerCase } from "./harness.ts";
 
-/** Its key needs percent-encoding. */
+/** This step's name contains special characters, to check that the worker percent-encodes the name in the step's key. */
 const CHARGE = { name: "charge 1/2 (€)" };
 const SHIP = { name: "ship" };
 const SLEEP = { name: "cooling-off", sleep_ms: 1_500 };
-/** Long enough for a worker that doesn't wait for the response to reach its next step. */
+/** How long a response is delayed. If a worker wrongly carries on without the response, this gives it time to reach its next step. */
 const HELD_MS = 500;
 
 type ExpectedSteps = {
   readonly starts: number;
   readonly ran: readonly { readonly name: string }[];
-  /** A number stands for the token of that start, counted from 1. */
+  /** The expected step results. A number N stands for the token of the Nth attempt that the worker started, counting from 1. */
   readonly values: readonly (number | string)[];
   readonly advice: string;
 };
@@ -36,7 +36,10 @@ function withAnswer(exchange: ForwardedCall, change: (answer: TakeAnswer) => Par
   return answer === undefined ? exchange : { status: exchange.status, answer, body: JSON.stringify(answer) };
 }
 
-/** Ends an attempt just before its first step arrives. It hides `cancel`, so that only the refusal can stop the worker. */
+/**
+ * Returns a fault that ends an attempt just before the cluster receives its first step, so that the cluster rejects the step. The fault
+ * also hides `cancel` from the worker, so that only the rejected step can make the worker stop.
+ */
 function refusingFirstStep(): CallFault {
   let isEnded = false;
   return async ({ steps }, forward) => {
@@ -93,7 +96,7 @@ export const stepCases: Readonly<Record<string, WorkerCase>> = {
     const fromMs = system.monotonicMs();
     const jobId = await harness.submit("job", { steps: [CHARGE, SLEEP, SHIP] }, { retry: { max_attempts: 1 } });
     await expectSteps(harness, jobId, { starts: 2, ran: [CHARGE, SHIP], values: [1, 2], advice: "a sleep ends the attempt" });
-    // The cluster's clock can trail this one by a little.
+    // Allow a 10% margin, because the cluster's clock can lag slightly behind this process's clock.
     expect(system.monotonicMs() - fromMs >= 0.9 * SLEEP.sleep_ms, "the sleep ended early; send `retry_after` or `until`");
   },
 

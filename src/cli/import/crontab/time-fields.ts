@@ -61,8 +61,8 @@ export function wrapsAround(time: readonly string[]): boolean {
 function partsOf(time: readonly string[], sixth: SixthField | undefined): { readonly fields: readonly string[]; readonly year: string } {
   const hasYear = time.length === 7 || (time.length === 6 && sixth === "years");
   const fields = hasYear ? time.slice(0, -1) : time;
-  // Weekday numbers are ambiguous here, because Quartz counts from 1 and cron from 0. The API checks for this only in expressions that have
-  // a seconds field, so add that field.
+  // In a Quartz-style expression, weekday numbers are ambiguous, because Quartz counts from 1 and cron from 0. The API checks for this
+  // ambiguity only in expressions that have a seconds field, so add that field.
   const isQuartzLike = time.length === 6 && hasYear && fields.includes("?");
   return { fields: isQuartzLike ? ["0", ...fields] : fields, year: hasYear ? (time.at(-1) ?? "*") : "*" };
 }
@@ -132,7 +132,10 @@ function dstAffectedTimes([minute, hour]: readonly string[], timezone: string): 
   }
 }
 
-/** Six-field crons run a job if either the date or the weekday matches. Pawl does the same once a leading "*" is written as a range. */
+/**
+ * Schedulers that use six cron fields run a job if either the date or the weekday matches. Pawl requires both to match if either field
+ * starts with "*". To keep the original behavior, this rewrites a leading "*" as an explicit range.
+ */
 function withEitherDay(fields: readonly string[]): readonly string[] {
   const [date = "", month = "", weekday = ""] = fields.slice(-3);
   if ([date, weekday].some((field) => /^(?:[*?]|\*\/1)$/.test(field))) return fields;

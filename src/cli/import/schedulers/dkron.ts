@@ -19,7 +19,10 @@ const READ = [
 /** Fields that Dkron computes or records itself. */
 const DERIVED = ["id", "success_count", "error_count", "last_success", "last_error", "dependent_jobs", "status", "next"];
 const BOUNDS = ["starts_at", "expires_at", "ephemeral"];
-/** Every job needs a time, so @manually jobs get one in the far future. If we paused them instead, resuming would run them. */
+/**
+ * A Pawl job needs a time to run, so Dkron's @manually jobs are scheduled in the far future. If they were imported as paused jobs instead,
+ * resuming them would make them run.
+ */
 const NEVER = "9999-01-01T00:00:00Z";
 const HTTP_TIMEOUT_SECONDS = 30;
 // oxfmt-ignore

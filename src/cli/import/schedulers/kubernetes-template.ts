@@ -20,7 +20,10 @@ const JOB_POLICIES: Readonly<Record<string, string>> = {
   managedBy: "Pawl creates the pods itself",
 };
 
-/** The name always includes the namespace, or a CronJob named "default" would become the default template. */
+/**
+ * Returns the name of a CronJob's pod template. The name always includes the namespace, because otherwise the template of a CronJob named
+ * "default" would become the default template.
+ */
 export function templateNameOf(namespace: string, cronJob: string): string {
   const name = `${namespace}.${cronJob}`;
   if (name.length <= TEMPLATE_NAME_MAX_CHARS) return name;
@@ -53,7 +56,8 @@ export function splitPod(
     metadata: definedFields({ namespace: kubernetesNamespace, labels, annotations }),
     spec: {
       ...spec,
-      // A CronJob's pod gets the default account's token. Pawl's pods get a token only if their template names the account.
+      // Always name a service account. A CronJob's pod gets the default account's token automatically, but a pod that Pawl creates gets a
+      // token only if its template names an account.
       serviceAccountName: spec["serviceAccountName"] || serviceAccount || "default",
       ...(isSet(nodeName) && { affinity: { nodeAffinity: onlyNode(nodeName) } }),
       containers: [rest],
@@ -74,10 +78,13 @@ function refuseJobFeatures(job: Fields, obstacles: Obstacles): void {
   }
 }
 
-/** A job's command is literal, so a command that needs the kubelet to expand $(NAME) stays in the template. */
+/**
+ * Splits a container into the command, which goes into the job, and the rest, which goes into the template. Pawl doesn't expand variables
+ * in a job's command, so a command that relies on the kubelet to expand $(NAME) stays in the template.
+ */
 function splitContainer(container: Fields, note: AddNote): { readonly program: Fields; readonly rest: Fields } {
   const { command, args, ...rest } = container;
-  // The template's checks report these.
+  // If `command` or `args` isn't a list of strings, leave both in the template. Validating the template will report the error.
   if (![command ?? [], args ?? []].every((words) => Array.isArray(words) && words.every((word) => typeof word === "string"))) {
     return { program: {}, rest: container };
   }

@@ -57,7 +57,7 @@ export function cronJobOf(value: Fields, options: TranslationOptions, note: AddN
   const { schedule, ...policies } = policiesOf(spec, options, note, obstacles);
   const paused = isYamlTrue(spec["suspend"]) || undefined;
   const labels = labelsOf(recordIn(metadata, "labels"), note);
-  // Only a CronJob that was exported from a cluster has a uid.
+  // Warn that both Kubernetes and Pawl may run the job. A uid shows that the CronJob was exported from a cluster, where it may still run.
   if (!paused && (engine !== "docker" || "uid" in metadata)) note(BOTH_RUN);
   const jobOf = (fields: Fields | undefined): Fields =>
     definedFields({ job_id: jobId, job_type: "container", schedule, ...fields, ...policies, namespace, labels, paused });
@@ -74,7 +74,7 @@ export function cronJobOf(value: Fields, options: TranslationOptions, note: AddN
   if (engine === "none") obstacles.add("no worker has its pod template: write it with --print-templates, and give it to the workers");
   obstacles.refuseIfAny();
   if (!textIn(metadata, "namespace")) note("it has no metadata.namespace, so its template puts the pods in the namespace default");
-  // Of two CronJobs with the same name, the second is refused.
+  // If two CronJobs have the same name, keep the first one's template, because the second CronJob will be rejected.
   if (!templates.has(target.name)) templates.set(target.name, template);
   return jobOf(fields);
 }

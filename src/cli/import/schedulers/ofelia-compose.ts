@@ -46,7 +46,10 @@ function pairsIn(value: unknown): Map<string, string> {
   return new Map(items.map((item) => [item.split("=", 1)[0] ?? "", item.replace(/^[^=]*=?/, "")]));
 }
 
-/** Whether the service is ofelia itself. Checks the image name as well as the label, because ofelia's image has the label built in. */
+/**
+ * Whether the service is ofelia itself. The `ofelia.service` label is built into ofelia's image, so it may not appear in the Compose file.
+ * That is why the image name is checked too.
+ */
 function isOfelia({ fields, labels }: Service): boolean {
   return labels.get("ofelia.service") === "true" || /(?:^|\/)ofelia(?:[:@]|$)/.test(textIn(fields, "image") ?? "");
 }

@@ -13,7 +13,10 @@ import { type Fields } from "../unknown-values.ts";
 /** If a note applies to all jobs and there are more than this many, it says "every job" instead of listing line numbers. */
 const LINES_LISTED_MAX = 10;
 
-/** Where a CronJob will run. "none" means that the cluster runs containers only on Kubernetes, and lacks this template. */
+/**
+ * Decides where an imported CronJob will run. Returns "none" if the Pawl cluster can run containers only on Kubernetes, but no worker has
+ * the CronJob's pod template.
+ */
 export type EngineOf = (template: string, jobId: string) => "docker" | "kubernetes" | "none";
 
 export type TranslationOptions = {
@@ -25,9 +28,9 @@ export type TranslationOptions = {
   readonly isOneNode?: boolean | undefined;
   /** The user to run a Dkron command as, if the job doesn't name a user. */
   readonly runAs?: string | undefined;
-  /** Defaults to Docker. */
+  /** Decides where each imported CronJob runs. If this is unset, they all run on Docker. */
   readonly engineOf?: EngineOf | undefined;
-  /** The Pawl namespace for jobs that name none. */
+  /** The Pawl namespace for jobs that don't specify their own. */
   readonly namespace?: string | undefined;
   readonly nowMs: number;
 };

@@ -15,7 +15,7 @@ type Part = { readonly name: string; readonly lowest: number; readonly highest: 
 const YEAR: Part = { name: "year", lowest: 1970, highest: 2199 };
 const MONTH: Part = { name: "month", lowest: 1, highest: 12 };
 const DAY: Part = { name: "day", lowest: 1, highest: 31 };
-/** 1 is the last day of the month. */
+/** Days counted backward from the end of the month, so 1 is the last day. */
 const FROM_END: Part = { name: "day from the end", lowest: 1, highest: 28 };
 const HOUR: Part = { name: "hour", lowest: 0, highest: 23 };
 const MINUTE: Part = { name: "minute", lowest: 0, highest: 59 };
@@ -87,7 +87,7 @@ export function parseCalendarEvent(text: string, defaultZone: string): OnCalenda
   };
 }
 
-/** 0 is Sunday. */
+/** Parses weekday names and ranges into sorted numbers, where 0 is Sunday. */
 function parseWeekdays(text: string): number[] {
   return ascending(
     text
