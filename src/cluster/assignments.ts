@@ -23,7 +23,7 @@ export type CallClocks = { readonly nowMs: number; readonly wallMs: number };
 type Assignment = {
   readonly slot: number;
   readonly token: number;
-  /** When this member first knew that the worker had the attempt, and when the attempt last showed progress. */
+  /** `sinceMs` is when this member learned that the worker had the attempt. `aliveAtMs` is when the attempt last showed progress. */
   sinceMs: number | undefined;
   aliveAtMs: number;
   reportedAtMs: number;
@@ -67,7 +67,10 @@ export class Assignments {
     return this.byToken.has(token);
   }
 
-  /** Returns 0, which no execution has, unless the attempt is this worker's. */
+  /**
+   * Returns the sequence number of the attempt's execution. If the attempt isn't assigned to this worker, returns 0, which matches no
+   * execution.
+   */
   sequenceOf(token: number): number {
     return this.state.live.sequence[this.byToken.get(token)?.slot ?? 0] as number;
   }

@@ -116,7 +116,8 @@ export class AttachedWorkers {
     if (state === undefined || (state.clusterId === "" && told.cluster !== undefined)) return;
     if (state.version < PODS_VERSION) {
       if (told.offer.pool !== undefined) return this.post({ kind: "refused", connection, refusal: PODS_PENDING });
-      // Older members would ignore the withdrawal, and so apply starts differently.
+      // Drop `withdrawn`, the list of job types that the worker can't run right now. Older members would ignore the list, so they would
+      // start runs that newer members refuse, and the replicas would diverge.
       if (told.offer.withdrawn !== undefined) return this.attach(connection, { ...told, offer: { ...told.offer, withdrawn: undefined } });
     }
     // Discard attempts that belong to another cluster (G5).

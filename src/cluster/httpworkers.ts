@@ -40,7 +40,7 @@ type OpenCall = TakeCall & {
   readonly highest: number;
   /** The call's session, or 0 until it has one. */
   session: number;
-  /** What became of the call's steps, or undefined until they are submitted. */
+  /** The outcome of storing the steps that the worker sent in this call. Undefined until they have been submitted. */
   stepsReply?: "pending" | ChangeReply | PawlError;
 };
 
@@ -62,7 +62,7 @@ class Caller {
   newest = 0;
   /** When the leader was first told that the worker is leaving. */
   leavingSinceMs: number | undefined;
-  /** The cancellations that were last sent to the worker. A new cancellation ends a long poll early, but these don't. */
+  /** The cancellations that were last sent to the worker. A long poll ends early only for a cancellation that isn't in this set. */
   told: ReadonlySet<number> = new Set();
   reconcile: Extract<LeaderMessage, { kind: "reconcile" }> | undefined;
 
@@ -126,7 +126,7 @@ export class HttpWorkers {
   }
 
   private begin(id: number, request: TakeCall, nowMs: number): void {
-    // Check this first, because even an open call can renew a session's lease or mark it as leaving.
+    // Check the scope of the worker's token first. Merely holding a call open can renew a session's lease or mark the worker as leaving.
     const forbidden = rejectIfOutOfScope(this.io.state(), request.worker);
     if (forbidden !== undefined) return this.io.reply({ id, ...forbidden });
     const caller = this.callerOf(request.worker, nowMs);
@@ -216,7 +216,8 @@ export class HttpWorkers {
 
   private submitSteps(caller: Caller, state: State, assignments: Assignments): void {
     const { session } = assignments;
-    // A worker declares steps only after a member has offered them, and by then its session is open.
+    // A worker announces its support for steps only after a member has offered the feature. Its session is already open by then, so we
+    // record that support with a separate, empty write.
     const declares = caller.about.offer.steps === true && !caller.isDeclaring;
     if (declares && state.version >= STEPS_VERSION && state.nodes.withSession(session)?.worker?.offer.steps !== true) {
       caller.isDeclaring = true;
@@ -248,11 +249,12 @@ export class HttpWorkers {
   /** Decides the response to a call. Returns undefined if the call has to keep waiting. */
   private judge(caller: Caller, call: OpenCall, state: State, clocks: CallClocks): CallVerdict | undefined {
     const { nowMs } = clocks;
-    // Another worker may have got the name since the call arrived.
+    // Check the token's scope again, because another worker may have taken this name since the call arrived.
     const forbidden = rejectIfOutOfScope(state, call.worker);
     if (forbidden !== undefined) return forbidden;
     if (call.highest > state.tokenCounter) return nowMs - call.arrivedAtMs < limits.takeBehindMs ? undefined : { kind: "ahead" };
-    // This member may only be behind. An older leader would drop a snooze, along with the results that are sent with it.
+    // Refuse steps and snoozes until the cluster is upgraded, since an older leader would drop a snooze and any results sent with it. The
+    // error is retryable, because this member may simply not have applied the upgrade yet.
     if (state.version < STEPS_VERSION && usesSteps(call)) return rejection("unavailable", "steps and snoozes need every member upgraded");
     if (call.stepsReply instanceof PawlError) return rejection("unavailable", "the steps may not be stored yet; repeat the call");
     const { assignments } = caller;
@@ -266,7 +268,8 @@ export class HttpWorkers {
     call.session = assignments.session;
     caller.newest = Math.max(caller.newest, call.newest);
     let isStored = call.steps === undefined || typeof call.stepsReply === "object";
-    // A result would overtake the steps of its own attempt.
+    // If the call has both steps and a result for the same attempt, store the steps first. Otherwise the result could be applied before
+    // them.
     if (!isStored && endsWithStep(call)) return undefined;
     for (const result of call.results) if (assignments.report(result, clocks)) isStored = false;
     if (!isStored || !hasLease(caller, nowMs)) return undefined;
@@ -344,7 +347,10 @@ export class HttpWorkers {
     }
   }
 
-  /** Reports that the worker holds every attempt assigned to it. None can be lost, because each call reads them from the state again. */
+  /**
+   * Tells the leader that the worker holds every attempt assigned to it. An assignment can't be lost on its way to an HTTP worker, because
+   * each call reads the assignments from the state again.
+   */
   private answerReconcile(caller: Caller, state: State): void {
     const { reconcile } = caller;
     if (reconcile === undefined || state.appliedIndex < reconcile.index) return;

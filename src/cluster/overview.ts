@@ -81,7 +81,10 @@ export async function answerFor(
   return { kind: "nodes", nodes };
 }
 
-/** Lists queues. A caller limited to some namespaces sees a queue only if one of them uses it or has the same name. */
+/**
+ * Lists queues. A caller who is limited to some namespaces sees only the queues that those namespaces use, and any queue that has the same
+ * name as one of those namespaces.
+ */
 export async function queuesFor(query: QueryOf<"queues">, core: Core, leader: Leader): Promise<Page<QueueView>> {
   const {
     replica: { state },

@@ -5,7 +5,10 @@ import type { Adoption } from "../jobs/pods.ts";
 import type { State } from "../jobs/state.ts";
 import { limits } from "../limits.ts";
 
-/** The slots of the attempts whose worker can't reach Kubernetes, while another can. In a general outage, every pod stays where it is. */
+/**
+ * Finds the attempts whose worker can't reach Kubernetes, and returns their slots in `state.live`. An attempt is included only if another
+ * worker could take over its pod. So if no worker can reach Kubernetes, every pod stays with its current worker.
+ */
 export function strandedPods(state: State, isUsable: (session: number) => boolean): number[] {
   const { live, pods, nodes } = state;
   const workers = nodes.rows.filter(({ worker, session }) => worker?.offer.pool !== undefined && session !== 0);
@@ -18,7 +21,10 @@ export function strandedPods(state: State, isUsable: (session: number) => boolea
     .slice(0, limits.adoptionsAtOnceMax);
 }
 
-/** The least busy worker goes first. A drained one is the last resort, because the pod's outcome would otherwise be lost. */
+/**
+ * Assigns each orphaned pod to the least busy worker that can adopt it. As a last resort, even a drained worker is used, because the pod's
+ * outcome would otherwise be lost.
+ */
 export function planAdoptions(state: State, orphans: readonly number[], isUsable: (session: number) => boolean): Adoption[] {
   const { live, pods, nodes } = state;
   const workers = nodes.rows

@@ -8,7 +8,10 @@ import { limits } from "../limits.ts";
 import type { AttachRefusal } from "../worker/remote/messages.ts";
 import { SCOPED_WORKERS_VERSION, isForeignName, namesAtQuota, quotaNamespaceOf } from "../jobs/scopedworkers.ts";
 
-/** A member relays this for a worker. `known` is the connection's latest session, according to the entries that the member has applied. */
+/**
+ * A worker's request to attach, which a member relays to the leader. `known` is the connection's latest session, according to the log
+ * entries that the member has applied.
+ */
 export type AttachMessage = { readonly kind: "attach"; readonly known: number } & Omit<AttachFields, "replaces">;
 
 /** Returns why the worker can't attach, or undefined if it can. `silentMs` is how long the name's holder has been silent. */
@@ -36,7 +39,7 @@ export function attachRefusal(state: State, { node, birth, offer }: AttachMessag
   return isTaken ? { code: "conflict", text: `a worker named ${node} is already running: choose another name` } : undefined;
 }
 
-/** Returns why a worker whose token is limited to some namespaces can't use this name (H6n). */
+/** If a worker's token is limited to some namespaces, checks that it may attach under this name (H6n). Returns the refusal, if any. */
 export function scopeRefusal({ nodes, version }: State, { node, offer }: Pick<AttachFields, "node" | "offer">): AttachRefusal | undefined {
   if (offer.granted !== undefined && version < SCOPED_WORKERS_VERSION) {
     return { code: "upgrade_pending", text: "workers need worker:run@* until every member runs the same newer version of Pawl" };

@@ -26,9 +26,15 @@ type Allowance = { left: number };
 export type Connections = {
   /** Call this for every authenticated request. */
   readonly known: (peer: Peer) => void;
-  /** Counts a connection as a worker's (N3). Returns false if there are too many workers, and it then still counts as a client's. */
+  /**
+   * Counts a connection toward the worker limit instead of the client limit (N3). If the worker limit has been reached, returns false, and
+   * the connection still counts as a client connection.
+   */
   readonly attached: (peer: Peer) => boolean;
-  /** The same for a connection that waits for a result. Also returns true if it is already counted separately. */
+  /**
+   * Like `attached`, but for a connection that is waiting for a job's result. Also returns true if the connection is already counted
+   * separately from the clients.
+   */
   readonly waiting: (peer: Peer) => boolean;
 };
 

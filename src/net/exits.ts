@@ -19,7 +19,7 @@ export type ExitParts = {
   readonly exited: (peer: string) => void;
 };
 
-/** Node's error for a failed `connect`. A host name with several addresses gives one error for each. */
+/** The error that Node.js reports for a failed `connect`. If the host name has several addresses, there is one error per address. */
 type DialError = Error & { readonly code?: string; readonly address?: string; readonly port?: number };
 
 export class ExitWatch {

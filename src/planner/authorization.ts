@@ -23,10 +23,16 @@ import { auditedDetails, isOtherInputs } from "./inputauthorization.ts";
 
 export type AuthorizedChange = { readonly actor: Actor; readonly event: AuditTold };
 
-/** A retry carries this invalid rights index. If its key expires in flight, apply finds it stale, and it is authorized anew. */
+/**
+ * A retried request skips authorization, so it is marked with this invalid permissions index. If its idempotency key expires while it is in
+ * flight, the state machine rejects the index as stale, and the request is then authorized from scratch.
+ */
 const UNJUDGED = -1;
 
-/** Authorizes a change, or throws "forbidden" or "not_found". A retry (`isKnown`) passes, since it only fetches a stored reply. */
+/**
+ * Authorizes a change, or throws "forbidden" or "not_found". A retried request (`isKnown`) is let through, since it only fetches the stored
+ * reply to the original request.
+ */
 export function judge(state: State, change: Plannable, isKnown: () => boolean): AuthorizedChange | undefined {
   const { by } = change;
   if (by === undefined || change.kind === "store_steps" || change.kind === "pod") return undefined;
@@ -153,7 +159,7 @@ class Authorizer {
     const classes = bulk.classes.map(parseClass);
     const spaceOf = ({ namespace = "default" }: ClassSpec): string => namespace;
     for (const each of classes) this.mayMake(spaceOf(each), each, undefined);
-    // A job is replaced only by one of the same namespace and type, so these rights cover the old definition too.
+    // A job can only be replaced by a job of the same namespace and type, so the checks above also cover the job being replaced.
     const replaces = bulk.mode?.ifExists === "replace";
     if (replaces) for (const each of classes) this.need("jobs:read", spaceOf(each));
     const untimed = bulk.schedules.map(untimedIn);
@@ -264,8 +270,8 @@ class Authorizer {
   }
 
   /**
-   * Returns the grants for the audit record. An unrestricted personal token stores `admin@*`, but really has its owner's grants. Since
-   * state version 3, those are recorded instead.
+   * Returns the grants for the audit record. An unrestricted personal token is stored with `admin@*`, but in effect it has only its owner's
+   * grants. From state version 3 on, the audit record shows the owner's grants instead.
    */
   private grantsOf(row: PrincipalFields | undefined): readonly string[] {
     const { version, principals } = this.state;

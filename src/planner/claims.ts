@@ -14,7 +14,7 @@ import type { Pools } from "./pools.ts";
 import type { Reserved } from "./reserved.ts";
 
 export interface Heads {
-  /** Undefined if the line's first item isn't due, or is blocked by its own job's limit. */
+  /** When the line's first item began waiting. Undefined if that item isn't due, or is blocked by its own job's concurrency limit. */
   waitingSinceMs(line: Line): number | undefined;
   head(line: Line): number;
 }
@@ -68,7 +68,10 @@ export class Claims {
     return (line.claim = new RunClaim(line, this.heads.head(line), sinceMs));
   }
 
-  /** Whether the first run in the line has been overtaken. Such a run would lose its claim if it became a queued execution. */
+  /**
+   * Whether a later run has overtaken the first run in the line. The planner doesn't turn an overtaken run into a queued execution, because
+   * the run would lose its claim.
+   */
   isOvertaken({ claim }: Line): boolean {
     return claim !== undefined && (claim.isActive || claim.overtakes > 0) && this.stands(claim);
   }
@@ -124,7 +127,9 @@ export class Claims {
     return this.state.settings.halt === undefined && shared.queue.halt === undefined && this.pools.suited(needs).length > 0;
   }
 
-  /** Whether the resource would still have room for this line's next run if other runs started first. `more` says how many. */
+  /**
+   * Whether the resource would still have room for this line's next run if other runs started first. `more` is the number of those runs.
+   */
   private has({ shared, flow, needs }: Line, want: ClaimTarget, more = 0): boolean {
     if (want === "node") return this.pools.suited(needs).some((node) => this.reserved.shortage(node, needs) === 0);
     const key = want === "key" ? this.reserved.withKey(shared.key) + more : Number.NEGATIVE_INFINITY;

@@ -45,7 +45,7 @@ function isForPlanner(state: State, job: number, nowMs: number): boolean {
   return isSkipped || isUnsure(state, job) || awaitsRefresh(state, job, dueMs);
 }
 
-/** The copy's missed runs, up to its next skip. */
+/** Returns the runs that a per-node copy has missed, stopping before the next run that a user asked to skip. */
 function missedBy({ jobs, skips }: State, book: ScheduleBook, job: number, nowMs: number): MissedRuns | undefined {
   const fromMs = jobs.dueAtMs[job] as number;
   if (fromMs === 0 || fromMs > nowMs) return undefined;

@@ -40,7 +40,7 @@ export class Deadlines {
     this.items.due.rewind(lane.deadline);
   }
 
-  /** Returns what is left of the budget. */
+  /** Plans timeouts for attempts that are past their deadline. `budget` limits how many are planned. Returns the unused budget. */
   plan(nowMs: number, monotonicMs: number, budget: number): number {
     const { live } = this.state;
     let left = budget;
@@ -66,7 +66,8 @@ export class Deadlines {
   private expire(slot: number, { retry }: ClassSpec, nowMs: number): void {
     const { live, pods } = this.state;
     const [sequence, token] = [live.sequence[slot] as number, live.token[slot] as number];
-    // An attempt that still lacks its pod never ran. If a bind overtakes this result, the attempt only loses its worker (H31).
+    // If no pod has been bound to the attempt yet, the attempt never ran, so report it as not started. If a pod is bound before this result
+    // is applied, the attempt isn't ended. It is only detached from its worker, so that it can be adopted (H31).
     if (pods.of(sequence) !== undefined && !pods.isBound(sequence)) {
       this.timeouts.add(sequence, token, resultOutcome.notStarted, 0, 0, 0, "");
       return;

@@ -19,7 +19,7 @@ export class WaitList {
   }
 }
 
-/** `needsRoom` marks runs that wait for room before their first step. */
+/** `needsRoom` marks runs that can't begin their first step yet, because their namespace or the cluster is at its limit for steps. */
 export type LineNeeds = RunNeeds & { readonly needsRoom?: boolean };
 
 /** Waiting runs that have the same policies. */
@@ -33,7 +33,7 @@ export class Line extends WaitList {
   headDueAtMs = 0;
   /** True while the line's concurrency key is at its limit. */
   isParked = false;
-  /** The line is retired, and exists only until it is empty. */
+  /** True if the line is to be freed as soon as it is empty. */
   isOver = false;
   /** The line's key in the map of pinned lines (lines.ts, L4), or "" if it isn't pinned. */
   pinnedAs = "";
@@ -92,7 +92,7 @@ export class Flow {
   readonly hasSteps: boolean;
   /** Starts that are proposed but not yet applied. */
   inFlight = 0;
-  /** When a flow with steps last had its turn, on a counter of starts. */
+  /** For a flow whose runs use steps: the value of a shared counter when the flow last started a run. The lowest value goes next. */
   turn = 0;
   at = -1;
   startedAtMs = 0;
@@ -118,10 +118,16 @@ export class Flow {
 export type FlowGroup = {
   readonly ready: Heap<Flow>;
   readonly due: Heap<Flow>;
-  /** Runs with steps. Their flows take turns with each other, and as a whole with the two other heaps. */
+  /**
+   * The flows whose runs use steps. These flows take turns, and together they get every other start. The remaining starts go to `ready` and
+   * `due`.
+   */
   readonly resumed: Heap<Flow>;
   wasResumedLast: boolean;
-  /** If the latest run came from `ready`, this is when it began waiting. Otherwise it is 0. A job that was due earlier goes next. */
+  /**
+   * If the most recently started run came from `ready`, this is when that run began waiting. Otherwise it is 0. If a job in `due` was due
+   * before this time, it goes ahead of the next run from `ready`.
+   */
   readySinceMs: number;
 };
 
@@ -143,7 +149,8 @@ export class QueueShare {
   /** For each priority, how many flows have waiting items. Despite the name, closed flows count too. */
   readonly open = [0, 0, 0];
   /**
-   * Stride scheduling (S1). `pass` is the queue's counter, `passes` has one per priority, and `front` is that of the last priority served.
+   * The counters for stride scheduling (shares.ts, S1). `pass` is the queue's counter, and `passes` holds a counter for each priority.
+   * `front` is the counter of the priority that was served last.
    */
   pass = 0;
   readonly passes = [0, 0, 0];

@@ -68,7 +68,7 @@ export class Lines {
     }
   }
 
-  /** Whether the line's runs must keep waiting before their first step. */
+  /** Whether the line's runs must keep waiting to begin their first step, because a quota or the cluster's limit for steps is reached. */
   lacksRoom({ needs, shared, flow }: Line): boolean {
     return needs.needsRoom === true && stepsObstacle(this.state, shared.space, flow.inFlight) !== undefined;
   }
@@ -121,14 +121,20 @@ export class Lines {
     return created;
   }
 
-  /** A million runs can wake at once, and building a name for each would hold up everything behind them. */
+  /**
+   * Returns the line for a class's runs that use steps. The line is cached, because a million sleeping runs can wake at once. Building
+   * `pinnedLine`'s lookup key for each of them would delay all other runs.
+   */
   private durableLine(slot: number, shared: ShardClass): Line {
     let line = this.durable.get(shared);
     if (line === undefined || line.count === 0) this.durable.set(shared, (line = this.pinnedLine(slot, shared, shared.spec)));
     return line;
   }
 
-  /** Finds or creates a line for executions with steps or pinned needs (L4). Each is freed once empty. */
+  /**
+   * Finds or creates a separate line for an execution that uses steps, or whose requirements differ from its job's current ones (L4). Such
+   * a line is freed once it is empty.
+   */
   private pinnedLine(slot: number, shared: ShardClass, { jobType, namespace, resources, placement }: ClassSpec): Line {
     const { live, jobs } = this.state;
     const [needsSteps, needsRoom] = [live.needsSteps(slot), live.kindOf(slot) === runKind.waiting];
@@ -221,7 +227,8 @@ export class Lines {
     if (this.full.count === 0) return;
     this.back(this.places.of(job));
     const { jobs, live } = this.state;
-    // A job without a strict limit may have a million sleepers, and hardly any of its runs get parked. Polling finds those.
+    // A job without a strict concurrency limit may have a million sleeping runs, which is too many to scan here. Its runs are rarely
+    // parked, so leave any parked runs to the polling in `lookAgain`.
     if ((jobs.liveCount[job] as number) > limits.parkedLooksMax && !this.state.classOf(job).isStrict) return;
     let oldest = 0;
     for (let slot = jobs.liveHead[job] as number; slot !== 0; slot = live.nextOfJob[slot] as number) {

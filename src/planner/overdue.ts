@@ -53,7 +53,7 @@ function* lateExecutions({ live }: State, fromMs: number, toMs: number, late: Ov
   }
 }
 
-/** Sleeping isn't being late, but oversleeping is. */
+/** Returns the time from which a run's lateness is measured. A sleeping run is late only once its wake-up time has passed. */
 function dueAtMsOf(live: State["live"], slot: number): number {
   return (live.state[slot] === liveState.sleeping ? live.timerAtMs[slot] : live.scheduledAtMs[slot]) as number;
 }

@@ -3,7 +3,7 @@
 import type { ConcurrencyKey } from "../jobs/tables/groups.ts";
 import type { Flow, Line } from "./line.ts";
 
-/** The items that were proposed in one log entry. It also records which due time or attempt each item was based on. */
+/** The items that were proposed in one log entry, along with the due time or attempt that each item was based on. */
 export type Planned = {
   readonly plan: Uint8Array | undefined;
   readonly timeouts: Uint8Array | undefined;

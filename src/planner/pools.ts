@@ -75,7 +75,10 @@ export class Pools {
     for (const node of this.sessions) this.free += Math.max(0, this.reserved.freeOf(node));
   }
 
-  /** The sessions that may take jobs in the entry that creates them. In a large cluster, each entry offers a different part. */
+  /**
+   * Returns the sessions on which a new job may be started by the same log entry that creates the job. In a large cluster, each call
+   * returns a different subset of the sessions.
+   */
   forNewJobs(): number[] {
     const { sessions } = this;
     const count = Math.min(sessions.length, limits.startNewSessionsMax);

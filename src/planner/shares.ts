@@ -3,7 +3,8 @@
 // (S1) An idle queue or priority rejoins at the current pass, so idling earns no credit.
 // (S2) High, medium and low priority get starts in the ratio 16:4:1, so none starves. Waiting for a concurrency key doesn't count as
 //      idling. Existing executions start before due jobs, but take turns with any due jobs that have waited longer.
-// - Runs with steps get every other start, however long they have waited. A million that wake together then hold up nobody else.
+// - Runs that use steps alternate with other runs, no matter how long they have waited. So even if a million sleeping runs wake at once,
+//   they can't block other work.
 // - An obstacle that blocks many runs, such as a full queue or the lack of a suitable node, is checked only once per plan.
 
 import type { QueueRow } from "../jobs/tables/groups.ts";

@@ -69,8 +69,8 @@ class Upcoming {
 }
 
 /**
- * Upcoming runs of an every-node job. Each node can have its own due time for a run. The run stays upcoming until all of those times have
- * passed, and the next of them is the time shown.
+ * The upcoming runs of an every-node job. The same run can be due at a different time on each node. It counts as upcoming until all of
+ * those times have passed, and is shown with the earliest time that is still ahead.
  */
 class UpcomingOfParent extends Upcoming {
   private readonly times = new CopyTimes(this.state, this.job);

@@ -38,7 +38,7 @@ export class Places {
 
   private readonly isAsked = (place: number): boolean => this.item[place] === this.asked;
 
-  /** Whether a large backlog has come and gone, and left its memory behind. */
+  /** Whether the pool is empty but still holds the memory that it needed for an earlier, large backlog. */
   get isWasteful(): boolean {
     return this.count === 0 && this.unused > PLACES_KEPT_MAX;
   }

@@ -1,4 +1,4 @@
-// How long a replica spends applying entries in one event loop turn, and when it defers planning to the next turn.
+// Tests how long a replica spends applying entries in one event loop turn, and when it defers planning to the next turn.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// When results and the news of a commit wait for another entry.
+// Tests when the leader holds back results and commit notifications so that they can be sent with the next log entry.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// A returning replica is up to date once it has applied the commit index that its leader reported.
+// Tests that a replica that rejoins the cluster counts as up to date once it has applied the commit index that its leader reported.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

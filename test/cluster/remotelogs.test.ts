@@ -1,4 +1,4 @@
-// Checks how one member asks another for output.
+// Tests how one member fetches an execution's output from another member.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// Waiting for results and progress, on the real state machine and planner.
+// Tests waiting for a job's result or progress, using the real state machine and planner.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -166,7 +166,7 @@ test("after a restore, a run answers only the receipts of sets that the cluster 
   const [original, restored] = [new Waiting(), new Waiting()];
   const later = { schedule: at(NOON + HOUR) };
   const restore = (clusterId: string): void => {
-    // This stands for the new membership.
+    // This empty entry stands in for the membership entry that a real restore writes.
     restored.machine.entry([]);
     restored.machine.entry([{ kind: "restored", reason: "restore", clusterId, atMs: NOON, catchUp: false, tokenFloor: 1_000 }]);
   };

@@ -185,7 +185,8 @@ test("H30h: sleepers leave the live table to other runs, and wake even if it is 
   for (const jobId of ["a", "b", "c", "d"]) play.sleep(play.run(jobId));
   const slot = play.run("j", {}, daily);
   assert.deepEqual([stepsAtStart(play.state, slot)?.mustAsk, play.askForRoom(slot)], [true, "capacity"]);
-  // A worker that doesn't ask has done the work by now, so its run keeps an ordinary row.
+  // This worker sends a step without first asking whether there is room. The work has already been done, so the step is stored anyway, and
+  // the run keeps occupying an ordinary row of the live table.
   assert.equal(play.store(play.trigger(), "charge"), "stored");
   assert.match(play.ask({ kind: "trigger", jobId: "j" }), /live executions are in use/);
   assert.equal(play.after(HOUR), "running running running running queued running");

@@ -1,8 +1,10 @@
-// Decides when the leader may propose its next entry. An entry costs every node a sync and several thread wake-ups, whatever its size.
-// - Entries are at least a few milliseconds apart, and further at high rates, unless the last one was full.
-// - The pace doesn't apply while somebody waits for the entry and the log is idle. Whatever arrives meanwhile shares the next entry.
-// - A caller that has just been answered often sends its next change at once. Results wait briefly for it, so that they share its entry.
-//   While such callers' entry is in flight, the next one waits for it, for a limited time.
+// Decides when the leader may propose its next log entry. Whatever its size, an entry costs every node a disk sync and several thread
+// wake-ups.
+// - Entries are at least a few milliseconds apart. The gap grows under heavy load, unless the previous entry was full.
+// - There is no delay if someone is waiting for the entry and the log is idle. Anything that arrives while that entry is in flight is
+//   batched into the next entry.
+// - A caller that has just received a response often sends its next change right away. Results are held back briefly, so that they can
+//   share an entry with that change. While an entry from such a caller is in flight, the next entry is also held back, for a limited time.
 
 import { limits } from "../../limits.ts";
 
@@ -17,7 +19,7 @@ export class EntryPace {
   private lastWasAwaited = false;
   private itemsPerSecond = 0;
   private callerExpectedUntilMs = NEVER;
-  /** Whether the last entry's changes arrived while a caller was expected. */
+  /** Whether the last entry's changes arrived while we were still expecting a recent caller to send its next change. */
   private callerCameBack = false;
 
   proposed(nowMs: number, { items, isFull, changeBytes }: EntryFacts, isAwaited: boolean): void {
@@ -28,24 +30,27 @@ export class EntryPace {
     this.lastWasFull = isFull;
     this.lastWasAwaited = isAwaited;
     this.lastHadChanges = changeBytes > 0;
-    // A bulk load needs several entries in flight.
+    // Only a small entry may hold back the next one, because a bulk load needs several entries in flight.
     const isSmall = !isFull && changeBytes <= limits.bulkSmallMaxBytes;
     this.callerCameBack = this.lastHadChanges && isSmall && nowMs <= this.callerExpectedUntilMs;
     if (this.lastHadChanges) this.callerExpectedUntilMs = nowMs + limits.commitRideMaxMs;
   }
 
   applied(nowMs: number, { changeBytes }: EntryFacts): void {
-    // A batch takes longer to answer and to refill than a single job.
+    // Wait longer for a caller that sent a batch of jobs. Responding to a batch and preparing the next one both take extra time.
     const returnMs = changeBytes < limits.callerBatchBytes ? limits.callerReturnMs : 2 * limits.callerReturnMs;
     if (changeBytes > 0) this.callerExpectedUntilMs = nowMs + returnMs;
   }
 
-  /** The earliest time for an entry that nobody waits for. */
+  /** Returns the earliest time at which the next entry may be proposed, assuming that no one is waiting for it. */
   nextMs(isNothingDue: boolean): number {
     return Math.max(this.lastAtMs + this.gapMs(), isNothingDue && this.callerCameBack ? this.callerExpectedUntilMs : NEVER);
   }
 
-  /** By when another entry is likely, so that followers can learn of a commit from it. If entries are far apart, this is in the past. */
+  /**
+   * The time by which the leader will probably propose another entry. Followers can learn the new commit index from that entry, which saves
+   * a separate message. If no entry is expected soon, this time is in the past.
+   */
   get expectedByMs(): number {
     if (this.callerCameBack) return this.callerExpectedUntilMs;
     if (this.lastWasAwaited) return NEVER;

@@ -12,7 +12,10 @@ import type { CoreOptions } from "../port.ts";
 
 type ReplicaView = { readonly state: State; submit(change: Change, key: KeyUse | undefined, bytes: number, answer: () => void): void };
 
-/** `getReplica` returns undefined while a snapshot is being installed. The returned function sets the node's withdrawn job types. */
+/**
+ * Keeps this node's published capacity up to date. Returns a function for setting which job types the node can't run right now.
+ * `getReplica` returns undefined while a snapshot is being installed.
+ */
 export function keepOffer(
   system: System,
   { node, incarnation, offer }: CoreOptions,

@@ -90,7 +90,10 @@ export class SpaceCounts {
     };
   }
 
-  /** There can be millions of sleepers, so this skips them. They are the runs with steps that aren't awake. */
+  /**
+   * Counts the live runs by state. The scan skips sleeping runs, because there can be millions of them. Their number is derived instead: it
+   * is the number of runs that use steps, minus the ones that the scan finds awake.
+   */
   private live(counts: Map<string, NamespaceCount>): Step {
     const { state } = this;
     const { live } = state;

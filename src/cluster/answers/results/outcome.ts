@@ -1,6 +1,6 @@
-// Finds the run that a caller waits for, and describes how it ended.
-// A search reads the job and its live runs in its first step. Later steps follow history records, which never change. The outcome is
-// therefore true of one moment, even if entries are applied between the steps.
+// Finds the run that a caller is waiting for, and describes how it ended.
+// A search reads the job and its live runs in its first step. Later steps follow history records, which never change. The outcome therefore
+// reflects a single point in time, even if log entries are applied between the steps.
 
 import { DAY_MS } from "../../../base/duration.ts";
 import { executionId } from "../../../base/token.ts";
@@ -33,12 +33,12 @@ export type OutcomeSearch = Generator<void, OutcomeView>;
 
 type Status = OutcomeView["status"];
 type FoundJob = {
-  /** 0 if the job has left the table. */
+  /** The job's row in the job table, or 0 if the job has been removed from the table. */
   readonly row: number;
   readonly definition: Definition;
   readonly spec: JobSpec;
   readonly status: Status;
-  /** Whether it will make no more runs. */
+  /** True if the job will produce no more runs. */
   readonly isOver: boolean;
   readonly lastAtMs: number;
   readonly newestRecord: number;
@@ -56,7 +56,10 @@ export class OutcomeFinder {
   private readonly sources: OutcomeSources;
   private readonly awaited: AwaitedJob;
   private readonly reader: number;
-  /** The run of a recurring job that an earlier search found. Without it, a job whose runs overlap would never be done. */
+  /**
+   * The run of a recurring job that an earlier search found. Later searches stay with this run. If they always picked the newest run
+   * instead, a caller could wait forever for a job whose runs overlap.
+   */
   private followed: { readonly uid: number; readonly sequence: number } | undefined;
 
   constructor(sources: OutcomeSources, awaited: AwaitedJob, reader: number) {
@@ -106,7 +109,10 @@ export class OutcomeFinder {
     return first === undefined ? withoutRun(job) : this.describe(job, first);
   }
 
-  /** For recurring and dependent jobs. A run that was scheduled before the job last changed doesn't count while another can follow. */
+  /**
+   * Finds the newest run of a recurring or dependent job. A run that was scheduled before the job was last edited is ignored, unless the
+   * job has finished on its own and so will never have a newer run.
+   */
   private *newestRun(job: FoundJob): OutcomeSearch {
     const { state, history } = this.sources;
     const { uid } = job.definition;
@@ -214,13 +220,14 @@ function withoutResult(status: Status, why: string): OutcomeView {
   return { done: true, status, resultOmitted: why, error: status === "completed" ? undefined : why };
 }
 
-/** Returns undefined if the run returned nothing. */
+/** Explains why a run has no stored result. Returns undefined if the run simply didn't return anything. */
 function whyNoResult(state: State, job: FoundJob, run: HistoryRow): string | undefined {
   const reported = omissionIn(run.note);
   if (reported !== undefined) return reported;
   if (job.spec.keepsResult !== true) return "the job doesn't have keep_result";
   if (predatesResults(job, run)) return "the job got keep_result only after this run was due";
-  // A result is stored with its run's other details. If there are any, they all expire by the time the run was created.
+  // A result is stored together with its run's other details, such as inputs. Before state version 4, if a run had such details, the
+  // result's retention period counted from when the run was created. Such a result can expire before its history record does.
   const hasDetails = run.origin !== origin.scheduled || job.spec.schedule.kind === "after";
   const mayHaveExpired = hasDetails && run.scheduledAtMs < state.historyFromDay * DAY_MS && extrasOf(state, run.sequence) === undefined;
   return mayHaveExpired ? "it has expired; see history.retention_days" : undefined;
@@ -229,11 +236,11 @@ function whyNoResult(state: State, job: FoundJob, run: HistoryRow): string | und
 function predatesResults(job: FoundJob, { sequence, scheduledAtMs }: HistoryRow): boolean {
   const { resultsAfter } = job.definition;
   if (resultsAfter !== undefined) return sequence <= resultsAfter;
-  // Before state version 4, only the job's list of changes recorded this.
+  // Before state version 4, only the job's edit history recorded when `keepsResult` was turned on.
   return editsOf(job).some(({ atMs, undo }) => atMs >= scheduledAtMs && undo?.some(([key]) => key === "keepsResult"));
 }
 
-/** Only the copies of an every-node job run. A one-off job is done when all of them are. */
+/** An every-node job has no runs of its own; only its per-node copies do. If it is a one-off job, it is done when all its copies are. */
 function everyNodeOutcome(state: State, { row, definition: { jobId }, spec, isOver }: FoundJob): OutcomeView {
   const advice = `each node has its own run; ask for ${jobId}@NODE`;
   if (spec.schedule.kind !== "at") return withoutResult("unknown", advice);

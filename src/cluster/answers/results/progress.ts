@@ -19,7 +19,7 @@ export class ProgressBoard {
   broadcast: ((message: readonly unknown[]) => void) | undefined;
   private readonly state: State;
   private readonly system: Pick<System, "after">;
-  /** By execution id, least recently reported first. */
+  /** The latest report for each execution id. The least recently updated execution comes first. */
   private readonly kept = new Map<string, Kept>();
   private readonly unsent = new Set<string>();
   private timer: Timer | undefined;
@@ -46,12 +46,12 @@ export class ProgressBoard {
     return true;
   }
 
-  /** Repeats this node's reports, for a member that has just connected. */
+  /** Resends this node's own reports, so that a member that has just connected receives them too. */
   shareAgain(): void {
     for (const [executionId, { isOwn }] of this.kept) if (isOwn) this.share(executionId);
   }
 
-  /** Returns 0 unless the report's attempt is running. */
+  /** Returns the slot in `state.live` of the attempt that sent this report, or 0 if that attempt isn't running. */
   private slotOf({ executionId, token }: ProgressReport): number {
     const { state } = this;
     const slot = state.live.find(parseExecutionId(state.idSpace, executionId) ?? 0);
@@ -71,7 +71,7 @@ export class ProgressBoard {
       kept.delete(executionId);
       this.unsent.delete(executionId);
     }
-    // `seen` depends only on the report, so it means the same on every member.
+    // Callers send `seen` back to say which report they already have. It is derived from the report alone, so it is valid on any member.
     kept.set(report.executionId, { report, isOwn, seen: `${report.token}-${hashText(report.text).toString(36)}` });
     const slot = this.slotOf(report);
     if (slot !== 0) state.onRunChange?.(state.live.job[slot] as number);

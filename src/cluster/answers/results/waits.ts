@@ -1,7 +1,9 @@
-// Holds requests for results until one of their jobs has news. Every member applies the log, so any member can do this.
-// - Waits are indexed by the hash of the job's id. The state machine names each job that it touches, and only that job is checked again.
-// - A job is watched before it is first checked, so no change can slip in between.
-// - All checks together count as one read (slices.ts), so they can't crowd out other reads.
+// Holds each request for results open until one of its jobs has news, meaning a final outcome or new progress. Every member applies the
+// log, so any member can serve these requests.
+// - Waiting requests are indexed by the hash of the job's id. The state machine reports each job that it changes, and only that job is
+//   checked again.
+// - A job is watched before it is first checked, so no change can be missed in between.
+// - All checks share the time budget of a single read (slices.ts), so they can't crowd out other reads.
 
 import { hashText } from "../../../base/checksum.ts";
 import type { AwaitedJob, IndexedOutcome, ResultsQuery } from "../../../jobs/results.ts";
@@ -16,9 +18,9 @@ type Wait = {
   readonly resolve: (outcomes: IndexedOutcome[]) => void;
   readonly reject: (error: unknown) => void;
   timer?: Timer;
-  /** How many of its jobs are being checked. */
+  /** How many of the request's jobs are currently being checked. */
   checking: number;
-  /** Set once there is news or the time is up. The response leaves when the current checks are done. */
+  /** Set once a job has news or the request times out. The response is sent when the current checks have finished. */
   isDue: boolean;
 };
 
@@ -48,7 +50,7 @@ export class ResultWaits {
     this.system = system;
   }
 
-  /** A job counts once for each request that names it. */
+  /** The number of jobs being waited for. A job that several requests are waiting for is counted once per request. */
   get jobCount(): number {
     return [...this.waits.values()].reduce((sum, { watches }) => sum + watches.length, 0);
   }
@@ -80,7 +82,7 @@ export class ResultWaits {
     for (const wait of this.waits.values()) this.remove(wait).reject(error);
   }
 
-  /** Called in the middle of applying an entry, so it only takes note. */
+  /** Called while a log entry is only partly applied, so this just queues the job to be checked later. */
   private changed(idHash: number): void {
     const watches = this.byIdHash.get(idHash);
     if (watches === undefined) return;
@@ -89,7 +91,7 @@ export class ResultWaits {
 
   private timeOut(wait: Wait): void {
     wait.isDue = true;
-    // A pause or a retry isn't news, but the response should show it.
+    // A pause or a retry doesn't end the wait early. Check the jobs once more, so that the response shows their current status.
     if (!wait.query.onlyNews) for (const watch of wait.watches) this.check(watch);
     this.respondIfDue(wait);
   }
@@ -100,7 +102,7 @@ export class ResultWaits {
     this.queue.add(watch);
     if (this.isWorking) return;
     this.isWorking = true;
-    // A set's iterator also visits what is added later.
+    // A Set's iterator also visits items that are added later, so this one iterator drains the whole queue.
     const queued = this.queue.values();
     const step = (): boolean => {
       const { value: next } = queued.next();

@@ -48,7 +48,7 @@ export class EndedRange {
     this.arrivals[this.writes++ % ARRIVALS_KEPT] = jobId;
   }
 
-  /** The only ids that can match, in order; undefined if the whole range must be read. */
+  /** Returns the ids in this range that could match the search, in order. Returns undefined if the whole range must be read. */
   candidates({ search, hashes, withPayloads, scope }: EndedQuery): readonly string[] | undefined {
     // Reuse the cached result of a broader search: every match for "report" is also a match for "rep".
     const cached = this.findings.find((each) => each.scope === scope && isWithin(search, each.search) && this.isRecent(each.writes));

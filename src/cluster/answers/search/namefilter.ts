@@ -150,7 +150,10 @@ export function requiredHashes({ prefix = "", label, owner }: JobFilter): NameHa
   return label === undefined ? hashes : [...hashes, labelHash(label.key, label.value)];
 }
 
-/** Quickly checks whether a job may have labels or an owner. The raw JSON omits those keys when empty, so a text search will do. */
+/**
+ * Quickly checks whether a job may have labels or an owner. A job's JSON omits these fields when they are empty, so it is enough to search
+ * the raw text for the field names.
+ */
 export function mayHaveTraits({ specJson }: Definition): boolean {
   const text = Buffer.from(specJson.buffer, specJson.byteOffset, specJson.byteLength);
   return TRAIT_KEYS.some((key) => text.includes(key));

@@ -75,7 +75,7 @@ export class HeldBack {
       allFreeFromMs = Math.max(allFreeFromMs, freeFromMs(queue));
     }
     const isFree = (job: number, dueMs: number): boolean => {
-      // The job has ended, so its queue is unknown. Count the run only if none of the queues could have delayed it.
+      // If the job has ended, its queue is unknown. In that case, count the run only if no queue could have delayed it.
       if (!state.jobs.pool.has(job)) return dueMs > allFreeFromMs;
       const { queue, key, spec } = state.classOf(job);
       return key === undefined && spec.overlap !== "queue" && dueMs > freeFromMs(queue);
@@ -106,7 +106,7 @@ export class HeldBack {
         const isNewestDue = (state.live.timerAtMs[jobs.liveHead[job] as number] as number) <= nowMs;
         const asleep = isNewestDue ? 0 : state.live.sleepersOfJob.get(job);
         const waits = (dueMs !== 0 && dueMs <= nowMs) || (liveCount[job] as number) > (running[job] as number) + asleep;
-        // Skip every-node jobs. A copy can only be waiting for its own node, and that node is already shown as down.
+        // Skip every-node jobs. Each per-node copy can only be waiting for its own node, and that node is already shown as down.
         if (!waits || everyNode.isParent(job) || everyNode.copies.has(job)) continue;
         const { name } = state.spaceOf(job);
         const stranded = found.get(name) ?? { count: 0, jobs: [] };

@@ -93,7 +93,7 @@ export class PastActivity {
     return { sinceMs, steps: [...sums].sort(([a], [b]) => a - b).map(([atMs, sum]) => countsOf(atMs, sum)) };
   }
 
-  /** Reads more history. The first caller waits no longer than for a normal read, and the rest is read in the background. */
+  /** Reads more history. The caller that starts the reading waits only for the first portion. The rest is read in the background. */
   private async readOn(): Promise<void> {
     if (this.reading !== undefined || this.below === undefined) return;
     const first = this.readShare();
