@@ -5,7 +5,10 @@ import { DAY_MS, MINUTE_MS } from "../base/duration.ts";
 export const accessLimits = {
   /** How many `pawl dashboard` sign-in codes a node remembers. */
   signInCodesMax: 4_096,
-  /** This limit is per principal and per node. Every code is audited, so without it a viewer could flood the audit log. */
+  /**
+   * How many sign-in codes one principal can request from a node per hour. Every code is audited, so without this limit a viewer could
+   * flood the audit log.
+   */
   signInCodesPerHourMax: 60,
   signInCodeMinutes: 10,
   loginMs: 30 * DAY_MS,

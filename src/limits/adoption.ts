@@ -4,13 +4,15 @@ export const adoptionLimits = {
   /** How often the leader looks for attempts without a worker, and how many it assigns at a time. */
   adoptionLookMs: 250,
   adoptionsAtOnceMax: 256,
-  /** A worker that takes over an overdue attempt gets this long to see whether the pod finished in time. */
+  /**
+   * When a worker takes over an attempt that is past its timeout, it gets this long to check whether the attempt's pod finished in time.
+   */
   adoptionGraceMs: 10_000,
-  /** The leader's deadline is this much later for a pod, which by default gets 30 seconds to exit. */
+  /** If an attempt runs in a pod, the leader extends its deadline by this much, because a pod gets 30 seconds to exit by default. */
   podStopMs: 45_000,
-  /** The pause between two writes about one pod's wait, and before a failed write is repeated. */
+  /** The delay between two writes that record why a pod is still waiting. A failed write is retried after the same delay. */
   podWriteMs: 500,
   podNameMaxChars: 253,
-  /** How many fencing tokens one read checks. */
+  /** When a worker asks the cluster which attempts have ended, one request can list this many fencing tokens. */
   endedTokensMax: 10_000,
 } as const;

@@ -6,7 +6,9 @@ export const answerLimits = {
   /** After a restart, activity counts are rebuilt from history. These limit the CPU time and the number of rows (36 bytes each). */
   pastActivitySpendMs: 3_000,
   pastActivityRowsMax: 131_072,
-  /** Finding the jobs that no node can run is slow. The result is cached for this many times as long as it took to compute. */
+  /**
+   * Finding the jobs that no node can run is slow, so the result is cached. Its lifetime is the computation time multiplied by this factor.
+   */
   strandedRest: 200,
   /** How many forecasts are cached. Each set of namespaces has its own forecast, which takes 80 KiB. */
   forecastsKeptMax: 256,

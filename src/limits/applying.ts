@@ -3,7 +3,10 @@
 const KIB = 1024;
 
 export const applyLimits = {
-  /** How many sets `pawl apply` can create. Sets are never deleted, because even an emptied set must refuse old Git commits. */
+  /**
+   * How many named sets of definitions `pawl apply` can create. A set is never deleted, because even after it is emptied it must still
+   * reject an apply from an outdated Git commit.
+   */
   applyNamesMax: 100_000,
   /** The most items and namespaces that one set can have. */
   applyItemsMax: 1_000_000,

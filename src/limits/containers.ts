@@ -12,11 +12,14 @@ export const containerLimits = {
   engineHelloMs: 5_000,
   /** How often the engine is pinged. Podman's service exits after 5 s without a request, and starting it costs more than a ping. */
   enginePingMs: 3_000,
-  /** Long enough that a busy engine isn't mistaken for a dead one. */
+  /** The ping timeout is generous so that a busy container engine isn't mistaken for a dead one. */
   enginePingTimeoutMs: 20_000,
-  /** How often a node looks for abandoned containers. It is shorter than a lease, so they are seen before their attempts end. */
+  /**
+   * How often a node looks for abandoned containers. The interval is shorter than a lease, so that such a container is found before its
+   * attempt ends.
+   */
   containerSweepMs: 8_000,
-  /** The delay before a run that the engine couldn't take is placed again. */
+  /** If a run is handed back because the container engine is down, it waits this long before it is assigned to a node again. */
   engineGivenBackMs: 500,
   /** The timeout for creating, starting or removing a container, which can be slow on a busy disk. */
   engineAnswerMs: 60_000,

@@ -2,8 +2,8 @@
 
 export const everyNodeLimits = {
   /**
-   * These limits cap the work done in one log entry. An update rewrites all of a job's copies, and a new node gets all of its copies at
-   * once.
+   * An every-node job has one copy per node. Updating the job rewrites all of its copies in one log entry, and a new node gets its copies
+   * of all such jobs in one entry. These limits cap the work in those entries.
    */
   everyNodeJobsMax: 1_000,
   copiesPerJobMax: 1_000,

@@ -7,8 +7,9 @@ export const followingLimits = {
   /** How many dependencies the whole cluster may have. Each one takes a few hundred bytes of memory on every node. */
   dependenciesMax: 2_000_000,
   /**
-   * Limits on the unused upstream outcomes that are kept for joins. The first limit is per dependency. The second is for the whole cluster,
-   * and doesn't count each dependency's first outcome. Never change these, because replicas must agree.
+   * A job that waits for several upstream jobs keeps their outcomes until it can use them. The first limit caps the outcomes kept per
+   * dependency. The second is for the whole cluster, and doesn't count each dependency's first outcome. Never change these limits, because
+   * all replicas must use the same values.
    */
   endsPerDependencyMax: 8,
   extraEndsMax: 1_000_000,
@@ -23,12 +24,15 @@ export const followingLimits = {
   graphNodesMax: 1_000,
 
   alertsMax: 64,
-  /** A message lists at most this many events. It gives only a count of the rest. */
+  /** An alert message lists at most this many events. It gives only a count of the rest. */
   alertEventsMax: 20,
   alertEveryDefaultMs: 300_000,
   alertEveryMinMs: 10_000,
   overdueMinMs: 1_000,
-  /** How often the leader looks for problems that the log doesn't show, and how long a member's problem must last to be reported. */
+  /**
+   * How often the leader checks for problems that don't appear in the Raft log, and how long a member's problem must last before it is
+   * reported.
+   */
   lookoutMs: 10_000,
   troubleMs: 60_000,
   /** How often to poll for the result of a test alert. */

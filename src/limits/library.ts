@@ -3,22 +3,25 @@
 export const libraryLimits = {
   /** How long a call keeps retrying by default. */
   retryForMs: 15_000,
-  /** After a member has refused something new, how long to use the older calls. */
+  /** If a call is refused because a member is too old to support it, the library falls back to the older API calls for this long. */
   fallbackMs: 10_000,
   socketsPerServerMax: 64,
   responseHeadMaxBytes: 65_536,
-  /** Only full batches are sent while another is in flight. */
+  /** How many batches can be in flight at once. While any batch is in flight, the next batch is sent only once it is full. */
   batchesInFlightMax: 4,
   /** `enqueueMany` sends this many jobs before it checks for failures. */
   sliceJobs: 4_096,
-  /** The pause between requests for a key that is set faster than the cluster responds. */
+  /** If the application updates the same job key faster than the cluster responds, the requests for that key are spaced this far apart. */
   hotKeyMs: 50,
   waitersPerPollMax: 1_000,
-  /** Long polls that aren't full. Further waiters share one short poll. */
+  /**
+   * How many long polls for results can be open with fewer than `waitersPerPollMax` waiters each. Beyond that, the remaining waiters share
+   * one short poll.
+   */
   partialPollsMax: 3,
   longPollMs: 10_000,
   shortPollMs: 200,
-  /** The pause before a full poll is repeated, which lets results accumulate. */
+  /** The delay before repeating a poll that has `waitersPerPollMax` waiters, so that more results can accumulate. */
   fullPollPauseMs: 50,
   pollRetryMs: 500,
   readsAtOnce: 8,
@@ -26,10 +29,16 @@ export const libraryLimits = {
   workerTickMs: 100,
   workerWaitMaxMs: 20_000,
   progressEveryMs: 200,
-  /** How long an aborted handler gets to stop, and the cluster to confirm that a worker has left. */
+  /**
+   * How long a worker waits for an aborted handler to stop. A departing worker waits equally long for the cluster to confirm that it has
+   * left.
+   */
   farewellMs: 5_000,
   unsentOutputMaxChars: 65_536,
-  /** These leave room in a request for the worker's description and its running tokens. */
+  /**
+   * Limits on the attempt reports in one request from a worker. They leave room for the rest of the request: the worker's description and
+   * the fencing tokens of its running attempts.
+   */
   reportsMaxBytes: 800_000,
   reportsMaxKeys: 5_000,
   outboxRowsMax: 500,

@@ -25,11 +25,14 @@ export const listLimits = {
   bulkLinesMax: 102_400,
   bulkBodyMaxBytes: 64 * MIB,
   bulkRequestsMax: 32,
-  /** A batch with `if_exists` of up to this size doesn't count toward `bulkRequestsMax`, and its response isn't streamed. */
+  /** If a batch uses `if_exists` and is no larger than this, it doesn't count toward `bulkRequestsMax`, and its response isn't streamed. */
   bulkSmallMaxBytes: 64 * KIB,
-  /** This bounds the response. It is more than the number of valid jobs that fit. */
+  /**
+   * The maximum number of lines in a small batch, which bounds the size of its response. A batch of valid jobs reaches `bulkSmallMaxBytes`
+   * first.
+   */
   bulkSmallLinesMax: 4_096,
-  /** Once the unfinished jobs of a namespace have this many types, `declare_type` can't add another. */
+  /** Once a namespace's unfinished jobs use this many different job types, a request can't add a new type with `declare_type`. */
   declaredTypesMax: 1_024,
   /** How long to wait for a client that has stopped sending, and how long for a client that has stopped reading. */
   bulkSilenceMs: 30_000,
@@ -39,13 +42,13 @@ export const listLimits = {
   bulkRetryMinMs: 20,
   bulkRetryMaxMs: 1_000,
   bulkPatienceMs: 10_000,
-  /** Limits for imports: the number of lines per request, of concurrent requests, and of times that each server is retried. */
+  /** Limits for imports: how many lines go in a request, how many requests run at once, and how many times each server is retried. */
   importGroupLines: 4_096,
   importRequestsDefault: 4,
   importRequestsMax: 16,
   importRoundsMax: 12,
   importErrorsShown: 100,
-  /** Concurrent requests to look up or update existing jobs. */
+  /** How many requests an import sends at once to look up or update existing jobs. */
   importLooksAtOnce: 32,
   /** An import file is read twice. Up to this size, the second pass comes from memory instead of disk. */
   importHeldMaxBytes: 64 * MIB,

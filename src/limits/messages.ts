@@ -1,7 +1,10 @@
 // Limits for fetching output from other members, and for the details in alert messages.
 
 export const messageLimits = {
-  /** How many requests for output a member may have open to one peer, and how many more may wait. See outputReadersMax. */
+  /**
+   * How many requests for output a member may have open to one peer, and how many more may be queued. The peer itself accepts at most
+   * `outputReadersMax` reads at a time.
+   */
   outputQuestionsOpenMax: 3,
   outputQuestionsWaitingMax: 1_024,
 
@@ -12,7 +15,7 @@ export const messageLimits = {
   alertRunsMax: 3,
   alertOutputLines: 20,
   alertOutputLineMaxChars: 200,
-  /** Sized for Microsoft Teams, which allows 28 KB per message. A character takes up to three bytes. */
+  /** The maximum length of a message's details. Microsoft Teams allows 28 KB per message, and a character takes up to three bytes. */
   alertDetailsMaxChars: 8_000,
   slackTextMaxChars: 3_000,
   discordTextMaxChars: 2_000,

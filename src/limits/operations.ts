@@ -29,7 +29,10 @@ export const operationLimits = {
   countedPerStepMax: 262_144,
   /** The maximum size of a step's encoded job list. Consecutive jobs are encoded as a single item. */
   stepMaxBytes: 65_536,
-  /** How long the leader may scan in one event loop turn. After a scan or step, it rests `operationRestTimes` times as long. */
+  /**
+   * How long the leader may scan jobs in one turn of the event loop. After each scan or step, it pauses for `operationRestTimes` times as
+   * long as that work took.
+   */
   operationSliceMs: 3,
   operationRestTimes: 8,
   operationRestMaxMs: 100,

@@ -13,7 +13,10 @@ export const restLimits = {
   restingShare: 0.97,
   /** A thread counts as idle only if the whole process also used less than this fraction of one CPU. */
   restingProcessBusyShare: 0.1,
-  /** An idle thread collects garbage only if its heap, with garbage, is below this size and has `restingHeapSpareBytes` to spare. */
+  /**
+   * An idle thread collects garbage only if its heap usage, including garbage, is below this size. The heap must also have grown by
+   * `restingHeapSpareBytes` since the last idle collection.
+   */
   restingHeapMaxBytes: 128 * MIB,
   restingHeapSpareBytes: 16 * MIB,
   /** After releasing memory, the process must grow by this much before it releases memory again. */

@@ -3,19 +3,24 @@
 export const resultLimits = {
   resultWaitMaxMs: 30_000,
   resultJobsPerRequestMax: 1_000,
-  /** The most waiting requests on one node. Their connections don't count toward `connectionsMax`. */
+  /** How many requests can be waiting for results on one node. Their connections don't count toward `connectionsMax`. */
   resultWaitsMax: 8_192,
-  /** The most jobs in all of those requests together. */
+  /** How many jobs those requests can be waiting for in total. */
   resultJobsMax: 65_536,
-  /** A node sends its waiting callers elsewhere once this many checks in a row find it not ready. An election takes less time. */
+  /**
+   * If a node fails this many readiness checks in a row, it tells the callers that are waiting for results to try another node. A normal
+   * election finishes before that happens.
+   */
   resultUnreadyChecksMax: 4,
   resultReadyCheckMs: 1_000,
-  /** How far back in a job's history a receipt's run is searched. */
+  /** How many of a job's history records are searched, newest first, to find the run whose result a caller wants. */
   resultRecordsMax: 10_000,
-  /** An attempt or a member passes progress on at most this often. The newest value wins. */
+  /**
+   * The minimum interval at which an attempt sends progress updates, and at which a member forwards them. Only the newest value is sent.
+   */
   progressShareMs: 100,
-  /** The size of one message between members. It is small, because heartbeats use the same link. */
+  /** The maximum size of a progress message between members. It is kept small so that it doesn't delay heartbeats on the same link. */
   progressShareMaxChars: 65_536,
-  /** A member remembers the progress of this many attempts, and forgets the one that has been silent longest. */
+  /** A member remembers the progress of up to this many attempts. Beyond that, it evicts the least recently updated attempt. */
   progressKeptMax: 10_000,
 } as const;

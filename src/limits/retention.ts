@@ -17,7 +17,10 @@ export const retentionLimits = {
   archiveBusyBytes: 32 * 1024,
   archiveCalmMs: 250,
   archiveDelayMaxMs: 60_000,
-  /** How many backlogged jobs one log entry archives, and how many jobs in all. Larger batches would cost less but delay runs. */
+  /**
+   * One log entry archives up to `archiveJobs` jobs from the backlog, plus more to keep up with new results, for a total of at most
+   * `archiveJobsMax`. Larger batches would be more efficient, but they would delay runs.
+   */
   archiveJobs: 2_048,
   archiveJobsMax: 4_096,
 

@@ -4,7 +4,7 @@ export const serviceLimits = {
   /** How many pings (one per limits.coreAskMs) the core thread may miss before the node stops notifying systemd's watchdog. */
   coreLateMax: 2,
   systemdNotifyMs: 10_000,
-  /** How long `pawl install --from` waits for the cluster to come up. This applies when enough of its machines are reachable. */
+  /** The timeout for each system command that the installer runs. */
   installCommandMs: 300_000,
   /** How long `pawl install --from` waits for the cluster to come up if its machines are reachable. */
   installWaitMs: 30_000,
@@ -12,14 +12,23 @@ export const serviceLimits = {
   installAloneMs: 5_000,
   /** After its grace period, a worker service gets this much extra time to kill its remaining runs and report them. */
   workerStopMs: 25_000,
-  /** How long unattended certificates last. They are renewed once half of this has passed. */
+  /**
+   * The lifetime of automatically issued certificates, such as those from `pawl cluster prepare`. They are due for renewal halfway through
+   * their lifetime.
+   */
   preparedCertificateDays: 825,
   /** How long `pawl token add --ensure` waits for a cluster that is starting. */
   tokenEnsureMs: 120_000,
   /** How long `pawl health` waits for the worker in its container to respond. */
   workerHealthMs: 5_000,
-  /** How long the chart's containers wait before they exit and are restarted. It leaves time to restore a backup in one. */
+  /**
+   * How long a container in the Helm chart keeps retrying a blocked step before it exits and is restarted. The wait is long so that an
+   * operator has time to restore a backup inside the container.
+   */
   podWaitMs: 86_400_000,
-  /** How long a pod that is scaled away tries to leave the cluster. This and the node's stop must fit into the chart's grace period. */
+  /**
+   * After a scale-down, a pod that is being removed tries for this long to leave the cluster. The Helm chart's termination grace period
+   * must cover this time plus the node's shutdown.
+   */
   podLeaveMs: 80_000,
 } as const;

@@ -1,17 +1,20 @@
-// Limits of durable steps and sleep.
+// Limits for durable steps and sleeps.
 
 export const stepLimits = {
-  /** Per run. Sleeps and stored failures count as steps. */
+  /** The maximum number of steps in one run. Sleeps and stored failures count as steps. */
   stepsMax: 1_000,
   stepsMaxBytes: 1_048_576,
   stepValueMaxBytes: 65_536,
   stepNameMaxBytes: 128,
   sleepMaxMs: 366 * 86_400_000,
   snoozesMax: 10_000,
-  /** Each new step renews a run's retries. Together with snoozes and requeues, this keeps its attempt number within 16 bits. */
+  /**
+   * Storing a new step resets a run's retry count, but only until the run has made this many attempts. Together with `snoozesMax` and
+   * `requeuesMax`, this limit keeps the attempt number within 16 bits.
+   */
   stepAttemptsMax: 40_000,
-  /** Runs with steps have their own rows in the live table: this many for each ordinary row. */
+  /** The table of live executions has separate capacity for runs with steps. That capacity is this many times the ordinary capacity. */
   durableRunsPerLiveRow: 2,
-  /** A run's newest steps share a row until they reach this size. */
+  /** A run's newest steps are stored together in one row. Once they reach this size, they are moved to a page in cold storage. */
   stepPageBytes: 2_048,
 } as const;

@@ -3,7 +3,7 @@
 export const testingLimits = {
   /** Capacity for jobs created during a simulation, on top of the initial ones. Live executions have the same limit. */
   simulatedJobsMore: 1_000,
-  /** Unfinished jobs in a `testPawl`. */
+  /** The maximum number of unfinished jobs in a cluster created by `testPawl`. */
   steppedJobsMax: 10_000,
   simulatedJobsMax: 100_000,
   simulatedNodesMax: 100,
@@ -12,7 +12,7 @@ export const testingLimits = {
   simulatedSpanMaxMs: 3_660 * 86_400_000,
   /** How long, in real time, user code may block the simulated clock. Shorter than the default test timeout. */
   simulatedPatienceMs: 4_000,
-  /** Per simulated node. */
+  /** The number of CPUs on each simulated node. */
   simulatedCpus: 64,
   simulatedMemoryMib: 262_144,
 } as const;

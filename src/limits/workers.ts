@@ -20,16 +20,26 @@ export const workerLimits = {
   memberWaitingMaxBytes: 16_777_216,
   workerListedMs: 600_000,
   workerTypesMax: 256,
-  /** After a caller is answered, how long results and the news of a commit may wait for its next change. */
+  /**
+   * A client that sends changes back to back is expected to send its next change within this long of a response. The leader can hold back
+   * run results and commit notifications until then, so that they travel with that change's log entry.
+   */
   callerReturnMs: 4,
-  /** They may wait twice as long after an entry with this many bytes of changes. */
+  /**
+   * `callerReturnMs` is doubled after a log entry with at least this many bytes of changes, because clients take longer to prepare a batch.
+   */
   callerBatchBytes: 8_192,
-  /** How many sessions an entry offers to the jobs that it creates. */
+  /**
+   * A job can start in the same log entry that creates it. The entry lists at most this many node sessions as candidates to run such jobs.
+   */
   startNewSessionsMax: 32,
   workerTagsMax: 64,
-  /** A Kubernetes worker has one more tag for each of its pod templates. */
+  /** How many pod templates a Kubernetes worker can have. Each template adds a tag, which doesn't count toward `workerTagsMax`. */
   podTemplatesMax: 500,
-  /** For workers with `worker:run@NAMESPACE`: the names and job types per namespace, and how many namespaces' types are remembered. */
+  /**
+   * Limits for workers that are restricted to a namespace (`worker:run@NAMESPACE`). The first two cap the worker names and job types in
+   * each namespace. The third caps the number of namespaces whose job types are remembered.
+   */
   scopedWorkersMax: 512,
   scopedTypesMax: 256,
   scopedTypeListsMax: 1_024,
@@ -49,7 +59,10 @@ export const workerLimits = {
   /** How many workers a member remembers between their calls, and for how long. */
   takeCallersMax: 4_096,
   takeRememberedMs: 120_000,
-  /** How long a call waits if the worker's name is in use, and how long if this member hasn't seen the worker's fencing tokens yet. */
+  /**
+   * How long an HTTP worker's call may wait. The first limit applies if the worker's name is already in use. The second applies if this
+   * member hasn't seen the worker's fencing tokens yet.
+   */
   takeNameWaitMs: 6_000,
   takeBehindMs: 500,
   /** The retry delay for a declined or interrupted attempt. Without it, the same worker might get the run straight back. */

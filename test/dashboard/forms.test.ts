@@ -249,7 +249,7 @@ async function conflict(page: BrowserPage, client: Client): Promise<void> {
 async function zones(page: BrowserPage, client: Client): Promise<void> {
   await client.calendars.set("weekends", { dates: [], weekend: ["SAT", "SUN"] });
   const calendar = { name: "weekends", on_holiday: "next" } as const;
-  // Clocks go forward on the last Sunday of March.
+  // This job is due at 02:30 on the last Sunday of March, a time that Berlin skips when DST begins.
   const job: NewJob = { job_id: "moved", job_type: "noop", schedule: { cron: "30 2 * 3 SUNL", timezone: "Europe/Berlin", calendar } };
   await client.jobs.submit(job);
   await page.tab.setViewportSize({ width: 390, height: 844 });

@@ -79,7 +79,7 @@ new MutationObserver(() => location.search.includes("nowhere") || said.add(docum
 async function searching({ page }: Scene): Promise<void> {
   await page.open("/jobs?q=nowhere");
   await page.sees(/0 jobs found/);
-  // A node may return many empty pages before it finds a match.
+  // Simulate a node that returns many empty pages before it finds a match.
   let empty = 60;
   await page.tab.route(/\/jobs\?search=other-99999/, (route) => {
     if (empty-- > 0) return route.fulfill({ json: [], headers: { link: '</api/v1/jobs?cursor=empty>; rel="next"' } });

@@ -1,4 +1,4 @@
-// A session works on every node of the cluster, but not from other sites.
+// Checks that a login session works on every node of the cluster, and that other websites can't use it.
 
 import assert from "node:assert/strict";
 import { createServer } from "node:http";

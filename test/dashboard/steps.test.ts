@@ -1,4 +1,5 @@
-// A run's steps in a real browser: the timeline, waking, and both ways to redrive.
+// Tests a run's durable steps in a real browser: the step timeline, waking a sleeping run, and redriving a failed run by resuming it or
+// starting over.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

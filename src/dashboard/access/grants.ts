@@ -36,7 +36,10 @@ function requireName(name: string): string {
 
 const SECRET_NAME = /^[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$/;
 
-/** Validates a secret's name in the browser. The name goes in the URL path, so the server would just answer "not found". */
+/**
+ * Validates a secret's name in the browser. The name goes in the URL path, so the server would answer an invalid name with an unhelpful
+ * "not found".
+ */
 export function secretName(input: string): string {
   const name = requireName(input);
   if (!SECRET_NAME.test(name)) throw new Error("Name: use up to 63 letters, digits and . _ -, starting and ending with a letter or digit");

@@ -337,7 +337,7 @@ function redriveAction(seen: SeenFailures, steps?: "resume" | "fresh"): Action {
   };
 }
 
-/** If any of the failures has stored steps, the user must choose what happens to them. */
+/** Returns the redrive actions to offer. If any failed run has stored steps, the user must choose between resuming and starting over. */
 export function redriveChoices(seen: SeenFailures): readonly Action[] {
   return [...seen.values()].some(({ steps }) => steps)
     ? [redriveAction(seen, "resume"), redriveAction(seen, "fresh")]

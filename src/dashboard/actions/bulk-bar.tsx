@@ -23,7 +23,7 @@ const BULK_WARNINGS: Readonly<Record<string, string>> = {
 };
 /** Up to this many jobs can be changed quickly with individual requests. */
 const INDIVIDUAL_MAX = 100;
-/** A general warning, because a dry run doesn't report which jobs are managed by `pawl apply`. */
+/** This warning can't name specific jobs, because a bulk operation's dry run doesn't report which jobs `pawl apply` manages. */
 const MAYBE_MANAGED = "If pawl apply manages any that aren't shown, it may undo this for them.";
 
 export type SelectionState = { readonly picked: ReadonlySet<string>; readonly pick: Dispatch<StateUpdater<ReadonlySet<string>>> };

@@ -16,7 +16,7 @@ export type Hit = Destination & {
   readonly detail?: string;
   readonly state?: LastRun;
   readonly namespace?: string;
-  /** Each action receives `name` as its id. */
+  /** The actions offered for this result. Each action is called with the result's `name` as the id of its target. */
   readonly actions?: readonly Action[];
 };
 

@@ -28,7 +28,10 @@ export function useStableList<T>(items: readonly T[] | undefined, key: string, i
   return { rows, fresh, gone, show: () => items !== undefined && setHeld({ key, rows: items }) };
 }
 
-/** Returns a function to call when the user makes a change. The next response then updates the list without waiting for a click. */
+/**
+ * Returns a function to call when the user makes a change. New rows in the next response are then shown immediately, instead of being held
+ * back until the user asks for them.
+ */
 export function useOwnChange({ show }: Pick<StableList<unknown>, "show">, items: unknown): () => void {
   const isOwn = useRef(false);
   useEffect(() => {

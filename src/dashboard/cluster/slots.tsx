@@ -1,4 +1,4 @@
-// A gauge of a node's busy slots, drawn as ratchet teeth.
+// A gauge that shows how many of a node's slots are busy, drawn as a row of small triangles.
 
 const TEETH = 32;
 

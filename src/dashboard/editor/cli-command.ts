@@ -44,7 +44,7 @@ export function definitionCommand(words: readonly string[], fields: Fields): str
 function toFlags({ payload: whole, labels, depends_on: upstreams = [], job_type: type, ...others }: Fields): readonly string[] | undefined {
   const { argv, payload } = splitPayload(type, whole);
   const isRequest = payload !== undefined;
-  // There is no flag that clears all labels.
+  // An empty `labels` object can't be expressed with flags, because no flag clears all labels.
   const pairs = labels === undefined ? [] : isObject(labels) && Object.keys(labels).length > 0 ? Object.entries(labels) : undefined;
   if (pairs === undefined || (isRequest && !["http", "container", undefined].includes(type as string | undefined))) return undefined;
   // A command or URL implies the job type.

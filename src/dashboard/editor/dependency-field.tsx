@@ -25,7 +25,7 @@ function useSuggestions(typed: string): readonly string[] {
       const path = `/jobs?limit=${SUGGESTIONS_MAX}${typed === "" ? "" : `&prefix=${encodeURIComponent(typed)}`}`;
       fetchApi<ListedJob[]>(path, { signal }).then(
         ({ body }) => setSuggestions(body.map(({ job_id: id }) => id)),
-        // Suggestions are optional; the user can still type the full id.
+        // Ignore errors. Without suggestions, the user can still type the full id.
         () => undefined,
       );
     });

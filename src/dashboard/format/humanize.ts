@@ -82,7 +82,10 @@ function zoneWords({ timezone }: Schedule): string {
   return timezone === undefined || timezone === "UTC" ? "" : `, ${timezone.replace(/^.*\//, "").replaceAll("_", " ")}`;
 }
 
-/** Returns undefined if the old and new cron parsers disagree, because the job list doesn't say which one a job uses. */
+/**
+ * Describes a cron expression in words. Returns undefined if the legacy and current cron parsers interpret it differently, because the job
+ * list doesn't say which parser a job uses.
+ */
 export function cronSummary(expression: string): string | undefined {
   try {
     const [fields, legacy] = [parseFields(expression), firstReading(expression)];

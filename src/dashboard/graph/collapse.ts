@@ -38,7 +38,7 @@ export function collapseJobs(graph: Graph, ranks: ReadonlyMap<string, number>, s
   });
 }
 
-/** Returns the visible range of ranks, centered on `own` where possible. */
+/** Returns the range of ranks (layers of the graph) to show. Where possible, it is centered on `own`, the current job's rank. */
 function windowOf(own: number, last: number, max: number): readonly [number, number] {
   const half = Math.floor((max - 1) / 2);
   const first = Math.max(0, Math.min(own - half, last - max + 1));

@@ -3,7 +3,7 @@
 import type { JobGroup } from "./collapse.ts";
 import type { Graph } from "../app/types.ts";
 
-/** A box, or a gap through which a long line passes. */
+/** A position within a rank. It holds either a box or a gap for an edge that passes through the rank. */
 export type GraphSlot = { readonly key: string; readonly box?: JobGroup };
 /** An edge between two boxes. `through` lists the keys of the slots along it. */
 export type Line = { readonly key: string; readonly through: readonly string[]; readonly isOnWay: boolean };

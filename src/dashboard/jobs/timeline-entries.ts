@@ -72,7 +72,10 @@ export function lastDecisiveRun(runs: readonly Execution[]): Execution | undefin
   return runs.find((run) => !isOpen(run) && (isBad(run) || run.status === "completed"));
 }
 
-/** Returns the risky changes made since `good` started, oldest first. The list is empty if `revisions` doesn't go back that far. */
+/**
+ * Returns the changes that were made after the run `good` started and that could cause a failure, oldest first. The list is empty if
+ * `revisions` doesn't go back that far.
+ */
 export function changesSince(revisions: readonly Revision[], good: Execution): Revision[] {
   const since = revisions.filter(({ at }) => at === null || at > (good.start_time ?? good.scheduled_at));
   if (since.some(({ at, truncated }) => truncated === true && at !== null)) return [];

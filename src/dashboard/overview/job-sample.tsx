@@ -6,12 +6,12 @@ import { Link } from "../ui/page-layout.tsx";
 
 type JobSampleProps = { readonly jobs: Forecast["busiest"][number]["jobs"]; readonly of: number; readonly noun?: string };
 
-/** Returns the minutes that are busier than the baseline, or just the first minute if none are. */
+/** Returns the minutes that have more runs than the forecast's quietest minute. If there are none, returns just the first minute. */
 export function peakMinutes<Minute extends { readonly count: number }>(
   minutes: readonly Minute[],
   forecast: Forecast | undefined,
 ): Minute[] {
-  // The first and the last minute may be partial.
+  // Ignore the first and last minutes, because the forecast may cover only part of them.
   const whole = forecast?.steps.slice(1, -1) ?? [];
   const spanMs = Date.parse(forecast?.to ?? "") - Date.parse(forecast?.from ?? "");
   const baseline = whole.length > 0 && whole.length + 3 >= spanMs / 60_000 ? Math.min(...whole.map((step) => step.count)) : 0;

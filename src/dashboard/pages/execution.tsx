@@ -27,7 +27,7 @@ import { sleepText, waitText } from "../format/wait-reason.ts";
 import { count, duration, outcomeText } from "../format/humanize.ts";
 import { Steps } from "../runs/steps.tsx";
 
-/** A run with more steps than this is fetched less often, since each response carries them all. */
+/** A run with more steps than this is polled less often, because every response includes all of its steps. */
 const FEW_STEPS = 100;
 
 export function Execution() {
@@ -156,7 +156,10 @@ const statusPhrases: Readonly<Record<Run["status"], string>> = {
   paused: "is paused",
 };
 
-/** A run keeps the detail "sleeping" after its time to wake, until its next attempt starts. */
+/**
+ * `detail` stays "sleeping" until the next attempt starts, even after the wake-up time has passed. So also check that the run isn't waiting
+ * for something else.
+ */
 function isAsleep({ detail, waiting_for: wait }: Run): boolean {
   return detail === "sleeping" && wait === undefined;
 }
@@ -170,7 +173,7 @@ function statusPhrase(run: Run): ComponentChildren {
 function took(run: Run): ComponentChildren {
   const { status, end_time: end, attempt } = run;
   if (isAsleep(run)) return <span> {sleepText(run)}.</span>;
-  // The last attempt's number and duration say little about a run that may have slept for days.
+  // Show the number of steps. A run with steps may have slept for days, so its last attempt's number and duration mean little.
   if (run.steps !== undefined) return <span> after {count(run.steps.length, "step")}.</span>;
   const ms = tookMs(run, nowMs.value);
   const isDue = end === null && !isForPast(run);

@@ -301,7 +301,7 @@ function FailingRow({ job, again }: { readonly job: FailingJob; readonly again: 
 
 const RUNNING_MAX = 8;
 
-/** Users who can't see statistics get this in place of the upcoming runs. */
+/** Lists the runs in progress. For users who can't view statistics, this section replaces the list of upcoming runs. */
 function Running({ running }: { readonly running: readonly Execution[] }) {
   return (
     <Section

@@ -26,7 +26,7 @@ function printable(line: string): string {
   return line.replaceAll("\t", " ").replace(UNPRINTABLE, "").trim();
 }
 
-/** A backfill or redrive deliberately runs after its due time, so it doesn't count as late. */
+/** Whether the run is a backfill or a redrive. These deliberately start after their due time, so they don't count as late. */
 export function isForPast({ kind }: Pick<Execution, "kind">): boolean {
   return kind === "backfill" || kind === "redrive";
 }

@@ -80,7 +80,7 @@ export function Outputs({ run }: { readonly run: Execution }) {
   const [chosen, choose] = useState<number>();
   const written = new Set(pieces.map(({ attempt }) => attempt));
   const newest = Math.max(run.attempt, ...written, 0);
-  // A run can have tens of thousands of attempts. The download has the output of all of them.
+  // Limit the number of tabs, because a run can have tens of thousands of attempts. The download still includes every attempt.
   const offered = newest > TABS_MAX ? [...written] : Array.from({ length: newest }, (_, i) => i + 1);
   const attempts = offered.sort((a, b) => b - a).slice(0, TABS_MAX);
   const shown = chosen ?? Math.max(...written, isWhole ? 0 : run.attempt);

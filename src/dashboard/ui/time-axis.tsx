@@ -152,7 +152,7 @@ export function Bars({ steps, scale, told, knownMs = 0, children }: BarsProps) {
   );
 }
 
-/** Draws the axis as a ratchet, with one tooth per step. */
+/** Returns an SVG path that draws the axis as a sawtooth line, with one tooth per time step. */
 function teeth(from: number, until: number, wide: number): string {
   const points = [`M${from.toFixed(1)} 96V94`];
   for (let x = Math.ceil(from / wide) * wide; x + wide <= until + 0.01; x += wide)

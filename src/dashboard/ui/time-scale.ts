@@ -29,7 +29,10 @@ export function scaleOf(name: SpanName, nowMs: number): Scale {
   return { fromMs, toMs: fromMs + ms, stepMs, tickMs, steps: ms / stepMs };
 }
 
-/** Bar heights. Above the axis: `up` (past runs) and `coming`. Below it: `bad` (failed) and `odd` (unknown or missed). */
+/**
+ * The bar heights for one time step. `up` (past runs) and `coming` (upcoming runs) are drawn above the axis. `bad` (failed runs) and `odd`
+ * (unknown or missed runs) are drawn below it.
+ */
 export type Step = { readonly up: number; readonly bad: number; readonly odd: number; readonly coming: number };
 
 function emptySteps({ steps }: Scale): { up: number; bad: number; odd: number; coming: number }[] {
