@@ -1,4 +1,4 @@
-// A program can hold several copies of an error class, such as one from pawl-jobs and one from pawl/testing.
+// Makes `instanceof` work when a program loads several copies of an error class, for example from both pawl-jobs and pawl/testing.
 
 /** Makes `instanceof` accept instances of every copy of these classes. */
 export function shareAcrossCopies(classes: Readonly<Record<string, { readonly prototype: object }>>): void {

@@ -1,11 +1,12 @@
-// Reads a duration that a program passes as an option. Unlike time.ts it needs no package, so the job library can use it.
+// Parses a duration that a program passes as an option. Unlike time.ts, this file imports no third-party packages, so the job library can
+// use it.
 
 import { typedDurationMs } from "./duration.ts";
 import { PawlError } from "./errors.ts";
 
 const ISO = /^P(?:[\d.]+W)?(?:[\d.]+D)?(?:T(?:[\d.]+H)?(?:[\d.]+M)?(?:[\d.,]+S)?)?$/i;
 
-/** Takes milliseconds, or a text such as "1h30m" or "PT90M". */
+/** Accepts a number of milliseconds, or a string such as "1h30m" or "PT90M". */
 export function durationMsOf(value: number | string, field: string): number {
   const ms = typeof value === "string" ? textMs(value.trim()) : value;
   if (typeof ms === "number" && ms >= 0 && ms <= Number.MAX_SAFE_INTEGER) return Math.ceil(ms);

@@ -1,11 +1,13 @@
-// Types that describe what happens to a value on its way through JSON.
+// Types that describe how a value changes when it is serialized to JSON and parsed again.
 
 type Scalar = string | number | boolean | null | undefined | void;
 type Callable = (...args: never[]) => unknown;
 type Lost = bigint | symbol | Callable | ReadonlyMap<unknown, unknown> | ReadonlySet<unknown> | RegExp | ArrayBufferView;
 type Plain = Scalar | readonly Plain[] | { readonly [name: string]: Plain };
 
-/** This part of the payload wouldn't come back from JSON unchanged. Use a string, or an `input` schema that reads it back. */
+/**
+ * Marks a part of a payload that wouldn't survive a JSON round trip. Use a string instead, or an `input` schema that restores the value.
+ */
 export type NotJson = { readonly "isn't JSON: use a string, or an input schema that reads it back": never };
 
 /** `T`, but the compiler refuses any part that JSON would change, such as a Date, Map or BigInt. */
@@ -17,7 +19,7 @@ export type JsonSafe<T> = unknown extends T
       ? NotJson
       : { [Name in keyof T]: JsonSafe<T[Name]> };
 
-/** What `T` is after a trip through JSON. For example, a Date becomes a string. */
+/** The type that `T` has after a JSON round trip. For example, a Date becomes a string. */
 export type AfterJson<T> = unknown extends T
   ? T
   : T extends Plain

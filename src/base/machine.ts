@@ -14,7 +14,7 @@ export function isSmallMachine(): boolean {
   return usableMemoryBytes() < SMALL_BYTES;
 }
 
-/** Returns zeros if /proc is hidden, where Node.js throws. */
+/** Like process.memoryUsage(), but returns zeros instead of throwing if /proc is hidden. */
 export function memoryUsage(): NodeJS.MemoryUsage {
   return orElse(() => process.memoryUsage(), { rss: 0, heapTotal: 0, heapUsed: 0, external: 0, arrayBuffers: 0 });
 }

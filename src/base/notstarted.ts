@@ -1,4 +1,5 @@
-// The errors of attempts that didn't fail: their node's disk was full, or they couldn't use steps yet.
+// Error messages for attempts that were handed back without counting as failures. This happens if the node's disk is full, or if the
+// cluster can't store the run's steps yet.
 
 type RunCounts = { readonly attempt: number; readonly losses?: number | undefined; readonly error?: string | undefined };
 
@@ -14,7 +15,10 @@ export function wasNeverStarted({ attempt, losses, error }: RunCounts): boolean 
 
 export const NO_ROOM_FOR_STEPS = "no room for its steps yet";
 
-/** Whether a worker handed the attempt back because the cluster doesn't offer steps yet. Only the worker's text says so. */
+/**
+ * Whether a worker handed the attempt back because the cluster must be upgraded before it supports steps. The only way to tell is to match
+ * the worker's error message.
+ */
 export function awaitsUpgrade({ losses, error = "" }: Omit<RunCounts, "attempt">): boolean {
   return losses !== undefined && /\bmembers?\b.{0,40}\bupgraded\b/.test(error);
 }

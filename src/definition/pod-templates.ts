@@ -1,8 +1,9 @@
-// Names and tags of pod templates. A Kubernetes worker has a tag for each of its templates, and a job requires the tag of the one it uses.
+// Names and tags of pod templates. A Kubernetes worker has a tag for each of its templates. A job that uses a template requires that
+// template's tag.
 
 export const TEMPLATE_NAME_MAX_CHARS = 53;
 export const TEMPLATE_NAME = new RegExp(`^[A-Za-z0-9][\\w.-]{0,${TEMPLATE_NAME_MAX_CHARS - 1}}$`);
-/** The template for jobs that name none. */
+/** The template to use if a job doesn't specify one. */
 export const DEFAULT_TEMPLATE = "default";
 
 const PREFIX = "template:";

@@ -31,7 +31,10 @@ export type FieldRow = {
   readonly minMs?: number;
   /** Defaults to 30 days. */
   readonly maxMs?: number;
-  /** A field with this value isn't stored. It defaults to the empty value. Never change it, because stored jobs rely on it. */
+  /**
+   * When the field has this value, it is left out of the stored job. `omitted` defaults to the field's empty value. Never change it,
+   * because stored jobs rely on it.
+   */
   readonly omitted?: unknown;
   /** The value used when a caller doesn't set the field. If absent, `omitted` is used. Only `default` may change between releases. */
   readonly default?: unknown;

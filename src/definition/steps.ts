@@ -1,15 +1,19 @@
-// What workers and the cluster tell each other about steps and sleep (H30). The job library uses this too, so it needs no Node.js.
+// The data that workers and the cluster exchange about steps and sleeps (H30). The job library imports this file too, so it must not depend
+// on Node.js APIs.
 
 import { stepLimits } from "../limits/steps.ts";
 
-/** The state version that has steps. */
+/** The first state version that supports steps. */
 export const STEPS_VERSION = 4;
 
-/** "failure" is a step whose error the handler caught. The order is stored. */
+/** A "failure" is a step that threw an error, which the handler caught. Don't reorder this list: stored data depends on the order. */
 export const stepKinds = ["step", "failure", "sleep"] as const;
 export type StepKind = (typeof stepKinds)[number];
 
-/** `value` is the worker's own text: JSON by convention, or "" for nothing. Of a failure, it describes the error. */
+/**
+ * `value` is whatever text the worker sent. By convention it is JSON, or "" if the step returned nothing. For a failed step, it describes
+ * the error.
+ */
 export type StoredStep = { readonly name: string; readonly kind: StepKind; readonly value: string };
 
 /** A sleep's `endAtMs` is its wake time. */
@@ -18,13 +22,23 @@ export type TimelineStep = Omit<StoredStep, "value"> & StepTimes;
 
 export type FinishedStep = StoredStep & { readonly kind: "step" | "failure"; readonly durationMs: number };
 
-/** Stores a step. Without `step`, it asks for room before the run's first step or sleep. */
+/**
+ * A request to store a step. If `step` is omitted, the request only asks the cluster for space to store the run's steps. A worker sends
+ * that form before the run's first step or sleep.
+ */
 export type StepWrite = { readonly sequence: number; readonly token: number; readonly step?: FinishedStep | undefined };
 
-/** What an attempt starts with. Without it, the run has no steps yet, needn't ask, and its key is its execution id. */
+/**
+ * The step data that an attempt receives when it starts. `key` is the prefix of each step's key. `mustAsk` tells the worker to ask for
+ * storage space first (see `StepWrite`). If an attempt receives no step data, the run has no stored steps, the worker doesn't need to ask,
+ * and the prefix is the execution id.
+ */
 export type StepsAtStart = { readonly key: string; readonly stored: readonly StoredStep[]; readonly mustAsk: boolean };
 
-/** As JSON, the text of a `snoozed` result. Without `name`, it is a retry that doesn't count, and `reason` says why. */
+/**
+ * A request to continue a run later, sent as JSON in the text of a `snoozed` result. If `name` is set, the request is a sleep. Otherwise it
+ * is a retry that doesn't count toward the attempt limit, and `reason` explains why it is needed.
+ */
 export type Snooze = {
   readonly name?: string | undefined;
   readonly forMs?: number | undefined;
@@ -41,7 +55,10 @@ export function stepNameProblem(name: unknown): string | undefined {
   return isValid ? undefined : `a step's name must be 1 to ${stepLimits.stepNameMaxBytes} bytes of text without control characters`;
 }
 
-/** Why a run that has stored `count` steps with `bytes` of values can't store this one. */
+/**
+ * Returns an error message if storing this step would exceed a limit. The run has already stored `count` steps, and `bytes` is the total
+ * size of their values.
+ */
 export function stepSizeProblem(name: string, valueBytes: number, count: number, bytes: number): string | undefined {
   const { stepsMax, stepValueMaxBytes, stepsMaxBytes } = stepLimits;
   const instead = "store large data elsewhere, and return its id";

@@ -202,7 +202,7 @@ const classKeys = [
 ];
 const blankClass = Object.fromEntries(classKeys.map((key) => [key, undefined]));
 
-/** The inverse of classText(). Every batch names its classes, and mostly the same ones. */
+/** The inverse of classText(). It is memoized because every batch includes its jobs' classes, and most batches use the same classes. */
 export const parseClass = memoized(256, (text) => JSON.parse(text) as ClassSpec);
 
 /** Returns the key used to intern a class. Equal classes have the same key. */

@@ -40,7 +40,7 @@ function timesText(seconds: readonly number[], minutes: readonly number[], hours
   return isRange ? `Every hour${hoursText(hours, minute, minute)}` : `At minute ${minute}${hoursText(hours, 59)}`;
 }
 
-/** "Every 15 minutes", "At minutes 5, 20 and 40". */
+/** Returns the opening words of a description, such as "Every 15 minutes" or "At minutes 5, 20 and 40". */
 function head(values: readonly number[], unit: string): string {
   const step = stepOf(values, 60);
   return step === undefined ? `At ${unitsText(values, 60, unit)}` : every(step, unit);

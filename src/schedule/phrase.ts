@@ -59,7 +59,7 @@ export function readPhrase(phrase: string, context: PhraseContext = {}): PhraseS
   if (untimed !== undefined) return { ...untimed, ...boundsOf(parts, shared) };
   const rules = parts.flatMap((stated, at): PhraseRule[] => {
     const isInterval = Object.keys(stated).join() === "everyMs";
-    // The only zone in "daily at 9:00 until 2027-03-01 at 18:00 Europe/Berlin" is meant for both times.
+    // In "daily at 9:00 until 2027-03-01 at 18:00 Europe/Berlin", the time zone applies to 9:00 as well as to 18:00.
     const boundZone = (stated.times ?? stated.window) && (stated.end?.zone ?? stated.start?.zone);
     const [cron, zone] = [crons[at]?.[1], stated.zone ?? (isInterval && isOneZone ? context.timezone : (shared ?? boundZone))];
     if (cron !== undefined) return [{ cron, ...(zone !== undefined && { timezone: zone }) }];

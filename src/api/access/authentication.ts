@@ -99,7 +99,10 @@ export class Callers {
     return this.adminPositionOf(token) >= 0;
   }
 
-  /** Starts a browser session for the credential's owner, or returns undefined. The session can't outlive the credential. */
+  /**
+   * Starts a browser session for the credential's owner. The session can't outlive the credential. Returns undefined if the credential is
+   * invalid.
+   */
   sessionFrom(credential: Credential): NamedSession | undefined {
     const caller = this.find(credential);
     if (caller === undefined) return undefined;

@@ -135,14 +135,17 @@ function decideJob(input: ItemCase, wanted: WantedItem, spec: JobSpec): ItemDeci
   if (changes.length === 0) return row?.text === wanted.text ? undefined : recordOnly(wanted);
   const toggle = paused === job.isPaused ? [] : [{ kind: paused ? "pause" : "resume", jobId: item.name } as const];
   const note = isRetimed && !paused ? pastNote(spec, nowMs) : undefined;
-  // A job can switch to running on every node only after its dependents are gone.
+  // Report the job's dependents in the plan, because the job can switch to running on every node only after they are gone.
   const ties = spec.class.everyNode === true && job.followers > 0 && { followers: job.followers };
   const plan = { action: "update", changes, ...driftIn(changes), ...(note !== undefined && { note }), ...ties } as const;
   // Pause before the update and resume after it, so the job never runs half updated.
   return { plan, namespace: spec.namespace, changes: paused ? [...toggle, ...update] : [...update, ...toggle], row: "write" };
 }
 
-/** Rejects an implicit namespace change. The default namespace varies by caller, so an admin could move jobs by accident. */
+/**
+ * Throws if the job would move to another namespace although its definition doesn't name a namespace. The default namespace varies by
+ * caller, so an admin could otherwise move jobs by accident.
+ */
 function checkNamespace({ definition }: ApplyItem, { namespace }: JobSpec, wanted: JobSpec): void {
   if (namespace === wanted.namespace || (definition as FieldValues)["namespace"] !== undefined) return;
   const hint = `write \`namespace: ${namespace}\` to keep it there, or \`namespace: ${wanted.namespace}\` to move it`;

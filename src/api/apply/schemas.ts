@@ -6,7 +6,7 @@ import { limits } from "../../limits.ts";
 import { consistency } from "../schemas.ts";
 import { closed, count, input, text } from "../schema-parts.ts";
 
-/** What a cluster can do once all its members are upgraded. */
+/** The features of `pawl apply` that a cluster advertises once all its members are upgraded. */
 export const applyFeatures = ["atomic_replace", "commit_details"] as const;
 /** "record" marks a definition as applied when the cluster already matches it. "none" changes nothing and only shows a note. */
 const planActions = ["create", "update", "replace", "remove", "adopt", "record", "none"] as const;

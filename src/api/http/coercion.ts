@@ -14,7 +14,7 @@ function coerceNode(node: SchemaNode, value: unknown): unknown {
   if (Array.isArray(value)) return node.items === undefined ? value : value.map((item) => coerceNode(node.items as SchemaNode, item));
   const { properties, required = [] } = node;
   if (typeof value !== "object" || value === null || properties === undefined) return value;
-  // In an update, null resets a field, so it must be preserved.
+  // If the schema allows null, keep the nulls instead of dropping them. In an update, for example, null resets a field.
   const hasMeaning = Object.values(properties).some(isNullable);
   const fields = Object.entries(value).flatMap(([name, field]: [string, unknown]) => {
     const own = Object.hasOwn(properties, name) ? properties[name] : undefined;

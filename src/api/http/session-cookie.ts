@@ -10,8 +10,8 @@ import type { System } from "../../system.ts";
 export type Session = { readonly expiresAtMs: number; readonly cookie: string };
 
 /**
- * Marks the cookie as Secure if the origin is https, and keeps its name. Behind a proxy, only the origin tells us that the browser uses
- * TLS.
+ * Marks the cookie as Secure if the request's origin is https. Behind a proxy, only the origin tells us that the browser uses TLS. The
+ * cookie's name doesn't get the "__Host-" prefix, which is used only when the node itself serves TLS.
  */
 export function securedFor(origin: string | undefined, cookie: string): string {
   return origin?.startsWith("https://") === true && !cookie.endsWith("; Secure") ? `${cookie}; Secure` : cookie;

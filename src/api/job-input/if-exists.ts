@@ -1,4 +1,5 @@
-// Handles the `if_exists` parameter and its companions, for single jobs and batches. A single job travels as a batch of one.
+// Handles the `if_exists`, `at_latest` and `declare_type` parameters, for single jobs and batches. A single job is sent to the core as a
+// batch that contains only that job.
 
 import { PawlError } from "../../base/errors.ts";
 import { parseDuration } from "../../base/time.ts";
@@ -11,7 +12,7 @@ import { jobSpecOf, type Known } from "../parse.ts";
 import type { CreateQuery, NewJobBody } from "../schemas.ts";
 import { receiptText } from "../../jobs/results.ts";
 
-/** Pawl's own job types can't be declared, because that would skip the checks of their payloads. */
+/** `declare_type` is ignored for these built-in job types, because it would bypass the validation of their payloads. */
 const ownTypes: ReadonlySet<string> = new Set(["noop", "http", "shell", "container", "email"]);
 
 export function modeOf({
@@ -26,7 +27,10 @@ export function modeOf({
   return ifExists && { ifExists, atLatestMs, declaresType };
 }
 
-/** Like `jobSpecOf`, but with a mode, a job without a time is due now, and its type may be one that no worker has offered yet. */
+/**
+ * Builds a job's spec like `jobSpecOf`, with two differences if `mode` is set. A job that has no schedule is due immediately. And with
+ * `declare_type`, the job may have a type that no worker has offered yet.
+ */
 export function specInMode(body: NewJobBody, mode: CreateMode | undefined, known: Known, nowMs: number, jobId: string): JobSpec {
   if (mode === undefined) return jobSpecOf(body, known, nowMs, jobId);
   const types = mode.declaresType && !ownTypes.has(body.job_type) ? declaring(known, body.job_type) : known;
@@ -40,7 +44,10 @@ function declaring(known: Known, jobType: string): Known {
   return { jobTypes: () => [jobType], validatePayload: (...checked) => known.validatePayload(...checked) };
 }
 
-/** Submits a copy of the batch, because the core keeps the bytes. Until all members are upgraded, `keep` is a plain create. */
+/**
+ * Submits a copy of the batch, because the core takes ownership of the bytes. If an older member doesn't support `if_exists` yet,
+ * `if_exists=keep` falls back to a plain create.
+ */
 export async function submitBatch(
   backend: Backend,
   batch: Uint8Array,

@@ -11,7 +11,7 @@ function isResponse(value: unknown): value is Readonly<Record<string, unknown>> 
 /** Response fields that an update can't set. */
 const readOnlyFields: ReadonlySet<string> = new Set([...stateFields, "namespace", "paused"]);
 
-/** Turns an edited job response into an update, with `revision` as its precondition. Other input returns undefined (A16). */
+/** Turns an edited job response into an update, with `revision` as its precondition. Returns undefined for any other input (A16). */
 export function changeIn(value: unknown): unknown {
   if (!isResponse(value)) return undefined;
   const unused = unusedFields(value);

@@ -1,4 +1,4 @@
-// Keeps a container job's placement in step with its payload.template, so that it runs only on workers that have the template.
+// Keeps a container job's placement in sync with its payload.template, so that the job runs only on workers that have that pod template.
 
 import { PawlError } from "../../base/errors.ts";
 import { isObject } from "../../base/values.ts";

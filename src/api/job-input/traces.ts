@@ -8,10 +8,16 @@ export function bodyWithoutTrace(body: unknown): unknown {
 
 const FIELD = String.raw`"traceparent" *: *"[\w-]*"`;
 const STRING = String.raw`"[^"\\\n]*(?:\\.[^"\\\n]*)*"?`;
-/** Matches the field with one of its commas. It also matches whole strings, so that braces inside them aren't counted. */
+/**
+ * Matches the `traceparent` field with the comma before or after it. Also matches braces and newlines, to track the nesting depth, and
+ * whole strings, so that braces inside a string aren't counted.
+ */
 const TOKENS = new RegExp(String.raw`(, *${FIELD}|${FIELD} *, *)|${STRING}|[{}\n]`, "g");
 
-/** A batch is hashed as bytes, so this leaves all other bytes as they are. That includes a `traceparent` inside a payload. */
+/**
+ * Removes the top-level `traceparent` from each line of a batch. A batch is hashed as raw bytes, so everything else is left unchanged,
+ * including any `traceparent` inside a payload.
+ */
 export function linesWithoutTraces(lines: Buffer): Buffer {
   if (!lines.includes("traceparent")) return lines;
   let depth = 0;

@@ -36,7 +36,10 @@ const ADVICE: ReadonlyMap<string, string> = new Map([
   ["unauthorized_client", "allow this kind of login for Pawl's client at the provider"],
 ]);
 
-/** Returns advice for an Entra ID error number, which is more specific than the OAuth error. `client` is a settings prefix. */
+/**
+ * Returns advice for an Entra ID error number, which is more specific than the OAuth error. `client` is the common prefix of the settings
+ * that hold the client's id and secret.
+ */
 function entraAdvice(number: string, client: string): string | undefined {
   return {
     AADSTS7000222: `the client secret has expired, so create a new one and set ${client}_secret`,

@@ -1,4 +1,4 @@
-// The streamed response to a batch. Once it is complete, a client that stops reading it is disconnected.
+// Streams the response to a batch. Once the whole response is queued, the client is disconnected if it stops reading.
 
 import { Readable } from "node:stream";
 import { limits } from "../../limits.ts";

@@ -38,7 +38,7 @@ export async function writeForecast(forecast: ForecastView, toMs: number, system
   return Buffer.concat([before, steps.bytes, Buffer.from(`],"busiest":${JSON.stringify(peaks)}}`)]);
 }
 
-/** Writes steps in ascending order, omitting those with a count of 0. */
+/** Writes the forecast's time steps in ascending order, omitting any step whose count is 0. */
 class StepWriter {
   private readonly room: Buffer;
   /** The JSON that precedes a step's count. The buffer is reused, so it still holds the previous step's timestamp. */

@@ -1,5 +1,5 @@
-// Long polls for the results of jobs. The core does the waiting (cluster/answers/results/). This file limits the requests, and ends them
-// when their caller leaves or this node can no longer learn of results.
+// Long-polling routes that wait for the results of jobs. The core does the actual waiting (cluster/answers/results/). This file limits the
+// number of open requests. It also ends a request if the caller disconnects, or if this node can no longer receive results.
 
 import { PawlError } from "../../base/errors.ts";
 import { parseDuration } from "../../base/time.ts";
@@ -15,7 +15,7 @@ import { read } from "../reading.ts";
 import { PREFIX, route, type Call, type Route } from "../registry.ts";
 import { outcomeResponse, resultQuery, resultsRequest, resultsResponse } from "./schemas.ts";
 
-/** A simulated cluster has neither credentials nor connections. */
+/** `access` and `connections` are optional, because a simulated cluster has no credentials or connections. */
 export type ResultParts = {
   readonly backend: Backend;
   readonly system: System;
@@ -80,7 +80,7 @@ function presentOutcome({ jobId, done, status, executionId, result, resultOmitte
 
 class ResultPolls {
   private readonly parts: ResultParts;
-  /** The function that ends each open request. */
+  /** Holds one function per open request. Calling the function ends that request. */
   private readonly open = new Set<(why: string) => void>();
   private jobCount = 0;
   private lastId = 0;
@@ -90,7 +90,10 @@ class ResultPolls {
     this.parts = parts;
   }
 
-  /** The read is linearizable, so a member that lags never reports an earlier run, or a new job as missing. */
+  /**
+   * Waits for the jobs' results. The read is linearizable, because a lagging member could otherwise return the result of an earlier run, or
+   * report that a newly created job doesn't exist.
+   */
   ask({ link, caller, origin }: Call<unknown, unknown>, query: Omit<ResultsQuery, "kind" | "waitId">): Promise<readonly IndexedOutcome[]> {
     const { backend, access, connections } = this.parts;
     const isFull = this.open.size >= limits.resultWaitsMax || this.jobCount + query.jobs.length > limits.resultJobsMax;
@@ -121,7 +124,10 @@ class ResultPolls {
     });
   }
 
-  /** A member that is cut off never hears that a run has ended. */
+  /**
+   * Ends all open requests if this node fails several readiness checks in a row. A member that is cut off from the cluster never learns
+   * that a run has ended, so its callers should try another node.
+   */
   private checkReady(failedChecks: number): void {
     const { backend, system } = this.parts;
     this.readyCheck = system.after(limits.resultReadyCheckMs, () => {

@@ -73,7 +73,10 @@ class Follower {
   private execution: ExecutionView;
   /** How many bytes of each part of the output have been sent so far. */
   private readonly told = new Map<string, number>();
-  /** For each stream of each attempt: the replay being followed, how it begins, and how many of its bytes have been sent. */
+  /**
+   * Tracks each stream of each attempt. `replay` identifies the current replay of the log (see `unsent`), `head` holds its first
+   * characters, and `bytes` is how much of it has been sent.
+   */
   private readonly streams = new Map<string, { replay: number; head: string; bytes: number }>();
   private lastNode: string | undefined;
   private isStopped = false;
@@ -116,7 +119,11 @@ class Follower {
     return parts?.filter(({ away }) => away === undefined) ?? [];
   }
 
-  /** A replay repeats what was sent already, unless it begins differently because the pod's log was rotated. */
+  /**
+   * Returns the text in `part` that the client hasn't received yet. When another worker takes over a pod, it replays the pod's log from the
+   * start, so we skip the bytes that were already sent. But if the replay begins with different text, the log was rotated, and we send all
+   * of it.
+   */
   private unsent(key: string, part: OutputPart, isFinal: boolean): string {
     const { attempt, stream, replay = 0 } = part;
     const name = stream === "log" ? key : `${attempt} ${stream}`;

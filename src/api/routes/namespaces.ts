@@ -48,7 +48,10 @@ async function getNamespace(backend: Backend, name: string): Promise<NamespaceVi
   return answer.namespaces.find((each) => each.name === name) ?? { name, jobs: 0, jobsMax: undefined };
 }
 
-/** All of a namespace's limits are one setting, so this starts over if another request changes it meanwhile. */
+/**
+ * Merges the change into the namespace's limits. All the limits are stored as a single setting, so the merge is retried if another request
+ * changes that setting in the meantime.
+ */
 async function changeQuota(backend: Backend, name: string, body: NamespaceChangeBody, origin: ChangeOrigin): Promise<void> {
   for (let left: number = limits.changeMergesMax; ; left--) {
     const { jobsMax = null, stepRuns = null, stepBytes = null } = await getNamespace(backend, name);
@@ -62,7 +65,10 @@ async function changeQuota(backend: Backend, name: string, body: NamespaceChange
   }
 }
 
-/** The stored form, or undefined if nothing is limited. It is compared as text, so the order of its fields matters. */
+/**
+ * Converts the limits to their stored form, or returns undefined if there are no limits. The stored form is compared as JSON text, so the
+ * order of its fields matters.
+ */
 export function quotaOf({ jobs_max: jobs, step_runs: stepRuns, step_bytes: stepBytes }: NamespaceChangeBody): NamespaceQuota | undefined {
   const given = Object.entries({ jobs, stepRuns, stepBytes }).filter(([, max]) => typeof max === "number");
   return given.length === 0 ? undefined : Object.fromEntries(given);

@@ -81,7 +81,8 @@ async function sendHeartbeat(backend: Backend, execution: ExecutionView | undefi
   if (status !== "running" && status !== "cancelling") {
     throw new PawlError("conflict", `the execution isn't running: its status is ${status}`);
   }
-  // A pod can be between two workers. The next one starts counting its silence anew.
+  // An attempt has no node while its pod waits for another worker to take over. It is safe to drop the heartbeat then, because the new
+  // worker restarts the heartbeat timeout.
   if (nodeId !== undefined) await backend.heartbeat(nodeId, executionId, token);
   return status;
 }

@@ -77,10 +77,12 @@ export async function updateJob(backend: Backend, system: System, call: Call<Job
 function needsJob(body: JobChangeBody): boolean {
   if (body.job_type === undefined && (body.exit_codes || body.status_codes)) return true;
   if (body.inputs != null) return true;
-  // A payload must fit its type, and its pod template is part of the placement.
+  // These fields depend on each other: the payload must be valid for the job type, and the payload's pod template adds a tag to the
+  // placement. If the update sets only some of the fields, the rest must come from the stored job.
   const related = [body.payload, body.job_type, body.placement];
   if (related.includes(undefined) && related.some((field) => field !== undefined)) return true;
-  // A template's tag may be left over from the current payload. Secrets are looked up in the job's namespace.
+  // We need the stored job to tell whether a pod template's tag is left over from the current payload. We also need it to look up secrets,
+  // because they belong to the job's namespace.
   if (body.placement?.tags?.some(isTemplateTag) === true || secretNamesIn(body.payload).length > 0) return true;
   return !isCompletePatch(body) || typeof body.max_concurrent === "number";
 }

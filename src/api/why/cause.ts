@@ -91,7 +91,10 @@ function stateAt({ job, past }: Pick<Facts, "job" | "past">, atMs: number): Past
   return rewindState(currentState(job, past), past, atMs);
 }
 
-/** A one-off job can be moved to a time that has just passed. That time counts, although the job had another schedule then. */
+/**
+ * Returns the job's state at the requested time. A one-off job can be rescheduled to a time that has just passed. If the user asks about
+ * that time, the job's current schedule is used, even though the job had a different schedule back then.
+ */
 function stateIn(facts: Pick<Facts, "job" | "past">, { fromMs, toMs }: Moment): PastState {
   const { schedule } = facts.job.spec;
   const then = stateAt(facts, fromMs);

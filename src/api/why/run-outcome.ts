@@ -107,7 +107,7 @@ function explainWaitingRun(facts: Facts, run: ExecutionView, dueAtMs: number): E
 }
 
 function startText({ kind, startAtMs, scheduledAtMs, losses }: ExecutionView): string {
-  // After a sleep, the recorded times are only those of the last attempt.
+  // If the run was interrupted, for example by a sleep, its recorded times cover only the last attempt.
   const subject = losses === undefined ? "it" : "its last attempt";
   if (kind === "trigger") return `It was triggered manually${losses === undefined ? "" : `: ${subject} started later`}`;
   const by = kind === "scheduled" ? "" : ` as a ${kind}`;

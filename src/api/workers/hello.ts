@@ -1,4 +1,5 @@
-// Validates the hello message that a worker sends when it attaches, its steps and its pods. All of them go into the log.
+// Validates the worker messages that end up in the Raft log: the hello that a worker sends when it connects, and its reports about steps
+// and pods.
 
 import { Type } from "typebox";
 import { PawlError } from "../../base/errors.ts";
@@ -51,7 +52,7 @@ const step = Type.Object({ name: Type.String(), kind: Type.Enum(["step", "failur
 const write = Type.Object({ sequence: number, token: number, step: Type.Optional(step) }, closed);
 const checkSteps = validator(Type.Object({ id: number, writes: Type.Array(write, { maxItems: limits.takeBatchMax }) }), true);
 
-/** Checks the types and the total size. The state machine checks each step's name and size. */
+/** Validates the field types and total size of a batch of steps. The state machine checks each step's name and size. */
 export function parseSteps(frame: unknown): readonly StepWrite[] {
   const checked = checkSteps(frame);
   if ("error" in checked) throw checked.error;

@@ -5,7 +5,10 @@ import type { Mend } from "../json.ts";
 
 type Fields = Record<string, unknown>;
 
-/** Marks a lone surrogate in a step or sleep, which must never be stored changed. No valid name, time or JSON text contains it. */
+/**
+ * Replaces a lone surrogate in a step or sleep. Steps and sleeps must never be stored in altered form, so U+FFFD can't be used. NUL is
+ * invalid in names, times and JSON text, so a later check rejects the step or sleep.
+ */
 export const UNPAIRED = "\0";
 
 /** Runs before schema validation. */

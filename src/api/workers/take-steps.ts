@@ -1,5 +1,5 @@
-// Checks the steps and sleeps in a worker's call. Job code chooses their names, values and times, so a bad one fails only its own run.
-// Refusing the call would stop the worker.
+// Validates the steps and sleeps in an HTTP worker's call. Their names, values and times come from job code, so an invalid step or sleep
+// fails only the run that it belongs to. Rejecting the whole call would stop the worker.
 
 import { PawlError } from "../../base/errors.ts";
 import { parseDuration, parseInstant } from "../../base/time.ts";
@@ -16,8 +16,8 @@ const SHOWN_CHARS = 64;
 const DELAY_MAX_CHARS = 32;
 
 /**
- * Replaces a bad step, and whatever its attempt sent after it, with a final failure. `complete` turns the reply to the new body into the
- * reply to what the worker sent.
+ * Removes each invalid step from the call, along with the same attempt's later steps and result, and fails that attempt without a retry.
+ * Returns the filtered request as `body`. Pass the reply to `complete`, which adjusts it to match the worker's original request.
  */
 export function screenSteps(sent: TakeBody): ScreenedCall {
   const { steps = [], results = [] } = sent;
@@ -49,7 +49,10 @@ function badStep(name: string, value: string): BadStep | undefined {
   return error === undefined ? undefined : { stored: false, code: "too_large", error };
 }
 
-/** Returns the run's error if the name or the time is invalid. The cluster's clock decides later whether the time is too far away. */
+/**
+ * Parses a worker's request to sleep or snooze. If the name or time is invalid, returns the error message for the run instead. Whether the
+ * time is too far in the future is checked later, against the cluster's clock.
+ */
 export function snoozeFrom({ sleep: name, retry_after: after, until, error }: NonNullable<TakeBody["results"]>[number]): Snooze | string {
   const what = name === undefined ? "snooze" : `sleep "${shownName(name)}"`;
   const problem = name === undefined ? undefined : stepNameProblem(name);

@@ -31,7 +31,7 @@ const SHARD = 0;
 const DURATIONS_KEPT = 64;
 const DELAY_CUT = `(its retry delay was cut to the limit of ${limits.retryAfterMaxMs / 60_000} minutes)`;
 
-/** A worker repeats these values in every call. */
+/** These conversions are memoized, because a worker sends the same values in every call. */
 const birthOf = memoized(limits.takeCallersMax, (instance) => hash("sha256", instance, "buffer").readUIntBE(0, 6) || 1);
 const waitMsOf = memoized(DURATIONS_KEPT, (text) => durationWithin(text, "wait", 0, limits.takeWaitMaxMs));
 const lostAfterMsOf = memoized(DURATIONS_KEPT, (text) =>
@@ -66,7 +66,8 @@ function declaresSteps({ features }: TakeBody): boolean {
 
 export function stepFrom({ token, name, value = "", failed, duration_ms: sentMs = 0 }: NonNullable<TakeBody["steps"]>[number]): CallStep {
   const kind = failed === true ? "failure" : "step";
-  // The duration only draws the timeline, so a clock that jumped must not cost the step.
+  // The duration may be out of range if the worker's clock jumped. Clamp it instead of rejecting the step, because the duration is used
+  // only to draw the timeline.
   const durationMs = Math.round(Math.min(Math.max(0, sentMs), limits.sleepMaxMs));
   return { token: counterOf(token), step: name === undefined ? undefined : { name, kind, value, durationMs } };
 }
@@ -99,7 +100,7 @@ function workerFrom(node: string, body: TakeBody, caller: Requester): CallingWor
   };
 }
 
-/** A worker that names no namespaces gets all that its token allows. */
+/** If a worker doesn't ask for specific namespaces, it serves every namespace that its token allows. */
 function scopeOf(caller: Requester, asked: readonly string[]): Pick<CallingWorker["offer"], "namespaces" | "granted"> {
   const allowed = caller.rights.where("worker:run");
   if (allowed === undefined) return { namespaces: asked };

@@ -229,7 +229,10 @@ export class WorkerSockets {
     }
   }
 
-  /** Another worker's attempt gets the sequence number 0, which the state machine refuses (S2). */
+  /**
+   * Stores a worker's steps. If a write is for an attempt that this worker doesn't hold, its sequence number is replaced with 0, so that
+   * the state machine rejects it (S2).
+   */
   private async storeSteps(conn: WorkerConnection, id: number, writes: readonly StepWrite[]): Promise<void> {
     const own = writes.map((write) => (conn.attempts.get(write.sequence)?.token === write.token ? write : { sequence: 0, token: 0 }));
     this.send(conn, { kind: "stored", id, refused: await this.door.storeSteps(own).catch(() => undefined) });
@@ -245,7 +248,7 @@ export class WorkerSockets {
     this.send(conn, { kind: "findings", id, findings: isAssigned ? await this.door.investigate(executionId, boundedMs) : undefined });
   }
 
-  /** The text is encoded again, because every member relies on it being small, valid JSON. */
+  /** Forwards a worker's progress report. The text is re-encoded first, because every member relies on it being small, valid JSON. */
   private progress(conn: WorkerConnection, { executionId, token, text }: ProgressReport): void {
     const assigned = typeof executionId === "string" && typeof text === "string" ? this.attemptOf(conn, executionId) : undefined;
     if (assigned !== undefined && assigned.token === token)

@@ -283,7 +283,10 @@ export function parseClauses(text: string): ParsedPhrase {
   };
 }
 
-/** Without "and", a clause can narrow the one before it instead of adding to it: "weekdays Mon-Thu". */
+/**
+ * Whether the later clause might be meant to narrow the earlier clause instead of adding to it, as in "weekdays Mon-Thu". This is a risk
+ * when no "and" joins the two clauses.
+ */
 function mayNarrow(name: string, earlier: unknown, later: unknown): boolean {
   if (name === "dates" || name === "daysOfYear") return name === "dates";
   const [old = [], added = []] = [earlier, later].map((items) =>
