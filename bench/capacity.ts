@@ -14,9 +14,9 @@ const NODES = 3;
 const DEFINITION_BYTES = 100;
 
 export type Workload = {
-  /** This includes only the runs of recurring jobs. */
+  /** How many jobs exist at once, both recurring and one-off. */
   readonly jobs: number;
-  /** Counts recurring jobs only. */
+  /** Counts only the runs of recurring jobs. */
   readonly runsPerDay: number;
   readonly oneShotsPerDay: number;
   /** One-shots that are due in the same second. */

@@ -9,7 +9,7 @@ import { inBatches, range } from "./peers/batches.ts";
 import { scrape } from "./scrape.ts";
 
 const PROBE_EVERY_MS = 100;
-/** Runs that fall asleep more slowly than this would wake before they are measured. */
+/** The time allowed for putting each run to sleep. If loading is slower than this, the runs wake before they are measured. */
 const LOAD_MS_PER_RUN = 0.13;
 const STALL_MS = 60_000;
 
@@ -64,7 +64,7 @@ export async function benchSleepers(scale: Scale, { jobs = scale === "full" ? 1_
   say(`all asleep, ${Math.round((wakeAt.getTime() - Date.now()) / 1_000)} s before they wake`);
   const loadedMib = ownMib();
   const asleep = await delaysDuring(other, wait(watchMs));
-  // A node collects the garbage of a busy period only once it is idle.
+  // Wait before measuring memory, because a node collects the garbage from a busy period only once it is idle.
   await wait(3 * watchMs);
   const asleepMib = ownMib();
   const { readyMs } = await cluster.restart(node);

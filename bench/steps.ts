@@ -1,4 +1,4 @@
-// Measures runs with durable steps on Pawl and, if it is installed, on DBOS. This process is the application on every side.
+// Measures runs with durable steps on Pawl and, if it is installed, on DBOS. In both cases, this process acts as the application.
 
 import { connect, defineJob } from "../src/library/index.ts";
 import { BenchCluster } from "./cluster.ts";
@@ -12,7 +12,7 @@ const DBOS_PACKAGE = "@dbos-inc/dbos-sdk";
 const VALUE = "x".repeat(100);
 
 type Step = (name: string, work: () => Promise<string>) => Promise<string>;
-/** `run` resolves with the mean time of a step, once the run's completion is stored. */
+/** A scheduler in the comparison. `run` resolves with the mean time per step, once the run's completion is stored. */
 type Side = { readonly name: string; run(steps: number): Promise<number> };
 type Measure = (side: Side, forMs: number) => Promise<number>;
 

@@ -24,7 +24,7 @@ import { fileURLToPath } from "node:url";
 import { build, transform } from "esbuild";
 import { inject } from "postject";
 
-// macOS would need a segment of its own for the embedded files, and a new signature.
+// Only Linux is supported. On macOS, the executable would need a separate segment for the embedded files, and a new signature.
 if (process.platform !== "linux") {
   process.stderr.write("pawl: the single executable can only be built on Linux. To use Pawl here, run `npm install --global .` instead.\n");
   process.exit(1);

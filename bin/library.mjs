@@ -28,12 +28,12 @@ async function bundle(name, entry, platform, format) {
   const imports = Object.values(metafile.outputs).flatMap((output) => output.imports);
   const foreign = imports.find(({ path }) => platform !== "node" || !path.startsWith("node:"));
   if (foreign !== undefined) throw new Error(`${name} must not depend on ${foreign.path}`);
-  // Minifying has dropped the comments. Printing the code again makes it readable in stack traces.
+  // The bundle was minified, which dropped its comments. Reformat it, so that the code is readable in stack traces.
   const { code } = await transform(outputFiles[0].text);
   write(name, code);
 }
 
-/** Copies a module's declarations, and those that they import. */
+/** Copies a module's type declarations and, recursively, the declarations of the modules that it imports. */
 function copyTypes(module) {
   if (files.has(`types/${module}.d.ts`)) return;
   const text = readFileSync(join(root, "dist", `${module}.d.ts`), "utf8").replaceAll(/(from "\.[^"]+)\.ts"/g, '$1.js"');

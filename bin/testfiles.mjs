@@ -59,7 +59,7 @@ export function quickGroups() {
  */
 export function partGroups(part) {
   const files = allFiles().filter((file) => (partOf(file) ?? "simulator") === part && (!isQuick(file) || hasSizes(file)));
-  // These tests crash their engine, so the files of one engine take turns.
+  // These tests deliberately crash Docker or Kubernetes, so files that use the same engine must run one after another.
   if (part === "engines") {
     return parts.engines.map((folder) => ({ name: folder.split("/")[1], files: files.filter((file) => file.startsWith(folder)) }));
   }

@@ -36,7 +36,7 @@ export function checkLimits(): void {
   );
   assert(limits.bodyMaxBytes < limits.entryMaxBytes && limits.bulkChunkMaxBytes < limits.entryMaxBytes, "a chunk must fit into an entry");
   assert(limits.noQuorumPatienceMs + 2 * limits.heartbeatMs < limits.noQuorumAnswerMs, "who lacks a quorum is told of it in time");
-  // A job that is due within minutes makes three moves in the wheel: out of two coarse slots, and then onto the due list.
+  // The timing wheel moves a job that is due within minutes three times: out of two coarse slots, and then onto the due list.
   assert(limits.wheelMovesPerTurnMax >= 3 * limits.entryItemsMax, "the wheel keeps up with entries that are full");
   const buffersBytes = limits.logWriteBufferBytes + limits.stateWriteBufferBytes;
   const checkpointBytes = limits.checkpointMaxBytes * (1 + limits.sweepPagesPerDelta);

@@ -398,7 +398,7 @@ class RemoteWorker implements RunningWorker {
     return reply;
   }
 
-  /** No reply comes from an earlier connection, so handlers needn't wait for the timeout. */
+  /** Fails the pending requests to a member when their connection is gone. No reply can arrive, so handlers needn't wait for a timeout. */
   private dropMemberQuestions(): void {
     for (const id of this.memberQuestions) this.questions.get(id)?.({ kind: "unsent", id });
   }

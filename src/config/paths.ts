@@ -19,10 +19,13 @@ export function pathMistake(folder: string, path: string): string | undefined {
   return /^\s|\s$|\p{Cc}/u.test(path) ? "it has a control character, or white space at one end" : undefined;
 }
 
-/** Explains why this user may not read `file`, if so. In a folder that the user can't enter, a file would seem to be missing. */
+/**
+ * Explains why this user lacks permission to read `file`, or returns undefined if permissions aren't the problem. This also covers a file
+ * in a folder that the user can't enter, which would otherwise seem to be missing.
+ */
 export function whyUnreadable(file: string): string | undefined {
   try {
-    // Opening a named pipe would disturb its writer.
+    // Open only regular files, because opening a named pipe would disturb the process that writes to it.
     if (statSync(file).isFile()) closeSync(openSync(file, "r"));
     return undefined;
   } catch (error) {

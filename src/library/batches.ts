@@ -1,5 +1,6 @@
-// Gathers new jobs into requests. A lone job leaves at once. Jobs from the same turn of the event loop, or that arrive while a request is
-// in flight, share the next one. A batch fits into one of the server's chunks, so it is applied as a whole and can be retried as a whole.
+// Batches new jobs into requests. A single job is sent immediately. Jobs share a request if they are added in the same turn of the event
+// loop, or while an earlier request is in flight. A batch fits into one of the chunks that the server splits bulk requests into, so the
+// batch is applied atomically and can be retried as a whole.
 
 import { PawlError, type ErrorCode, type Outcome } from "../base/errors.ts";
 import { textOf } from "../client/caller.ts";
@@ -89,7 +90,7 @@ function jobJson(job: WireFields): string {
   return `${JSON.stringify({ ...job, payload: undefined }).slice(0, -1)},"payload":${payload.text}}`;
 }
 
-/** In an outage, fails the oldest batches that can't leave now. Otherwise the backlog, and each call's wait, would grow without limit. */
+/** During an outage, fails all waiting batches but the newest. Otherwise the backlog, and each call's wait, would grow without limit. */
 function shedBacklog({ waiting }: Lane, { code, message }: PawlError): void {
   for (const { entries } of waiting.splice(0, waiting.length - 1)) for (const { reject } of entries) reject(new PawlError(code, message));
 }

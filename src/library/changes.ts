@@ -32,7 +32,10 @@ export class JobChanges {
     );
   }
 
-  /** During an upgrade, any existing job gives "exists". Afterwards, only one of another type or namespace does. */
+  /**
+   * Treats an "exists" error as success if the existing job has the same type and namespace. During an upgrade, the cluster returns that
+   * error for any existing job. After the upgrade, it does so only if the type or namespace differs.
+   */
   private async keptDespite(error: unknown, job: WireJob): Promise<CreateReply> {
     if (!hasCode(error, "exists")) throw error;
     const { job_type: type, namespace = "default" } = await this.link.job(job.job_id).catch((second: unknown) => {
@@ -42,7 +45,7 @@ export class JobChanges {
     return { status: "kept" };
   }
 
-  /** A plain create, which every version knows. */
+  /** Creates the job without `if_exists`, so that every version of Pawl accepts the request. */
   async create(job: WireJob): Promise<CreateReply> {
     const hasTime = TRIGGERS.some((name) => (job[name] ?? null) !== null);
     try {
@@ -66,7 +69,7 @@ export class JobChanges {
     }
   }
 
-  /** Leaves a finished job alone. */
+  /** Cancels a job. Returns false if the job doesn't exist or has already finished. */
   cancel(id: string, idempotencyKey?: string): Promise<boolean> {
     return this.link.withFallback(
       () => this.remove(id, "?finished=leave", idempotencyKey),

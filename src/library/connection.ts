@@ -85,7 +85,7 @@ export function createConnection(link: ClusterLink, { work, outcomes = new Resul
   };
   const keep = async (job: WireJob, hasKey: boolean): Promise<JobHandle> => {
     const reply = await changes.keep(job);
-    // A random id can only have been taken by an earlier try of this call.
+    // A job without a key has a random id. If that id already exists, an earlier attempt of this call created it, so the job is new.
     return handleOf(job, hasKey ? reply : { status: "submitted" });
   };
   const enqueueMany = (job: JobDefinition, payloads: Iterable<unknown>, options: JobListOptions = {}): Promise<object> =>

@@ -1,5 +1,5 @@
-// Runs the outbox's SQL on PostgreSQL, MySQL and SQLite. Drivers are recognized by their methods. The locks are the same as the Python
-// sender's, so senders in both languages take turns.
+// Runs the outbox's SQL on PostgreSQL, MySQL and SQLite. Drivers are recognized by their methods. The Python library's outbox sender uses
+// the same locks, so only one sender works at a time, whatever its language.
 
 import { isObject } from "../base/values.ts";
 import { invalid } from "./errors.ts";
@@ -16,7 +16,7 @@ type Pooled = SqlConnection & {
   off?(event: "error", listener: () => void): void;
 };
 
-/** MySQL's error numbers for a function that doesn't exist. The second goes to users who may not run stored functions. */
+/** MySQL's error numbers for a function that doesn't exist. Users who aren't allowed to run stored functions get 1370. */
 const NO_SUCH_FUNCTION: readonly unknown[] = [1305, 1370];
 
 function has(value: unknown, name: string): boolean {
@@ -31,7 +31,7 @@ export function sqlOn(connection: SqlConnection | SqliteDatabase): RunSql {
     return async (sql, ...values) => connection.prepare(sql)[sql.startsWith("SELECT") ? "all" : "run"](...(values as never[])) as Rows;
   }
   if (isPool(connection)) throw invalid("transaction", "a pool would insert the row outside your transaction; pass the connection");
-  // Only mysql2's callback API has promise(). Its errors would go unnoticed.
+  // Reject mysql2's callback API, because its query errors would go unnoticed. It is the only driver with a promise() method.
   if (typeof connection?.query !== "function" || has(connection, "promise")) {
     throw invalid("transaction", "expected a connection from pg, mysql2/promise or SQLite, or a function that inserts the row");
   }
@@ -79,7 +79,7 @@ async function lockPostgres(sql: RunSql): Promise<void> {
   await sql("SELECT pg_advisory_xact_lock('pawl_outbox'::regclass::oid::bigint)");
 }
 
-/** Recent versions of MySQL have no MD5(). */
+/** Derives the lock's name from a hash of the database's name. Falls back to SHA2(), because recent versions of MySQL have no MD5(). */
 async function mysqlLockName(sql: RunSql): Promise<string> {
   const [row] = await sql("SELECT MD5(DATABASE()) AS hash").catch((error: unknown) => {
     if (!isObject(error) || !NO_SUCH_FUNCTION.includes(error["errno"])) throw error;
@@ -95,7 +95,10 @@ async function lockMysql(sql: RunSql, name: string): Promise<void> {
   await sql("BEGIN");
 }
 
-/** On a connection that the application shares, the sender could see rows that are rolled back later. */
+/**
+ * Refuses to run SQL while a transaction is open. That happens if the application shares its connection with the outbox sender, which could
+ * then send rows that are later rolled back.
+ */
 function outsideTransactions(database: SqliteDatabase & { isTransaction?: boolean; inTransaction?: boolean }): RunSql {
   return async (...statement) => {
     if (database.isTransaction ?? database.inTransaction)

@@ -39,7 +39,7 @@ export function defineJob(type: string, options: JobDefinition["options"] = {}):
   if (input !== undefined && typeof input?.["~standard"]?.validate !== "function") {
     throw invalid("input", "expected a Standard Schema, such as one from Zod, Valibot or ArkType");
   }
-  // Calling a generator runs none of its code, so the job would complete without doing anything.
+  // Reject generators. Calling one runs none of its code, so the job would complete without doing anything.
   if (run !== undefined && (typeof run !== "function" || run.constructor.name.includes("Generator"))) {
     throw invalid("run", "expected a plain or async function");
   }

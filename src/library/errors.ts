@@ -1,4 +1,4 @@
-// The job library's own error, and its checks of arguments.
+// The job library's error class, and helpers that validate arguments.
 
 import { nearest } from "../base/didyoumean.ts";
 import { PawlError } from "../base/errors.ts";
@@ -30,7 +30,7 @@ export function hasCode(error: unknown, ...codes: readonly PawlError["code"][]):
   return error instanceof PawlError && codes.includes(error.code);
 }
 
-/** Our names for the options that people bring from other libraries. */
+/** Maps option names from other job libraries to their equivalents in Pawl. */
 const SYNONYMS: Readonly<Record<string, string>> = {
   delay: "in",
   jobId: "key",

@@ -36,12 +36,12 @@ async function send({ server, path, method, headers, body, signal, waitMs = 0 }:
   signal?.addEventListener("abort", abort);
   try {
     signal?.throwIfAborted();
-    // Following a redirect could turn the POST into a GET, whose success would pass for a stored job.
+    // Don't follow redirects. A redirect could turn a POST into a GET, and a successful GET would look as if the job had been stored.
     const response = await fetch(server + path, { method, headers, body: body ?? null, signal: stop.signal, redirect: "manual" });
     const bytes = new Uint8Array(await response.arrayBuffer());
     return { status: response.status, header: (name) => response.headers.get(name) ?? undefined, body: onePiece(bytes) };
   } catch (error) {
-    // `fetch` doesn't say whether the request left.
+    // `fetch` doesn't report whether the request was sent, so assume that it may have been.
     throw new TransportError(`${server}: ${messageOf(error)}`, true, error);
   } finally {
     timer.cancel();

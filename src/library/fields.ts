@@ -22,7 +22,7 @@ export function checkDefinition(job: JobDefinition, field = "job"): void {
   if (typeof job?.type !== "string" || !isObject(job.options)) throw invalid(field, "expected a definition from defineJob()");
 }
 
-/** Older members read only ISO 8601. */
+/** Converts a duration to ISO 8601, the only format that members on older versions accept. */
 export function isoDuration(value: Duration | undefined, field: string): string | undefined {
   return value === undefined ? undefined : `PT${durationMsOf(value, field) / 1_000}S`;
 }
@@ -36,11 +36,11 @@ export function jobFields(job: JobDefinition, options: EnqueueOptions, nowMs: nu
 
 function mayHaveSettings(options: object): boolean {
   for (const name in options) if (SETTINGS.includes(name as keyof JobSettings)) return true;
-  // A loop doesn't see the getters of a class.
+  // `for...in` skips the getters of a class, so assume that anything but a plain object may have settings.
   return Object.getPrototypeOf(options) !== Object.prototype;
 }
 
-/** Most fields are undefined, and would still take time to copy and serialize. */
+/** Copies only the fields that have a value. Most fields are undefined, and copying and serializing them would waste time. */
 function addDefined(fields: Record<string, unknown>, more: WireFields): Record<string, unknown> {
   for (const name in more) if (more[name] !== undefined) fields[name] = more[name];
   return fields;
@@ -82,7 +82,7 @@ function timeFields(options: EnqueueOptions, nowMs: number): WireFields {
   const { at, cron, every, timezone } = options;
   const [first, second] = TIMES.filter((name) => options[name] !== undefined);
   if (second !== undefined) throw invalid(second, `can't be combined with \`${first}\``);
-  // A missing date is probably a mistake, and the job would run immediately.
+  // Reject an explicit undefined, as in `{ at: undefined }`. It is probably a mistake, and the job would run immediately.
   const missing = first === undefined && TIMES.find((name) => name !== "in" && name in options);
   if (missing) throw invalid(missing, "is undefined; to run the job now, leave the option out");
   if (timezone !== undefined && cron === undefined) throw invalid("timezone", "only applies to `cron`");

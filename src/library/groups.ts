@@ -1,5 +1,6 @@
-// Implements `enqueueMany`. With a key, every id is derived from it, so repeating the call completes a list that was stored in part. The
-// first item carries a hash of the list and goes alone, so a different list is refused before anything is queued.
+// Implements `enqueueMany`. If the call has a key, every job id is derived from that key. So if only part of the list was stored, repeating
+// the call adds the rest. The first item carries a hash of the list and is sent on its own, so a different list with the same key is
+// refused before anything is queued.
 
 import { PawlError } from "../base/errors.ts";
 import { limits } from "../limits.ts";
@@ -68,7 +69,10 @@ function differentList(id: string): PawlError {
   return new PawlError("conflict", `key: ${id} belongs to a different list with this key; use a new key`, { field: "key" });
 }
 
-/** An earlier group may have no first item to compare with, for example because it was empty. */
+/**
+ * Throws if the group's summary job already exists for a different list. Checking the first item's hash isn't enough, because an earlier
+ * group with this key may have no first item, for example if it was empty.
+ */
 async function checkSummary(link: ClusterLink, id: string, label: string | undefined): Promise<void> {
   try {
     const { status, labels } = await link.job(id);

@@ -102,7 +102,10 @@ const lazySignal = {
   },
 };
 
-/** A signal is costly to create, and most handlers never read it. A getter for each context would be costly too, so all share one. */
+/**
+ * Adds a lazy `signal` property to `context`, because an AbortSignal is costly to create and most handlers never read it. Creating a getter
+ * for each context would be costly too, so all contexts share the same getter.
+ */
 export function withSignalOf<Context extends object>(source: SignalSource, context: Context): Context & SignalSource {
   (context as Record<symbol, unknown>)[SIGNAL_SOURCE] = source;
   return Object.defineProperty(context, "signal", lazySignal) as Context & SignalSource;

@@ -18,7 +18,10 @@ export function keyText(key: unknown): string {
   return key;
 }
 
-/** Joins the namespace, type, key and any further parts. No part is empty, so only a shortened id contains "::". */
+/**
+ * Builds a job id from the namespace, type, key and any further parts. An id that is too long is truncated, and ends in "::" and a hash. No
+ * part is empty, so no other id contains "::".
+ */
 export async function derivedId(...parts: readonly string[]): Promise<string> {
   const id = parts.map((part) => part.replaceAll(/[^A-Za-z0-9.-]+/g, (text) => hex(encoder.encode(text), "_"))).join(":");
   return id.length <= ID_MAX_CHARS ? id : `${id.slice(0, READABLE_CHARS)}::${await sha256(id)}`.slice(0, ID_MAX_CHARS);

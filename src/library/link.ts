@@ -66,7 +66,7 @@ export class ClusterLink {
     return allowed[0] ?? "default";
   }
 
-  /** Makes a change in the current way, or in the older way if a member has recently refused that. */
+  /** Calls `current`, and falls back to `older` if a member is too old for that request. After that, it skips `current` for a while. */
   async withFallback<T>(current: () => Promise<T>, older: () => Promise<T>): Promise<T> {
     if (this.fallbackUntilMs !== undefined && this.system.monotonicMs() < this.fallbackUntilMs) return older();
     try {

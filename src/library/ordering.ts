@@ -1,5 +1,5 @@
-// Sends the calls for one job id one at a time, in call order, so that a retry never undoes a later call. Sets that wait next to each
-// other collapse into the newest.
+// Sends the calls for each job id one at a time, in call order, so that a retry never undoes a later call. If several consecutive `set`
+// calls are waiting, only the newest is sent.
 
 import { libraryLimits } from "../limits/library.ts";
 import type { CreateReply } from "./batches.ts";
@@ -60,7 +60,9 @@ export class OrderedCalls {
     this.queues.delete(id);
   }
 
-  /** If the cluster refuses the newest set for its contents, the one before it takes its place. */
+  /**
+   * Sends the newest `set` call on behalf of all of them. If its contents are refused, only that call fails, and the next newest is sent.
+   */
   private async sendNewest(sets: WaitingSet[]): Promise<void> {
     for (let newest = sets.at(-1); newest !== undefined; newest = sets.at(-1)) {
       try {

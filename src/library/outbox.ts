@@ -1,5 +1,5 @@
-// Writes and sends the rows of the table pawl_outbox (docs/outbox.md). A row is deleted only after Pawl has confirmed it, so a crash sends
-// it again. Two rows for the same job never share a round, so a repeated row can't undo a later one.
+// Writes and sends the rows of the table pawl_outbox (docs/outbox.md). A row is deleted only after Pawl has confirmed it, so it may be sent
+// again after a crash. Two rows for the same job are never sent in the same round, so a resent row can't undo a later row.
 
 import { PawlError, messageOf } from "../base/errors.ts";
 import { isObject } from "../base/values.ts";
@@ -20,7 +20,7 @@ type Row = { readonly id: string; readonly jobId: string; readonly text: string 
 const ERROR_MAX_CHARS = 1_000;
 const FAILURES_PER_WARNING = 30;
 
-/** A column of any character set can store ASCII. */
+/** Escapes everything but printable ASCII, so that the text can be stored whatever the column's character set is. */
 function ascii(text: string): string {
   return text.replaceAll(/[^ -~]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }
@@ -80,7 +80,10 @@ export class OutboxSender {
     return this.totals;
   }
 
-  /** Returns an obstacle instead of throwing it, so that the rows before it are still deleted. */
+  /**
+   * Sends one batch of rows. An error that stops the batch is returned as `obstacle` instead of being thrown, so that the rows that were
+   * already sent are still deleted.
+   */
   private async round(sql: RunSql): Promise<{ count: number; obstacle: unknown }> {
     const rows = await nextRows(sql);
     const sent: string[] = [];
@@ -135,13 +138,13 @@ async function nextRows(sql: RunSql): Promise<Row[]> {
   return [...rows.values()];
 }
 
-/** Drivers parse JSON columns themselves. */
+/** Returns a column's value as text. If the column's type is JSON, the driver has already parsed the value. */
 function columnText(value: unknown): string | null {
   if (value === null || typeof value === "string") return value;
   return value instanceof Uint8Array ? new TextDecoder().decode(value) : JSON.stringify(value);
 }
 
-/** Cancellations and jobs with dependencies go alone, because their order relative to other jobs matters. */
+/** Groups rows that can be sent concurrently. A cancellation or a job with dependencies gets its own group, because its order matters. */
 function concurrentGroups(rows: readonly Row[]): Row[][] {
   const groups: Row[][] = [[]];
   for (const row of rows) {
@@ -155,7 +158,7 @@ function parseRow(text: string): Readonly<Record<string, unknown>> {
   try {
     const value: unknown = JSON.parse(text);
     if (!isObject(value)) throw new Error("expected a JSON object");
-    // A row from another language can have an integer that JavaScript would round.
+    // Reject numbers that JavaScript would round. A program in another language may have written a very large integer to the row.
     const numbers = text.replaceAll(/"[^"\\]*(?:\\.[^"\\]*)*"/g, "").match(/\d[\d.eE+-]*/g) ?? [];
     const changed = numbers.find((each) => (/^\d+$/.test(each) ? String(Number(each)) !== each : !Number.isFinite(Number(each))));
     if (changed !== undefined) throw new Error(`${changed} has too many digits for a JSON number; store it as a string`);

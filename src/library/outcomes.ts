@@ -1,4 +1,4 @@
-// Reads how a job's run stands, and turns that into what `result()` and `status()` return.
+// Reads the state of a job's run, and converts it to the values that `result()` and `status()` return.
 
 import { durationMsOf } from "../base/duration-option.ts";
 import { PawlError } from "../base/errors.ts";
@@ -20,13 +20,13 @@ export type WireOutcome = {
 
 /** One call of `result()`. */
 export type PendingResult = JobReference & {
-  /** Identifies the last progress that it got. Undefined if it wants none. */
+  /** Identifies the last progress update that this call received. Undefined if the caller didn't ask for progress. */
   seen: unknown;
   update(outcome: WireOutcome): void;
   fail(error: unknown): void;
 };
 
-/** Keeps waiters up to date: by long polls in a cluster, and step by step in a test. */
+/** Updates pending `result()` calls. With a real cluster it uses long polls. In a test, it updates them as simulated time advances. */
 export type OutcomeSource = {
   /** The clock for timeouts. */
   readonly system: System;

@@ -1,4 +1,5 @@
-// Checks payloads. A schema always sees the payload after its trip through JSON, so what passes at `enqueue` passes in the worker too.
+// Validates payloads. A schema always sees the payload after a JSON round trip, so a payload that is valid at `enqueue` is also valid in
+// the worker.
 
 import { PawlError } from "../base/errors.ts";
 import { limits } from "../limits.ts";
@@ -53,7 +54,10 @@ export async function checkedPayload(
   return text === "null" ? undefined : new JsonText(text);
 }
 
-/** Refuses what JSON would change, or Pawl wouldn't store. With a schema to read it back, a value can convert itself with `toJSON`. */
+/**
+ * Rejects values that a JSON round trip would change, or that Pawl wouldn't store. A value with `toJSON`, such as a Date, is allowed only
+ * if the job has a schema, which can convert the value back.
+ */
 function checkJson(value: unknown, field: string, hasSchema: boolean, depth: number): void {
   if (typeof value === "string" && !value.isWellFormed()) throw invalid(field, "has an unpaired Unicode surrogate");
   if (value === null || typeof value === "string" || typeof value === "boolean" || Number.isFinite(value)) return;
@@ -73,7 +77,7 @@ function checkJson(value: unknown, field: string, hasSchema: boolean, depth: num
   }
 }
 
-/** Pawl stores a missing payload as null, so the schema can accept either. */
+/** Validates a payload. Pawl stores a missing payload as null, so such a payload passes if the schema accepts undefined or null. */
 export async function validated(schema: StandardSchema, payload: unknown): Promise<SchemaVerdict<unknown>> {
   const verdict = await schema["~standard"].validate(payload ?? undefined);
   if (verdict.issues === undefined || (payload ?? null) !== null) return verdict;

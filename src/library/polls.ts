@@ -1,5 +1,5 @@
-// Waits for many results over few connections. A waiter can't join an open poll, so once a few long polls are open, newcomers share a
-// short one. Failures that can pass are retried for as long as anybody waits.
+// Waits for many job results over a few connections. A job can't be added to a long poll that is already open. So once a few long polls are
+// open, further `result()` calls share a short poll. Transient failures are retried for as long as any call is waiting.
 
 import { PawlError } from "../base/errors.ts";
 import { worthRetrying } from "../client/caller.ts";
@@ -78,7 +78,7 @@ export class ResultPolls implements OutcomeSource {
       for (const outcome of results) waiters[outcome.index]?.update(outcome);
     } catch (error) {
       if (hasCode(error, "invalid", "too_large") && waiters.length > 1) {
-        // One bad receipt must not fail the others, so halve the list until it is alone.
+        // One waiter's invalid receipt must not fail the other waiters, so keep halving the list until that waiter is isolated.
         const half = waiters.length >> 1;
         for (const part of [waiters.slice(0, half), waiters.slice(half)]) await this.ask(part, 0, signal);
         return;

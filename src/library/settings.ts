@@ -38,7 +38,7 @@ export function serverUrls(given: string | readonly string[] = []): string[] {
   );
 }
 
-/** A token leaves this machine over TLS, unless http:// is written out. */
+/** Turns an address into a URL. To protect the token, the scheme defaults to https:// for every host except loopback. */
 function serverUrl(text: string): string {
   const host = text.replace(/^:?(?=\d{1,5}$)/, "127.0.0.1:");
   const whole = host.includes("://") ? host : `${LOOPBACK.test(host) ? "http" : "https"}://${host}`;

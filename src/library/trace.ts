@@ -7,7 +7,7 @@ const REGISTRY = Symbol.for("opentelemetry.js.api.1");
 const SPAN = Symbol.for("OpenTelemetry Context Key SPAN");
 const TRACEPARENT = /^00-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-[0-9a-f]{2}$/;
 
-/** Drops a malformed value, which may come from a stranger's request header and must not cost the job. */
+/** Ignores a malformed traceparent. It may come from an untrusted request header, and must not cause the job to be rejected. */
 export function traceparentOf(given: string | undefined): string | undefined {
   const text = given ?? activeTraceparent();
   return typeof text === "string" && TRACEPARENT.test(text) ? text : undefined;

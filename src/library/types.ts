@@ -90,7 +90,7 @@ export type ItemOutcome<Result = unknown> = {
   readonly executionId?: string | undefined;
   /** "completed", "failed", "cancelled", "unknown", "missed" or "skipped". */
   readonly status: string;
-  /** What it returned, if it completed. Reading this throws if the result was omitted. */
+  /** What the item's handler returned, if it completed. Reading this throws if the result was omitted. */
   readonly result?: Result;
   /** Why the result is missing, for example because it exceeded 4 KiB. */
   readonly resultOmitted?: string | undefined;
@@ -106,7 +106,10 @@ export type RunLogger = {
   error(message: string): void;
 };
 
-/** What a handler gets for one attempt. In a group's summary, declare it as `JobContext<typeof item>` to type `upstream`. */
+/**
+ * The context that a handler gets for one attempt. In a group's summary job, declare it as `JobContext<typeof item>`, so that the results
+ * in `upstream` are typed.
+ */
 export type JobContext<Item extends JobDefinition = JobDefinition> = StepFunctions & {
   /** The name that was passed to `defineJob`. */
   readonly jobType: string;
@@ -128,7 +131,7 @@ export type JobContext<Item extends JobDefinition = JobDefinition> = StepFunctio
   readonly inputs: Readonly<Record<string, string>>;
   /** The W3C trace context of the code that enqueued the job. */
   readonly traceparent: string | undefined;
-  /** In a group's summary, how each item ended, in the order of the list. Otherwise empty. */
+  /** In a group's summary job, the outcome of each item, in the order in which the items were passed. Empty in other jobs. */
   readonly upstream: readonly ItemOutcome<ResultOf<Item>>[];
   /** What an earlier attempt last passed to `save`. */
   readonly checkpoint: unknown;
@@ -136,7 +139,10 @@ export type JobContext<Item extends JobDefinition = JobDefinition> = StepFunctio
   readonly signal: AbortSignal;
   /** Writes a line to the run's output: `ctx.log("sent")` or `ctx.log.warn("slow")`. */
   readonly log: RunLogger & ((message: string) => void);
-  /** Reports progress, any JSON value up to 4 KiB, to `onProgress` and the dashboard. Of rapid calls, only the newest arrives. */
+  /**
+   * Reports progress to `onProgress` and the dashboard. Pass any JSON value of up to 4 KiB. If you call this in quick succession, only the
+   * latest value is delivered.
+   */
   progress(value: unknown): void;
   /** Saves a JSON value of up to 4 KiB for the next attempt. It is sent once a second, so a crash can lose the latest one. */
   save(checkpoint: unknown): void;
@@ -191,7 +197,7 @@ type SummaryPayload<Payload> = {
   readonly thenPayload: Payload;
 };
 
-/** Options for `enqueueMany` with a summary. Settings apply to the items only. */
+/** Options for `enqueueMany` with a summary job, which runs after all the items. Job settings apply only to the items. */
 export type JobGroupOptions<Summary extends JobDefinition> = OneOffOptions & {
   /** Names the group. Repeating the call adds only what is missing, and a different list is refused. */
   readonly key: JobKey;
@@ -205,9 +211,9 @@ export type JobGroupOptions<Summary extends JobDefinition> = OneOffOptions & {
 
 /** Options for `result`. */
 export type JobResultOptions = {
-  /** How long to wait before rejecting with the code "timeout". The job goes on. By default there is no limit. */
+  /** How long to wait before rejecting with the code "timeout". A timeout doesn't cancel the job. By default there is no limit. */
   readonly timeout?: Duration | undefined;
-  /** Stops waiting. The job goes on. */
+  /** Abort this signal to stop waiting. That doesn't cancel the job. */
   readonly signal?: AbortSignal | undefined;
   /** Called with what the handler passes to `ctx.progress`. You can declare the parameter's type. */
   onProgress?(progress: unknown): unknown;
@@ -217,13 +223,16 @@ export type JobResultOptions = {
 export type JobReference = {
   /** The job's id. */
   readonly id: string;
-  /** Comes from `set`. It selects the first run that started after that call and wasn't replaced. */
+  /** Returned by `set`. With a receipt, `result` waits for the first run that started after that `set` call and wasn't replaced. */
   readonly receipt?: string | undefined;
 };
 
 /** A job that the cluster has stored. */
 export type JobHandle<Result = unknown> = JobReference & {
-  /** What the call did. "submitted" means that the job is new. After a lost response, a new job with a key can show as "kept". */
+  /**
+   * What the call did. "submitted" means that the job is new. If a response was lost and the request was retried, a new job with a key can
+   * be reported as "kept".
+   */
   readonly status: "submitted" | "kept" | "replaced" | "unchanged";
   /** Waits for the run, retries included, and returns its result. Rejects with `JobFailed` if it doesn't complete. */
   result(options?: JobResultOptions): Promise<Result>;
@@ -241,7 +250,7 @@ export type JobGroup<Result = unknown, SummaryResult = unknown> = EnqueuedJobs<R
   readonly summary: JobHandle<SummaryResult>;
 };
 
-/** How far a job has got. */
+/** A job's current status, progress and result. */
 export type JobSnapshot<Result = unknown> = {
   /** Whether the run is over, successfully or not. */
   readonly done: boolean;
@@ -259,11 +268,14 @@ export type JobSnapshot<Result = unknown> = {
 
 /** Options for `work`. */
 export type WorkOptions = {
-  /** How many attempts run at once, up to 4096. Defaults to 10. A handler that ignores its aborted signal no longer counts. */
+  /**
+   * How many attempts run at once, up to 4096. Defaults to 10. If a handler ignores `ctx.signal` after it aborts, the handler stops
+   * counting toward this limit.
+   */
   readonly concurrency?: number | undefined;
   /** Wraps every attempt. Defaults to the one that was passed to `connect`. */
   readonly around?: AroundHook | undefined;
-  /** Drains the worker when it aborts. If you pass it, the worker leaves SIGTERM and SIGINT to you. */
+  /** Abort this signal to drain the worker. If you pass a signal, the worker doesn't handle SIGTERM and SIGINT itself. */
   readonly signal?: AbortSignal | undefined;
   /** How long running attempts get to finish in a drain. The rest are aborted and run again elsewhere. Defaults to "20s". */
   readonly grace?: Duration | undefined;
@@ -333,7 +345,7 @@ export type SendOutboxOptions = {
   readonly signal?: AbortSignal | undefined;
 };
 
-/** What a sender has done. */
+/** How many rows `sendOutbox` has processed. */
 export type OutboxTotals = {
   /** Rows that Pawl has confirmed. They are deleted. */
   sent: number;

@@ -6,7 +6,7 @@ const TIMER_MAX_MS = 2 ** 31 - 1;
 const pool = new Uint32Array(256);
 let left = 0;
 
-/** Job ids come from this. Math.random() won't do, because processes restored from one snapshot share its state. */
+/** The source of randomness for job ids. Math.random() could repeat ids, as processes restored from one snapshot share its state. */
 function secureRandom(): number {
   if (left === 0) left = crypto.getRandomValues(pool).length;
   return (pool[--left] as number) / 2 ** 32;

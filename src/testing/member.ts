@@ -52,7 +52,7 @@ export class SimulatedMember {
       vault,
       logger: silent,
       saveCheckpoint: (...sent) => (this.isAlive ? saveCheckpoint(...sent) : new Promise(noop)),
-      // A dead node's handler must end, because the clock waits for it.
+      // On a dead node, refuse the steps instead of hanging. The handler must end, because the simulated clock waits for it.
       storeSteps: async (writes) => (this.isAlive ? io.storeSteps(writes) : allRefused(writes)),
       stepSystem: clock.reading(),
       reportProgress: io.reportProgress,

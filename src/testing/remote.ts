@@ -85,7 +85,7 @@ export class RemoteTest {
     return {};
   }
 
-  /** Hands over one attempt at a time. */
+  /** Sends an attempt to the test process and waits for its outcome. Attempts are sent one at a time. */
   private run(type: string, context: RunContext): Promise<RunOutcome> {
     const running = this.lastAttempt.then(async () => {
       this.stepHost = context.stepHost?.();

@@ -16,7 +16,10 @@ import type { UserCodeRunner } from "./usercode.ts";
 
 /** The usual handler context, plus access to simulated time. */
 export type SimulatedContext = HandlerContext & {
-  /** Without a name, keeps this attempt running for a simulated duration such as "PT5M". Rejects if the attempt is aborted. */
+  /**
+   * Keeps this attempt running for a simulated duration such as "PT5M", unlike the durable `sleep`, which also takes a name. Rejects if the
+   * attempt is aborted.
+   */
   sleep(duration: string): Promise<void>;
 };
 

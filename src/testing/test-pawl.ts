@@ -72,7 +72,7 @@ export async function testPawl(options: TestPawlOptions): Promise<TestPawl> {
     if (!stop.aborted) await once(stop, "abort");
   };
   return {
-    // The batch route uses real timers, which a test may have replaced.
+    // Send jobs one at a time, because the batch route uses real timers, which a test may have replaced with fake ones.
     ...createConnection(link, { work, outcomes: stepper, batchJobsMax: 1 }),
     client,
     now: () => new Date(clock.nowMs),
@@ -90,7 +90,7 @@ function instantMs(time: string | Date, field: string): number {
   return parseInstant(String(typeof time === "string" ? time : time?.toJSON?.()), field);
 }
 
-/** Moves the clock, one request at a time, and updates those who wait for results after each instant. */
+/** Advances the simulated clock, handling one `step` call at a time. Updates pending `result()` calls after each simulated instant. */
 export class Stepper implements OutcomeSource {
   readonly simulation: Simulation;
   readonly link: ClusterLink;
@@ -139,14 +139,14 @@ export class Stepper implements OutcomeSource {
     });
   }
 
-  /** A handler takes no simulated time, so nobody could poll its progress. Waiters get it directly. */
+  /** Passes a handler's progress directly to pending `result()` calls. Polling would miss it, as a handler takes no simulated time. */
   private runHandler(type: string, host: HostContext): unknown {
     const progress = (value: unknown): void => {
       host.progress?.(value);
       const outcome = { done: false, status: "running", progress: JSON.parse(JSON.stringify(value)) as unknown };
       for (const waiter of this.waiters) if (waiter.id === host.jobId) waiter.update(outcome);
     };
-    // `simulate` also takes a sleep without a name, which would pass here and fail in production.
+    // Always call `sleep` with two arguments. The simulator also accepts `sleep(duration)`, which would pass a test but fail in production.
     const { sleep } = host;
     return this.handlers[type]?.({ ...host, progress, sleep: sleep && ((name, until) => sleep(name, until)) });
   }
@@ -167,7 +167,7 @@ export class Stepper implements OutcomeSource {
       for (const waiter of [...this.waiters]) await readOutcome(this.link, waiter).then(waiter.update, waiter.fail);
     };
     if (toMs > nowMs) await simulation.pass(toMs, update);
-    // A pass stops on arrival, so this one runs what is due at exactly that time.
+    // `pass` stops as soon as the clock reaches `toMs`, so another call is needed to run the jobs that are due at exactly that time.
     await simulation.pass(toMs, update);
     if (await this.isRerunAt(toMs + 1)) {
       await simulation.pass(toMs + 1, update);
@@ -182,7 +182,10 @@ export class Stepper implements OutcomeSource {
     if (schedule === undefined && !(Date.parse(time) > this.simulation.clock.nowMs)) this.setForNow.add(id as string);
   }
 
-  /** Two runs of a job never share a millisecond. So a job that is set again right after its run needs the clock to move by one. */
+  /**
+   * Whether a job that was just `set` to run immediately is due at `atMs` instead. Two runs of a job are never due in the same millisecond.
+   * So if a job is set again right after it ran, the clock must advance by 1 ms before it can run.
+   */
   private async isRerunAt(atMs: number): Promise<boolean> {
     const ids = [...this.setForNow];
     this.setForNow.clear();
@@ -210,7 +213,10 @@ export class Stepper implements OutcomeSource {
   }
 }
 
-/** The library's own pauses can't wait for a clock that stands still. The one between sets is skipped, and others take real time. */
+/**
+ * The timer for the library's internal delays, which would never end while the simulated clock is stopped. The short delay between `set`
+ * calls is skipped, and longer delays use real time.
+ */
 function pause(delayMs: number, run: () => void): Timer {
   if (delayMs > libraryLimits.hotKeyMs) return realSystem.after(delayMs, run);
   queueMicrotask(run);

@@ -70,7 +70,10 @@ export class RestingHeap {
   }
 }
 
-/** Returns this thread's heap. Only one thread sets `trimsMemory`. It gives memory back to the OS when idle, since doing so can stall. */
+/**
+ * Returns this thread's heap. Only one thread passes `trimsMemory`. That thread returns freed memory to the OS, but only when idle, because
+ * doing so can cause a stall.
+ */
 export function ownHeap(trimsMemory: boolean, isStandalone: boolean): V8Heap {
   return {
     size: () => {

@@ -63,7 +63,7 @@ test("an embedded node runs definitions through work() and as its own handlers",
   await assertSameContext(pawl, "default");
   assert.equal(await (await pawl.enqueue(order)).result({ timeout }), "reserve,charge,ship");
 
-  // A worker drains by aborting its open long poll.
+  // Check that an open long poll can be aborted, because a worker relies on that when it drains.
   const { id } = await pawl.enqueue(taken, undefined, { in: "1h" });
   const stop = new AbortController();
   const body = { jobs: [{ job_id: id }], wait: "20s" };

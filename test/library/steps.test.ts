@@ -9,7 +9,7 @@ import { settled as turn } from "../worker/fixtures.ts";
 const now = "2027-03-01T00:00:00Z";
 type Program = (ctx: JobContext, note: (what: unknown) => void) => unknown;
 
-/** Runs a handler for a month. Each note starts with its day. */
+/** Runs `program` as a job's handler for 30 simulated days. Each note that it records is prefixed with the day of the month. */
 async function ran(program: Program, settings: JobSettings = {}, around?: AroundHook) {
   const notes: string[] = [];
   const note = (what: unknown): void => void notes.push(`${pawl.now().getUTCDate()} ${String(what)}`);

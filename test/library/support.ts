@@ -71,7 +71,7 @@ export class Scripted {
   }
 }
 
-/** Reads `when` back as a Date. */
+/** A schema that converts the payload's `when` from a JSON string back to a Date. */
 export const dated: StandardSchema<{ when: Date | string }, { when: Date }> = {
   "~standard": {
     version: 1,

@@ -1,4 +1,4 @@
-// What an application does with a scheduler, and the payloads that it sends.
+// The interface through which the benchmark's application uses a scheduler, and the payloads that the application sends.
 
 import type { Tally } from "../tally.ts";
 
@@ -22,7 +22,7 @@ export type Driver = {
 
 export type PawlAccess = {
   readonly api: "library" | "client";
-  /** The folder of the build. */
+  /** The folder that contains the build of Pawl to measure. */
   readonly build: string;
   /** The leader comes first. */
   readonly servers: readonly string[];
@@ -39,7 +39,7 @@ export function machineMs(): number {
 }
 
 const ROOM = PAYLOAD_BYTES - '{"dueAtMs":,"text":""}'.length;
-/** Each payload takes another slice of this text, so that no store gains much by compressing them. */
+/** Random text. Each payload uses a different slice of it, so that no database gains much by compressing payloads. */
 const NOISE = Buffer.from(crypto.getRandomValues(new Uint8Array(65_536))).toString("base64url");
 let lastUs = 0;
 

@@ -1,6 +1,7 @@
-// The least that one node of Pawl's shape can cost: node:http on the main thread, a second thread, and one synced LevelDB write before
-// each reply. It speaks just enough of the API for the job library. It has no routing, authentication, validation, consensus, job state
-// or history, so the gap between it and Pawl is all that tuning Pawl's own code could still gain.
+// A minimal server that shows the lowest possible cost of a node with Pawl's architecture: node:http on the main thread, a second thread,
+// and one synced LevelDB write before each reply. It implements just enough of the API for the job library. It has no routing,
+// authentication, validation, consensus, job state or history. The gap between this server and Pawl is therefore the most that tuning
+// Pawl's own code could gain.
 
 import { mkdtempSync, rmSync } from "node:fs";
 import { createServer, type ServerResponse } from "node:http";
@@ -83,7 +84,7 @@ class Core {
       return this.answerPoll();
     }
     this.unwritten.push({ text: body, done });
-    // As in Pawl, results wait for a caller's next write, unless there is a backlog.
+    // As in Pawl, results wait briefly so that they can share the next request's disk write. With a backlog, they are written at once.
     if (this.payloads.length >= take.slots) void this.write();
     else this.resultTimer = setTimeout(() => void this.write(), limits.callerReturnMs);
   }

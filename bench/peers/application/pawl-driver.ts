@@ -80,10 +80,10 @@ async function sendBulk(access: PawlAccess, payloads: readonly PaddedPayload[]):
   if (submitted !== payloads.length) throw new Error(`a bulk request was answered ${answer}`);
 }
 
-/** Sends one job per request over one connection to the leader, for as long as `hasTime` says. */
+/** Sends one job per request over one connection to the leader, until `hasTime` returns false. */
 export async function sendPlainHttp({ servers, token }: PawlAccess, next: () => PaddedPayload, hasTime: () => boolean): Promise<void> {
   const { promise, resolve, reject } = Promise.withResolvers<void>();
-  // Creator must finish reading an answer before it is asked for the next job.
+  // Defer the next job to a microtask, because `Creator` must first finish reading the current response.
   const created = (): void => (hasTime() ? queueMicrotask(() => creator.create(0)) : resolve());
   const creator = new Creator(servers[0] as string, token, () => jobText(next()), created, reject);
   creator.create(0);

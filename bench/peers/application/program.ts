@@ -1,4 +1,4 @@
-// The application's program. Each side runs it twice, as the producer and as the worker. Any failure ends the process.
+// The benchmark's application. It runs as two processes for each scheduler, a producer and a worker. Any failure ends the process.
 
 import { setTimeout as wait } from "node:timers/promises";
 import { inBatches, range } from "../batches.ts";
@@ -8,7 +8,7 @@ import { pawlDriver, sendPlainHttp } from "./pawl-driver.ts";
 
 const BULK_JOBS = 2_000;
 const BULK_PARALLEL = 2;
-/** Idle calls are 15 to 25 ms apart. The gap varies so that they don't fall into step with a scheduler's timers. */
+/** In the idle scenario, calls are 15 to 25 ms apart. The gap varies so that the calls don't synchronize with a scheduler's timers. */
 const GAP_MIN_MS = 15;
 const GAP_STEPS = 11;
 const POLL_MS = 2;

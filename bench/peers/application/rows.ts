@@ -1,4 +1,5 @@
-// The rows of the application's path. For each row, all sides start empty, warm up, and then take turns round by round.
+// The scenarios of the application benchmark, called rows after their place in the results table. For each row, all the schedulers being
+// compared (the sides) start empty, warm up, and then take turns round by round.
 
 import { type Figure, median } from "../works.ts";
 import { type RoundResult, RunningApplication } from "./running.ts";
@@ -11,7 +12,7 @@ export type ApplicationSizes = {
   readonly roundMs: number;
   readonly warmUpMs: number;
   readonly backlog: number;
-  /** A side that would need longer than this for the whole backlog gets a smaller one. */
+  /** If a scheduler would need longer than this to work through `backlog` jobs, it is given fewer jobs. */
   readonly backlogMs: number;
 };
 
@@ -55,7 +56,7 @@ function bothRates(name: string, results: readonly RoundResult[]): RowFigure[] {
   return [rate(`${name}, enqueued`, results, "enqueuedPerSecond"), rate(`${name}, handled`, results, "handledPerSecond")];
 }
 
-/** One round has too few jobs for a p99, so that is taken over all rounds together. */
+/** A single round has too few jobs for a p99, so the p99 is computed over all rounds together. */
 function idleFigures(results: readonly RoundResult[]): RowFigure[] {
   const name = "A idle, from enqueue to the handler";
   const rounds = results.map(({ delaysMs }) => median(delaysMs));
@@ -75,7 +76,7 @@ function backlogFigures(results: readonly RoundResult[], { backlog, backlogMs }:
   ];
 }
 
-/** V8 compiles a path only after thousands of calls, so the warm-up makes the row's own kind of call at full speed. */
+/** V8 optimizes code only after thousands of calls, so the warm-up makes the same kind of call as the measurement, at full speed. */
 async function warmUp(application: RunningApplication, row: Row, sizes: ApplicationSizes): Promise<RoundResult> {
   const { warmUpMs, roundMs } = sizes;
   if (row === applicationRows["idle"]) return application.call({ callers: 1, forMs: warmUpMs });
@@ -83,7 +84,7 @@ async function warmUp(application: RunningApplication, row: Row, sizes: Applicat
   return row.round(application, { ...sizes, roundMs: warmUpMs, backlogMs: warmUpMs }, first);
 }
 
-/** Measures a row on applications that are connected. Each round begins with another side. */
+/** Measures one scenario on applications that are already connected. They take turns, and a different one goes first in each round. */
 export async function inTurns(applications: readonly RunningApplication[], row: Row, sizes: ApplicationSizes): Promise<Figure[]> {
   const sides = applications.map((application) => ({ application, results: [] as RoundResult[] }));
   for (let round = 0; round <= sizes.rounds; round++) {

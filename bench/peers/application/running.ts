@@ -12,7 +12,7 @@ const PATIENCE_MS = 60_000;
 
 export type RoundResult = {
   readonly enqueuedPerSecond: number;
-  /** Counted until the last completion is stored. */
+  /** The time for this rate ends when the scheduler has stored the last job's completion. */
   readonly handledPerSecond: number;
   /** For each job, the time from the call of `enqueue` to the call of its handler. */
   readonly delaysMs: readonly number[];
@@ -25,7 +25,7 @@ class Program {
   private readonly name: string;
 
   constructor(name: string, access: SchedulerAccess) {
-    // Settings in this shell are meant for another cluster.
+    // Don't pass on PAWL_* environment variables, because they are meant for the user's own cluster.
     const env = Object.fromEntries(Object.entries(process.env).filter(([key]) => !key.startsWith("PAWL_")));
     this.name = name;
     this.child = fork(join(import.meta.dirname, "program.ts"), [JSON.stringify(access), name], { env, serialization: "advanced" });
@@ -100,7 +100,7 @@ export class RunningApplication {
     return { enqueuedPerSecond, handledPerSecond: perSecond(count, doneMs - firstMs), delaysMs };
   }
 
-  /** Waits for background work that would otherwise slow down the next side's turn. */
+  /** Waits for this scheduler's background work, which would otherwise slow down the scheduler that is measured next. */
   async settle(): Promise<void> {
     await this.until("become quiet", () => this.scheduler.isQuiet());
   }
@@ -119,7 +119,7 @@ export class RunningApplication {
     return { firstMs, doneMs, delaysMs: delaysOf(sent, handled) };
   }
 
-  /** Returns the time at which the successful check began, so that a slow check doesn't count against a side. */
+  /** Polls until `holds` is true. Returns the time when the last poll began, so that a slow poll doesn't count against the scheduler. */
   private async until(what: string, holds: () => Promise<boolean>): Promise<number> {
     for (const fromMs = machineMs(); machineMs() - fromMs < PATIENCE_MS; await wait(POLL_MS)) {
       const askedMs = machineMs();

@@ -1,4 +1,4 @@
-// The sides on which the application runs, and how their servers start.
+// The scheduler setups (sides) that the application benchmark compares, and how to start their servers.
 
 import { fork } from "node:child_process";
 import { once } from "node:events";
@@ -13,14 +13,17 @@ import { Store } from "../stores.ts";
 import type { PawlAccess, SchedulerAccess } from "./driver.ts";
 
 const THIS_BUILD = join(import.meta.dirname, "..", "..", "..");
-/** Pawl doesn't prefetch, so this is all that a worker holds. graphile-worker holds 524 jobs here, and pg-boss 2,000. */
+/**
+ * Pawl doesn't prefetch, so this is the most jobs that its worker holds at once. For comparison, graphile-worker holds 524 jobs in this
+ * benchmark, and pg-boss holds 2,000.
+ */
 const CONCURRENCY = 2_000;
 
 export type RunningScheduler = {
   readonly access: SchedulerAccess;
   /** Whether the completions of all `total` jobs since the start are stored. */
   isDone(total: number): Promise<boolean>;
-  /** Whether the work that follows completions is over, as far as the scheduler can tell. */
+  /** Whether the scheduler has finished its background work for completed jobs, as far as it can tell. */
   isQuiet(): Promise<boolean>;
   stop(): Promise<void>;
 };
@@ -33,7 +36,7 @@ export type ApplicationSide = {
   start(forLatency: boolean): Promise<RunningScheduler>;
 };
 
-/** Pawl with one and three nodes, through each API of this build and of another one. */
+/** Returns the Pawl setups to compare: one node and three nodes, through each API of this build and of `otherBuild`, if given. */
 export function pawlSides(otherBuild?: string, concurrency = CONCURRENCY): ApplicationSide[] {
   const pair = (name: string, api: PawlAccess["api"], build: string): ApplicationSide[] =>
     ([1, 3] as const).map((nodes) => pawlSide(name, nodes, { api, build: resolve(build), concurrency }));

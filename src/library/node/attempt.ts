@@ -1,4 +1,4 @@
-// One attempt in a worker: runs its handler, and keeps what the cluster hasn't confirmed. It makes no calls.
+// One attempt in a worker. Runs the handler, and holds the attempt's reports until the cluster confirms them. session.ts sends them.
 
 import { PawlError, messageOf } from "../../base/errors.ts";
 import type { TakeResult, TakenAttempt } from "../../client/take.ts";
@@ -30,7 +30,7 @@ const ERROR_MAX_CHARS = 1_024;
 
 export class TakenRun {
   readonly token: string;
-  /** A report is repeated unchanged until it is confirmed, and no later one overtakes it. */
+  /** The report that the cluster hasn't confirmed yet. It is resent unchanged, and later reports wait until it is confirmed. */
   unconfirmed: AttemptReport | undefined;
   isSending = false;
   private readonly taken: TakenAttempt;
@@ -63,7 +63,7 @@ export class TakenRun {
     return this.ending === undefined && this.stopped === undefined;
   }
 
-  /** After `startByMs` another worker may have the attempt, so the handler isn't called. */
+  /** Runs the handler, unless `startByMs` has passed. By then, the cluster may have given the run to another worker. */
   async run(handler: HostHandler, startByMs: number): Promise<void> {
     const steps = new AttemptSteps(() => this.stepOptions());
     try {
@@ -138,7 +138,7 @@ export class TakenRun {
     const error = whole.slice(0, ERROR_MAX_CHARS).toWellFormed();
     if (snooze !== undefined) {
       const { name, forMs, untilMs } = snooze;
-      // A time that the API can't read would fail the whole call.
+      // Clamp the wake-up time, because a date that the API can't parse would fail the whole request.
       const until = untilMs === undefined ? undefined : Math.min(Math.max(0, untilMs), this.owner.system.wallMs() + 2 * limits.sleepMaxMs);
       const when = until === undefined ? { retry_after: `${forMs}ms` } : { until: new Date(until).toISOString() };
       return { outcome: "snoozed", ...(name === undefined ? { error } : { sleep: name }), ...when };
@@ -147,7 +147,7 @@ export class TakenRun {
       outcome: isGivenBack === true ? "declined" : "failed",
       error,
       ...(isFinal === true && { retry: false }),
-      // Anything above the limit makes the cluster say that it cut the delay.
+      // Cap the delay at twice the limit, so that the cluster still sees an excessive delay and reports that it shortened it.
       ...(waitMs !== undefined && { retry_after: `${Math.min(waitMs, 2 * limits.retryAfterMaxMs)}ms` }),
     };
   }
@@ -173,7 +173,7 @@ export class TakenRun {
     this.controller.abort(new DOMException(why, ending.outcome === "timeout" ? "TimeoutError" : "AbortError"));
   }
 
-  /** Enforces the timeout, even without the cluster. Returns whether it is time for a report. */
+  /** Enforces the attempt's timeout, even if the cluster is unreachable. Returns whether a report is due. */
   tick(nowMs: number): boolean {
     const { stopped, taken } = this;
     if (this.hasEnded) return true;
@@ -193,7 +193,7 @@ export class TakenRun {
     return this.ending === undefined ? nowMs - this.savedAtMs >= limits.progressEveryMs : this.ending.outcome !== "completed";
   }
 
-  /** The next entry for the request's `results` if it has an `outcome`, and otherwise for `running`. */
+  /** Returns the next report to send. A report with an `outcome` goes in the request's `results`, and any other goes in `running`. */
   report(nowMs: number): AttemptReport {
     if (this.unconfirmed !== undefined) return this.unconfirmed;
     const { token, ending } = this;
@@ -210,7 +210,7 @@ export class TakenRun {
     return (this.unconfirmed = report);
   }
 
-  /** Returns the JSON of the progress, unless it has been sent. */
+  /** Returns the handler's latest progress as JSON, or undefined if it has already been sent. */
   takeProgress(): string | undefined {
     if (!this.hasNewProgress) return undefined;
     this.hasNewProgress = false;
@@ -232,7 +232,7 @@ export class TakenRun {
   }
 }
 
-/** The work is done, so a result that can't be stored only causes a warning. */
+/** The handler has succeeded, so a result that can't be stored causes a warning instead of failing the attempt. */
 function completed(result: unknown): Ending {
   try {
     return result === undefined

@@ -29,7 +29,10 @@ export function findCluster(options: ConnectOptions, env: Env): Pick<CallerOptio
   return { servers, token: "", transport: withTokenFile(transport, file) };
 }
 
-/** An embedded node throws the TransportError of the pawl package, which the caller in pawl-jobs wouldn't recognize. */
+/**
+ * Rewraps an embedded node's errors. The node throws the pawl package's TransportError, but pawl-jobs has its own copy of that class and
+ * wouldn't recognize the error.
+ */
 function withOwnErrors(transport: Transport): Transport {
   const rethrow = (error: unknown): never => {
     throw new TransportError(messageOf(error), true, error);
@@ -41,14 +44,14 @@ function devTokenFile(servers: readonly string[], env: Env): string | undefined 
   return readDevNotes(env).find((note) => servers.every((server) => note.servers.includes(server)))?.tokenFile;
 }
 
-/** Repeats a refused request if the token has been renewed in its file. */
+/** If the cluster rejects the token, rereads the token file. Retries the request if the file has a new token. */
 function withTokenFile(transport: Transport, file: string): Transport {
   let token = checkedToken(readText(file));
   const reread = (): string => {
     try {
       return checkedToken(readText(file));
     } catch {
-      // The caller gets the cluster's refusal instead.
+      // The file is unreadable or invalid. Keep the old token, so that the caller sees the cluster's 401 response.
       return token;
     }
   };

@@ -1,5 +1,5 @@
-// An HTTP/1.1 transport over pooled sockets. It knows whether a request may have left, and costs a fraction of node:http per request
-// (docs/decisions/0096). A connection carries one request at a time, and is reused only after a complete response.
+// An HTTP/1.1 transport over pooled sockets. It can tell whether a failed request may have been sent, and it costs much less per request
+// than node:http (docs/decisions/0096). A connection carries one request at a time, and is reused only after a complete response.
 
 import net from "node:net";
 import tls from "node:tls";
@@ -63,7 +63,7 @@ function encodeRequest({ host, basePath }: Pool, { method, path, headers, body =
   return typeof body === "string" ? head + body : Buffer.concat([Buffer.from(head), body]);
 }
 
-/** A line break would let a value add headers of its own. */
+/** Validates text for a request's head. A line break in it would allow header injection. */
 function printable(text: string, field: string): string {
   if (/[^ -~]/.test(text)) throw new PawlError("invalid", `${field}: expected printable ASCII characters`, { field });
   return text;
@@ -128,7 +128,7 @@ class Pool {
 }
 
 class Connection {
-  /** Until this is set, no request can have left. */
+  /** While this is false, no request can have been sent on this connection. */
   isConnected = false;
   private readonly pool: Pool;
   private readonly socket: net.Socket;
@@ -174,7 +174,7 @@ class Connection {
     const { response, request } = exchange;
     this.exchange = undefined;
     exchange.settle();
-    // A server may never read the rest of a batch that it has refused, and the next request would wait behind it.
+    // Don't reuse the connection after a refused batch. The server may never read the rest of it, which would block the next request.
     const isRefusedBatch = response.status !== 200 && request.headers["content-type"] === "application/x-ndjson";
     const { idleMaxMs } = response;
     if (!response.keepsAlive || isRefusedBatch || idleMaxMs <= 0) return this.close();

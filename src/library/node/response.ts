@@ -1,5 +1,5 @@
-// Parses one HTTP/1.1 response as its bytes arrive (RFC 9112). A proxy may stand in front of Pawl, so a body can end in any of the three
-// ways: by its length, by its last chunk, or with the connection.
+// Parses one HTTP/1.1 response as its bytes arrive (RFC 9112). The response may come from a proxy, so all three ways to delimit a body are
+// supported: Content-Length, chunked encoding, and closing the connection.
 
 import type { TransportResponse } from "../../client/transport.ts";
 import { limits } from "../../limits.ts";
@@ -17,7 +17,7 @@ export class HttpResponse implements TransportResponse {
   private stage: Stage = "head";
   private head = "";
   private lowerCaseHead = "";
-  /** The start of a head or line that hasn't ended yet. */
+  /** The bytes received so far of an incomplete header section or line. */
   private unparsed: Buffer | undefined;
   private readonly parts: Buffer[] = [];
   private receivedBytes = 0;
@@ -29,7 +29,7 @@ export class HttpResponse implements TransportResponse {
     return at < 0 ? undefined : this.head.slice(at + name.length + 3, this.head.indexOf("\r\n", at + 2)).trim();
   }
 
-  /** How long the connection may stay idle. It ends a second before the server's own timeout, so that no request races the close. */
+  /** How long the connection may stay idle: a second less than the server's timeout, so that no request is sent just as it closes. */
   get idleMaxMs(): number {
     const seconds = /\r\nkeep-alive:.*timeout=(\d+)/.exec(this.lowerCaseHead)?.[1];
     return seconds === undefined ? Number.POSITIVE_INFINITY : (Number(seconds) - 1) * 1_000;
@@ -49,7 +49,7 @@ export class HttpResponse implements TransportResponse {
     this.unparsed = undefined;
     let at = 0;
     while (this.stage !== "done" && at < bytes.length) at = this.leftBytes > 0 ? this.readData(bytes, at) : this.readLine(bytes, at);
-    // Extra bytes would be taken for the next response.
+    // Don't reuse the connection if there are extra bytes, because they would be mistaken for the next response.
     if (at < bytes.length) this.keepsAlive = false;
     return this.stage === "done";
   }
@@ -75,7 +75,7 @@ export class HttpResponse implements TransportResponse {
     return end;
   }
 
-  /** The whole head counts as one line. */
+  /** Reads one line of chunk framing, or the status line and all headers at once. Returns the offset at which to continue. */
   private readLine(bytes: Buffer, at: number): number {
     const terminator = this.stage === "head" ? "\r\n\r\n" : "\r\n";
     const end = bytes.indexOf(terminator, at, "latin1");
@@ -92,7 +92,7 @@ export class HttpResponse implements TransportResponse {
   private parseHead(head: string): void {
     if (!/^HTTP\/1\.[01] [1-5]\d\d\s/.test(head)) throw malformed("status line");
     this.status = Number(head.slice(9, 12));
-    // The real response follows an informational one.
+    // Skip an informational (1xx) response. The final response follows it.
     if (this.status < 200) return;
     this.head = head;
     this.lowerCaseHead = head.toLowerCase();

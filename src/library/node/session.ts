@@ -1,7 +1,9 @@
-// A worker's calls to `take` (docs/http-workers.md). The main call is always open. It carries whatever reports are ready, and is the only
-// one that takes attempts, so a busy worker needs one request per round. Reports that come up while it is open go in a side call.
-// During a backlog that fills a whole response, all reports do, so that the worker and the cluster work at the same time.
-// Steps have their own calls, so that a handler never waits behind the results and output of others.
+// A worker's calls to the `take` endpoint (docs/http-workers.md). There are three kinds of call:
+// - The main call is always open, and is the only one that fetches new attempts. It also carries any reports that are ready, so a busy
+//   worker needs only one request per round.
+// - A side call carries reports that become ready while the main call is open. When the backlog fills a whole response, all reports go in
+//   side calls, so that the worker and the cluster can work in parallel.
+// - Durable steps are stored by separate calls, so that a handler never waits behind the results and output of other handlers.
 
 import { PawlError } from "../../base/errors.ts";
 import { Caller, worthRetrying } from "../../client/caller.ts";
@@ -29,7 +31,7 @@ type Reports = { readonly attempts: TakenRun[]; readonly results: object[]; read
 
 const NEVER = Number.POSITIVE_INFINITY;
 const RETRY_ROUND_MAX = 3;
-/** The most that a report takes if it has no values from the handler. */
+/** The maximum size of a report that contains no values from the handler. */
 const BARE_REPORT = { bytes: 100, keys: 3 };
 /** The abort reason for a call that the worker itself replaces. */
 const REPLACED = Symbol("replaced");
@@ -38,7 +40,7 @@ export class TakeSession {
   readonly system: System;
   readonly warn: (message: string) => void;
   readonly steps: StepBatches<TakenStep>;
-  /** Once one member offers steps, all of them do. */
+  /** Whether the cluster supports durable steps. Once one member advertises the feature, all members support it. */
   offersSteps = false;
   hasWarnedOfUpgrade = false;
   private readonly link: ClusterLink;
@@ -50,7 +52,7 @@ export class TakeSession {
   /** Attempts with something to report, oldest first. */
   private readonly due = new Set<TakenRun>();
   private readonly open = new Map<Lane, AbortController>();
-  /** A signal is costly to create, so each lane reuses its own until it aborts. */
+  /** An AbortController is costly to create, so main calls and side calls each reuse theirs until it is aborted. */
   private readonly stops = { main: new AbortController(), side: new AbortController() };
   private readonly stepStops = { open: new Set<AbortController>(), spare: [] as AbortController[] };
   private newest = "0";
@@ -64,7 +66,7 @@ export class TakeSession {
   private ticking: Timer | undefined;
   private interruptAtMs = NEVER;
   private giveUpAtMs = NEVER;
-  /** Set once it makes no more calls, and only waits for its handlers. */
+  /** Set when the session closes. From then on it sends no requests, and only waits for its handlers to end. */
   private end: { readonly error?: unknown } | undefined;
   private finish: () => void = () => undefined;
 
@@ -80,7 +82,10 @@ export class TakeSession {
     this.steps = new StepBatches(this.system, send, ({ attempt }) => this.end === undefined && !attempt.hasEnded);
   }
 
-  /** A member that hangs costs one wait and one margin. That leaves a third of `lostAfter` to reach another. */
+  /**
+   * Both the length of a long poll and the extra time allowed for its response. A member that hangs therefore delays the worker by twice
+   * this value, which leaves at least a third of `lostAfter` to reach another member.
+   */
   private get marginMs(): number {
     return Math.floor(Math.min(libraryLimits.workerWaitMaxMs, this.settings.lostAfterMs / 3));
   }
@@ -144,7 +149,7 @@ export class TakeSession {
       if (attempt.tick(nowMs)) this.due.add(attempt);
     }
     if (this.isLeaving && this.isIdle()) this.giveUpAtMs = Math.min(this.giveUpAtMs, nowMs + libraryLimits.farewellMs);
-    // Unconfirmed results are worth the whole grace period.
+    // If any results are still unconfirmed, keep trying to deliver them for the whole grace period.
     if (this.end === undefined && nowMs >= this.giveUpAtMs && (this.attempts.size === 0 || nowMs >= this.interruptAtMs)) {
       this.warn(`the worker stopped without reaching the cluster; unconfirmed attempts, which count as lost: ${this.attempts.size}`);
       this.close();
@@ -195,11 +200,11 @@ export class TakeSession {
     if (!(answer instanceof PawlError)) {
       return answer.steps?.flatMap(({ stored, code = "", error: message = code }, at) => (stored ? [] : [{ at, code, message }]));
     }
-    // The main call finds out if the worker itself is refused.
+    // Handle only errors about the request's contents here. If the cluster rejects the worker itself, the main call will detect that.
     return hasCode(answer, "invalid", "too_large", "unprocessable") ? this.isolateSteps(batch, answer) : undefined;
   }
 
-  /** A proxy may refuse a large request. Only a step that is refused on its own fails its run. */
+  /** Resends a refused batch in halves, as it may just be too large for a proxy. A step fails its run only if it is refused on its own. */
   private async isolateSteps(batch: readonly TakenStep[], { code, message }: PawlError): Promise<RefusedSteps | undefined> {
     if (batch.length === 1) return [{ at: 0, code, message: `step "${batch[0]?.step?.name ?? ""}" can't be stored: ${message}` }];
     const half = batch.length >> 1;
@@ -252,7 +257,7 @@ export class TakeSession {
     this.failures = 0;
     this.reportsMax = Math.min(limits.takeBatchMax, 2 * this.reportsMax);
     const takesProgress = answer.features?.includes("progress") === true;
-    // Progress isn't replicated, so a new member needs it again.
+    // Progress isn't replicated, so resend it whenever the worker may have switched to a different member.
     if (takesProgress && !this.sendsProgress) for (const attempt of this.attempts.values()) attempt.resendProgress();
     this.sendsProgress = takesProgress;
     this.offersSteps ||= answer.features?.includes("steps") === true;
@@ -276,9 +281,9 @@ export class TakeSession {
     if (answer.leave) this.close();
   }
 
-  /** Prepares the next try, or throws if there is no point in one. */
+  /** Prepares to retry a failed call, or throws if retrying can't help. */
   private async recover(error: PawlError, reports: Reports): Promise<void> {
-    // The cluster has been replaced by one that runs an older version.
+    // If `features` is rejected, the cluster has been replaced by one that runs an older version. Retry without that field.
     if (this.offersSteps && error.field === "features") return void (this.offersSteps = false);
     if (hasCode(error, "invalid", "too_large", "unprocessable")) return this.isolate(error, reports);
     if (!worthRetrying.has(error.code) && !hasCode(error, "io", "capacity", "disk_full")) throw error;
@@ -292,9 +297,12 @@ export class TakeSession {
     await this.caller.pause(Math.min(round, RETRY_ROUND_MAX));
   }
 
-  /** One value that the cluster refuses must not hold up the others, so this halves the request until that value is alone. */
+  /**
+   * Halves the number of reports per request until the refused report is sent alone, and then drops the offending value from it. This keeps
+   * one bad value from blocking the other reports.
+   */
   private isolate(error: PawlError, { attempts, hasProgress }: Reports): void {
-    // The next call goes without this progress.
+    // A progress value may be the cause. It isn't resent, so first retry the same reports without it.
     if (hasProgress) return;
     this.reportsMax = Math.max(1, attempts.length >> 1);
     if (attempts.length > 1) return;

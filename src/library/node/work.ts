@@ -12,7 +12,7 @@ import type { AroundHook, JobDefinition, WorkOptions } from "../types.ts";
 import { TakeSession, type TakeSettings } from "./session.ts";
 
 const OPTIONS: readonly (keyof WorkOptions)[] = ["concurrency", "around", "signal", "grace", "lostAfter", "name", "tags", "namespaces"];
-/** `npm start` forwards a Ctrl-C that the process has already received, which must not count as a second one. */
+/** Signals this close together count as one, because `npm start` forwards a Ctrl-C that the process has already received. */
 const ECHO_MS = 500;
 
 export async function runWorker(
