@@ -58,7 +58,7 @@ class Containers {
   private readonly rounds: PollTimer;
   /** Names of the containers that the engine has confirmed it created for us. */
   private readonly running = new Set<string>();
-  /** Those among them that may have started. */
+  /** Names of the containers in `running` that may have started. */
   private readonly started = new Set<string>();
 
   constructor(options: ContainerOptions) {
@@ -92,7 +92,7 @@ class Containers {
     }
   }
 
-  /** Decides between failed, handed back and lost (D4). */
+  /** Decides whether an error fails the attempt, hands the run back to the cluster, or marks the attempt as lost (D4). */
   private failureOf(error: unknown, context: RunContext, mayHaveStarted: boolean): RunOutcome {
     const { watch } = this.options;
     if (context.signal.aborted) return failedWith(messageOf(context.signal.reason));
@@ -261,7 +261,10 @@ class Containers {
     }
   }
 
-  /** Removes the container (D2). If it may be running, this waits for an engine that is restarting. Sweeps remove what is left. */
+  /**
+   * Removes the container (D2). If the container may be running, a failed removal is retried, in case the engine is restarting. If removal
+   * still fails, the container is left for a later sweep.
+   */
   private async remove(name: string, context: RunContext): Promise<void> {
     const { engine, system, logger, watch } = this.options;
     const { jobId, executionId } = context;

@@ -1,4 +1,5 @@
-// Calls an executor, with what surrounds the call: an alert's findings, decoding, masking and signs of life.
+// Calls an executor to run an attempt. Also fetches the details for an alert, converts output to UTF-8, masks secrets, and records the
+// attempt's activity for its heartbeat timeout.
 
 import { BugError, messageOf } from "../base/errors.ts";
 import { limits } from "../limits.ts";
@@ -12,10 +13,13 @@ import type { StartDetails } from "./startdetails.ts";
 
 type Options = { readonly system: System; readonly vault: Pick<Vault, "decrypt">; readonly investigate?: Investigate | undefined };
 
-/** When something was heard of an attempt last, and how long it may be silent. */
+/** When an attempt last showed activity, and how long it may stay silent before it times out. */
 export type Pulse = { heardAtMs: number; readonly silentMaxMs: number };
 
-/** An alert first finds out about its failed runs. That leaves most of the attempt's time for delivering the message. */
+/**
+ * Runs an attempt. If the attempt sends an alert, the details of the failed runs are fetched first. The fetch gets at most a quarter of the
+ * attempt's timeout, so that most of the time is left for delivering the message.
+ */
 export function invoke(options: Options, executor: Executor, context: RunContext, details: StartDetails): Promise<RunOutcome> | RunOutcome {
   const { system, investigate } = options;
   const { news, everyMs = 0, heartbeatMs = context.timeoutMs } = details;
@@ -30,7 +34,10 @@ export function invoke(options: Options, executor: Executor, context: RunContext
   });
 }
 
-/** Output in another encoding is masked before and after decoding: a command may print a secret as it got it, or in that encoding. */
+/**
+ * Calls the executor with secrets masked. If the job sets `output_encoding`, its output is masked both before and after decoding, because a
+ * command may print a secret either as the bytes that it received or in the job's encoding.
+ */
 function call(options: Options, executor: Executor, context: RunContext, details: StartDetails): Promise<RunOutcome> | RunOutcome {
   const run = (given: RunContext): Promise<RunOutcome> | RunOutcome =>
     withSecrets(options, given, details, (inner) => called(executor, canMask(details) ? inner : muted(inner)));
@@ -62,7 +69,7 @@ function withSecrets(
   return finished(run({ ...masking, secretOf: opened.secretOf, output: opened.output }), (outcome) => opened.masked(outcome));
 }
 
-/** All that an attempt does outwards is a sign of life. */
+/** Wraps the context so that writing output or saving a checkpoint also counts as a heartbeat. */
 export function listening(options: Options, context: RunContext & { readonly save: (text: string) => void }, pulse: Pulse): RunContext {
   const { output, save } = context;
   const heartbeat = (): void => void (pulse.heardAtMs = options.system.monotonicMs());
@@ -75,7 +82,10 @@ export function listening(options: Options, context: RunContext & { readonly sav
   return { ...context, heartbeat, save: heard(save), output: { write: heard((stream, data) => output.write(stream, data)) } };
 }
 
-/** A secret's old value is gone if both it and the cluster key were replaced while the pod ran. */
+/**
+ * Whether we have every secret that the attempt started with. An adopted pod may use an old value that we can no longer decrypt. That
+ * happens if both the secret and the cluster key were replaced while the pod was running.
+ */
 function canMask({ takeover, secrets }: StartDetails): boolean {
   return takeover === undefined || Object.keys(secrets ?? {}).length >= takeover.secrets;
 }

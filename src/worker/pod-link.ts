@@ -1,4 +1,5 @@
-// A worker's side of one attempt that runs as a pod (H31). Its writes are repeated until they are decided, or the attempt ends.
+// Reports an attempt's pod to the cluster: which pod it is, and why it is waiting (H31). The worker retries each write until the cluster
+// accepts or rejects it, or the attempt ends.
 
 import type { Alternative, PodAttempt, PodRef, PodTakeover, PodWrite } from "../jobs/pods.ts";
 import { limits } from "../limits.ts";
@@ -25,13 +26,13 @@ type PodIo = {
   readonly write: WritePod;
   /** The attempt's signal. */
   readonly signal: AbortSignal;
-  /** The attempt isn't this worker's to run. */
+  /** Called if the cluster rejects the pod because this worker no longer owns the attempt. */
   refused(): void;
 };
 
 export class PodLink {
   readonly host: PodHost;
-  /** Whether the cluster may know of a pod. */
+  /** Whether the cluster may have recorded a pod for this attempt. */
   mayBeBound: boolean;
   private readonly attempt: PodAttempt;
   private readonly io: PodIo;

@@ -8,7 +8,10 @@ import { portableSystem } from "../system/portable.ts";
 export type RetryOptions = {
   /** The minimum delay before the next attempt: milliseconds, a duration such as "20s", or a time. Capped at one hour. */
   readonly after?: number | string | Date | null | undefined;
-  /** With false, the attempt doesn't count toward the retry limit, and `after` is the whole delay: "1s" by default, and up to a year. */
+  /**
+   * If false, the attempt doesn't count toward the retry limit, and `after` alone sets the delay. In that case, `after` defaults to "1s"
+   * and can be up to a year.
+   */
   readonly count?: boolean | undefined;
   /** The error that led to the retry. It appears in the run's output. */
   readonly cause?: unknown;
@@ -18,7 +21,7 @@ export type RetryOptions = {
 export const WAIT_MS = Symbol.for("pawl.retryAfterMs");
 export const IS_FINAL = Symbol.for("pawl.givesUp");
 export const IS_UNCOUNTED = Symbol.for("pawl.uncounted");
-/** Under this key, a handler's context has `AttemptSteps.supervise`, for any copy of the job library. */
+/** The key under which a handler's context exposes `AttemptSteps.supervise`, so that any copy of the job library can find it. */
 export const SUPERVISE = Symbol.for("pawl.supervise");
 
 /**
@@ -51,7 +54,10 @@ export class GiveUp extends Error {
   }
 }
 
-/** What `step` throws if an earlier attempt caught the step's error and went on. It has that error's `name` and `message`. */
+/**
+ * Thrown by `step` to replay a failure: the step failed in an earlier attempt, and the handler caught the error and continued. It has the
+ * original error's `name` and `message`.
+ */
 export class StepError extends Error {
   /** The step's name. */
   readonly step: string;

@@ -1,11 +1,12 @@
-// Sends the steps that end in one turn of the event loop together, and repeats them until the cluster answers or their attempts end.
+// Sends finished steps to the cluster. Steps that finish in the same turn of the event loop share a batch. Each step is resent until the
+// cluster responds or the step's attempt ends.
 
 import type { FinishedStep, StepWrite } from "../definition/steps.ts";
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
 import type { StepRefusal } from "./executor.ts";
 
-/** The writes of a batch that weren't stored, by position. */
+/** The writes that the cluster refused to store. `at` is a write's index in its batch. */
 export type RefusedSteps = readonly (StepRefusal & { readonly at: number })[];
 
 /** Resolves once the batch is applied. If it rejects or resolves with undefined, the outcome is unknown. */
@@ -15,9 +16,9 @@ type Waiting<Write> = { readonly write: Write; readonly resolve: (refusal: StepR
 
 export const ATTEMPT_OVER: StepRefusal = { code: "stale_token", message: "this attempt is no longer running" };
 
-/** With two, the worker and the cluster work at the same time. More would only make the batches smaller. */
+/** With two batches in flight, the worker and the cluster can work at the same time. Allowing more would only make batches smaller. */
 const IN_FLIGHT_MAX = 2;
-/** A character takes up to three bytes, so a batch fits into any request, frame or log entry. */
+/** Small enough that a batch fits into any request, frame or log entry, even if every character takes three bytes. */
 const BATCH_MAX_CHARS = 131_072;
 const RESEND_MS = 100;
 

@@ -2,7 +2,7 @@
 
 import type { AfterJson } from "../base/json-types.ts";
 
-/** What a step's function gets. */
+/** The argument passed to a step's function. */
 export type StepContext = {
   /** The same for every attempt of this step in this run. Use it as an idempotency key, because an interrupted step runs again. */
   readonly key: string;
@@ -11,8 +11,9 @@ export type StepContext = {
 /** The part of a handler's context that makes it durable. Code outside a step runs again on each attempt, and after each sleep. */
 export type StepFunctions = {
   /**
-   * Calls `run` and stores its value, up to 64 KiB as JSON. Later attempts get that value without calling `run`. Every attempt gets it
-   * after a trip through JSON, so a Date becomes a string. Steps need unique names. They can run in parallel, but can't be nested.
+   * Calls `run` and stores its return value, which can be up to 64 KiB of JSON. Later attempts get the stored value without calling `run`.
+   * The value is converted to JSON and back even on the first attempt, so a Date becomes a string. Steps need unique names. They can run in
+   * parallel, but can't be nested.
    */
   step<Value>(name: string, run: (step: StepContext) => Value): Promise<AfterJson<Awaited<Value>>>;
   /**

@@ -1,7 +1,9 @@
-// Implements `step` and `sleep` for one attempt (H30). Every host of TypeScript handlers uses it, and only provides the way to the cluster.
-// - A suspended handler waits for a promise that never settles. No `catch` can swallow that, and the handler is garbage collected.
-// - A step's error is held back until no other step is in flight. Parallel branches have then run their steps, so a further step shows
-//   that the handler has dealt with the error. Only then is the failure stored, and only if something has awaited the step.
+// Implements `step` and `sleep` for one attempt (H30). Everything that runs TypeScript handlers shares this code, and supplies only the
+// connection to the cluster.
+// - A suspended handler waits for a promise that never settles. Unlike an exception, this can't be intercepted by a `catch` block. The
+//   handler is eventually garbage collected.
+// - A step's error isn't thrown to the handler until no other step is in flight. By then, parallel branches have run their steps, so if
+//   another step starts, the handler must have caught the error. Only then is the failure stored, and only if the step was awaited.
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { nextTick } from "node:process";
@@ -34,10 +36,13 @@ const UPGRADE_WAIT_MAX_MS = 90_000;
 const INSTANT = /^\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d)$/;
 const ignore = (): void => undefined;
 
-/** Created by the first step, because it slows down every promise on older versions of Node.js. */
+/**
+ * Tracks which step the current code is running in. It is created on first use, because AsyncLocalStorage slows down every promise on older
+ * versions of Node.js.
+ */
 let enclosing: AsyncLocalStorage<{ owner: StepRuntime | undefined; readonly name: string }> | undefined;
 
-/** All that an attempt without steps pays for. */
+/** A thin wrapper that creates the StepRuntime on first use, so that attempts without steps stay cheap. */
 export class AttemptSteps {
   private readonly options: () => StepOptions;
   private runtime: StepRuntime | undefined;
@@ -51,7 +56,10 @@ export class AttemptSteps {
   readonly step = ((name, run) => this.started().watchedStep(name, run)) as StepFunctions["step"];
   readonly sleep: StepFunctions["sleep"] = (name, until) => handled(this.started().sleep(name, until));
 
-  /** Calls the handler, and waits for its steps too. Resolves with undefined on a suspension. An `around` hook nests a second call. */
+  /**
+   * Calls the handler, and waits for both the handler and its steps. Resolves with undefined if the run is suspended. Calls to `supervise`
+   * are nested when the job has an `around` hook.
+   */
   readonly supervise = (handler: () => unknown): Promise<unknown> =>
     new Promise((resolve, reject) => {
       const outer = this.settle;
@@ -75,7 +83,7 @@ export class AttemptSteps {
       }
     });
 
-  /** If this is set once `supervise` has resolved, the handler hasn't finished. */
+  /** The outcome to report if the run was suspended before its handler finished. Check this after `supervise` resolves. */
   get suspension(): Unfinished | undefined {
     return this.runtime?.suspension;
   }
@@ -97,7 +105,7 @@ export class AttemptSteps {
   }
 }
 
-/** Reports when it is awaited. `await` bypasses the `then` of a plain promise, but not that of a subclass. */
+/** A promise that calls `onAwait` when it is awaited. It must be a subclass, because `await` bypasses a plain promise's `then`. */
 class WatchedPromise extends Promise<unknown> {
   static override readonly [Symbol.species] = Promise;
   onAwait: () => void = ignore;
@@ -117,13 +125,13 @@ class StepRuntime {
   refusal: Unfinished | undefined;
   private readonly options: StepOptions;
   private readonly settle: (ending: Ending) => void;
-  /** Both are keyed by `labelOf`. */
+  /** The steps that earlier attempts stored, and the steps that this attempt has called. Both are keyed by `labelOf`. */
   private readonly stored = new Map<string, NumberedStep>();
   private readonly used = new Set<string>();
-  /** Both are keyed by the step's name. */
+  /** The steps that the handler has awaited, and the steps whose promises were rejected. Both are keyed by step name. */
   private readonly awaited = new Set<string>();
   private readonly rejections = new Map<string, { readonly error: unknown }>();
-  /** How to release the stored steps that wait for their turn, by position. */
+  /** Callbacks that resume the steps waiting to be replayed, keyed by each step's position in the stored order. */
   private readonly replays = new Map<number, () => void>();
   private lastReplay = Promise.resolve();
   private count = 0;
@@ -131,9 +139,12 @@ class StepRuntime {
   private inFlight = 0;
   private lateCalls = 0;
   private mustAsk: boolean;
-  /** What must be stored before another step's function runs. */
+  /** Resolves once the writes started by `prepare` are stored. No further step's function may run until then. */
   private prepared: Promise<void> | undefined;
-  /** Failures that aren't stored, and how to pass on those that the handler hasn't got yet. */
+  /**
+   * `failures` holds the step failures that haven't been stored. `held` maps each failure that the handler hasn't seen yet to a callback
+   * that delivers the error.
+   */
   private readonly failures = new Set<Failure>();
   private readonly held = new Map<Failure, () => void>();
   private pendingSleep: { readonly snooze: Snooze; readonly after: Failure[] } | undefined;
@@ -189,7 +200,10 @@ class StepRuntime {
     this.checkSoon();
   }
 
-  /** Whether a call must never return. That also stops a loop that swallows every rejection, which would block the process. */
+  /**
+   * Whether a call to `step` or `sleep` must hang forever. This is true once the run is suspended. It is also true if the handler keeps
+   * making calls after the attempt is over, because a loop that swallows every rejection would otherwise block the process.
+   */
   private isSuspended(): boolean {
     if (this.options.host === undefined && !this.hasEnded) this.suspension = untilUpgraded(this.options.attempt);
     const isSpinning = (this.halted !== undefined || this.hasEnded) && ++this.lateCalls > limits.stepsMax;
@@ -198,7 +212,7 @@ class StepRuntime {
     return true;
   }
 
-  /** Checks a call, and returns what an earlier attempt stored for it. */
+  /** Validates a call to `step` or `sleep`, and returns what an earlier attempt stored for it, if anything. */
   private claim(kind: "step" | "sleep", name: string): NumberedStep | undefined {
     this.needRunning();
     const badName = stepNameProblem(name);
@@ -218,7 +232,7 @@ class StepRuntime {
     return [...this.failures].filter(({ name }) => this.awaited.has(name));
   }
 
-  /** Parallel steps return in the order in which they were stored, so a race between them keeps its winner. */
+  /** Replays a stored step. Parallel steps return in the order they were stored, so a race has the same winner on every attempt. */
   private async replay({ name, kind, value, position }: NumberedStep): Promise<unknown> {
     this.lastReplay = this.lastReplay.then(promisesSettled).then(() => {
       const first = Math.min(...this.replays.keys());
@@ -233,10 +247,10 @@ class StepRuntime {
     throw new StepError(name, error?.message, error?.name);
   }
 
-  /** Returns the JSON of the value once it is stored, or the function's own failure. */
+  /** Runs a step's function, stores its value, and returns the value as JSON. If the function throws, returns a Failure instead. */
   private async execute(name: string, run: (step: StepContext) => unknown): Promise<string | Failure> {
     if (this.failures.size > this.held.size) {
-      // An error may be on its way out of the handler.
+      // An earlier step's error may still be propagating. Wait to see whether it ends the handler before starting this step.
       await promisesSettled();
       if (this.ending !== undefined && "error" in this.ending) throw this.ending.error;
     }
@@ -255,7 +269,7 @@ class StepRuntime {
       this.needRunning();
       return { name, error, durationMs: elapsedMs() };
     } finally {
-      // A socket or timer that the step created keeps its scope alive.
+      // Mark the step as finished. A socket or timer that it created keeps this scope alive, which could make later steps look nested.
       scope.owner = undefined;
     }
     const value = this.orGiveUp(`step "${name}" returned a value that JSON can't hold`, () => jsonOf(result));
@@ -263,7 +277,10 @@ class StepRuntime {
     return value;
   }
 
-  /** Asks for room if the run must, and stores these failures. Returns whether there was anything to do. */
+  /**
+   * Starts the writes that must precede the next step, and returns whether there were any. If `mustAsk` is set, an empty write asks the
+   * cluster whether it has room for this run's steps. Otherwise, the failures that the handler has caught are stored.
+   */
   private prepare(caught: readonly Failure[]): boolean {
     const steps = this.mustAsk ? [undefined] : caught.filter((each) => this.failures.delete(each)).map((each) => this.described(each));
     if (steps.length === 0) return false;
@@ -279,7 +296,7 @@ class StepRuntime {
     const { mask = String } = this.options;
     const field = (key: "name" | "message", otherwise: string): string => {
       const own: unknown = orElse(() => (error as Error)[key], undefined);
-      // Masking comes first, because it would miss a secret that is cut in two.
+      // Mask secrets before truncating, because masking would miss a secret that was cut in two.
       return mask(typeof own === "string" ? own : otherwise)
         .slice(0, limits.errorTextMaxBytes)
         .toWellFormed();
@@ -316,7 +333,7 @@ class StepRuntime {
     });
   }
 
-  /** No step is in flight, and the handler has had its chance to start one. */
+  /** Called when no step is in flight and the handler has had a chance to start another. */
   private whenIdle(): void {
     if (this.held.size > 0) return this.releaseErrors();
     const {
@@ -326,7 +343,7 @@ class StepRuntime {
     if (pendingSleep !== undefined) {
       if (signal.aborted) this.halted ??= { error: signal.reason };
       if (this.halted === undefined) {
-        // A step that failed beside the sleep would run again afterward, which an at-most-once job forbids.
+        // An at-most-once job stores every failure. Otherwise a step that failed in parallel with the sleep would run again afterward.
         const final = deliverOnce ? [...this.failures] : pendingSleep.after;
         if (this.prepare(final)) return void handled(this.track(this.prepared as Promise<void>));
         this.suspension = { ok: false, error: `stopped at sleep "${pendingSleep.snooze.name}"`, snooze: pendingSleep.snooze };
@@ -382,7 +399,7 @@ function labelOf(kind: StoredStep["kind"], name: string): string {
   return `${kind === "sleep" ? "sleep" : "step"} "${name}"`;
 }
 
-/** A call that fails before the handler awaits it must not end the process. */
+/** Marks the promise as handled, so that it can't crash the process if it rejects before the handler awaits it. */
 function handled<T>(promise: Promise<T>): Promise<T> {
   promise.catch(ignore);
   return promise;
@@ -406,7 +423,7 @@ function wakeOf(until: unknown): Snooze {
     if (Number.isNaN(untilMs)) throw new TypeError("the date is invalid");
     return { untilMs };
   }
-  // The time left until a deadline can be negative.
+  // Treat a negative number as 0, since the caller may have computed the time left until a deadline that has passed.
   const forMs = durationMsOf(typeof until === "number" ? Math.max(0, until) : (until as string), "until");
   if (forMs > limits.sleepMaxMs) throw new RangeError("must end within a year");
   return { forMs };
@@ -417,7 +434,7 @@ function jsonOf(value: unknown): string {
   return JSON.stringify(value, refuseLosses) ?? "";
 }
 
-/** JSON would silently turn these into {} or null. */
+/** A JSON.stringify replacer that rejects values that would otherwise silently become {} or null. */
 function refuseLosses(_: string, value: unknown): unknown {
   if (typeof value === "number" && !Number.isFinite(value)) throw new TypeError(String(value));
   if (value instanceof Map || value instanceof Set || value instanceof Promise) throw new TypeError(`a ${value.constructor.name}`);

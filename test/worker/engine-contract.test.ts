@@ -1,4 +1,4 @@
-// Runs the engine contract against the mock, plus the crashes that only a mock can time exactly.
+// Runs the shared tests in engine-contract.ts against the mock engine. Also tests engine crashes, which only a mock can time exactly.
 
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";

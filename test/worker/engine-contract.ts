@@ -1,4 +1,5 @@
-// What Pawl relies on in a container engine. The same cases run against the mock, Docker and Podman, which keeps the mock honest.
+// Tests the container engine behavior that Pawl relies on. The same cases run against the mock, Docker and Podman, so the mock can't drift
+// from the real engines.
 
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
@@ -14,9 +15,9 @@ import { contextOf, silent } from "./fixtures.ts";
 export type TestEngine = {
   readonly kind: "Docker" | "Podman";
   readonly socket: string;
-  /** Its tag "1" has the programs that engine.ts lists. Its tag "sigint" also has STOPSIGNAL SIGINT. */
+  /** An image repository. The image tagged "1" has the programs listed in engine.ts. The image tagged "sigint" adds STOPSIGNAL SIGINT. */
   readonly repository: string;
-  /** Its tag "1" can be pulled with `login`. */
+  /** An image repository that requires `login`. It has an image tagged "1". */
   readonly privateRepository: string;
   readonly login: string;
   crash(): Promise<void>;
@@ -25,7 +26,10 @@ export type TestEngine = {
 
 export const WAIT_MS = 60_000;
 
-/** Shortens the pauses between pings and removals, and makes every ping sweep. Timeouts stay as they are. */
+/**
+ * A fast clock. It shortens the pauses between engine pings and between removal retries, and makes every ping trigger a sweep for abandoned
+ * containers. Timeouts are unchanged.
+ */
 const hurried: System = {
   ...realSystem,
   monotonicMs: () => 1_000 * realSystem.monotonicMs(),
@@ -41,7 +45,7 @@ export async function connect(socket: string): Promise<Engine> {
   return engine;
 }
 
-/** Opens an executor. `join` connects it to a stand-in for the cluster, which starts its pings and sweeps. */
+/** Opens an executor. Calling `join` connects it to a fake cluster, and the executor then starts pinging and sweeping the engine. */
 export async function executorOn(t: TestContext, target: TestEngine, settings: Partial<ContainerSettings> = {}) {
   const [offers, warnings]: [boolean[], string[]] = [[], []];
   const logger = { ...silent, warn: (_: object, message: string) => void warnings.push(message) };
@@ -188,7 +192,7 @@ const recovery: Cases = {
     const unaware = await executorOn(t, target);
     const running = start({ command: ["listen"] });
     await running.ready();
-    // Output can arrive before the engine has recorded the start. Inspecting the container waits for that.
+    // Output can arrive before the engine has marked the container as started. An inspect request blocks until the engine has done so.
     const engine = await connect(target.socket);
     for (const { id } of await listContainers(engine)) await engine.ask(`/containers/${id}/json`);
     join();

@@ -116,7 +116,7 @@ export class FakeEngine {
     this.containers.set(name, this.containerOf({ Image: "tool:1", Env: [], Labels: labels, HostConfig: {} }));
   }
 
-  /** Its containers keep running. Call `open` to restart it. */
+  /** Simulates an engine crash, which leaves the containers running. Call `open` to restart the engine. */
   crash(): void {
     this.crashesAt = undefined;
     this.server.close();

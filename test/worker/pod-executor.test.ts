@@ -1,4 +1,4 @@
-// Tests the pod executor against a scripted API server, for the moments that real Kubernetes can't be made to hit.
+// Tests the pod executor against a scripted API server, to cover timings that can't be reproduced on demand with real Kubernetes.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -35,7 +35,10 @@ function writeKubeconfig(folder: string, server: string, user: object = {}): str
   return join(folder, "kubeconfig");
 }
 
-/** By default, the pod finishes as soon as it is ungated. Every watch has expired, so only a new list shows that. */
+/**
+ * Starts an executor and a scripted API server. By default, the pod finishes as soon as its scheduling gate is removed. The server answers
+ * every watch with 410 (expired), so the executor sees changes only when it lists the pods again.
+ */
 async function scripted(t: TestContext, script: Script): Promise<{ executor: Executor; writes: string[] }> {
   const writes: string[] = [];
   const pod = (): object => (writes.includes("PATCH pod") ? finished : gated);

@@ -1,4 +1,4 @@
-// A templates file is checked as a whole, and no job gets more than its template allows.
+// Tests that all problems in a pod templates file are reported together, and that no job gets more than its template allows.
 
 import assert from "node:assert/strict";
 import { posix } from "node:path";
@@ -60,7 +60,7 @@ function plan(payload: object, overrides: Partial<RunContext> = {}): { pod: Pod;
   return { pod: pod as Pod, secret: secret?.("uid") as Secret | undefined };
 }
 
-/** Mostly the first choice, so that many jobs are accepted, and others have only one fault. */
+/** Picks from `usual` most of the time, so that many generated jobs are valid and the invalid jobs tend to have only one fault. */
 function mostly<T>(usual: readonly T[], ...rare: T[]): fc.Arbitrary<T> {
   return fc.oneof({ weight: 6, arbitrary: fc.constantFrom(...usual) }, { weight: 1, arbitrary: fc.constantFrom(...rare) });
 }

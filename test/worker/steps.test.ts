@@ -1,4 +1,4 @@
-// Steps in the runner, against a scripted log. test/library/steps.test.ts has the rules that handlers see.
+// Tests how the runner handles steps, using a scripted log. The behavior that handlers see is tested in test/library/steps.test.ts.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";

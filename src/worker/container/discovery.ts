@@ -17,11 +17,14 @@ export type ContainerSettings = {
   readonly mounts: readonly string[];
   /** The Linux capabilities that every container gets. */
   readonly capabilities?: readonly string[] | undefined;
-  /** True on a member. A worker starts its own guardian, which also covers its commands. */
+  /**
+   * Whether to start a guardian, the process that removes containers if this process dies. True on a member. A worker starts its guardian
+   * elsewhere, because that guardian also kills the worker's shell commands.
+   */
   readonly needsGuardian?: boolean;
 };
 
-/** Connects to the engine and removes this node's leftover containers. If the engine is down, that happens once it is back. */
+/** Connects to the engine and removes this node's leftover containers. If the engine is down, they are removed once it is back. */
 export async function openEngine(
   { socket = usualSocket(), mounts, capabilities = [], needsGuardian }: ContainerSettings,
   dataDir: string,

@@ -43,7 +43,7 @@ export class ContainerFiles {
     const text = checkpoint === undefined ? undefined : checkpointFileText(checkpoint);
     const file = text === undefined ? [] : [{ name: CHECKPOINT.slice(1), mode: 0o666, text }];
     const upstreamFile = upstream === undefined ? [] : [{ name: UPSTREAM.slice(1), mode: 0o444, text: upstreamJson(upstream) }];
-    // Podman gives / the mode 555, so that root can't write there without a capability. Docker uses 755.
+    // Podman creates / with mode 555, so even root can't write there without a capability. Change the mode to 755, as on Docker.
     const root = this.engine.isPodman ? [{ name: ".", mode: 0o755 }] : [];
     const body = createTar([...root, { name: FOLDER, mode: 0o777 }, ...file, ...upstreamFile]); // writable by any user (P2)
     await this.engine.ask(`/containers/${this.container}/archive`, { method: "PUT", query: { path: "/", copyUIDGID: "false" }, body });

@@ -77,7 +77,7 @@ function makerFromPs(pid: number): string | undefined {
   return [bootSession, process.platform, pid, ...startedAt].join(" ");
 }
 
-/** Undefined if the process that created the container isn't visible from here. */
+/** Whether the process that created the container is still running. Returns undefined if we can't see that process from here. */
 export function isCreatorAlive(labels: Labels, own: Owner): boolean | undefined {
   const maker = labels[MAKER] ?? "";
   const [boot = "", space = "", pid] = maker.split(" ");
@@ -87,8 +87,8 @@ export function isCreatorAlive(labels: Labels, own: Owner): boolean | undefined 
 }
 
 /**
- * Only valid while `own` has no container running. Set `mayBeCopy` if the data directory may have been copied from a running node, in
- * which case both directories have the same id.
+ * Whether a container was left behind by an earlier process. The answer is valid only while `own` has no container running. Set `mayBeCopy`
+ * if the data directory may have been copied from a running node, in which case both directories have the same id.
  */
 export function isOrphan(labels: Labels, own: Owner, mayBeCopy: boolean): boolean {
   const isAlive = isCreatorAlive(labels, own);
@@ -112,7 +112,10 @@ export type ListedContainer = {
   readonly labels: Labels;
   readonly jobId: string | undefined;
   readonly executionId: string;
-  /** Read from the name, where older versions of Pawl put it too. It is "" if the container was renamed. */
+  /**
+   * The attempt's fencing token, or "" if the container was renamed. It is read from the container's name, which also works for containers
+   * created by older versions of Pawl.
+   */
   readonly token: string;
 };
 
@@ -131,7 +134,7 @@ export async function listContainers(engine: Engine): Promise<ListedContainer[]>
 
 /** Kills and removes the container. Returns false if it was already gone or being removed. */
 export async function removeContainer(engine: Engine, name: string): Promise<boolean> {
-  // Podman lets a container run for ten more seconds, even if its removal is forced.
+  // Kill the container first. Otherwise Podman lets it run for ten more seconds, even if the removal is forced.
   await signalContainer(engine, name, "SIGKILL");
   try {
     await engine.ask(`/containers/${name}`, { method: "DELETE", query: { force: "true", v: "true" } });

@@ -1,4 +1,5 @@
-// Watches the engine: withdraws the "container" type while it is down, and removes containers whose attempts have ended (H6h).
+// Monitors Docker or Podman. While the engine is down, this node takes no container jobs. Periodic sweeps remove the containers whose
+// attempts have ended (H6h).
 
 import { messageOf } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
@@ -10,7 +11,7 @@ import { isCreatedBy, isCreatorAlive, isOrphan, listContainers, removeContainer,
 export type EngineOptions = { readonly system: System; readonly engine: Engine; readonly owner: Owner; readonly logger: Logger };
 
 export class EngineWatch {
-  /** The attempts that run here. Any other container of this process is abandoned. */
+  /** The attempts running in this process. If we created a container that belongs to none of them, it counts as abandoned. */
   readonly attempts = new Set<Pick<RunContext, "executionId" | "token">>();
   isUp = true;
   private readonly options: EngineOptions;
@@ -43,7 +44,7 @@ export class EngineWatch {
     this.timer?.cancel();
   }
 
-  /** Pings the engine. After an outage, the lost containers are removed before the type is offered again. */
+  /** Pings the engine. After an outage, removes the containers of lost attempts before the node takes container jobs again. */
   async check(timeoutMs: number): Promise<void> {
     const { engine, system } = this.options;
     if (!(await engine.answers(timeoutMs))) this.setUp(false);
@@ -60,12 +61,18 @@ export class EngineWatch {
     this.host?.setOffered(isUp);
   }
 
-  /** Removes what a dead node left running. A first attempt can collide with that too, if they share a concurrency key. */
+  /**
+   * Before an attempt starts, removes any containers that a dead node left running. This matters for first attempts as well as retries,
+   * because a leftover container may belong to a run with the same concurrency key.
+   */
   async clearWayFor({ attempt }: RunContext): Promise<void> {
     if (this.isUp && (attempt > 1 || this.hasSuspects) && !(await this.sweep())) this.setUp(false);
   }
 
-  /** Returns whether the engine responded. Callers share the next sweep, because one that is under way may have an outdated list. */
+  /**
+   * Removes abandoned containers, and returns whether the engine responded. A sweep that is already running may have an outdated list of
+   * containers, so callers wait for the next sweep, which they all share.
+   */
   private sweep(): Promise<boolean> {
     if (this.isSweepQueued) return this.lastSweep;
     this.isSweepQueued = true;
@@ -103,13 +110,13 @@ export class EngineWatch {
     const tokensOf = ({ executionId }: ListedContainer): string[] => attempts.get(executionId)?.map(({ token }) => token) ?? [];
     const isRetried = (container: ListedContainer): boolean => tokensOf(container).some((token) => BigInt(token) > BigInt(container.token));
     const own = all.filter((each) => isCreatedBy(each.labels, owner) && (!tokensOf(each).includes(each.token) || isRetried(each)));
-    // A live creator cleans up by itself, but a retry can't wait for that.
+    // Other live processes remove their own containers. The exception is a run that is being retried here, since the retry can't wait.
     const suspects = all.filter((each) => !isCreatedBy(each.labels, owner) && (isRetried(each) || !isCreatorAlive(each.labels, owner)));
     this.hasSuspects = suspects.length > 0;
     const answer = this.hasSuspects ? await this.host?.endedTokens(suspects.map(({ token }) => token)) : undefined;
     const ended = suspects.filter((container) => {
       const { labels, token, executionId } = container;
-      // The cluster that this one was restored from has the same id space, and may still be running the attempt.
+      // If this cluster was restored from a backup, the original cluster uses the same execution ids and may still be running the attempt.
       const mayBeInherited = answer === undefined || BigInt(token) <= BigInt(answer.inheritedUpTo ?? -1);
       if (mayBeInherited && isCreatorAlive(labels, owner) !== false) return false;
       return isRetried(container) || (answer?.ended.includes(token) && executionId.startsWith(`${answer.idSpace}-`));
@@ -117,7 +124,7 @@ export class EngineWatch {
     return [...own, ...ended];
   }
 
-  /** A container that the engine refuses to remove doesn't hold up the others, or new runs. */
+  /** If the engine refuses to remove a container, the error is only logged, so that it doesn't block other removals or new runs. */
   private async remove(containers: readonly ListedContainer[], message: string): Promise<void> {
     const { engine, logger } = this.options;
     const removals = containers.map(async ({ id, jobId, executionId }) => {

@@ -1,4 +1,5 @@
-// The calls that Pawl makes to the Kubernetes API. Every change to a pod names its UID, because a name can be used again.
+// The calls that Pawl makes to the Kubernetes API. Every request that changes a pod includes the pod's UID, because pod names can be
+// reused.
 
 import { Agent, request } from "undici";
 import { messageOf } from "../../base/errors.ts";
@@ -20,13 +21,16 @@ export class KubernetesError extends Error {
     this.isPodMissing = isPodMissing;
   }
 
-  /** Whether the same request may succeed later. A 401 passes when the token is rotated, and a 409 is a race for a quota. */
+  /**
+   * Whether the same request may succeed later. A 401 clears up once the token is rotated, and a 409 means that concurrent requests raced
+   * to update a resource quota.
+   */
   get isTransient(): boolean {
     return [0, 401, 408, 409, 429].includes(this.status) || this.status >= 500;
   }
 }
 
-/** Returns a failed request's error, and throws anything else again. */
+/** Returns `error` if it comes from a failed Kubernetes request. Rethrows any other error. */
 export function requestFailure(error: unknown): KubernetesError {
   if (error instanceof KubernetesError) return error;
   throw error;
@@ -67,13 +71,16 @@ export class KubernetesApi {
     return pod?.metadata.uid === ref.uid ? pod : undefined;
   }
 
-  /** Removes only Pawl's gate, since a queueing controller may have added its own. */
+  /** Lets the pod be scheduled. Only Pawl's scheduling gate is removed, since a queueing controller may have added a gate of its own. */
   async ungate(ref: PodRef, signal: AbortSignal): Promise<void> {
     const body = { metadata: { uid: ref.uid }, spec: { schedulingGates: [{ name: marks.gate, $patch: "delete" }] } };
     await this.onPod(ref, { method: "PATCH", body, signal });
   }
 
-  /** Stops the pod before the leader gives up on it. Its finalizer keeps its status readable. */
+  /**
+   * Deletes the pod. The grace period is capped so that the pod stops before the leader gives up on the attempt. Pawl's finalizer keeps the
+   * pod's status readable afterward.
+   */
   async delete({ metadata, spec }: Pod, signal?: AbortSignal): Promise<void> {
     const gracePeriodSeconds = Math.min(spec.terminationGracePeriodSeconds ?? Infinity, limits.podStopMs / 1_000);
     await this.onPod(metadata, { method: "DELETE", body: { preconditions: { uid: metadata.uid }, gracePeriodSeconds }, signal });

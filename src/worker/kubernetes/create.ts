@@ -1,5 +1,6 @@
-// Creates an attempt's gated pod and its Secret. Nothing can run yet, so after any doubt the run is simply handed back. It returns with a
-// new token, and the sweep removes whatever was created for the old one.
+// Creates an attempt's pod and Secret. A scheduling gate keeps the pod from running yet, so if a request's outcome is unknown, the run can
+// safely be handed back to the cluster. The run is then dispatched with a new fencing token, and sweep.ts removes whatever was created for
+// the old token.
 
 import type { PodRef } from "../../jobs/pods.ts";
 import { limits } from "../../limits.ts";
@@ -20,7 +21,7 @@ export type CreateOptions = {
   readonly templates: PodTemplates;
 };
 
-/** The delay grows, because a run can be handed back only so often. */
+/** Hands the run back to the cluster. The delay grows with each attempt, because the number of hand-backs is limited. */
 export function handedBack(error: string, { attempt }: RunContext): RunOutcome {
   return { ok: false, error, isGivenBack: true, waitMs: Math.min(attempt * limits.kubernetesRetryMs, limits.podQuotaWaitMs) };
 }
@@ -42,10 +43,10 @@ export function planFor(context: RunContext, { templates, pool, system }: Create
   });
 }
 
-/** Returns the attempt's outcome instead if there is no pod to start. */
+/** Creates the pod and its Secret, and returns a reference to the pod. If either can't be created, returns the attempt's outcome. */
 export async function createPod(plan: PodPlan, context: RunContext, { api, system }: CreateOptions): Promise<PodRef | RunOutcome> {
   const { signal, timeoutMs } = context;
-  // Waiting here uses up the attempt's timeout, which starts over when the run is handed back.
+  // Wait only briefly for quota, because the wait counts against the attempt's timeout. Handing the run back resets the timeout.
   const lastTryAtMs = system.monotonicMs() + Math.min(limits.podQuotaWaitMs, timeoutMs / 20) - limits.podPollMs;
   let ref: PodRef | undefined;
   for (;;) {
@@ -57,7 +58,8 @@ export async function createPod(plan: PodPlan, context: RunContext, { api, syste
       const failure = requestFailure(error);
       signal.throwIfAborted();
       const quota = fullQuotaIn(failure);
-      // An API server that has just started denies everything, and a missing Role isn't the job's fault either.
+      // Treat permission errors as temporary. An API server that has just started denies every request, and even if the Role really is
+      // missing, that isn't the job's fault.
       const mayPass = failure.isTransient || /cannot create resource|not yet ready to handle request/.test(failure.message);
       const why = `cannot create its pod: ${failure.message}`;
       if (quota === undefined) return mayPass ? handedBack(why, context) : failedWith(why);
@@ -68,7 +70,10 @@ export async function createPod(plan: PodPlan, context: RunContext, { api, syste
   }
 }
 
-/** "Failed quota" is different: it means that the pod lacks a resource limit, which waiting won't cure. */
+/**
+ * Returns the quota message if the request should wait for room in a resource quota. A "failed quota" error doesn't match, because it means
+ * that the pod lacks a resource limit, which waiting won't fix.
+ */
 function fullQuotaIn({ status, message }: KubernetesError): string | undefined {
   return status === 403 ? /(?:exceeded|status unknown for) quota: .*/.exec(message)?.[0] : undefined;
 }

@@ -1,5 +1,5 @@
-// Finds the Kubernetes API server and the credentials for it. $KUBECONFIG and ~/.kube/config are never read, because whichever cluster
-// somebody last worked on shouldn't get the jobs.
+// Finds the Kubernetes API server and the credentials for it. $KUBECONFIG and ~/.kube/config are never read, because jobs would then go to
+// whichever cluster the user last selected with kubectl.
 
 import { readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
@@ -39,7 +39,7 @@ export function inCluster(env: Readonly<Record<string, string | undefined>>, fol
 export function fromKubeconfig(file: string): Credentials {
   try {
     const text = readFileSync(file, "utf8");
-    // The parser's own errors quote the file, which contains credentials.
+    // Discard the parser's errors, because they quote the file, which contains credentials.
     const config = orElse<unknown>(() => parse(text, { logLevel: "error" }), undefined);
     if (!isObject(config)) throw new Error("expected a kubeconfig in YAML or JSON");
     const credentials = credentialsIn(config, (path) => readFileSync(resolve(dirname(file), path), "utf8").trim());

@@ -1,4 +1,5 @@
-// Runs each attempt of a "container" job as a Kubernetes pod: create it behind a gate, commit its UID, and only then open the gate (H31).
+// Runs each attempt of a "container" job as a Kubernetes pod. The pod is created with a scheduling gate, which keeps it from starting. The
+// gate is removed only after the pod's UID has been committed to the Raft log (H31).
 
 import { setMaxListeners } from "node:events";
 import { readFileSync } from "node:fs";
@@ -19,7 +20,7 @@ import { PodWatch, type PodWatchOptions } from "./watch.ts";
 export type KubernetesSettings = {
   readonly templatesFile: string;
   readonly pool: string;
-  /** Without it, `env` must be that of a pod. */
+  /** The path of a kubeconfig file. If it is undefined, the worker must be running in a pod, and finds the API server through `env`. */
   readonly kubeconfig: string | undefined;
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly startTimeoutMs: number;
@@ -27,7 +28,7 @@ export type KubernetesSettings = {
 
 type PoolOptions = CreateOptions & PodWatchOptions & { readonly logger: Logger; readonly startTimeoutMs: number };
 
-/** Also returns the tags that bring the templates' jobs to this worker. */
+/** Creates the executor. Also returns one worker tag per pod template, so that jobs that use a template are routed to this worker. */
 export function podExecutor(settings: KubernetesSettings, system: System, logger: Logger): { executor: Executor; tags: string[] } {
   const { pool, startTimeoutMs } = settings;
   const { api, templates } = load(settings);
@@ -119,7 +120,10 @@ class Pods {
     }
   }
 
-  /** An adopted pod can be in a namespace that this worker's templates no longer use. */
+  /**
+   * Returns the watch for a Kubernetes namespace, starting it if necessary. Watches can start on demand because an adopted pod may be in a
+   * namespace that this worker's templates no longer use.
+   */
   private watchOf(namespace: string): PodWatch {
     const known = this.watches.get(namespace);
     if (known !== undefined) return known;
@@ -127,7 +131,7 @@ class Pods {
     const watch: PodWatch = new PodWatch(namespace, this.options, () => {
       if (watch.problem === undefined) logger.info({ namespace }, "watching pods");
       else logger.warn({ namespace, reason: watch.problem }, "can't watch pods, so none will start in this Kubernetes namespace");
-      // One team's missing Role mustn't stop the jobs of the others.
+      // Stop taking jobs only if every watch is failing. A missing Role in one team's namespace mustn't stop other teams' jobs.
       if ([...this.watches.values()].every(({ problem }) => problem !== undefined)) this.host?.setOffered(false);
       this.sweeper.hurry();
     });

@@ -1,4 +1,5 @@
-// Follows a pod whose UID is committed, from its gate to its outcome. The worker that created it and one that adopts it do the same.
+// Takes a pod whose UID has been committed, removes its scheduling gate, and monitors it until the attempt has an outcome. The same code
+// runs whether this worker created the pod or adopted it from another worker.
 // An attempt ends only when its program has ended, can never start, or is lost. Concurrency limits rely on that.
 
 import { messageOf } from "../../base/errors.ts";
@@ -24,12 +25,15 @@ export class PodFollower {
   private readonly options: FollowOptions;
   private readonly released: AbortSignal;
   private log: PodLog | undefined;
-  /** Monotonic. Both start over after an outage, during which the pod could neither start nor report. */
+  /**
+   * When the pod was first seen waiting, and first seen deleted, on the monotonic clock. Both times are reset by a Kubernetes outage,
+   * during which the pod can neither start nor report its status.
+   */
   private waitingSinceMs: number | undefined;
   private deletedSinceMs: number | undefined;
   private wasDeletedWhileRunning = false;
   private isRunning = false;
-  /** Why this worker gave up on the pod's start. */
+  /** Why this worker stopped waiting for the pod to start. */
   private startFailure: string | undefined;
 
   constructor(ref: PodRef, context: RunContext, options: FollowOptions) {
@@ -56,7 +60,7 @@ export class PodFollower {
       return { ok: false, error: "this worker no longer follows its pod", isLost: true };
     } finally {
       for (const signal of [context.signal, released]) signal.removeEventListener("abort", wake);
-      // This process may already have adopted the pod again.
+      // Remove only our own listener. This process may already have adopted the pod again and registered a new listener.
       if (watch.listeners.get(ref.uid) === wake) watch.listeners.delete(ref.uid);
     }
   }
@@ -65,7 +69,7 @@ export class PodFollower {
     const { ref, released } = this;
     const { api, system, watch } = this.options;
     const deletedForMs = this.deletedSinceMs === undefined ? 0 : system.monotonicMs() - this.deletedSinceMs;
-    // A silently broken watch would make a deleted pod look lost.
+    // Before declaring a deleted pod lost, read it from the API server. The cached copy may be stale if the watch broke silently.
     const trustsCopy = watch.problem === undefined && deletedForMs < limits.podLostMs;
     const pod = (trustsCopy ? watch.pods.get(ref.uid) : undefined) ?? (await api.read(ref, released));
     if (pod !== undefined) this.noteDeletion(pod);
@@ -103,7 +107,7 @@ export class PodFollower {
     try {
       await this.options.api.ungate(this.ref, this.released);
     } catch (error) {
-      // An API server that has just started refuses everything until it has loaded its Roles, so even a refusal is only a reason to wait.
+      // Keep waiting even if the request is denied. An API server that has just started denies everything until it has loaded its Roles.
       if (requestFailure(error).isTransient) throw error;
       await this.wait(messageOf(error), false);
     }
@@ -116,10 +120,11 @@ export class PodFollower {
     const waitedMs = nowMs - this.waitingSinceMs;
     let reason = statusReason;
     if (reason === "" && waitedMs >= limits.podPollMs) {
-      // Events only explain, so the pod can do without them.
+      // Ignore errors here, because the events are only used to explain the delay.
       reason = reasonInEvents(await api.events(this.ref, this.context.signal).catch(() => []));
     }
-    // Every reason is a replicated write, so an ordinary start gets one only to keep a heartbeat timeout from running.
+    // Reporting why the pod is waiting costs a replicated write. So a normal, quick start is reported only if the job has a heartbeat
+    // timeout, which is paused while the pod is reported as waiting.
     const isNotable = reason !== "" || waitedMs >= limits.podPollMs || this.context.heartbeat !== undefined;
     if (isNotable) host.waiting(reason || "it is starting");
     if (waitedMs >= startTimeoutMs)

@@ -7,13 +7,13 @@ const TIMESTAMP_MAX_CHARS = 36;
 
 export class LogCursor {
   private newestMs = 0;
-  /** The last delivered timestamp, and how many bytes in a row had it. */
+  /** The timestamp of the last delivered line, and how many consecutive bytes were delivered with that timestamp. */
   private last = { stamp: "", atMs: 0, bytes: 0 };
-  /** How many of those bytes this connection has yet to repeat. */
+  /** How many of `last.bytes` the current connection has yet to resend. They were already delivered, so they are skipped. */
   private repeatedBytes = 0;
   /** The start of a line whose timestamp is incomplete. */
   private head = "";
-  /** The line that is being read. Its stamp is empty if it is a complaint from the kubelet rather than output. */
+  /** The line being read. `stamp` is empty if the line is an error message from the kubelet rather than the program's output. */
   private line: { readonly stamp: string; readonly atMs: number } | undefined;
 
   /** Starts a new connection, and returns the time to read from. */

@@ -1,4 +1,5 @@
-// Copies a container's log to its attempt's output. A stream can stall or end at any time, so it says nothing about the program.
+// Copies a container's log to its attempt's output. The log stream can stall or end at any time, so it can't tell us whether the program is
+// still running.
 
 import type { PodRef } from "../../jobs/pods.ts";
 import { limits } from "../../limits.ts";
@@ -40,14 +41,17 @@ export class PodLog {
     timer.cancel();
   }
 
-  /** After close(), reads whatever the stream missed. A deleted pod's log disappears, so there is no point in retrying. */
+  /**
+   * Call this after close() to read any output that the stream missed. A failed read isn't retried if the pod has been deleted, because its
+   * log disappears with it.
+   */
   async readRest(isDeleted: boolean): Promise<void> {
     const { system, released, output } = this.options;
     const patience = new AbortController();
     const timer = system.after(limits.podLogRestMs, () => patience.abort());
     const signal = AbortSignal.any([released, patience.signal]);
     let failure = await this.read(false, signal);
-    // A kubelet that has just restarted denies knowing its pods, so any failure but a missing permission may pass.
+    // Retry every failure except a missing permission, because a kubelet that has just restarted briefly reports its pods as unknown.
     while (failure !== undefined && failure.status !== 403 && !isDeleted && !signal.aborted) {
       await pauseBeforeRetry(system, signal);
       if (!signal.aborted) failure = await this.read(false, signal);

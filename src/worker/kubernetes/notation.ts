@@ -30,12 +30,12 @@ export function escaped(text: string): string {
   return text.replaceAll("$", () => "$$");
 }
 
-/** What the program gets if none of the text's references is defined. */
+/** Returns the text as the program would receive it, assuming that none of its $(NAME) references is defined. */
 export function unescaped(text: string): string {
   return text.replace(REFERENCE, (whole) => (whole === "$$" ? "$" : whole));
 }
 
-/** Kubernetes reads YAML 1.1, where the file mode 0400 is octal and `readOnly: yes` is a boolean. */
+/** Reinterprets a pod's scalars as YAML 1.1, which Kubernetes uses. In that version, 0400 is octal and `yes` is a boolean. */
 export function rereadPodScalars(root: Document | Node): void {
   visit(root, {
     Pair(_, { key, value }) {

@@ -1,4 +1,4 @@
-// Waits that end early when a signal aborts.
+// Sleep functions that return early when a signal aborts.
 
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";

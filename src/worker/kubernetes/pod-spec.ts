@@ -14,7 +14,7 @@ import { VOLUME_PREFIX, type PodTemplate, type TemplateContainer } from "./templ
 
 type Texts = Readonly<Record<string, string>>;
 
-/** How the worker finds and controls the pod. These win over the template. */
+/** The names and metadata that the worker uses to find and control the pod. They override the template's values. */
 export type PodIdentity = {
   readonly name: string;
   readonly secretName: string;
@@ -124,7 +124,7 @@ function allowsOnly(allowed: readonly string[], what: string): string {
 function matchesImage(image: string, pattern: string): boolean {
   if (!pattern.endsWith("*")) return image === pattern;
   const prefix = pattern.slice(0, -1);
-  // app:* means any tag, but app:5000/other is an image on the registry "app".
+  // The pattern app:* allows any tag of "app". It must not match app:5000/other, which is an image on the registry app:5000.
   return image.startsWith(prefix) && !(prefix.endsWith(":") && image.includes("/", prefix.length));
 }
 
@@ -137,7 +137,8 @@ function variablesOf(
   refuse: Refuse,
 ): { readonly env: readonly object[]; readonly data: Record<string, string> } {
   const { env: fixed = [], ...rest } = main;
-  // Through a reference such as `subPathExpr: $(TEAM)`, a variable would change the template itself.
+  // A job may not set an environment variable that the template sets or refers to. Otherwise the job could change the template through a
+  // reference such as `subPathExpr: $(TEAM)`.
   const taken = new Set([...fixed.map(({ name }) => name), ...textsIn(rest).flatMap(referencesIn)]);
   for (const [field, values] of Object.entries({ "payload.env": job.env, inputs: context.inputs ?? {} })) {
     for (const name of Object.keys(values)) if (taken.has(name)) refuse(`${field}.${name}`, "sets or uses this environment variable");
@@ -150,7 +151,7 @@ function variablesOf(
     data[`env-${at}`] = value;
     return { name, valueFrom: { secretKeyRef: { name: secretName, key: `env-${at}` } } };
   });
-  // A value can refer only to earlier variables, so the job's come last.
+  // Put the job's variables last, so that the template's values can't refer to them. Kubernetes expands only earlier variables.
   return { env: [...fixed.filter(({ name }) => !Object.hasOwn(values, name)), ...own], data };
 }
 
@@ -160,8 +161,9 @@ function textsIn(value: unknown): string[] {
 }
 
 /**
- * The worker can't see a node's symlinks, and a hostPath follows them anywhere. So the volume is the outermost allowed directory, and the
- * rest of the path is a subPath, which the kubelet keeps inside its volume.
+ * Builds the volumes for a job's host mounts. A hostPath volume follows symlinks wherever they lead, and the worker can't check them on the
+ * Kubernetes node. So the volume is the outermost allowed directory, and the rest of the path is a subPath, which the kubelet keeps inside
+ * the volume.
  */
 function hostVolumes({ hostPaths, spec }: PodTemplate, { mounts }: ContainerSpec, refuse: Refuse): Volume[] {
   const [main] = spec.containers;
@@ -186,7 +188,10 @@ function isWithin(path: string, folder: string): boolean {
   return folder === "/" || `${path}/`.startsWith(`${folder}/`);
 }
 
-/** A job can lower the template's limits. A request follows its limit down, because Kubernetes refuses one above it. */
+/**
+ * A job can lower the template's resource limits. If a resource request would then exceed its limit, the request is lowered too, because
+ * Kubernetes would reject the pod.
+ */
 function resourcesOf({ resources }: TemplateContainer, cpu: number | undefined, memoryMib: number | undefined, refuse: Refuse): object {
   const [limits, requests] = [{ ...resources?.limits }, { ...resources?.requests }];
   const thousandths = (quantity: string | number): number => Math.round(1000 * parseQuantity(String(quantity)));
@@ -196,7 +201,7 @@ function resourcesOf({ resources }: TemplateContainer, cpu: number | undefined, 
     if (request !== undefined && thousandths(wanted) < thousandths(request)) requests[name] = wanted;
     limits[name] = wanted;
   };
-  // A limit of zero would mean no limit.
+  // Set at least 1 millicore, because Kubernetes treats a limit of zero as no limit.
   if (cpu) lower("cpu", "resources.cpu", `${Math.max(1, Math.round(cpu * 1000))}m`);
   if (memoryMib) lower("memory", "resources.memory_mb", `${memoryMib}Mi`);
   return { ...resources, limits, requests };

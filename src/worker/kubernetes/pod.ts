@@ -1,4 +1,4 @@
-// The parts of a Kubernetes pod that Pawl reads, and the marks that it puts on its own pods.
+// The parts of a Kubernetes pod that Pawl reads, and the labels, annotations and other markers that Pawl puts on its own pods.
 
 export const marks = {
   cluster: "pawl.dev/cluster",
@@ -6,7 +6,7 @@ export const marks = {
   run: "pawl.dev/run",
   token: "pawl.dev/token",
   job: "pawl.dev/job",
-  /** Names the job's container, because an admission webhook may put another one first. */
+  /** This annotation names the job's container. We can't rely on its position, as an admission webhook may insert a container before it. */
   container: "pawl.dev/container",
   finalizer: "pawl.dev/outcome",
   gate: "pawl.dev/commit",

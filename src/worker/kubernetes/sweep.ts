@@ -1,5 +1,6 @@
-// Removes pods whose attempts have ended. This is the only way that a worker removes a pod, so its outcome is always committed first.
-// The worker offers its type only after a sweep, so that a pod left over from an outage or a restore is stopped before its retry starts.
+// Removes pods whose attempts have ended. A worker removes pods nowhere else, so an attempt's outcome is always committed before its pod
+// disappears. The worker takes container jobs only after a sweep. That way, a pod left over from an outage or a restore is stopped before
+// its run is retried.
 
 import { forEachLimited } from "../../base/concurrency.ts";
 import { limits } from "../../limits.ts";
@@ -11,7 +12,7 @@ import { CONNECTING, type PodWatch, type PodWatchOptions } from "./watch.ts";
 
 type SweepOptions = PodWatchOptions & { readonly logger: Logger };
 
-/** Kubernetes then deletes the pod's Secret, because the pod owns it. */
+/** Deletes the pod and clears Pawl's finalizer. Kubernetes then deletes the pod's Secret, because the pod owns it. */
 export async function removePod(api: KubernetesApi, pod: Pod): Promise<void> {
   if (!isDeleted(pod)) await api.delete(pod);
   if (hasFinalizer(pod)) await api.clearFinalizer(pod.metadata);

@@ -44,7 +44,7 @@ export type PodTemplate = {
 
 export type PodTemplates = ReadonlyMap<string, PodTemplate>;
 
-/** Starts the names of the volumes that Pawl adds to a pod. */
+/** The name prefix of the volumes that Pawl adds to a pod. */
 export const VOLUME_PREFIX = "pawl-attempt-";
 
 const DNS_LABEL = new RegExp(NAMESPACE);
@@ -73,7 +73,7 @@ export function parseTemplates(text: string, file: string, ownNamespace?: string
   return templates;
 }
 
-/** What a worker would refuse in this template. */
+/** Lists the problems that would make a worker reject this template. */
 export function templateProblems(name: string, template: unknown): string[] {
   const problems: string[] = [];
   templateOf(name, new Field(withoutNulls(template), "", problems), undefined);

@@ -5,15 +5,15 @@ import type { WrittenText } from "../output/job-files.ts";
 import { allContainers, isDeleted, mainContainer, marks } from "./pod.ts";
 import type { Condition, ContainerStatus, Pod, PodEvent, Reason, Termination } from "./pod.ts";
 
-/** The kubelet silently cuts termination messages to these sizes. A pod's containers share the second one equally. */
+/** The kubelet silently truncates termination messages to these sizes. The per-pod limit is split equally among the containers. */
 const CONTAINER_MESSAGE_BYTES = 4_096;
 const POD_MESSAGE_BYTES = 12_288;
 /** The exit codes after SIGKILL and SIGTERM. */
 const SIGNALLED = new Set([137, 143]);
-/** With these reasons, the exit code is made up. */
+/** Termination reasons that mean Kubernetes never saw the container exit. The reported exit code is then only a placeholder. */
 const UNOBSERVED = new Set(["ContainerStatusUnknown", "Unknown"]);
 const START_ERRORS = new Set(["StartError", "ContainerCannotRun"]);
-/** After any other start error, such as when the kubelet dies, the program may have run. */
+/** Start errors that prove the program never ran. After any other start error, such as the kubelet dying, it may have run. */
 const NEVER_RAN = /exec: "|error mounting|chdir to cwd|executable file|permission denied|OOM-killed/i;
 const ROUTINE_WAITS = new Set(["ContainerCreating", "PodInitializing", undefined]);
 
@@ -32,9 +32,9 @@ export type PodEnding =
 
 export type PodVerdict = PodProgress | PodEnding;
 
-/** What the worker has seen earlier. */
+/** What the worker has observed about the pod so far. */
 export type PodHistory = {
-  /** How long the pod has been deleted while Kubernetes was reachable. */
+  /** The time since the worker saw that the pod was deleted. It restarts from zero if Kubernetes becomes unreachable. */
   readonly deletedForMs: number;
   readonly wasDeletedWhileRunning: boolean;
 };
@@ -53,7 +53,8 @@ export function verdictOn(pod: Pod | undefined, history: PodHistory): PodVerdict
   const hasEnded = status.phase === "Failed" || status.phase === "Succeeded";
   const main = mainContainer(pod);
   if (main?.state?.terminated !== undefined) {
-    // The kubelet reveals an eviction or a deadline only with the final phase, but a sidecar can put that off forever.
+    // Wait for the pod's final phase, because only then does the kubelet report an eviction or a missed deadline. But don't wait if a
+    // sidecar is still running, since it could delay the final phase forever.
     const hasSidecar = allContainers(pod).some(({ state }) => state?.terminated === undefined);
     const exit = exitOf(main);
     if (hasEnded || hasSidecar || isOverdue) return exit === undefined ? withoutExit(pod) : afterExit(pod, exit, history);
@@ -64,13 +65,13 @@ export function verdictOn(pod: Pod | undefined, history: PodHistory): PodVerdict
   return progressOf(pod);
 }
 
-/** Explains a wait that the status doesn't, such as a slow pull or a missing volume. */
+/** Looks in a pod's events for a cause of delay that its status doesn't show, such as a slow image pull or a missing volume. */
 export function reasonInEvents(events: readonly PodEvent[]): string {
   const newest = events.toSorted((a, b) => (a.lastTimestamp ?? "").localeCompare(b.lastTimestamp ?? "")).at(-1);
   return newest?.type === "Warning" || newest?.reason === "Pulling" ? describe(newest) : "";
 }
 
-/** Whether a deleted pod's program still ran at this time. Kubernetes rounds times down to a second. */
+/** Whether the pod is deleted and its program was still running at `atMs`. Allows for Kubernetes rounding times down to a second. */
 export function wasStoppedAt(pod: Pod, atMs: number | undefined): boolean {
   return atMs !== undefined && isDeleted(pod) && timeOf(exitOf(mainContainer(pod))?.finishedAt) + 1_000 > atMs;
 }
@@ -95,14 +96,15 @@ function afterExit(pod: Pod, exit: Termination, history: PodHistory): PodEnding 
   return { kind: "exited", code, result, wasStopped };
 }
 
-/** A pod that is deleted or evicted after its program has exited keeps that exit. */
+/** Whether a deletion or eviction stopped the program. If the program had already exited by then, its own exit code still counts. */
 function wasDisrupted(pod: Pod, { exitCode, finishedAt }: Termination): boolean {
   const { reason = "DeadlineExceeded" } = pod.status;
   if (reason !== "DeadlineExceeded") return true;
   const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = pod.metadata;
   const disruptedAtMs = timeOf(conditionOf(pod, "DisruptionTarget", "True")?.lastTransitionTime);
   const deletedAtMs = timeOf(deletionTimestamp) - 1_000 * deletionGracePeriodSeconds;
-  // The kubelet moves the deletion time forward once the pod has stopped, which leaves only the exit code as evidence.
+  // Check the exit code as well as the times. Once the pod has stopped, the kubelet moves the deletion time forward, so the exit code may
+  // be the only evidence that the program was killed.
   return isDeleted(pod) && (SIGNALLED.has(exitCode) || [disruptedAtMs, deletedAtMs].some((atMs) => atMs <= timeOf(finishedAt)));
 }
 
@@ -133,12 +135,12 @@ function progressOf(pod: Pod): PodProgress {
   const init = conditionOf(pod, "Initialized", "False") && inits.findLast(({ state }) => state?.running !== undefined);
   if (init !== undefined) return { kind: "initializing", reason: `the init container ${init.name} is running` };
   const unscheduled = conditionOf(pod, "PodScheduled", "False") ?? {};
-  // This condition outlasts the gate until the scheduler has looked at the pod.
+  // After the gate is removed, the pod still reports "SchedulingGated" until the scheduler next looks at it.
   const isOutdated = "reason" in unscheduled && unscheduled.reason === "SchedulingGated" && !pod.spec.schedulingGates?.length;
   return { kind: "waiting", reason: isOutdated ? "" : describe(unscheduled) };
 }
 
-/** Undefined if waiting may help, as when the registry is down. */
+/** Returns why the image can never be pulled. Returns undefined if waiting may help, for example when the registry is down. */
 function imageProblem({ reason, message = "" }: Reason): string | undefined {
   if (reason === "InvalidImageName") return "its name is invalid";
   if (reason === "ErrImageNeverPull") return "image not found on the node, and imagePullPolicy is Never";

@@ -1,4 +1,4 @@
-// Keeps a copy of a pool's pods in one Kubernetes namespace. The copy can lag, so a pod that it lacks isn't necessarily gone.
+// Caches a worker pool's pods in one Kubernetes namespace. The cache can lag, so a pod that is missing from it may still exist.
 
 import type { System } from "../../system.ts";
 import { requestFailure, type KubernetesApi } from "./api.ts";
@@ -14,7 +14,7 @@ export class PodWatch {
   readonly pods = new Map<string, Pod>();
   /** What to call when a pod changes, by UID. */
   readonly listeners = new Map<string, () => void>();
-  /** Why the copy is out of date, if it is. */
+  /** Why `pods` is out of date, or undefined if the watch is working. */
   problem: string | undefined = CONNECTING;
   private readonly namespace: string;
   private readonly options: PodWatchOptions;
@@ -47,7 +47,7 @@ export class PodWatch {
     return version;
   }
 
-  /** Returns when the pods must be listed again, usually because the version has expired (410). */
+  /** Applies watch events until the pods must be listed again, usually because the resource version has expired (410). */
   private async follow(listedVersion: string): Promise<void> {
     const { api, pool, system, closed } = this.options;
     for (let version = listedVersion; !closed.aborted;) {
@@ -62,7 +62,7 @@ export class PodWatch {
           this.listeners.get(uid)?.();
         }
       } catch (error) {
-        // Load balancers cut long connections, so it takes a failed list to show that Kubernetes is down.
+        // A broken watch doesn't prove an outage, because load balancers cut long-lived connections. List the pods again to find out.
         if (this.problem === undefined && [0, 410].includes(requestFailure(error).status)) return;
         throw error;
       }

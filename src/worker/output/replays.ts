@@ -1,10 +1,11 @@
-// A worker that takes over a pod replays its log from the beginning, and readers get only the newest replay. Stores keep the replays apart
-// as if they were attempts: a replay's number is that of its attempt, plus a fraction that counts the adoptions.
+// A worker that adopts a pod replays the pod's log from the beginning, and readers see only the newest replay. To keep the replays apart,
+// output stores treat each replay as a separate attempt with a fractional number. The integer part is the real attempt number, and the
+// fraction encodes how many times the pod has been adopted.
 
 import type { ByteReader, ByteWriter } from "../../base/bytes.ts";
 
 const REPLAYS = 2 ** 16;
-/** This bit in a frame's stream code says that the count precedes the data. */
+/** If this bit is set in a frame's stream code, the adoption count precedes the frame's data. */
 export const REPLAYED = 128;
 
 export function replayNumber(attempt: number, adoptions: number): number {
@@ -25,7 +26,10 @@ export function readReplay(input: ByteReader, attempt: number, code: number): nu
 
 type Part = { readonly attempt: number; readonly stream: string };
 
-/** Also restores the attempt numbers. The "log" stream has each worker's own remarks, which aren't replayed. */
+/**
+ * Drops output that a newer replay has superseded, and turns replay numbers back into attempt numbers. The "log" stream is always kept,
+ * because it holds each worker's own messages, which aren't replayed.
+ */
 export function newestReplays<T extends Part>(parts: readonly T[]): (T & { readonly replay?: number })[] {
   const replays = parts.filter(({ attempt, stream }) => !Number.isInteger(attempt) && stream !== "log");
   const isOutdated = ({ attempt, stream }: T): boolean =>

@@ -44,7 +44,7 @@ export class Attachment {
   /** `running` maps execution sequence numbers to tokens. `ended` maps tokens to results. */
   private readonly running = new Map<number, number>();
   private readonly ended = new Map<number, PendingResult>();
-  /** By token. Progress isn't replicated, so each new member gets it again. */
+  /** Each attempt's latest progress, keyed by token. Progress isn't replicated, so it is resent whenever the worker switches members. */
   private readonly newestProgress = new Map<number, ProgressFrame>();
   private takesProgress = false;
   private takesSteps = false;
@@ -173,16 +173,17 @@ export class Attachment {
     if (this.isWelcome && this.takesProgress) this.io.send(frame);
   }
 
-  /** Returns false if there is no member to take the steps. */
+  /** Sends steps to be stored. Returns false if the worker isn't attached to a member that supports steps. */
   steps(frame: Extract<WorkerFrame, { kind: "steps" }>): boolean {
     if (!this.isWelcome || !this.takesSteps) return false;
-    // In another cluster, an abandoned attempt's numbers could be those of a different run (T5). No run has the sequence number 0.
+    // If the worker has joined another cluster, an abandoned attempt's sequence number and token could match an unrelated run (T5). So the
+    // writes of such attempts are sent with sequence number 0, which matches no run.
     const writes = frame.writes.map((write) => (this.running.get(write.sequence) === write.token ? write : { sequence: 0, token: 0 }));
     this.io.send({ ...frame, writes });
     return true;
   }
 
-  /** Returns false if there is no member to ask. */
+  /** Sends a request. Returns false if the worker isn't attached to a member that supports pods, or has abandoned the pod's attempt. */
   ask(frame: Extract<WorkerFrame, { kind: "pod" | "tokens" }>): boolean {
     const isAbandoned = frame.kind === "pod" && this.running.get(frame.write.sequence) !== frame.write.token;
     if (!this.isWelcome || !this.takesPods || isAbandoned) return false;

@@ -23,7 +23,10 @@ export type MemberConnectionOptions = {
   /** CA certificates (PEM) for verifying the cluster's certificate. */
   readonly ca: string | undefined;
   readonly system: System;
-  /** The part of the offer that older members would reject in the hello. Called for each connection. */
+  /**
+   * Returns the worker's pool and the job types that it can't run at the moment. Called for each connection. These fields are sent in a
+   * header, because older members would reject them in the hello message.
+   */
   readonly offer?: () => Pick<WorkerOffer, "pool" | "withdrawn">;
   /** Lets tests substitute a fake connection. */
   readonly dial?: ((url: URL, options: ClientOptions) => Socket) | undefined;
@@ -126,7 +129,10 @@ export class MemberConnection {
     socket.on("close", () => this.lost(socket, server, ""));
   }
 
-  /** An older member would ignore the pool, and treat this worker's pods as lost with it. */
+  /**
+   * A worker in a pool doesn't attach to an older member. That member would ignore the pool, so if the worker died, its pods would be
+   * treated as lost instead of being adopted.
+   */
   private opened(server: string, readsOffer: boolean): void {
     if (readsOffer || this.options.offer?.().pool === undefined) this.user.connected(server);
     else this.refused(PODS_PENDING);

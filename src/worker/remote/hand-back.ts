@@ -33,7 +33,10 @@ export function handingBack(executor: Executor, worker: string, system: Pick<Sys
   };
 }
 
-/** A node with Docker or Podman may be busy for hours, so the run keeps trying, with growing delays. */
+/**
+ * Handles a run that this worker's pod templates don't allow. If a node with Docker or Podman can run it instead, the run keeps being
+ * handed back, with growing delays, because that node may be busy for hours.
+ */
 function refusedByTemplate(error: string, context: RunContext, system: Pick<System, "random">): RunOutcome {
   const { pod, attempt } = context;
   if (pod?.alternative === undefined) return failedWith(error);

@@ -61,11 +61,11 @@ export type WorkerFrame =
   | ({ readonly kind: "save"; readonly id: number; readonly executionId: string; readonly token: number } & SavedProgress)
   /** Asks for details of the runs that an alert reports. The reply is "findings". Older members reject a worker that sends this. */
   | { readonly kind: "investigate"; readonly id: number; readonly executionId: string; readonly withinMs: number }
-  /** Older members reject a worker that sends this, too. */
+  /** Reports an attempt's progress. Older members reject a worker that sends this frame. */
   | ({ readonly kind: "progress" } & ProgressReport)
-  /** The reply is "stored". Older members reject this as well. */
+  /** Stores finished steps. The reply is "stored". Older members reject a worker that sends this frame. */
   | { readonly kind: "steps"; readonly id: number; readonly writes: readonly StepWrite[] }
-  /** The replies are "saved" and "ended". Only a member that `takesPods` accepts these. */
+  /** The reply to "pod" is "saved", and the reply to "tokens" is "ended". Both need a member whose welcome frame set `takesPods`. */
   | { readonly kind: "pod"; readonly id: number; readonly write: PodWrite }
   | { readonly kind: "tokens"; readonly id: number; readonly tokens: readonly string[] }
   /** The worker process is exiting. */

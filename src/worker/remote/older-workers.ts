@@ -12,9 +12,12 @@ import type { ResultBatch, StartBatch } from "../types.ts";
 
 /** This header carries the highest state version that the worker's build understands. Older workers don't send it. */
 export const STATE_VERSION_HEADER = "pawl-state-version";
-/** A worker that skips stored steps sends "1". */
+/** A worker sets this header to "1" if it supports durable steps, meaning that it skips the steps that earlier attempts stored. */
 export const STEPS_HEADER = "pawl-steps";
-/** The worker's `pool` and `withdrawn` types, as JSON. A member that reads it has this header in its response. */
+/**
+ * Carries the worker's `pool` and `withdrawn` job types as JSON. A member shows that it understands this header by including it in its
+ * response.
+ */
 export const OFFER_HEADER = "pawl-offer";
 const FIELDS_VERSION = 3;
 

@@ -25,7 +25,7 @@ export type ToThread =
 export type FromThread =
   | { readonly kind: "attached"; readonly clusterId: string }
   | Extract<MemberFrame, { kind: "start" | "stop" | "saved" | "heard" | "findings" | "stored" | "ended" }>
-  /** There is no member to take this question. */
+  /** The request with this id wasn't sent, because the worker isn't attached to a member that can handle it. */
   | { readonly kind: "unsent"; readonly id: number }
   | { readonly kind: "outputs_left" }
   | { readonly kind: "warn"; readonly text: string }

@@ -1,4 +1,4 @@
-// Starts the process in guardian.ts, which cleans up after this one.
+// Starts the guardian (guardian.ts), a separate process that cleans up after the current process dies.
 
 import { spawn } from "node:child_process";
 import { writeFileSync } from "node:fs";
@@ -14,14 +14,17 @@ import { runtimeFolder } from "../shell/pipes.ts";
 /** A worker passes its temporary `folder`, which the guardian deletes. A member passes its `owner` instead. */
 type Guarded = { readonly socket: string | undefined; readonly folder?: string; readonly owner?: Owner };
 
-/** A node that restarts within one process keeps its guardian. */
+/** The arguments of the guardians started so far. This keeps a node that restarts within one process from starting a second guardian. */
 const started = new Set<string>();
 
 function argumentsFor({ folder = "", socket = "", owner }: Guarded): string[] {
   return [...processArguments("worker/remote/guardian"), folder, socket, ...(owner ? [owner.id, owner.maker] : [])];
 }
 
-/** systemd kills the guardian along with its node. The unit's ExecStopPost then runs this script, which starts another. */
+/**
+ * Writes a script for the systemd unit's ExecStopPost. systemd kills the guardian along with its node, so the script starts a new guardian
+ * to remove the node's containers.
+ */
 export function writeCleanupScript(socket: string, owner: Owner, logger: Logger): void {
   const command = [process.execPath, ...argumentsFor({ socket, owner })].map(shellQuote).join(" ");
   try {

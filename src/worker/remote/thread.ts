@@ -111,7 +111,10 @@ function ask(request: Extract<ToThread, { kind: "pod" | "tokens" }>): void {
   if (!attachment.ask(request)) post({ kind: "unsent", id: request.id });
 }
 
-/** An offer lasts as long as its session. Running attempts move to the next one. */
+/**
+ * Sets the job types that this worker can't run at the moment. A session's job types are fixed, so the worker reconnects to start a new
+ * session. Running attempts carry over to the new session.
+ */
 function withdraw(types: readonly string[]): void {
   withdrawn = types.length === 0 ? undefined : types;
   connection.leaveMember("");

@@ -20,7 +20,7 @@ const names = new Map<number, string>(Object.entries(kinds).map(([name, kind]) =
 
 const START_FRAME_BYTES = 262_144;
 const MAY_GIVE_BACK = 1;
-/** Older workers compare the whole byte with 1, so only those that declare steps may get this flag. */
+/** Set this flag only for workers that declare support for steps. Older workers test whether the whole flags byte equals 1. */
 const TAKES_STEPS = 2;
 const IS_ADOPTION = 4;
 
