@@ -5,7 +5,7 @@ import { ByteWriter, utf8Text } from "../base/bytes.ts";
 import type { TimelineStep } from "../definition/steps.ts";
 import type { DueSpan } from "./spans.ts";
 
-/** Points to a finished execution in the history. `ending` is an index into `endings`. `KEPT` is added to it if there was a result. */
+/** Points to a finished execution in the history. `ending` is an index into `endings`, plus the flag `KEPT` if the run had a result. */
 export type EndRef = readonly [ordinal: number, ending: number];
 export const KEPT = 8;
 
@@ -16,7 +16,10 @@ export type About = {
   readonly redriveOf?: number;
   /** The upstream runs, in the order that the job lists its dependencies. */
   readonly after?: readonly EndRef[];
-  /** Which runs of the chain's root job this run covers. It is a list so that several root jobs can be supported later. */
+  /**
+   * The range of the root job's runs that led to this run (spans.ts). This is a list so that a chain can have several root jobs in the
+   * future.
+   */
   readonly spans?: readonly [DueSpan];
   /** All inputs, including defaults. Present only if the trigger set at least one. */
   readonly inputs?: Readonly<Record<string, string>>;

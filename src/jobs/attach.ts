@@ -18,18 +18,21 @@ export type NodeUpFields = {
 export type WorkerOffer = {
   readonly types: readonly string[];
   readonly namespaces: readonly string[];
-  /** The namespaces in which the worker's token has worker:run, unless it has it in all. The member sets this, never the worker. */
+  /**
+   * The namespaces in which the worker's token has the worker:run permission, or undefined if the permission covers all namespaces. This
+   * field is set by the member, never by the worker.
+   */
   readonly granted?: readonly string[] | undefined;
   readonly version: string;
   /** Whether the worker exits after being idle for a while. Long-lived workers get work before such workers do. */
   readonly leavesIdle?: boolean | undefined;
   /** The machine's boot id. The worker sends it in an HTTP header, which older members ignore. */
   readonly bootId?: string | undefined;
-  /** Whether it skips stored steps. Only such a worker gets a run that has them. */
+  /** Whether the worker can resume a run by skipping the steps that are already stored. Runs with stored steps go only to such workers. */
   readonly steps?: boolean | undefined;
-  /** The worker runs container jobs as pods, which other workers of this pool can take over (H31). */
+  /** Set if the worker runs container jobs as Kubernetes pods. Other workers in the same pool can take over those pods (H31). */
   readonly pool?: string | undefined;
-  /** Those of its types that it can't run right now. */
+  /** The job types that the worker normally accepts but can't run right now. */
   readonly withdrawn?: readonly string[] | undefined;
   readonly cpuMilli: number;
   readonly memoryMib: number;
@@ -44,7 +47,9 @@ export type AttachFields = {
   readonly turn: number;
   /** The worker's previous session as the leader saw it, or 0 if it had none. */
   readonly replaces: number;
-  /** The highest fencing token the worker has received. An attempt with a higher token never reached it, so it never started. */
+  /**
+   * The highest fencing token that the worker has received. Any attempt with a higher token never reached the worker, and so never started.
+   */
   readonly newest: number;
   readonly slots: number;
   /** How long the worker can be silent before its attempts are considered lost. */

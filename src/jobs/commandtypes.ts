@@ -34,7 +34,7 @@ export type DefinitionFields = {
   readonly paused: boolean;
 };
 
-/** Whether a redrive keeps the failed run's steps and their keys. */
+/** Whether a redrive keeps the failed run's stored steps and their idempotency keys ("resume") or starts over ("fresh"). */
 export type RedriveSteps = "resume" | "fresh";
 
 export type Command =
@@ -91,7 +91,10 @@ export type Command =
   | { readonly kind: "triggerWith" | "skip"; readonly key: KeyUse | undefined; readonly ref: JobRef; readonly text: string }
   | { readonly kind: "cancelExecution"; readonly key: KeyUse | undefined; readonly sequence: number }
   | { readonly kind: "wake"; readonly key: KeyUse | undefined; readonly sequence: number }
-  /** Also records that the HTTP worker with this `session` supports steps. Other callers pass 0. */
+  /**
+   * Stores steps of running attempts. For an HTTP worker, it also records that the worker with this `session` supports steps. All other
+   * callers pass 0 as `session`.
+   */
   | { readonly kind: "storeSteps"; readonly key: KeyUse | undefined; readonly session: number; readonly writes: readonly StepWrite[] }
   /** `text` is JSON: a PodWrite, or a list of Adoptions (pods.ts). */
   | { readonly kind: "pod"; readonly key: KeyUse | undefined; readonly text: string }
@@ -191,7 +194,10 @@ export type Command =
   | { readonly kind: "lowerClock"; readonly toMs: number }
   /** After lowerClock, gives new due times to the jobs numbered [from, next). In the last batch, `next` is 0. */
   | ({ readonly kind: "redue" } & RedueFields)
-  /** Starts the due jobs that this entry has created on these sessions, unless there are more than `most` of them. */
+  /**
+   * Starts the jobs that this log entry has created and that are already due, using the nodes in `sessions`. Does nothing if there are more
+   * than `most` such jobs.
+   */
   | { readonly kind: "startNew"; readonly most: number; readonly sessions: readonly number[] }
   | { readonly kind: "plan"; readonly items: Uint8Array }
   | { readonly kind: "results"; readonly items: Uint8Array };

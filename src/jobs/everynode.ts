@@ -24,7 +24,10 @@ export type CopiesOrder = {
   readonly dropped: readonly (JobRef & { readonly session: number; readonly missed?: MissedRuns | undefined })[];
   /** The copies to create. Each entry names a parent job and a node that needs a copy of it. */
   readonly added: readonly (JobRef & { readonly node: string })[];
-  /** `waiting` lists copies that lack the room to be added, and `ended` lists finished parents. Both need state version 4. */
+  /**
+   * `waiting` lists the copies that can't be created yet for lack of capacity. `ended` lists the every-node jobs that have finished. Both
+   * fields need state version 4.
+   */
   readonly waiting?: readonly (JobRef & { readonly node: string })[];
   readonly ended?: readonly JobRef[];
 };
@@ -46,7 +49,10 @@ export function lacksCopy(state: State, parent: number, node: NodeRow): boolean 
   return everyNode.copyOn(parent, node.id) === 0 && selectsNode(state.classOf(parent).spec, node) && !everyNode.hasEndedOn(parent, node.id);
 }
 
-/** Returns "cancelled" if this is a one-off copy that has started, so that it doesn't rerun or look completed once dropped. */
+/**
+ * The status to record when a copy is dropped. A copy of a one-off job that has already started gets "cancelled", so that it neither runs
+ * again on that node nor appears to have completed.
+ */
 export function statusIfDropped({ jobs }: State, copy: number): string | undefined {
   return jobs.has(copy, jobFlags.oneShot) && jobs.lastAtMs[copy] !== 0 ? "cancelled" : undefined;
 }
@@ -118,7 +124,7 @@ export function firstCopyProblem(state: State, text: string, count: number): Rep
   return state.jobs.pool.count + count > state.jobsMax ? refused("capacity", `${why}: the cluster may have ${state.jobsMax}`) : undefined;
 }
 
-/** Returns a copy's node, provided that the node has a session, isn't draining, and can reach the job's engine. */
+/** Returns a copy's node, provided that the node has a session, isn't draining, and can currently run the job's type. */
 export function readyNodeOf(state: State, copy: number): NodeRow | undefined {
   const { everyNode, nodes } = state;
   const node = nodes.find(everyNode.copies.get(copy)?.node ?? "");

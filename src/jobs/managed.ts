@@ -126,7 +126,10 @@ export type ClusterHeadroom = {
 /** `jobs` and `jobsMax` describe the class's namespace. `copies` is how many nodes would get a copy of a job in this class. */
 export type ClassHeadroom = { readonly jobs: number; readonly jobsMax: number | null; readonly copies: number };
 
-/** Usually the item's state. "same" means it is in the set and matches the query. "hidden" means the caller may not see it. */
+/**
+ * The result of looking up an item, which is usually the item's state. "same" means that the item is in the set and matches the query.
+ * "hidden" means that the caller may not see the item.
+ */
 export type ItemLookup = ManagedItemState | "same" | "hidden";
 
 export type ManagedQuestion =

@@ -3,7 +3,10 @@
 
 import { ByteReader, ByteWriter } from "../base/bytes.ts";
 
-/** A step covers the jobs between the cursors `at` and `next`. `rights` is the log index of the permissions that it used. */
+/**
+ * One step of a bulk operation, covering the jobs between the cursors `at` and `next`. `rights` is a log index that identifies the version
+ * of the requester's permissions that authorized the step.
+ */
 export type StepFields = {
   readonly number: number;
   readonly at: string;

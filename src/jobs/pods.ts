@@ -10,16 +10,19 @@ export const PODS_PENDING = {
 /** `namespace` is the Kubernetes namespace. */
 export type PodRef = { readonly namespace: string; readonly name: string; readonly uid: string };
 
-/** `adoptions` counts the takeovers. It fences the attempt's earlier workers, which have the same token. */
+/**
+ * Identifies an attempt and its current owner. `adoptions` counts how often a worker has taken over the attempt. The fencing token doesn't
+ * change in a takeover, so this count is what fences off the earlier workers.
+ */
 export type PodAttempt = { readonly sequence: number; readonly token: number; readonly adoptions: number };
 
-/** What a worker reports about its attempt. `serial` orders its writes. */
+/** A worker's report about an attempt's pod. `serial` increases with each report, so that a delayed report can be recognized. */
 export type PodWrite = PodAttempt & { readonly serial: number; readonly pod?: PodRef | undefined; readonly waiting: string };
 
-/** Gives an attempt that has no worker to this session. */
+/** Assigns an attempt that has lost its worker to the worker with this `session`. */
 export type Adoption = PodAttempt & { readonly session: number };
 
-/** What a worker learns about an attempt that it takes over. `leftMs` is the rest of the timeout, and can be negative. */
+/** What a worker is told when it takes over an attempt. `leftMs` is the time left until the attempt times out, and can be negative. */
 export type PodTakeover = {
   readonly pod: PodRef;
   readonly adoptions: number;
@@ -30,17 +33,23 @@ export type PodTakeover = {
   readonly secrets: number;
 };
 
-/** Whether a node outside the pool would take a run that a template refuses. Docker and Podman need none, so they are "certain". */
+/**
+ * Whether a node outside the worker pool could take a run that the pool's pod template rejects. This is "certain" if such a node uses
+ * Docker or Podman, which need no template.
+ */
 export type Alternative = "certain" | "possible";
 
 export type PodView = PodRef & { readonly pool: string; readonly adoptions: number };
 
-/** `idSpace` names the cluster, and survives a restore. After one, the original may still run tokens up to `inheritedUpTo`. */
+/**
+ * Lists the fencing tokens whose attempts have ended. `idSpace` identifies the cluster, and survives a restore. After a restore,
+ * the original cluster may still be running attempts with tokens up to `inheritedUpTo`.
+ */
 export type EndedTokens = {
   readonly idSpace: string;
   readonly ended: readonly string[];
   readonly inheritedUpTo?: string | undefined;
-  /** A restored cluster doesn't say which tokens have ended until it is resumed. */
+  /** Set if the cluster was restored and hasn't been resumed yet. Until then, it reports no tokens as ended. */
   readonly isOnHold?: true;
 };
 export type EndedQuestion = { readonly kind: "ended_tokens"; readonly tokens: readonly string[] };

@@ -7,22 +7,25 @@ import type { ExecutionViewStatus, JobViewStatus } from "./views/statuses.ts";
 export type Receipt = {
   /** Runs that are scheduled after this time use that request's definition, or a newer one. */
   readonly afterMs: number;
-  /** The job's newest history record at the time. The search for the run stops there. */
+  /** The job's newest history record when the request was applied. The backward search for the request's run stops at this record. */
   readonly ordinal: number;
-  /** The request's log index. A job that was created later only shares the id. */
+  /** The request's log index. A job created after this index is a different job, even if it has the same id. */
   readonly index: number;
-  /** The cluster that issued it, if that is a restored or recovered one (lineage.ts). */
+  /** Identifies the cluster that issued the receipt, if that cluster was restored or recovered (lineage.ts). */
   readonly branch?: number | undefined;
 };
 
-/** `seen` identifies the progress that the caller already has. Without it, progress doesn't end the wait. */
+/**
+ * A job that a caller is waiting for. `seen` identifies the last progress report that the caller received. If `seen` is absent, new
+ * progress doesn't end the wait.
+ */
 export type AwaitedJob = { readonly jobId: string; readonly receipt?: Receipt | undefined; readonly seen?: string | undefined };
 
 export type OutcomeView = {
   readonly done: boolean;
   readonly status: JobViewStatus | ExecutionViewStatus | "not_found";
   readonly executionId?: string | undefined;
-  /** JSON, like `progress`. */
+  /** Both `result` and `progress` are JSON-encoded. */
   readonly result?: string | undefined;
   readonly resultOmitted?: string | undefined;
   readonly error?: string | undefined;
@@ -33,11 +36,11 @@ export type IndexedOutcome = OutcomeView & { readonly index: number; readonly jo
 
 export type ResultsQuery = {
   readonly kind: "results";
-  /** Names the wait, so that "stop_waiting" can end it. */
+  /** Identifies this query, so that a "stop_waiting" request can cancel it. */
   readonly waitId: number;
   readonly waitMs: number;
   readonly jobs: readonly AwaitedJob[];
-  /** Whether to leave out the jobs that have no news. */
+  /** Whether to leave out the jobs that have nothing new to report. */
   readonly onlyNews: boolean;
 };
 export type ResultQuestion = ResultsQuery | { readonly kind: "stop_waiting"; readonly waitId: number };

@@ -18,7 +18,10 @@ export function secretRowsFor(state: State, { specJson }: Definition): [string, 
   });
 }
 
-/** A pod prints the values that it started with. For an unchanged secret, the current row is better, because it has the newest key. */
+/**
+ * Returns the secrets as they were when the attempt started, because those are the values that may appear in its pod's output. If a secret
+ * hasn't changed since then, its current row is used, because that row is encrypted with the newest key.
+ */
 export function secretRowsOfPod(state: State, sequence: number, definition: Definition): [string, StoredSecret][] | undefined {
   const stored = state.cold.get(coldKeys.podSecrets(sequence));
   if (stored === undefined) return undefined;

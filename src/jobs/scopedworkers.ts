@@ -1,5 +1,5 @@
-// Rules for scoped workers, whose token has worker:run in some namespaces only (H6n). They exist from state version 4.
-// A scoped worker's name and job types count toward the limits of its first namespace, so that one team can't use up the cluster's.
+// Rules for scoped workers, whose token has the worker:run permission in only some namespaces (H6n). Added in state version 4. A scoped
+// worker's name and job types count toward the limits of its first namespace, so that one team can't exhaust the cluster-wide limits.
 
 import { limits } from "../limits.ts";
 import type { WorkerOffer } from "./attach.ts";
@@ -13,14 +13,17 @@ export function quotaNamespaceOf({ granted, namespaces }: WorkerOffer): string |
   return granted === undefined ? undefined : namespaces[0];
 }
 
-/** Whether the name's last worker took jobs from a namespace that the new worker's token doesn't cover. */
+/** Whether the previous worker with this name accepted jobs from a namespace that the new worker's token doesn't cover. */
 export function isForeignName(row: NodeRow | undefined, { granted }: WorkerOffer): boolean {
   if (granted === undefined || row?.worker === undefined) return false;
   const { namespaces } = row.worker.offer;
   return namespaces.length === 0 || namespaces.some((namespace) => !granted.includes(namespace));
 }
 
-/** If the worker's namespace has used up its names, returns their rows. A new name must then replace one of them. */
+/**
+ * If the worker's namespace has reached its limit on worker names, returns the rows of that namespace's workers. A worker with a new name
+ * must then replace one of those rows.
+ */
 export function namesAtQuota({ rows }: NodeRegistry, offer: WorkerOffer): readonly NodeRow[] | undefined {
   const namespace = quotaNamespaceOf(offer);
   const own = namespace === undefined ? [] : rows.filter(({ worker }) => worker?.quotaNamespace === namespace);
@@ -32,7 +35,7 @@ export function scopedTypes(settings: Settings): Map<string, readonly string[]> 
   return new Map(JSON.parse(settings.get(settingNames.scopedTypes) || "[]") as [string, string[]][]);
 }
 
-/** Remembers a scoped worker's job types. A namespace that has too many forgets its oldest. */
+/** Records a scoped worker's job types. If the namespace then has too many types, the oldest are dropped. */
 export function noteScopedTypes(settings: Settings, namespace: string, types: readonly string[]): void {
   const all = scopedTypes(settings);
   const known = all.get(namespace) ?? [];

@@ -1,4 +1,5 @@
-// What follows from a live run's steps: which of its attempts count, whether it has room, and what its next attempt starts with (H30).
+// Read-only rules for runs that store steps (H30): which attempts count toward the retry policy, whether the quotas let a run use steps,
+// and which stored steps are passed to the run's next attempt.
 
 import { executionId } from "../base/token.ts";
 import { STEPS_VERSION, type StepsAtStart } from "../definition/steps.ts";
@@ -13,7 +14,7 @@ export function logOf({ live, steps }: State, slot: number): StepLog | undefined
   return live.kindOf(slot) === runKind.plain ? undefined : required(steps.find(live.sequence[slot] as number));
 }
 
-/** Attempts that were lost, handed back or snoozed. They aren't retries. */
+/** Counts the run's attempts that were lost, handed back by their node, or snoozed. These attempts don't use up retries. */
 export function uncountedAttempts(state: State, slot: number): number {
   return state.live.lossesOf(slot) + (logOf(state, slot)?.snoozes ?? 0);
 }
@@ -25,12 +26,15 @@ export function countedAttempts(state: State, slot: number): number {
   return attempt - state.live.lossesOf(slot) - (log === undefined ? 0 : log.snoozes + log.forgiven);
 }
 
-/** Live rows that count toward `liveMax`. Runs that have steps, or wait for room for them, count only if they overflow their own rows. */
+/**
+ * How many live runs count toward `liveMax`. Runs that use steps, or are waiting to use them, have a separate allowance of durableMax()
+ * rows. They count here only to the extent that they exceed that allowance.
+ */
 export function liveRowsUsed({ live, steps, capacity }: State): number {
   return live.pool.count - Math.min(steps.total.runs + steps.total.waiting, durableMax(capacity));
 }
 
-/** The limit that keeps one more run of this namespace from using steps, if `ahead` others go first. */
+/** Returns the limit, if any, that keeps another run in this namespace from using steps. `ahead` is how many runs are in line before it. */
 export function stepsObstacle({ steps, capacity }: State, { name, stepQuota }: Space, ahead = 0): "cluster" | "runs" | "bytes" | undefined {
   const { runs, bytes } = steps.usageOf(name);
   if (runs + ahead >= (stepQuota?.stepRuns ?? Number.POSITIVE_INFINITY)) return "runs";
@@ -38,7 +42,10 @@ export function stepsObstacle({ steps, capacity }: State, { name, stepQuota }: S
   return steps.total.runs + ahead >= durableMax(capacity) ? "cluster" : undefined;
 }
 
-/** Asking costs a log entry, so a run needn't ask while there is room for every live run. */
+/**
+ * Whether the run must ask for capacity before its first step. Asking costs a log entry, so it is skipped if the namespace has no step
+ * quota and the cluster has enough capacity for every live run to use steps.
+ */
 function mustAsk(state: State, slot: number): boolean {
   const { live, steps, capacity } = state;
   if (state.version < STEPS_VERSION || live.kindOf(slot) === runKind.durable) return false;
@@ -55,7 +62,7 @@ export function stepsAtStart(state: State, slot: number): StepsAtStart | undefin
   return { key: executionId(state.idSpace, log?.root ?? (state.live.sequence[slot] as number)), stored, mustAsk: asks };
 }
 
-/** Roughly how much a run's steps add to its start. */
+/** Estimates how many bytes a run's stored steps add to the message that starts its next attempt. */
 export function stepBytesAtStart(state: State, slot: number): number {
   const log = logOf(state, slot);
   return log === undefined ? 0 : log.valueBytes + log.pages * limits.stepPageBytes + log.tail.length;

@@ -37,7 +37,7 @@ export function sharedObstacle(state: State, shared: ShardClass, nowMs: number, 
   return queue.opensAtMs(taken.queue, nowMs) > nowMs ? "rate" : undefined;
 }
 
-/** Whether this row may be started now, on this node. */
+/** Whether the live execution in `slot` may start now on this node. */
 export function mayStart(state: State, slot: number, node: NodeRow | undefined): node is NodeRow {
   if (!node) return false;
   const { live } = state;
@@ -57,7 +57,10 @@ export function isFull(state: State, job: number, spec: ClassSpec): boolean {
   return (state.jobs.liveCount[job] as number) + runsOfParent(state, job, spec) >= ownMax(spec);
 }
 
-/** Whether the job was set again during an attempt that is still running. Nothing else of the job starts meanwhile (H28c). */
+/**
+ * Whether the job was replaced (`if_exists=replace`) during an attempt that is still running. No other run of the job may start until that
+ * attempt ends (H28c).
+ */
 export function awaitsReplaced({ live }: State, job: number): boolean {
   return live.replacedRuns.size > 0 && live.replacedRuns.has(job);
 }
@@ -70,7 +73,10 @@ export function runningOf(state: State, job: number): number {
   return running;
 }
 
-/** If the job is a per-node copy, counts its parent's live runs. Those are left over from when the parent was an ordinary job. */
+/**
+ * For a per-node copy of an every-node job, counts the live runs of the parent job. A parent has runs only if they are left over from when
+ * it was an ordinary job.
+ */
 export function runsOfParent({ version, everyNode, jobs }: State, job: number, spec: ClassSpec): number {
   const parent = spec.everyNode === true && version > 3 ? everyNode.copies.get(job)?.parent : undefined;
   return parent === undefined ? 0 : (jobs.liveCount[parent] as number);
@@ -85,7 +91,10 @@ export function runsMost(state: State, slot: number, { isStrict, spec }: ShardCl
   return spec.overlap === "skip" && (state.jobs.liveCount[job] as number) > 1 && state.version > 1 && wouldOverlap(state, job, slot);
 }
 
-/** A suspended run holds no slot, but it is unfinished, so the overlap policy keeps new runs from starting beside it. */
+/**
+ * Counts the job's suspended runs that hold back this run. A suspended run uses no slot on a node, but it is unfinished, so it still counts
+ * for the overlap policy.
+ */
 export function sleepersAhead({ live, steps }: State, slot: number, { overlap }: ClassSpec): number {
   if (steps.total.runs === 0 || overlap === "allow" || live.isSuspended(slot)) return 0;
   return live.suspendedOfJob.get(live.job[slot] as number);
@@ -103,8 +112,8 @@ function wouldOverlap(state: State, job: number, slot: number): boolean {
 }
 
 /**
- * An execution's pinned spec (H12), with its job's current placement. If the job has changed its pod template, the placement stays pinned
- * too, because the pinned payload names the old template.
+ * Returns the spec that the execution is pinned to (H12), but with the job's current placement. If the job has since switched to another
+ * pod template, the pinned placement is used instead, because the pinned payload still names the old template.
  */
 export function needsOf(state: State, slot: number): ClassSpec {
   const pinned = state.classOfLive(slot);
@@ -126,18 +135,26 @@ export function mayRun(node: NodeRow, spec: ClassSpec): boolean {
   return placeable(node, spec.placement) && acceptsJob(node, spec);
 }
 
-/** Whether a Kubernetes worker could only fail this job. The copy of an every-node job has lost its template's tag, so it is exempt. */
+/**
+ * Whether the job needs the default pod template and this Kubernetes worker doesn't have it, so that the run would fail there. Copies of
+ * every-node jobs are exempt, because their placement no longer has the tag that names their template.
+ */
 export function lacksDefaultTemplate({ worker, tags }: NodeRow, { jobType, placement, everyNode }: ClassSpec): boolean {
   if (worker?.offer.pool === undefined || jobType !== "container" || everyNode === true) return false;
   return !placement.tags.some(isTemplateTag) && tags.some(isTemplateTag) && !tags.includes(templateTag(DEFAULT_TEMPLATE));
 }
 
-/** Like a drain, this only keeps runs from starting. The node keeps its copies of every-node jobs. */
+/**
+ * Whether the node has reported that it can't run this job type right now. Like a drain, this only keeps runs from starting. The node keeps
+ * its copies of every-node jobs.
+ */
 export function hasWithdrawn({ offer }: NodeRow, { jobType }: ClassSpec): boolean {
   return offer?.withdrawn?.includes(jobType) === true;
 }
 
-/** Runs have steps only once every member supports them. */
+/**
+ * Only workers need to declare that they support steps. Members always do, because steps aren't enabled until every member supports them.
+ */
 function supportsSteps({ worker }: Pick<NodeRow, "worker">): boolean {
   return worker === undefined || worker.offer.steps === true;
 }

@@ -39,7 +39,10 @@ export function settingChanged(state: State, name: string, before: string): void
   if (offer?.withdrawn !== undefined) noteEngineBack(state, node, offer.withdrawn);
 }
 
-/** A member keeps its session through an outage of its engine, unlike a worker. */
+/**
+ * Records when a node became able to run the `withdrawn` job types again, after an outage of its container engine. Unlike a worker, a
+ * member keeps its session during such an outage, so there is no new session to signal the recovery.
+ */
 function noteEngineBack(state: State, node: NodeRow, withdrawn: readonly string[]): void {
   const { everyNode } = state;
   for (const parent of everyNode.sortedParents()) {

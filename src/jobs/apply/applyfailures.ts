@@ -81,7 +81,8 @@ export function redrive(state: State, jobId: string, requested: number, index: n
   const again = letter.sequence === 0 ? {} : { redriveOf: letter.sequence, ...(inputs && { inputs }) };
   const spans = spansByHand(state, job, letter.sequence, true);
   addAbout(state, slot, { atMs: state.clockMs, ...again, ...(after && { after }), ...(spans && { spans }), ...(news && { news }) });
-  // A restore can end a run in the middle of a sleep, which workers would skip because it is stored.
+  // A restore may have ended the original run in the middle of a sleep. Workers skip sleeps that are already stored, so suspend the new run
+  // here for the rest of that sleep.
   const last = log && lastStep(log);
   if (last?.kind === "sleep" && last.endAtMs > state.clockMs) suspendExecution(state, slot, last.endAtMs, true);
   state.redriven++;
@@ -118,7 +119,10 @@ export function applyAside(state: State, body: ByteReader, index: number): Reply
   return { kind: "done", status: "put_aside", jobId, sequence: undefined, index };
 }
 
-/** Whether a one-off job was set again, and that run hasn't ended. A redrive would run the new payload early, and twice (H28). */
+/**
+ * Whether a one-off job was resubmitted with `if_exists=replace`, and the resulting run hasn't ended yet. A redrive would then run the new
+ * payload too early, and the payload would run twice (H28).
+ */
 function hasRunToCome(state: State, job: number): boolean {
   if (job === 0 || state.version < 4) return false;
   const definition = definitionOf(state, job);

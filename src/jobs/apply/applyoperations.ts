@@ -238,7 +238,7 @@ class Step {
   }
 }
 
-/** Lets a dry run name the dead letters that a redrive would leave alone because of their steps. */
+/** Returns the refusal that a redrive of this dead letter would get because of its stored steps, so that a dry run can report it. */
 function stepsRefusal(state: State, jobId: string, steps: OperationRow["steps"]): Reply | undefined {
   const letter = findDeadLetter(state, jobId);
   if (letter === undefined || (letter.steps === undefined && steps !== "resume")) return undefined;

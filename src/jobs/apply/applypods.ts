@@ -1,5 +1,5 @@
-// Binds an attempt to its pod, and moves such an attempt between the workers of a pool (H31). While it has no worker, its session is 0.
-// It still counts as running for its job, queue and concurrency key.
+// Binds an attempt to its Kubernetes pod, and moves such attempts between the workers of a pool (H31). While an attempt has no worker, its
+// session is 0, but it still counts as running for its job, queue and concurrency key.
 
 import { utf8Bytes, type ByteReader } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";
@@ -24,7 +24,7 @@ export function openPod(state: State, slot: number, pool: string): void {
   if (secrets !== undefined) state.cold.put(coldKeys.podSecrets(sequence), utf8Bytes(JSON.stringify(secrets)));
 }
 
-/** A worker keeps trying to stop a pod until it hears that the attempt has ended. */
+/** Drops the attempt's pod row and tells the worker that the attempt has ended. Otherwise the worker would keep trying to stop the pod. */
 export function closePod(state: State, slot: number): void {
   if (state.pods.drop(state.live.sequence[slot] as number)) dismissWorker(state, slot);
 }
@@ -55,7 +55,7 @@ export function applyPod(state: State, body: ByteReader, index: number): Reply {
   return { kind: "done", status: "saved", jobId: undefined, sequence: undefined, index };
 }
 
-/** Takes an attempt from its worker, and leaves it running. */
+/** Detaches an attempt from its worker. The attempt keeps running, so that another worker can take it over. */
 export function orphan(state: State, slot: number): void {
   const { live } = state;
   const node = state.nodes.withSession(live.session[slot] as number);
@@ -73,7 +73,10 @@ export function moveTo(state: State, slot: number, row: NodeRow): void {
   countAt(row, state.classOfLive(slot), 1);
 }
 
-/** Tags, slots and pauses decide where work starts. This pod exists already, and only needs watching. */
+/**
+ * Whether this worker may take over the attempt's pod. The worker's tags, configured slots and pauses are ignored, because they only decide
+ * where new work starts. The pod already exists, and the worker only has to monitor it.
+ */
 export function mayAdopt(state: State, slot: number, node: NodeRow): boolean {
   if (node.worker?.offer.pool !== state.pods.of(state.live.sequence[slot] as number)?.pool) return false;
   const spec = state.classOfLive(slot);

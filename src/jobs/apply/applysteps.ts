@@ -1,4 +1,4 @@
-// Stores steps, puts runs to sleep and wakes them (H30). After a step is refused, its attempt is no longer running.
+// Stores steps, puts runs to sleep and wakes them (H30). If a step is refused, the attempt that sent it no longer counts as running.
 
 import { utf8Bytes, type ByteReader } from "../../base/bytes.ts";
 import { orElse } from "../../base/values.ts";
@@ -37,7 +37,7 @@ export function applyStoreSteps(state: State, body: ByteReader, index: number): 
 function store(state: State, { sequence, token, step }: StepWrite): Refusal | undefined {
   const { live, clockMs } = state;
   const slot = live.find(sequence);
-  // A run that waits for its next attempt still has the old token, but its last attempt is over.
+  // A matching token isn't enough, because a run that is waiting for its next attempt still has the token of the attempt that ended.
   if (slot === 0 || live.token[slot] !== token || !state.occupies(slot)) return OUTDATED;
   if (step === undefined) return askForRoom(state, slot);
   const { name, kind, value, durationMs } = step;
@@ -56,7 +56,10 @@ function askForRoom(state: State, slot: number): Refusal | undefined {
   return NO_ROOM;
 }
 
-/** The work is done by now, so quotas no longer apply. A step that can't be stored fails the run, because a retry would repeat it. */
+/**
+ * Adds a step to the run's step log. Quotas aren't checked, because the step's work has already been done. If the step can't be stored, the
+ * run fails permanently, because a retry would repeat that work.
+ */
 function append(state: State, slot: number, step: LoggedStep): Refusal | undefined {
   const { live, steps } = state;
   const log = openLog(state, slot);
@@ -75,7 +78,10 @@ function append(state: State, slot: number, step: LoggedStep): Refusal | undefin
   return undefined;
 }
 
-/** `text` comes from a worker, and no value in it may stop a replica (H16.4). */
+/**
+ * Handles an attempt that ended by asking to sleep or snooze. `text` is the request as JSON. It comes from a worker, so an invalid value
+ * must never crash a replica (H16.4).
+ */
 export function settleSnoozed(state: State, slot: number, text: string): void {
   const { live, clockMs } = state;
   if (isUnwanted(state, slot)) return endRun(state, slot, ending.cancelled, "cancelled before its sleep began");
@@ -112,7 +118,7 @@ function isUnwanted({ live, jobs }: State, slot: number): boolean {
   return live.state[slot] === liveState.cancelling || live.isReplaced(slot) || jobs.has(live.job[slot] as number, jobFlags.deleted);
 }
 
-/** Returns false if it has ended the run instead. */
+/** Counts a snooze and stops the attempt. If the run is no longer wanted or has snoozed too often, ends the run and returns false. */
 function countSnooze(state: State, slot: number): boolean {
   const log = openLog(state, slot);
   if (isUnwanted(state, slot)) endRun(state, slot, ending.cancelled, "cancelled before its first step");

@@ -30,7 +30,7 @@ export class CopyTimes {
     return atMs === NEXT_RUN ? atMs : atMs + this.shiftOf(copy);
   }
 
-  /** If one of the parent's due times is at or before this time, it has passed for every copy, regardless of jitter. */
+  /** A cutoff for the parent's due times. Any due time up to the cutoff has passed for every copy, whatever the copy's jitter. */
   get passedMs(): number {
     return this.state.clockMs + this.ownDelayMs - this.jitterMs;
   }

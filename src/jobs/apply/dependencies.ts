@@ -58,15 +58,18 @@ export function hear(state: State, follower: number, job: number, end: End, isNe
   if (!wasReleased && isReady(row)) release(state, follower);
 }
 
-/** Keeps the newest outcome that meets the condition. One that doesn't resets the wait, unless the job is ready to run (F1). */
+/**
+ * Keeps the newest upstream outcome that meets the dependency's condition. An outcome that fails the condition resets the dependency to
+ * unmet, unless the dependent job has already been released to run (F1).
+ */
 function newestOf(ends: readonly End[], end: End, isGood: boolean | undefined, isReleased: boolean): readonly End[] {
   if (isGood) return [ends[0] === undefined ? end : mergeEnds(ends[0], end)];
   return isGood === undefined || isReleased ? ends : noEnds;
 }
 
 /**
- * Adds an outcome to a join (a job with several upstream jobs). An outcome that can be traced to a run of the root job replaces any that
- * can't. The exception is a join that has already been released to run, which keeps them (F1).
+ * Adds an outcome to a join (a job with several upstream jobs). An outcome that can be traced to a run of the root job replaces any
+ * untraceable outcomes. But if the join has already been released to run, it keeps its untraceable outcomes too (F1).
  */
 function endsOfJoin({ links }: State, ends: readonly End[], end: End, isReleased: boolean): readonly End[] {
   const numbered = ends.filter(({ to }) => to !== 0);

@@ -46,7 +46,7 @@ export class Copier {
     this.own = own;
   }
 
-  /** Whether a change has to wait. It does if one of the job's copies may have come due without that being recorded yet (H1f). */
+  /** Whether a change to the job must wait, because one of the job's copies may have a due run that hasn't been recorded yet (H1f). */
   awaitsCopies(state: State, job: number, after?: SpecAfter): boolean {
     const { everyNode } = state;
     if (everyNode.isEmpty || everyNode.isPassingOn) return false;
@@ -55,7 +55,10 @@ export class Copier {
     return everyNode.copiesOf(job).some((copy) => this.awaitsCopies(state, copy) || (isBehind(copy) && !waitsThrough(state, copy, after)));
   }
 
-  /** Creates, updates or drops copies after a job is created or updated. `carried` holds the run counts of the job it replaces. */
+  /**
+   * Creates, updates or drops a job's copies after the job is created or updated. If the job replaces an older job, `carried` holds the
+   * older job's run counts.
+   */
   spread(state: State, job: number, carried?: NodeCounts): void {
     const { everyNode } = state;
     if (everyNode.isPassingOn) return;
@@ -127,7 +130,7 @@ export class Copier {
     if (reply.kind === "done") return;
     const dueMs = jobs.dueAtMs[copy] as number;
     if (state.version > 3 && dueMs !== 0 && dueMs <= state.clockMs) {
-      // The copy is overdue because its node is down. Save the due time, so that the copy that replaces it can pick up from there.
+      // The copy is overdue because its node is down. Save its due time, so that the node's next copy can continue from that time.
       jobs.dueAtMs[copy] = 0;
       noteWaiting(state, parent, node, dueMs - 1);
     }

@@ -70,7 +70,8 @@ function recordDeadLetter(state: State, job: number, jobId: string, wasDead: boo
   const inputs = about && decodeAbout(about).inputs;
   const letter = { sequence, ordinal, ending, error, jobType, attempts, scheduledAtMs, endedAtMs, ...series, ...(inputs && { inputs }) };
   if (before?.steps !== undefined) state.steps.drop(before.sequence);
-  // Even a run without stored steps may have used a step's key, which must not be reused for another payload.
+  // Store a fingerprint of the payload, so that a redrive can't reuse the steps' idempotency keys with a different payload. Do this even if
+  // the run stored no steps, because it may have used a key before it failed.
   const slot = state.version > 3 ? state.live.find(sequence) : 0;
   const ranWith = slot === 0 ? undefined : findDefinition(state, job, state.live.version[slot] as number);
   putDeadLetter(state, jobId, { ...letter, ...(ranWith && { fingerprint: fingerprintOf(specOf(ranWith), letter) }) }, before === undefined);

@@ -1,5 +1,6 @@
-// Starts one-off jobs in the entry that creates them, which saves their callers a second log write (H29). The leader can't name these
-// jobs, because they get their numbers only here. So it names the sessions that may take them, and only when no other run is waiting.
+// Starts one-off jobs in the same log entry that creates them, so that callers don't wait for a second log write (H29). The leader can't
+// refer to these jobs, because they get their job numbers only when the entry is applied. Instead, it lists the node sessions that may run
+// them. The leader does this only when no other run is waiting.
 
 import type { ByteReader } from "../../base/bytes.ts";
 import { PlanCursor, planType } from "../items.ts";
@@ -22,19 +23,22 @@ export function applyStartNew(state: State, body: ByteReader): void {
   }
   if (jobs.createdDue.length > most) return;
   const due = jobs.createdDue.filter((job) => jobs.has(job, jobFlags.oneShot) && jobs.dueAtMs[job] !== 0);
-  // The same entry may also have triggered, resumed or requeued an older job.
+  // Leave the new jobs to the planner if this log entry also made an older job due, by triggering, resuming or requeuing it.
   if (jobs.madeDue !== due.length || !needsNoPlanner(state, due)) return;
   due.sort((one, other) => (jobs.dueAtMs[one] as number) - (jobs.dueAtMs[other] as number));
   // Stop at the first job that must wait, so that no later job overtakes it.
   for (const job of due) if (!start(state, job, nodes)) return;
 }
 
-/** For each job that the latest entry both created and started, how long it had been due. */
+/** Returns the start delay of each job that the latest log entry both created and started. */
 export function newJobWaitsMs({ jobs, clockMs }: State): number[] {
   return jobs.createdDue.filter((job) => jobs.liveCount[job] !== 0).map((job) => clockMs - (jobs.lastAtMs[job] as number));
 }
 
-/** Only the planner chooses between queues and priorities, and applies the misfire policy. */
+/**
+ * Whether the jobs can start without the planner. They must share a queue and priority, and be on time, because only the planner chooses
+ * between queues and priorities or applies the misfire policy.
+ */
 function needsNoPlanner(state: State, due: readonly number[]): boolean {
   return due.every((job) => {
     const { queue, lane, spec } = state.classOf(job);
@@ -45,7 +49,7 @@ function needsNoPlanner(state: State, due: readonly number[]): boolean {
   });
 }
 
-/** Returns false if the job is still due. */
+/** Tries to start the job on one of `nodes`. Returns false if the job is still due afterward. */
 function start(state: State, job: number, nodes: readonly NodeRow[]): boolean {
   const { jobs } = state;
   const { spec } = state.classOf(job);

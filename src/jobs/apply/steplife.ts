@@ -1,4 +1,5 @@
-// Keeps a step log with its owner: first a run, then perhaps its dead letter, and then the run that resumes it (H30).
+// Manages the lifetime of a step log, which holds the steps that a run has stored (H30). If the run fails, the log passes to the run's dead
+// letter, and from there to the redrive that resumes the run.
 
 import { digest } from "../../base/checksum.ts";
 import { inputsOfRun } from "../../definition/inputs.ts";
@@ -16,7 +17,7 @@ import { runKind } from "../tables/livetable.ts";
 import { emptyLog, stepCount, type StepLog } from "../tables/steplogs.ts";
 import type { RedriveSteps } from "../commandtypes.ts";
 
-/** Returns the run's log, which is created if there is none. */
+/** Returns the run's step log, creating it if necessary. */
 export function openLog(state: State, slot: number, root = state.live.sequence[slot] as number): StepLog {
   return logOf(state, slot) ?? adopt(state, slot, emptyLog(state.classOf(state.live.job[slot] as number).space.name, root));
 }
@@ -35,7 +36,10 @@ export function changeKind(state: State, slot: number, to: number, { namespace }
   state.live.setKind(slot, to);
 }
 
-/** The run has ended. Its steps' names and times stay with the history, but their values stay only with its dead letter. */
+/**
+ * Called when a run ends. The names and times of its steps are kept with the history. The steps' values are kept only if the run leaves a
+ * dead letter.
+ */
 export function closeLog(state: State, slot: number): void {
   const { live, steps } = state;
   const [sequence, job] = [live.sequence[slot] as number, live.job[slot] as number];
@@ -54,7 +58,7 @@ function keepTimeline({ cold, steps, clockMs }: State, sequence: number, log: St
   const timeline = steps
     .stepsOf(log)
     .map(({ name, kind, attempt, startAtMs, endAtMs }) => ({ name, kind, attempt, startAtMs, endAtMs: Math.min(endAtMs, clockMs) }));
-  // The row may be a year old. It must last as long as the history record that is written now.
+  // Reset `atMs`, which decides when the row expires. The row may be a year old, but it must last as long as the run's new history record.
   const about = encodeAbout({ ...(stored && decodeAbout(stored)), atMs: clockMs, timeline });
   cold[stored ? "put" : "add"](coldKeys.about(sequence), about);
 }
@@ -67,7 +71,7 @@ export function isPayloadChanged(spec: JobSpec, letter: DeadLetterRow): boolean 
   return letter.fingerprint !== undefined && letter.fingerprint !== fingerprintOf(spec, letter);
 }
 
-/** Why a dead letter can't be redriven in this way, given its job's current definition. */
+/** Returns a refusal if the dead letter can't be redriven as `how` requests. `definition` is the job's current definition. */
 export function resumeProblem(letter: DeadLetterRow, how: RedriveSteps | undefined, definition: Definition): Reply | undefined {
   const { steps } = letter;
   const { jobId } = definition;
@@ -81,7 +85,10 @@ export function resumeProblem(letter: DeadLetterRow, how: RedriveSteps | undefin
   return { kind: "refused", code: "conflict", message, field: "steps" };
 }
 
-/** Continues a failed run's log in a new run. Even without stored steps, the step that failed needs its old key. */
+/**
+ * Continues a failed run's step log in a new run. If the failed run has no log, this opens a log that points to that run, so that the step
+ * that failed gets the same idempotency key as before.
+ */
 export function resumeLog(state: State, slot: number, failed: number, log: StepLog | undefined): void {
   if (log !== undefined) adopt(state, slot, { ...log, snoozes: 0, forgiven: 0 });
   else if (failed !== 0) openLog(state, slot, failed);

@@ -33,7 +33,7 @@ import { identityProblem, typeProblem } from "./newjob.ts";
 import { revive } from "./revive.ts";
 import { MINUTE_MS } from "../../base/duration.ts";
 
-/** The job that has the requested id. `job` is 0 if it has finished, and `ended` is set if it has finished or was deleted. */
+/** The existing job with the requested id. `job` is 0 if the job has finished. `ended` is set if the job has finished or was deleted. */
 export type UpsertTarget = {
   readonly job: number;
   readonly ended: Ended | undefined;
@@ -52,7 +52,8 @@ export function applyUpserts(state: State, bulk: Bulk, index: number): Reply {
   const branch = branchOf(state);
   for (const [at, request] of requests.entries()) {
     const outcome = (bulk.mode?.declaresType ? typeProblem(state, request.spec.class) : undefined) ?? upsert(state, request, index);
-    // A new job is listed only if its receipt must name the branch.
+    // The reply normally omits newly created jobs. A restored or recovered cluster lists them, because their receipts must identify that
+    // cluster by its `branch` (lineage.ts).
     if (outcome === undefined && branch !== 0) existing.push({ at, status: "submitted", afterMs: 0, ordinal: 0, branch });
     if (outcome === undefined) continue;
     if (!("kind" in outcome)) existing.push({ at, ...outcome, branch });
@@ -70,7 +71,10 @@ function requestAt(bulk: Bulk, at: number): Request {
   return { added, spec, atLatestMs: bulk.mode?.atLatestMs ?? Number.POSITIVE_INFINITY };
 }
 
-/** Returns undefined if the id is free. A deleted job counts only while it has a live run, which the new job must wait for. */
+/**
+ * Finds the job to replace, or returns undefined if the id is free. A deleted job is returned only while it still has a live run, because
+ * the new job must wait for that run.
+ */
 export function findTarget(state: State, jobId: string, wanted: JobSpec): UpsertTarget | undefined {
   const found = findJob(state, jobId);
   const ended = found === 0 ? findEnded(state, jobId) : undefined;
@@ -84,7 +88,7 @@ export function findTarget(state: State, jobId: string, wanted: JobSpec): Upsert
   return { job, ended, definition, spec, lastAtMs };
 }
 
-/** Whether the request will change a recurring job. That job's overdue runs must get their records first (H1f). */
+/** Whether the request will change a recurring job. If so, the job's overdue runs must be recorded first (H1f). */
 export function changesRecurring(state: State, target: UpsertTarget, wanted: JobSpec): boolean {
   return isRecurring(state, target) && outcomeWithoutChange(state, target, wanted) === undefined;
 }
@@ -97,7 +101,10 @@ function keepsSchedule(state: State, target: UpsertTarget, { schedule }: JobSpec
   return isRecurring(state, target) && JSON.stringify(target.spec.schedule) === JSON.stringify(schedule);
 }
 
-/** Only a leader can evaluate a schedule, so a recurring job that has moved on since the leader looked needs another plan. */
+/**
+ * Whether a recurring job's due times have advanced since the leader prepared this request. If so, the leader must prepare the request
+ * again, because only the leader can evaluate a schedule.
+ */
 function isStale(state: State, { added: { jobId, nextDueMs, fields }, spec }: Request): boolean {
   const target = findTarget(state, jobId, spec);
   if (target === undefined) return false;
@@ -169,13 +176,13 @@ function roomProblem(state: State, target: UpsertTarget, { added, spec }: Reques
   );
 }
 
-/** Reuses a deleted job's row for a new job, which then waits for the attempt that is still running there. */
+/** Reuses a deleted job's row for a new job, so that the new job waits for the deleted job's running attempt to end. */
 function undelete(state: State, { job, definition }: UpsertTarget, index: number): Definition {
   const { jobs, clockMs } = state;
   forgetEnded(state, definition.jobId);
   forgetDeleted(state, definition.jobId, job);
   jobs.mark(job, jobFlags.deleted, false);
-  // The old schedule is over, like that of a finished job that comes back.
+  // Mark the job as one-shot so that its old schedule counts as over, just as when a finished job is revived.
   jobs.mark(job, jobFlags.oneShot, true);
   jobs.ids.add(job);
   limitRuns(state, job, undefined);
@@ -183,7 +190,7 @@ function undelete(state: State, { job, definition }: UpsertTarget, index: number
   return { ...definition, uid: index, createdAtMs: clockMs, past: undefined, firstSetAtMs: undefined };
 }
 
-/** Returns the receipt: runs that are scheduled after this time use the new definition. */
+/** Returns the receipt's `afterMs`. Runs that are scheduled after that time use the new definition. */
 function replaceWithRecurring(state: State, target: UpsertTarget, request: Request): number {
   const { job, definition } = target;
   const wasRecurring = isRecurring(state, target);
@@ -193,7 +200,7 @@ function replaceWithRecurring(state: State, target: UpsertTarget, request: Reque
   return target.lastAtMs;
 }
 
-/** Returns the receipt, as above. */
+/** Returns the receipt's `afterMs`. Runs that are scheduled after that time use the new definition. */
 function replaceWithOneOff(state: State, { job, definition, spec, lastAtMs }: UpsertTarget, request: Request): number {
   const { jobs, live, clockMs } = state;
   const isPaused = jobs.has(job, jobFlags.paused);
@@ -203,14 +210,16 @@ function replaceWithOneOff(state: State, { job, definition, spec, lastAtMs }: Up
   const firstSetAtMs = isWaiting ? (definition.firstSetAtMs ?? definition.createdAtMs) : clockMs;
   const wantedMs = Math.min(request.added.nextDueMs, Math.max(clockMs, firstSetAtMs + request.atLatestMs));
   const dueMs = wantedMs > lastAtMs ? wantedMs : Math.max(clockMs, lastAtMs + 1);
-  // A run that was due and is still due keeps its time, and so its place in line and any start that is already planned (H28b).
+  // If the run was already due and the replacement is due too, keep the old due time. The run then keeps its place in the queue, and any
+  // start that the leader has already planned stays valid (H28b).
   const oldDueMs = queued === 0 ? (jobs.dueAtMs[job] as number) : lastAtMs;
   const { misfire } = request.spec.class;
   const mayBeMissed = queued === 0 && misfire.policy === "skip" && clockMs - oldDueMs > misfire.withinMs;
   const keepsPlace = isWaiting && !isPaused && wantedMs <= clockMs && oldDueMs !== 0 && oldDueMs <= clockMs && !mayBeMissed;
   const kept = keepsPlace ? queued : 0;
   const added = amended(request, keepsPlace ? oldDueMs : dueMs, isPaused);
-  // A debounce would rewrite a long list of changes many times a second. A paused job keeps the list, which says who paused it.
+  // Clear a one-off job's change history. Otherwise, a caller that debounces by replacing the job would rewrite a long history many times a
+  // second. A paused job keeps its change history, which records who paused it.
   const past = isPaused || spec.schedule.kind !== "at" ? definition.past : withoutChanges(definition, jobs.revision[job] as number);
   redefine(state, job, kept === 0 ? added : { ...added, nextDueMs: 0 }, true, { ...definition, past, firstSetAtMs });
   replaceRuns(state, job, kept);
@@ -242,7 +251,10 @@ function replaceRuns(state: State, job: number, kept: number): void {
   }
 }
 
-/** Stores a one-off job's real due time in its definition, because resuming the job computes the due time from there. */
+/**
+ * Returns the requested job with the given due time and paused state. A one-off job's due time is also written into its schedule, because
+ * resuming the job recomputes the due time from the schedule.
+ */
 function amended({ added, spec }: Request, nextDueMs: number, paused: boolean): JobToAdd {
   const schedule = spec.schedule.kind === "at" ? ({ kind: "at", atMs: nextDueMs } as const) : spec.schedule;
   return { ...added, nextDueMs, fields: { ...added.fields, paused, specJson: specBytes({ ...spec, schedule, paused }) } };

@@ -29,7 +29,7 @@ const none: ReadonlySet<number> = new Set();
 export class Calendars {
   readonly rows = new Map<string, CalendarRow>();
   readonly refreshes = new Map<string, Refresh>();
-  /** Jobs whose calendar left them with no future runs (C2). The set has a size limit, and its entries may be stale. */
+  /** For each calendar name, the schedules that use that calendar (C2). */
   private readonly schedules = new Map<string, Set<number>>();
   /** The jobs that have no due times left (C2). The set has a size limit, and its entries may be stale. */
   readonly stopped = new Set<number>();

@@ -9,7 +9,10 @@ export type ShardClass = {
   readonly queue: QueueRow;
   readonly key: ConcurrencyKey | undefined;
   readonly space: Space;
-  /** Whether triggered runs also obey the job's concurrency limit, ownMax(). Users expect that when they set a limit themselves. */
+  /**
+   * Whether manually triggered runs also obey the job's concurrency limit, ownMax(). Users who set an explicit limit expect it to cover all
+   * runs.
+   */
   readonly isStrict: boolean;
   readonly runs: ClassRunStats;
 };

@@ -24,7 +24,10 @@ export type DeadLetterRow = {
   readonly inputs?: Readonly<Record<string, string>>;
   /** Set if the dead letter holds its run's step log. */
   readonly steps?: { readonly count: number };
-  /** Covers the run's payload and inputs, since state version 4. Never show it: it would let people test guesses at the payload. */
+  /**
+   * A hash of the run's job type, payload and inputs. Added in state version 4. Never show it to users, who could use it to check guesses
+   * about the payload.
+   */
   readonly fingerprint?: string;
 };
 

@@ -1,4 +1,4 @@
-// Finds a deleted job by id while its last attempt still runs. Such a job keeps its row, but has left the index of ids.
+// Finds a deleted job by id while its last attempt is still running. Such a job keeps its row, but is no longer in the job id index.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";

@@ -11,7 +11,10 @@ export type ParentRow = {
   readonly isAtBoot: boolean;
   /** The nodes whose copy has reached the end of this schedule, each with the copy's status. These nodes get no new copy. */
   readonly ended: readonly (readonly [node: string, status: string])[];
-  /** The nodes that are waiting for room for a copy, and since when. This field and those below it require state version 4. */
+  /**
+   * The nodes whose copy can't be created yet for lack of capacity, each with the time when its wait began. This field and the fields below
+   * require state version 4.
+   */
   readonly waiting?: ByNode | undefined;
   /** For jobs with `max_executions`, each node's run count at the time its copy ended or was dropped. */
   readonly runCounts?: ByNode | undefined;
@@ -27,8 +30,8 @@ export function valueOn(list: ByNode | undefined, node: string): number | undefi
 }
 
 /**
- * Sets a node's value, or removes it if `value` is undefined. The oldest entries are evicted, or new worker names would make the list grow
- * forever.
+ * Sets a node's value, or removes it if `value` is undefined. If the list gets too long, its oldest entries are evicted. Otherwise, workers
+ * that join under new names would make it grow forever.
  */
 export function withValueOn(list: ByNode | undefined, node: string, value: number | undefined): ByNode | undefined {
   const others = (list ?? []).filter(([each]) => each !== node);
@@ -52,7 +55,7 @@ export class EveryNodeTable {
   changes = 0;
   /** True while a parent's change is being applied to its copies. Not replicated. */
   isPassingOn = false;
-  /** The parents of the copies that ended in this log entry. Not replicated. */
+  /** The every-node jobs that had one of their per-node copies end during the current log entry. Not replicated. */
   readonly ending = new Set<number>();
   /** The copies whose redrives finished in this log entry. Not replicated. */
   readonly redriven: string[] = [];

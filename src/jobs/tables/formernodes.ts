@@ -18,7 +18,10 @@ export class FormerNodes {
     this.cold = cold;
   }
 
-  /** Keeps memory in the order of the stored keys, so that a restarted member forgets the same names. Used from state version 4. */
+  /**
+   * Inserts an entry so that the in-memory list has the same order as the database keys. A member that reloads the list after a restart
+   * then evicts the same entries as the other members. Used since state version 4.
+   */
   addInOrder(former: FormerNode): void {
     const at = this.all.findLastIndex(({ until, number }) => until < former.until || number <= former.number);
     const previous = this.all[at];

@@ -62,7 +62,7 @@ export class ConcurrencyKey {
   }
 }
 
-/** Limits on a namespace's unfinished runs with steps, and on the bytes of their values. */
+/** A namespace's quota for steps: how many unfinished runs may use steps, and how many bytes of step values may be stored. */
 export type StepQuota = { readonly stepRuns?: number | undefined; readonly stepBytes?: number | undefined };
 export type NamespaceQuota = StepQuota & { readonly jobs?: number | undefined };
 

@@ -23,7 +23,10 @@ export class LinkTable {
   private readonly rows = new Map<number, FollowerRow>();
   private readonly followers = new Map<number, SortedNumbers>();
   readonly tellings = new Map<number, FanOut>();
-  /** Caches the span of each live execution that has dependents. The cache is local, and may lack executions up to `unnotedSequence`. */
+  /**
+   * Caches the span (spans.ts) of each live execution whose job has dependents. The cache isn't replicated, and executions with sequence
+   * numbers up to `unnotedSequence` may be missing from it.
+   */
   readonly spans = new Map<number, DueSpan>();
   unnotedSequence = 0;
   count = 0;
@@ -101,7 +104,10 @@ export class LinkTable {
     this.cold.put(coldKeys.after(job), encodeFollower(this.rows.get(job) ?? unlinked));
   }
 
-  /** Consumes the upstream outcomes that made a job ready. If the job doesn't run now, its next run counts for them too. */
+  /**
+   * Consumes the upstream outcomes that made a job ready. If the job doesn't run now (`isRun` is false), the span of its next run is
+   * extended to cover these outcomes too.
+   */
   use(job: number, isRun: boolean): ConsumedEnds {
     const follower = this.rows.get(job) ?? unlinked;
     const { edges, chain } = follower;
@@ -214,7 +220,7 @@ function readySpan({ edges, chain }: FollowerRow): DueSpan | undefined {
   );
 }
 
-/** Returns the span, extended to cover any runs skipped before it. */
+/** Records that the job has consumed this span of root runs. Returns the span, extended to cover any root runs skipped before it. */
 function advance(chain: Chain, { from, to }: DueSpan, isRun: boolean): DueSpan {
   const span = { from: chain.skippedFrom === 0 ? from : Math.min(from, chain.skippedFrom), to };
   chain.done = Math.max(chain.done, to);

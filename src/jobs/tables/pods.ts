@@ -1,4 +1,4 @@
-// A row for each running attempt of a worker pool (H31), in memory and in the database. Other attempts have none.
+// Holds a row for each attempt that is running in a pool of Kubernetes workers (H31). The rows are kept in memory and in the database.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import type { PodRef } from "../pods.ts";
@@ -6,7 +6,7 @@ import { coldKeys, type ColdRows } from "./cold.ts";
 
 export type PodRow = {
   readonly pool: string;
-  /** Without a pod, the attempt has certainly not run. */
+  /** Undefined until a pod is bound to the attempt. Until then, the attempt is guaranteed not to have run. */
   readonly pod?: PodRef | undefined;
   readonly adoptions: number;
   readonly serial: number;
@@ -14,9 +14,9 @@ export type PodRow = {
 };
 
 export class Pods {
-  /** By execution sequence number. The order differs between replicas. */
+  /** Keyed by execution sequence number. The iteration order can differ between replicas. */
   readonly rows = new Map<number, PodRow>();
-  /** Takeovers in entries that this process applied. This count isn't replicated. */
+  /** How many times a worker has taken over a pod, in the log entries that this process has applied. This count isn't replicated. */
   adopted = 0;
   private readonly cold: ColdRows;
 
@@ -33,7 +33,7 @@ export class Pods {
   }
 
   set(sequence: number, { pool, pod, adoptions, serial, waiting }: PodRow): void {
-    // A fixed order of fields, so that a restarted replica writes the same bytes.
+    // List the fields in a fixed order, so that a restarted replica writes the same bytes as the other replicas.
     const row = { pool, pod, adoptions, serial, waiting };
     this.rows.set(sequence, row);
     this.cold.put(coldKeys.pod(sequence), utf8Bytes(JSON.stringify(row)));

@@ -27,13 +27,13 @@ export const settingNames = {
   adminLogouts: "logouts",
   /** The job types that workers have offered to run. */
   types: "types",
-  /** The same for workers whose token is limited to some namespaces. */
+  /** The job types offered by workers whose token is limited to some namespaces. */
   scopedTypes: "scoped-types",
   /** Where each restore or recovery cut off the log (lineage.ts). */
   branches: "branches",
-  /** The token counter right after the last restore or recovery. */
+  /** The value of the fencing token counter right after the last restore or recovery. */
   inheritedTokens: "inherited-tokens",
-  /** The last restored cluster that was paused after it had run (lineage.ts). */
+  /** Set when a restored cluster is paused after being active, to tell this pause from the pause that follows a restore (lineage.ts). */
   activeBranch: "active-branch",
 } as const;
 

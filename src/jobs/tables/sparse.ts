@@ -6,8 +6,9 @@ const BYTE_MAX = 255;
 type ArrayType<Column> = { readonly BYTES_PER_ELEMENT: number; new (buffer: ArrayBufferLike, byteOffset: number, length: number): Column };
 
 /**
- * A node's malloc uses huge pages, so the first row of an ordinary array costs 2 MiB. V8 allocates growable buffers itself, in small
- * pages. The buffer is a shared one only because views of other growable buffers are slower.
+ * Allocates a typed array whose unused rows take no memory. On a Pawl node, malloc uses huge pages, so writing the first row of a large
+ * ordinary array costs 2 MiB. A growable buffer avoids that, because V8 allocates it directly, in small pages. We use a SharedArrayBuffer
+ * only because views of a resizable ArrayBuffer are slower.
  */
 export function sparseColumn<Column>(type: ArrayType<Column>, length: number): Column {
   const bytes = length * type.BYTES_PER_ELEMENT;

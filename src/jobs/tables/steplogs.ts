@@ -1,5 +1,5 @@
-// The steps that runs have stored, in cold rows, and how much each namespace uses of them (H30).
-// A log's own row has its counters and newest steps, so most runs need only that row. Older steps move to pages, which never change.
+// Stores each run's steps in a step log in the database, and tracks each namespace's usage (H30). A log's main row holds its counters and
+// its newest steps, so most runs need only that row. Older steps move to immutable rows called pages.
 
 import { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import { hashText } from "../../base/checksum.ts";
@@ -12,19 +12,25 @@ export type LoggedStep = StoredStep & StepTimes;
 
 export type StepLog = {
   readonly namespace: string;
-  /** The execution that began the log. A resumed redrive keeps it, and so keeps the steps' keys. */
+  /**
+   * The sequence number of the execution that began the log. The steps' idempotency keys are derived from this number, so a redrive that
+   * resumes the run leaves it unchanged.
+   */
   readonly root: number;
   snoozes: number;
-  /** Failed attempts that no longer count, because a new step followed them. */
+  /** How many failed attempts no longer count toward the retry policy, because the run has stored a new step since they failed. */
   forgiven: number;
   valueBytes: number;
   pages: number;
-  /** A short hash of each name, so that a new name needs no look at the pages. */
+  /** A short hash of each step's name, concatenated. This usually shows that a name is new without having to read the pages. */
   marks: string;
   tail: Uint8Array;
 };
 
-/** `runs` are unfinished and may store steps, and `waiting` ones lack room for that. `bytes` includes dead letters. */
+/**
+ * `runs` counts the unfinished runs that are allowed to store steps, and `waiting` counts the runs that are waiting for capacity to do so.
+ * `bytes` is the size of the stored step values, including the values that dead letters hold.
+ */
 export type StepUsage = { runs: number; waiting: number; bytes: number };
 
 const NO_USAGE: Readonly<StepUsage> = { runs: 0, waiting: 0, bytes: 0 };
@@ -36,7 +42,7 @@ export function emptyLog(namespace: string, root: number): StepLog {
   return { namespace, root, snoozes: 0, forgiven: 0, valueBytes: 0, pages: 0, marks: "", tail: NO_STEPS };
 }
 
-/** A node that has lost a row must stop, or it would have the row's steps run again. */
+/** Throws if a row of a step log is missing. The node must stop in that case, because otherwise the lost steps would run again. */
 export function required<Row>(row: Row | undefined): Row {
   if (row === undefined) throw new PawlError("quarantined", "the stored steps of a run are missing; resynchronize this node");
   return row;
@@ -50,7 +56,7 @@ export function lastStep({ tail }: StepLog): LoggedStep | undefined {
   return decodeSteps(tail).at(-1);
 }
 
-/** Records that the last step, a sleep, is cut short. */
+/** Records that a sleep ended early, at `atMs`. The sleep must be the log's last step. */
 export function endSleep(log: StepLog, atMs: number): void {
   const steps = decodeSteps(log.tail);
   const sleep = steps.pop() as LoggedStep;
@@ -59,7 +65,7 @@ export function endSleep(log: StepLog, atMs: number): void {
 
 export class StepLogs {
   readonly total: StepUsage = { ...NO_USAGE };
-  /** Steps that this process has applied. Not state. */
+  /** How many steps this process has appended. This count isn't replicated. */
   appended = 0;
   readonly usage = new Map<string, StepUsage>();
   private readonly cold: ColdRows;
@@ -96,7 +102,10 @@ export class StepLogs {
     return [...rows, tail].flatMap(decodeSteps);
   }
 
-  /** Sleeps have their own names, so a deployment that turns a sleep into a step doesn't skip the step. */
+  /**
+   * Whether the log already has this step. A sleep never matches an ordinary step with the same name. So if a new version of the job's code
+   * turns a sleep into a step, that step isn't skipped.
+   */
   has(log: StepLog, { name, kind }: StoredStep): boolean {
     if (!log.marks.includes(markOf(name))) return false;
     return this.stepsOf(log).some((step) => step.name === name && (step.kind === "sleep") === (kind === "sleep"));
@@ -114,7 +123,7 @@ export class StepLogs {
     this.appended++;
   }
 
-  /** Takes a log from its execution, so that another one can continue it. */
+  /** Detaches the step log from an execution and returns it, so that another execution can continue the log. */
   take(sequence: number): StepLog | undefined {
     const log = this.find(sequence);
     if (log !== undefined) this.cold.del(coldKeys.stepLog(sequence));
@@ -140,7 +149,10 @@ export class StepLogs {
     else this.usage.set(namespace, usage);
   }
 
-  /** Writes nothing if nothing is used, so older state versions keep their format. It must be the last of the state's scalars. */
+  /**
+   * Encodes each namespace's usage. Writes nothing if no namespace uses steps, so that older state versions keep their format. Because this
+   * field is optional, it must come last among the state's scalar fields.
+   */
   encode(out: ByteWriter): void {
     if (this.usage.size > 0) out.string(JSON.stringify([...this.usage].sort(([one], [other]) => (one < other ? -1 : 1))));
   }

@@ -45,7 +45,10 @@ export function startAbout(state: State, slot: number, definition: Definition | 
   return JSON.stringify({ news, upstream, secrets, checkpoint, inputs, steps, isPod, takeover, alternative });
 }
 
-/** A smaller definition has room for only a few upstream jobs. Their results then add up to two payloads' worth at most. */
+/**
+ * A definition up to this size can list only a few upstream jobs. Their results add up to at most the size of two payloads, so aboutBytes()
+ * doesn't measure them.
+ */
 const WIDE_SPEC_BYTES = 2_048;
 
 /** The size of startAbout()'s JSON, which can reach megabytes. Returns 0 unless the job has many upstream jobs, or the run has steps. */

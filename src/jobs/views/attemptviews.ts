@@ -11,10 +11,13 @@ export type AttemptView = {
   readonly nodeId: string | undefined;
   readonly startAtMs: number;
   readonly endAtMs?: number | undefined;
-  /** A "retried" attempt failed, didn't start or was lost. A "deferred" one had to wait before it could use steps. */
+  /**
+   * "retried" means that the attempt failed, didn't start or was lost. "deferred" means that the attempt was stopped because the run had to
+   * wait for capacity to store steps.
+   */
   readonly status: "running" | "retried" | "slept" | "deferred" | "completed" | "failed" | "cancelled" | "unknown";
   readonly error?: string | undefined;
-  /** Only the node that ran it knows this. */
+  /** The attempt's resource usage, which is known only to the node that ran the attempt. */
   readonly usage?: Usage | undefined;
 };
 

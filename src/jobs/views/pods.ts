@@ -1,4 +1,4 @@
-// What users and workers see of attempts that run as pods (H31).
+// Views of the attempts that run as Kubernetes pods, for users and for workers (H31).
 
 import { parseToken } from "../../base/token.ts";
 import { limits } from "../../limits.ts";
@@ -37,7 +37,10 @@ export function takeoverOf({ pods, live, clockMs }: State, slot: number, secrets
   return { pod: row.pod, adoptions: row.adoptions, startAtMs: live.startedAtMs[slot] as number, leftMs, isCancelled, secrets };
 }
 
-/** Nodes count even while they are busy, drained or restarting. A member that is down may have been removed for good. */
+/**
+ * Whether a node outside the attempt's worker pool could take this run. Nodes count even while they are busy, drained or restarting. A
+ * member that is down counts only as "possible", because it may have been removed permanently.
+ */
 export function alternativeFor(state: State, slot: number): Alternative | undefined {
   const pool = state.pods.of(state.live.sequence[slot] as number)?.pool;
   const needs = needsOf(state, slot);
@@ -48,7 +51,10 @@ export function alternativeFor(state: State, slot: number): Alternative | undefi
   return others.some(({ worker, session }) => (worker ? worker.offer.pool === undefined : session !== 0)) ? "certain" : "possible";
 }
 
-/** A restored cluster reports none until it is resumed, because the original may still be running them. */
+/**
+ * Returns the fencing tokens in `tokens` whose attempts have ended. A restored cluster reports no tokens until it is resumed, because the
+ * original cluster may still be running those attempts.
+ */
 export function endedTokens(state: State, tokens: readonly string[]): EndedAnswer {
   const { live, idSpace } = state;
   const about = { kind: "ended_tokens", idSpace, inheritedUpTo: lastInheritedToken(state) } as const;
@@ -58,7 +64,8 @@ export function endedTokens(state: State, tokens: readonly string[]): EndedAnswe
     const { counter, shard } = parseToken(text);
     if (shard === state.shard && counter <= state.tokenCounter) ended.set(counter, text);
   }
-  // A native search of one column skips a million sleepers much faster than a loop over their rows.
+  // Leave out the tokens of attempts that are still running. The table may hold a million sleeping runs, and indexOf() skips them much
+  // faster than a loop over the rows would.
   for (const open of [liveState.running, liveState.cancelling]) {
     for (let left = live.counts[open] as number, slot = 0; left > 0 && ended.size > 0; left--) {
       slot = live.state.indexOf(open, slot + 1);

@@ -10,9 +10,9 @@ export type RunChange =
   | { readonly kind: "wake"; readonly executionId: string }
   /** Saves a checkpoint. `token` is the counter part of the fencing token. */
   | ({ readonly kind: "save"; readonly executionId: string; readonly token: number } & SavedProgress)
-  /** Only nodes send this, after checking the types of its fields. The reply's `refused` lists the writes that failed. */
+  /** Stores steps. Only nodes send this change, after validating its field types. The reply's `refused` lists the writes that failed. */
   | { readonly kind: "store_steps"; readonly writes: readonly StepWrite[]; readonly session?: number }
-  /** Only nodes send this, too. */
+  /** Records a worker's report about an attempt's pod. Only nodes send this change. */
   | { readonly kind: "pod"; readonly write: PodWrite }
   /** Reruns a job's dead letter. If `executionId` is given, the dead letter must be that run's. */
   | {

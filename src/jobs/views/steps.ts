@@ -1,4 +1,4 @@
-// Shows a run's steps, and explains why a run has no room for them.
+// Shows a run's steps, and explains which limit keeps a run from storing steps.
 
 import type { Rights } from "../access.ts";
 import { durableMax } from "../capacity.ts";
@@ -10,10 +10,10 @@ import type { WaitingFor } from "../views.ts";
 import { extrasOf } from "./abouts.ts";
 import type { StepView } from "./attemptviews.ts";
 
-/** Only live runs and dead letters still have values. Reading them takes the same right as reading payloads. */
+/** Lists a run's steps. Step values are kept only for live runs and dead letters, and are shown only to callers who may read payloads. */
 export function showSteps(state: State, sequence: number, rights: Rights): readonly StepView[] {
   const log = state.steps.find(sequence);
-  // Prefer the history's times, because a run can end in the middle of a sleep.
+  // Prefer the times in the history. If the run ended in the middle of a sleep, the step log still has the sleep's planned end time.
   const timeline = extrasOf(state, sequence)?.timeline ?? [];
   if (log === undefined) return timeline;
   const seesValues = rights.may("jobs:payload", log.namespace);
