@@ -1,4 +1,4 @@
-// Runs the application's rows of the comparison at their smallest size. It doesn't judge speed.
+// Runs the application workloads of the benchmark comparison at their smallest size, to check that they work. Speed isn't checked.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -38,7 +38,7 @@ class Scenario {
     return this.follow(jobId, run, [run], status);
   }
 
-  /** Adds one night's executions: the first job and both branches, but not the join. */
+  /** Adds one round of the nightly chain: a run of the first job and of each branch, but no run of the job that joins the branches. */
   night(left: Status = "completed"): readonly [run: string, left: string, right: string] {
     const run = this.add("extract");
     return [run, this.branch("left", run, left), this.branch("right", run)];

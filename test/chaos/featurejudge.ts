@@ -19,7 +19,7 @@ export type FeatureEvidence = {
   readonly visits: readonly Visit[];
   readonly messages: readonly Message[];
   readonly turnedAway: number;
-  /** The nodes began with an older build, whose runs have no `for_run`. */
+  /** True if the nodes started on an older build, whose runs have no `for_run` field. */
   readonly isUpgrade: boolean;
 };
 
@@ -167,7 +167,7 @@ function judgeLastJoin(joins: readonly Run[], branches: readonly (readonly Run[]
   return [finding("lost", newest.execution, `and the other branch completed ${newest.named[0]}, but the join ${what}`)];
 }
 
-/** Only runs from before an upgrade lack `for_run`. */
+/** Checks that every run has a `for_run` field, except for runs from before an upgrade. */
 function judgeNumbering(runs: readonly Run[], isUpgrade: boolean): Finding[] {
   const odd = runs.find(({ isNumbered }, at) => !isNumbered && (!isUpgrade || runs[at - 1]?.isNumbered === true));
   return odd === undefined ? [] : [finding("wrong", odd.execution, "has no for_run")];
@@ -201,7 +201,7 @@ export function judgeKey({ executions, visits }: FeatureEvidence): Finding[] {
   return [...crowded, ...starved.map((id): Finding => ({ kind: "lost", atMs: 0, text: `${id} never ran` }))];
 }
 
-/** Excludes the alert's own failures, which are never reported. */
+/** Returns the failures that the alert should report. The alert's own failures are excluded, because they are never reported. */
 function failuresIn(executions: readonly Execution[]): Execution[] {
   return executions.filter(({ job_id: id, status }) => id !== ALERT && (status === "failed" || status === "unknown"));
 }
@@ -212,7 +212,7 @@ function countedIn(messages: readonly Message[]): number {
   return [...counts.values()].reduce((sum, count) => sum + count, 0);
 }
 
-/** A failure may be reported twice. If a node never sees the response to a message, it sends the message again. */
+/** Checks the alert's messages. A failure may be reported twice, because a node resends a message if it never sees the response. */
 export function judgeAlert({ executions, messages }: FeatureEvidence): Finding[] {
   const failures = failuresIn(executions);
   const failed = new Set(failures.map(({ execution_id: id }) => id));

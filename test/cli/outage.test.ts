@@ -19,7 +19,7 @@ function cluster(members: readonly object[], more: object = {}): object {
   return { cluster_id: "c1", name: "prod", term: 4, leader_id: "a", paused: null, members, ...more };
 }
 
-/** The only surviving node of three. */
+/** Starts a fake server that acts as the only surviving node of a three-node cluster. */
 function survivor(t: TestContext, age = "12000"): Promise<FakeServer> {
   const headers = { "pawl-staleness-ms": age, "pawl-node": "a" };
   const stale =

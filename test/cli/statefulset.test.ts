@@ -1,4 +1,5 @@
-// Tests when a pod of the chart founds, joins or leaves a cluster. test/engines/kubernetes/chart.test.ts runs the real thing.
+// Tests how a pod of the Helm chart decides whether to create, join or leave a cluster. For tests on real Kubernetes, see
+// test/engines/kubernetes/chart.test.ts.
 
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";

@@ -1,4 +1,5 @@
-// Renders the plain manifest from the Helm chart. The manifest records a hash of the chart, so a test without Helm can see that it's stale.
+// Renders the plain Kubernetes manifest from the Helm chart. The manifest records a hash of the chart, so that a test can detect an
+// outdated manifest without running Helm.
 
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -23,7 +24,10 @@ export function isManifestCurrent(): boolean {
   return readFileSync(manifestFile, "utf8").startsWith(header());
 }
 
-/** The result works in any namespace. Its Job has a fixed name and can't be changed, so it's deleted as soon as it ends. */
+/**
+ * Renders a manifest that works in any namespace. The setup Job has a fixed name, and Kubernetes doesn't allow a Job to be changed. The Job
+ * is therefore deleted as soon as it ends, so that a changed manifest can be applied later.
+ */
 export function renderManifest(): string {
   const args = ["template", "pawl", chart, "--set", `image=${PLACEHOLDER_IMAGE}`];
   const text = execFileSync("helm", args, { encoding: "utf8", env: { ...process.env, KUBECONFIG: "/dev/null" } })

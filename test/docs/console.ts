@@ -54,7 +54,10 @@ export function normalizeOutput(text: string, varying: readonly RegExp[] = []): 
   return [...own, ...VARYING].reduce((rest, [pattern, word]) => rest.replaceAll(pattern, word), text).trim();
 }
 
-/** Compares real output with what the page shows. There, a "..." line stands for any number of lines, and "…" stands for part of a line. */
+/**
+ * Compares real output with the output shown on the page. On the page, a "..." line stands for any number of lines, and "…" stands for part
+ * of a line.
+ */
 export function matchesOutput(text: string, printed: string, varying: readonly RegExp[] = []): boolean {
   const parts = `${normalizeOutput(printed, varying)}\n`.split(/^\.\.\.\n/m).map((part) => part.replaceAll(/[.*+?^${}()|[\]\\]/g, "\\$&"));
   return new RegExp(`^${parts.join("(?:.*\\n)*").replaceAll("…", ".*")}$`).test(`${normalizeOutput(text, varying)}\n`);

@@ -1,4 +1,5 @@
-// The real engines that these tests may use. They crash them, so each must be named explicitly: see test/README.md.
+// The real container engines that these tests may use. Because the tests crash the engines, an engine is used only if an environment
+// variable names it explicitly. See test/README.md.
 
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
@@ -30,7 +31,7 @@ export async function run(program: string, args: readonly string[], { input, cwd
   return (await running).stdout.trim();
 }
 
-/** "start" returns before the daemon is ready. */
+/** Kills or starts a daemon. Starting doesn't wait for the daemon to be ready. */
 export async function control(action: "kill" | "start", daemon: Daemon): Promise<void> {
   await run(engineControl.value, [action, daemon]);
 }

@@ -1,4 +1,4 @@
-// Plays the services that the example's jobs call, and keeps a ledger of those calls.
+// Mocks the external services that the example application's jobs call, and records every call.
 
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
@@ -7,7 +7,10 @@ import { json } from "node:stream/consumers";
 import type { TestContext } from "node:test";
 
 export const RETRY_AFTER_S = 4;
-/** Later calls get no response until `gate` opens, so that these jobs are still running when the leader dies. */
+/**
+ * How many calls each service answers immediately. Later calls get no response until `gate` is resolved, so that their jobs are still
+ * running when the leader is killed.
+ */
 export const ANSWERED_EARLY = { thumbnail: 300, export: 6 };
 
 type ServiceCall = { readonly service: string; readonly data: Record<string, unknown>; readonly atMs: number; readonly trace: string };
@@ -18,7 +21,7 @@ export class ShopServices {
 
   async listen(t: TestContext): Promise<string> {
     const server = createServer((request, response) => void this.respond(request, response));
-    // Closing an idle connection can fail a request that is on its way, and its job would then call twice.
+    // Never close idle connections. A request could be sent just as its connection closes, and the job would then fail and call again.
     server.keepAliveTimeout = 0;
     t.after(() => server.close().closeAllConnections());
     await once(server.listen(0, "127.0.0.1"), "listening");

@@ -19,11 +19,11 @@ const email = "ann@example.com";
 const newcomers = Array.from({ length: 20 }, (_, at) => `user${at}@example.com`);
 const images = Array.from({ length: 1_000 }, (_, at) => `${at}.jpg`);
 
-/** Picks a zone where it is afternoon, so that the digest doesn't fall due during the test. */
+/** Picks a time zone where it is now afternoon, so that the 08:00 digest job doesn't become due during the test. */
 const hoursEast = 14 - new Date().getUTCHours();
 const timezone = `Etc/GMT${hoursEast > 0 ? "-" : "+"}${Math.abs(hoursEast)}`;
 
-/** Declares the names that the manual's fragments take for granted. */
+/** Declares the identifiers that the manual's code snippets use without defining them. */
 const PRELUDE = `
 import { GiveUp, Retry, type JobContext } from "pawl-jobs";
 import type { TestPawl } from "pawl/testing";
@@ -62,7 +62,7 @@ async function send({ url }: Shop, method: string, path: string, body?: object):
   return JSON.parse(text || "{}") as Record<string, unknown>;
 }
 
-/** No worker has ever run at this point. Returns the export's path. */
+/** Enqueues jobs through the shop's API before any worker has been started. Returns the path of the export that it requested. */
 async function queueWork(shop: Shop): Promise<string> {
   await send(shop, "POST", "/signup", { email });
   await send(shop, "PUT", "/digest", { email, timezone });
@@ -82,7 +82,10 @@ function changeWork(shop: Shop, start: Date): Promise<unknown> {
   ]);
 }
 
-/** Checks the times that are too far off to wait for, and starts those jobs early. The example's own tests move the clock instead. */
+/**
+ * Some jobs are due too far in the future to wait for. This checks their due times, and then starts them early. (The example's own tests
+ * advance the clock instead.)
+ */
 async function startEarly(client: Client, beganMs: number): Promise<void> {
   for await (const { job_id: id, job_type: type, next_run: next } of client.jobs.list({ status: "scheduled" })) {
     const dueMs = Date.parse(String(next));

@@ -1,4 +1,4 @@
-// A copy of the example application outside the checkout, where commands run as its reader would type them.
+// Copies the example application to a folder outside the checkout, and runs commands there as a reader of the manual would.
 
 import assert from "node:assert/strict";
 import { spawn, type ChildProcess } from "node:child_process";

@@ -56,7 +56,7 @@ function play(seed: number): number {
   for (const [jobId, of] of graph) {
     apply({ kind: "create", key: undefined, jobId, nextDueMs: jobId === FIRST_JOB ? machine.clockMs : 0, ...fieldsOf(of) });
   }
-  // Some jobs get far fewer turns than others.
+  // Give each job a random weight, so that some jobs are picked far less often than others.
   const turns = [...graph.keys()].flatMap((jobId) => Array.from({ length: pick(random, [1, 4, 4, 12]) }, () => jobId));
   for (let step = 0; step < STEPS; step++) {
     machine.clockMs += 100;

@@ -1,5 +1,5 @@
-// Tests that nodes don't crash when the job table fills up. A new job takes the last free row. It depends on a failed job, which can't be
-// reloaded because the table is now full.
+// Tests that nodes don't crash when the job table fills up. A new job takes the last free row. The new job depends on a failed job, which
+// can't be reloaded because the table is now full.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

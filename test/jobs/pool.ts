@@ -24,7 +24,7 @@ export class Pool extends Machine {
     return this.state.nodes.find(node)?.session ?? 0;
   }
 
-  /** Starts a new process with this name. */
+  /** Attaches a new worker process named `node`, replacing any earlier process with that name. Returns the new session. */
   attach(node: string, offer: Partial<WorkerOffer> = {}, rest: Partial<AttachFields> = {}): number {
     const process = { node, birth: ++this.births, connection: this.births, replaces: this.session(node) };
     this.entry([{ kind: "attach", ...poolWorker, ...process, ...rest, offer: { ...poolOffer, ...offer } }]);

@@ -1,4 +1,4 @@
-// Counts that outgrow their byte.
+// Tests that `SmallCounts` handles counts that become too large for a single byte.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// Which jobs start in the entry that creates them (H29).
+// Tests which jobs are started by the same log entry that creates them (H29).
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,5 @@
-// Fixture for runs with steps. After each action, it recounts what they use and compares the state with that of a restarted replica.
+// Fixture for runs with durable steps. After each action, it checks the step usage counters against the stored rows, and checks that a
+// restarted replica has the same state.
 
 import assert from "node:assert/strict";
 import { executionId } from "../../src/base/token.ts";
@@ -75,7 +76,7 @@ export class StepPlay extends Play {
     return this.machine.liveOf(jobId).at(-1) as number;
   }
 
-  /** Lets time pass and the planner work. Returns the states of all live runs, oldest first. */
+  /** Advances the clock and runs the planner. Returns the states of all live runs, oldest first. */
   after(ms: number): string {
     const { sequence } = this.state.live;
     this.leader.pass(ms);
@@ -86,7 +87,10 @@ export class StepPlay extends Play {
     return slots.map((slot) => this.machine.stateOf(slot)).join(" ");
   }
 
-  /** Returns "stored", or the code of the first refusal. An undefined step asks for room. */
+  /**
+   * Stores steps for the run in `slot`. Returns "stored", or the error code of the first write that was refused. An undefined entry stores
+   * no step, and only asks for room to store steps.
+   */
   write(slot: number, steps: readonly (FinishedStep | undefined)[], token = this.state.live.token[slot] as number): string {
     const writes = steps.map((step) => ({ sequence: this.state.live.sequence[slot] as number, token, step }));
     const reply = this.machine.one({ kind: "storeSteps", key: undefined, session: 0, writes });
@@ -107,7 +111,7 @@ export class StepPlay extends Play {
     this.machine.result(slot, "snoozed", 0, JSON.stringify(snooze));
   }
 
-  /** Fails the attempt. If the run has retries left, the next is due after `retryInMs`. */
+  /** Fails the attempt. If the run has retries left, its next attempt is due after `retryInMs`. */
   fail(slot: number, retryInMs = 0): void {
     this.machine.result(slot, "failed", this.machine.clockMs + retryInMs, "boom");
   }

@@ -22,7 +22,7 @@ function started(policy?: Partial<ClassSpec>, when?: WhenSpec): [StepPlay, numbe
   return [play, play.run("j", policy, when)];
 }
 
-/** Leaves a dead letter whose steps take two rows. Returns the run's key. */
+/** Stores enough step data to need two rows, then fails the run so that it becomes a dead letter. Returns the run's key. */
 function giveUp(play: StepPlay, slot: number): string {
   const key = play.keyOf(slot);
   play.store(slot, "big", PAGE);

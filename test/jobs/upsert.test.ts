@@ -29,7 +29,7 @@ class Sets extends Play {
     return spec(at(this.machine.clockMs + inMs), { hasPayload: true, overlap: "allow", ...part }, { payload });
   }
 
-  /** Returns the status, or the code of the refusal. */
+  /** Submits the job. Returns the reply's status, or the error code if the request is refused. */
   submit(job: JobSpec, mode: CreateMode = replace, jobId = "j"): string {
     const reply = this.machine.entry(this.commands(batchOf(mode, [jobId, job]))).at(-1) as Reply;
     assert.deepEqual(this.machine.restarted().image(), this.machine.image());
@@ -107,7 +107,7 @@ test("H28b: a job starts by at_latest although a set overtakes every plan", () =
   for (let round = 0; round < 2; round++) {
     const firstMs = machine.clockMs;
     for (let n = 0; n <= 11; n++) {
-      // The leader is a second late, so that the deadline has passed when it plans.
+      // Skip planning at second 10, so that the `at_latest` deadline has already passed when the leader next plans.
       const planned = n === 10 ? undefined : leader.plan();
       play.submit(play.once(`${n}`, 5 * SECOND), { ...replace, atLatestMs: 10 * SECOND });
       leader.apply(planned);

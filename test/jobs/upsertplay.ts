@@ -1,4 +1,4 @@
-// Builds changes with `if_exists`.
+// Helpers that build job submissions with the `if_exists` option.
 
 import type { JobSpec } from "../../src/definition/spec.ts";
 import { BulkWriter, withMode, type CreateMode } from "../../src/jobs/bulk.ts";

@@ -1,4 +1,4 @@
-// Mutants for jobs that start in the entry that creates them.
+// Mutants for jobs that are started by the same log entry that creates them.
 
 import { mutant, type Mutant } from "./mutant.ts";
 

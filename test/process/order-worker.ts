@@ -1,4 +1,5 @@
-// A shop's worker, as a program that tests can kill. Its second release drops one step and adds another ahead of the sleep.
+// A worker that processes a shop's orders. It is a separate program, so that tests can kill it. Release 2 simulates a code change: it
+// removes the "thank" step and adds a "screen" step, both of which come before the sleep.
 
 import { connect, defineJob } from "../../src/library/index.ts";
 

@@ -1,4 +1,5 @@
-// Orders on real processes: their workers, and a provider that honors idempotency keys and keeps a ledger.
+// Fixture for tests that process orders with durable steps. It runs real worker processes, and mocks the external provider that the steps
+// call. The mock honors idempotency keys and records every call.
 
 import assert from "node:assert/strict";
 import { fork, type ChildProcess } from "node:child_process";
@@ -16,7 +17,7 @@ type ProviderCall = Record<"id" | "name" | "key" | "token", string>;
 
 export class Shop {
   readonly calls: ProviderCall[] = [];
-  /** Runs after a call has had its effect, and before the worker hears of it. */
+  /** A hook that runs after the mock provider has recorded a call, but before it responds to the worker. */
   beforeResponse: () => unknown = () => undefined;
   private readonly receipts = new Map<string, string>();
   private readonly workers = new Map<string, ChildProcess>();
@@ -51,7 +52,12 @@ export class Shop {
     this.workers.set(name, fork(join(import.meta.dirname, "order-worker.ts"), args, { env, execArgv: [] }));
   }
 
-  /** Checks that each order had these effects once, that no later attempt went back to an earlier step, and that it got its receipts. */
+  /**
+   * Checks three things for each order:
+   * - Each step in `names` took effect exactly once.
+   * - No attempt went back to a step that an earlier attempt had moved past.
+   * - The order's result contains the receipts for its first and last steps.
+   */
   check(results: readonly unknown[], names: readonly string[]): void {
     const byOrder = Map.groupBy(this.calls, ({ id }) => Number(id));
     assert.equal(byOrder.size, results.length);

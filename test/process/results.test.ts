@@ -1,4 +1,4 @@
-// Results and progress on three real nodes, asked for at a member that doesn't run the job.
+// Tests reading a job's result and progress on three real nodes. The requests go to a member that isn't running the job.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -32,7 +32,7 @@ async function refusals(node: RealNode, client: Client): Promise<void> {
   await assert.rejects(client.jobs.results([{ job_id: "idle", receipt: "x" }]), { field: "jobs.0.receipt" });
   const { token } = await client.tokens.add({ name: "other", grants: ["viewer@other"] });
   const other = createClient({ server: node.api, token: token ?? "" });
-  // This read waits until the member knows the new token.
+  // This read makes the member catch up with the leader, so that it knows the new token before the next request.
   await client.jobs.get("idle");
   await assert.rejects(other.jobs.result("idle", { wait }), { code: "not_found" });
   assert.partialDeepStrictEqual(await other.jobs.results([{ job_id: "resize" }]), [{ done: true, status: "not_found" }]);

@@ -1,4 +1,4 @@
-// Seeing and steering runs with steps, through the API and the command line of a real node.
+// Tests inspecting and controlling runs that have durable steps, using the API and the CLI against a real node.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// Durable steps on real processes, through kills, a restore and a deployment.
+// Tests that durable steps survive killed processes, a restore from backup and a deployment of new worker code.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -18,7 +18,7 @@ test("1,000 orders are charged once and shipped once, while workers and leaders 
   const jobs = await Promise.all(Array.from({ length: 1_000 }, (_, id) => pawl.enqueue(order, { id, wait: "200ms" })));
   for (const name of ["w0", "w1"]) shop.deploy(name, nodes);
 
-  // The provider stalls at each milestone, so the orders can't outrun the kills.
+  // The mock provider holds its responses after `milestone` calls, so that the orders can't finish before all the kills are done.
   let [milestone, gate] = [300, Promise.withResolvers<void>()];
   shop.beforeResponse = () => shop.calls.length >= milestone && gate.promise;
   for (let round = 0; round < 4; round++) {

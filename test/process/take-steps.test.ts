@@ -1,11 +1,14 @@
-// On a real node, a bad step or sleep fails only its own run, by name. The rest of the worker's call is accepted.
+// Tests on a real node that an invalid step or sleep fails only its own run, with an error that names the step or sleep. Everything else in
+// the worker's request is accepted.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TakeAnswer } from "../../src/client/index.ts";
 import { TOKEN, layOut, until } from "../support/processes.ts";
 
-/** `ends` is the run's status and error. Each attempt also sends a good step before `step`, and then its result. */
+/**
+ * A test case. The attempt sends a valid step, then `step`, and then its result. `ends` must match the run's resulting status and error.
+ */
 type Row = { readonly step?: object; readonly snooze?: object; readonly code?: string; readonly ends: RegExp };
 
 const BAD_NAMES = ["", "a\nb", "a\ud800", "\ufeffa", "é".repeat(65), `a${"😀".repeat(20_000)}`];

@@ -194,7 +194,7 @@ test("systemd removes the containers of a killed worker or member that can't sta
     await runOn(lan, "web1", `pawl job add --id ${machine} --at-most-once --image tool:1 -- wait`);
     await until("the container has started", 60_000, () => engine.asked.some((request) => request.includes("/start")));
     assert.equal(engine.containers.size, 1);
-    // A restart would remove the container too.
+    // Disable automatic restarts. A restarted Pawl would also remove the container, and hide a failure of the cleanup under test.
     await runOn(lan, machine, "sed -i /^Restart=/d /etc/systemd/system/pawl.service && systemctl daemon-reload");
     await runOn(lan, machine, "echo invalid > /etc/pawl/pawl.toml && kill -9 $(systemctl show --value -p MainPID pawl)");
     await until(`the container on ${machine} is gone`, 30_000, () => engine.containers.size === 0);

@@ -1,4 +1,5 @@
-// On a real node, each language enqueues, sets and awaits the other's jobs, and sends the other's outbox rows.
+// Tests that the Python and TypeScript clients work together on a real node. Each client enqueues, upserts and awaits jobs that are defined
+// in the other language, and sends outbox rows that the other client wrote.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";

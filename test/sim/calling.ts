@@ -16,7 +16,7 @@ import { Process } from "./world.ts";
 
 const offer = { types: ["noop"], namespaces: [], version: "http", cpuMilli: 1_000, memoryMib: 1_000 };
 const RESEND_STEP_MS = 300;
-/** This worker never declares steps. */
+/** This worker simulates an older client, which never declares support for durable steps. */
 const OLDER_WORKER = "h1";
 const WAIT_MS = 1_500;
 const GIVE_UP_MS = WAIT_MS + 2_000;
@@ -73,7 +73,7 @@ class HttpWorkerProcess {
     return new StepFace(around, around.judge.steps, { node, process, supportsSteps: node !== OLDER_WORKER, store, report });
   }
 
-  /** Sends a step until a response has its verdict. */
+  /** Resends a step until a response says whether it was stored, then passes that verdict to `answered`. */
   private store(step: CallStep, answered: (verdict: StepVerdict) => void): void {
     const { world } = this.around;
     this.unstored.set(step, answered);

@@ -76,7 +76,7 @@ export class Followers {
   /** Called for each event of an applied entry, in order. Terminal execution events come with their `record`. */
   event(event: StoredEvent, record: HistoryRow | undefined): void {
     const jobKey = `${event.job}:${event.generation}`;
-    // A set can reuse the row of a deleted job.
+    // An upsert can recreate a deleted job in the same row. The event is then "job.updated", but the job counts as new.
     if (event.type === "job.submitted" || (event.type === "job.updated" && this.deletedRows.delete(jobKey))) this.made(jobKey, event);
     if (event.type === "job.cancelled") {
       this.deleted.add(this.nameOf(jobKey, event));

@@ -1,4 +1,5 @@
-// The main thread of a simulated Kubernetes worker: the real runner, with a small executor for the model in pods.ts.
+// The main thread of a simulated Kubernetes worker. It uses the real runner, with a small executor that runs pods on the simulated
+// Kubernetes in pods.ts.
 
 import { parseExecutionId, tokenText } from "../../src/base/token.ts";
 import { limits } from "../../src/limits.ts";
@@ -23,7 +24,7 @@ export class PodFace {
   private readonly attachment: Attachment;
   private readonly seen = new Set<number>();
   private readonly questions = new Map<number, (reply?: MemberFrame) => void>();
-  /** Messages from the connection thread, which a busy main thread gets late. */
+  /** Messages from the connection thread wait here, to simulate a busy main thread that handles them late. */
   private readonly inbox: (() => void)[] = [];
 
   constructor(world: World, system: System, kubernetes: SimKubernetes, attachment: Attachment) {
@@ -91,7 +92,7 @@ export class PodFace {
     });
   }
 
-  /** Waits until a request would reach the API server. */
+  /** Simulates a request's delay: waits for any API server outage to end, and then for a random time of up to `longestMs`. */
   private reach(longestMs: number): Promise<void> {
     const { world, kubernetes } = this;
     return new Promise((resolve) =>
@@ -124,7 +125,7 @@ export class PodFace {
   private async sweep(): Promise<void> {
     for (;;) {
       await this.reach(3_000);
-      // The pods often come straight back, with the same tokens.
+      // Occasionally make the worker give up its pods. They are often reassigned to it right away, with the same fencing tokens.
       if (this.world.chance(0.15)) this.runner.releasePods();
       const pods = [...this.kubernetes.pods.values()];
       if (pods.length === 0) continue;

@@ -13,7 +13,7 @@ test("H31: no attempt runs two pods, none is stuck, and no pod is left behind", 
   const missing = (): string[] => Object.keys(seen).filter((name) => seen[name] === 0);
   for (let done = 0; done < SEEDS || (done < SEEDS_MAX && missing().length > 0); done++) {
     const seed = FIRST_SEED + done;
-    // Faults of members let little work through, so every other seed has only those of workers and Kubernetes.
+    // Few jobs get to run while members are failing. So with odd seeds, inject faults only into the workers and Kubernetes.
     const faults = seed % 2 === 1 ? { faults: [] } : {};
     const simulation = new Simulation({
       seed,

@@ -1,8 +1,10 @@
-// A model of Kubernetes, with container jobs for a pool of workers (podface.ts). Pods are evicted, and the API server comes and goes.
-// Invariant I34:
-// - A pod starts only if the log has bound it to its attempt. The target then checks that no attempt or at-most-once run starts twice.
-// - An attempt stays open while its pod lives, up to its deadline. Only a cancellation or timeout stops an open attempt's pod.
-// - No run is lost with a worker. In the end, every run has finished, and no pod or row is left.
+// Simulates Kubernetes, and submits container jobs for a pool of workers (podface.ts). Pods get evicted, and the API server has outages.
+// Invariant I34 requires:
+// - A pod starts only after a log entry has bound the pod to its attempt. The simulated job target then checks that no attempt or
+//   at-most-once run starts twice.
+// - While a pod is alive, its attempt doesn't end before its deadline. The pod of an unfinished attempt is stopped only by a cancellation
+//   or a timeout.
+// - Losing a worker never loses a run. At the end, every run has finished, and no pod or row is left over.
 
 import { executionId } from "../../src/base/token.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
@@ -17,7 +19,7 @@ import type { World } from "./world.ts";
 
 const UNFINISHED_MAX = 8;
 const SHORT_TIMEOUT_MS = 4_000;
-/** Longer than a simulation, so that no deadline rescues a stuck attempt. */
+/** This timeout is longer than a whole simulation, so that it can't hide a stuck attempt by ending it. */
 const LONG_TIMEOUT_MS = 3_600_000;
 
 export type SimPod = {
@@ -31,13 +33,13 @@ type OpenAttempt = { readonly uid: string; readonly deadlineMs: number; readonly
 
 export class SimKubernetes {
   readonly counts = { started: 0, adopted: 0, adoptedAgain: 0, evicted: 0, cancelled: 0, neverBound: 0, loadsWithPods: 0 };
-  /** By UID. */
+  /** The existing pods, keyed by UID. */
   readonly pods = new Map<string, SimPod>();
   downUntilMs = 0;
   private readonly around: WorkerSimContext;
   private readonly jobIds: string[] = [];
   private readonly bound = new Map<number, string>();
-  /** The bound attempts after the last entry, by token. */
+  /** The attempts that are bound to a pod as of the latest log entry, keyed by fencing token. */
   private open = new Map<number, OpenAttempt>();
   private created = 0;
 

@@ -114,7 +114,10 @@ class SimWorker {
     if (pods) this.withdrawNowAndThen(about.offer);
   }
 
-  /** The leader then takes pods from a worker that is still binding them and reporting their outcomes. */
+  /**
+   * Makes the worker occasionally stop offering the "container" job type. The leader then takes the worker's pods away while the worker is
+   * still binding them to attempts and reporting their outcomes.
+   */
   private withdrawNowAndThen(current: object, wasWithdrawn = false): void {
     const { world, storming } = this.around;
     const isWithdrawn = storming && world.chance(0.15);

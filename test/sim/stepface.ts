@@ -1,4 +1,5 @@
-// Runs programs of steps and sleeps in a simulated HTTP worker, with the real step runtime, and tells the ledger what they do.
+// Runs job handlers that consist of durable steps and sleeps in a simulated HTTP worker, using the real step runtime. Everything the
+// handlers do is reported to the checker in stepledger.ts.
 
 import type { FinishedStep } from "../../src/definition/steps.ts";
 import { limits } from "../../src/limits.ts";
@@ -112,7 +113,7 @@ export class StepFace {
     }
   }
 
-  /** It ignores the abort signal, and returns another value in each attempt. */
+  /** The body of a simulated step. It ignores the abort signal, and returns a different value in each attempt. */
   private async work({ token }: LedgerAttempt, failRate: number): Promise<string> {
     const { world } = this.around;
     await new Promise<void>((resolve) => {

@@ -1,7 +1,8 @@
-// A ledger of what the log stored and what handlers did. It never reads the state's own step logs. I33 requires:
-// - Only a running attempt stores steps. No attempt runs a step that an earlier one stored, or goes past a step that isn't stored.
-// - A step keeps its value and its key, and no two steps share a key. An at-most-once run calls no step twice.
-// - No sleep ends early unless somebody wakes it, and no more runs use steps than the quota allows.
+// Checks durable steps by recording which steps the Raft log stored and what the job handlers did. To stay independent, it never reads the
+// state machine's own record of the steps. Invariant I33 requires:
+// - Only a running attempt stores steps. No attempt runs a step that an earlier attempt stored, or continues past a step that isn't stored.
+// - A step's value and idempotency key never change, and no two steps share a key. An at-most-once run never calls a step twice.
+// - A sleep ends early only if someone wakes the run. The number of runs that use steps never exceeds the quota.
 
 import type { FinishedStep, Snooze, StepWrite } from "../../src/definition/steps.ts";
 import type { Replies } from "../../src/jobs/apply/apply.ts";
@@ -11,7 +12,7 @@ import { demand } from "./oracle.ts";
 
 export const QUOTA_RUNS = 2;
 
-/** `run` stays the same for a resumed redrive. */
+/** An attempt that the ledger tracks. If a redrive resumes a failed run, its attempts have a new `sequence` but the same `run`. */
 export type LedgerAttempt = {
   readonly run: string;
   readonly sequence: number;
@@ -28,11 +29,11 @@ export class StepLedger {
     sleeps: 0, woken: 0, cancelledSleepers: 0,
   };
   private readonly attempts = new Map<number, LedgerAttempt>();
-  /** These are keyed by run and step name. */
+  /** `stored` and `calls` are keyed by run and step name. */
   private readonly stored = new Map<string, { readonly by: LedgerAttempt; readonly outcome: string }>();
   private readonly calls = new Map<string, { readonly by: LedgerAttempt; readonly key: string }>();
   private readonly keys = new Set<string>();
-  /** These are keyed by sequence number. */
+  /** The next three collections are keyed by the execution's sequence number. */
   private readonly runningTokens = new Map<number, number>();
   private readonly wakeTimes = new Map<number, number>();
   private readonly underQuota = new Set<number>();
@@ -41,7 +42,7 @@ export class StepLedger {
     this.attempts.set(attempt.token, attempt);
   }
 
-  /** A step's function is called. */
+  /** Records that an attempt is running a step's function, and checks that it is allowed to. */
   called(by: LedgerAttempt, name: string, key: string): void {
     const id = `${by.run}/${name}`;
     const before = this.calls.get(id);
@@ -53,7 +54,7 @@ export class StepLedger {
     this.keys.add(key);
   }
 
-  /** A handler goes on after a step. `outcome` is "sleep", "failure" or the JSON of its value. */
+  /** Called when a handler continues past a step. `outcome` is "sleep", "failure" or the step's return value as JSON. */
   passed(by: LedgerAttempt, name: string, outcome: string): void {
     const stored = this.stored.get(`${by.run}/${name}`);
     const text = `${by.run} went past ${name} with ${outcome.slice(0, 30)}, but the log has ${stored?.outcome.slice(0, 30)}`;

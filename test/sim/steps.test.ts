@@ -1,11 +1,11 @@
-// Simulates programs of steps and sleeps under random faults (I33 in stepledger.ts).
+// Simulates jobs that consist of durable steps and sleeps, under random faults (I33 in stepledger.ts).
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Simulation } from "./run.ts";
 
 const SEEDS = Number(process.env["PAWL_SEEDS"] ?? 2);
-/** More seeds follow until every interesting case has occurred. */
+/** If some case that the test counts hasn't occurred after `SEEDS` seeds, more seeds are tried, up to this total. */
 const SEEDS_MAX = 12;
 
 test("H30: no attempt runs a step that was stored before it began, and every run finishes", async (t) => {

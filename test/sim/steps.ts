@@ -1,5 +1,6 @@
-// Submits random programs of steps and sleeps, and wakes, cancels and redrives them. HTTP workers run them (stepface.ts), and a ledger
-// checks them (stepledger.ts). In the end, every run must have finished and left nothing behind.
+// Submits jobs that each run a "program", which is a random sequence of durable steps and sleeps. Also wakes, cancels and redrives the
+// runs. HTTP workers execute the programs (stepface.ts), and a ledger checks them (stepledger.ts). At the end, every run must have finished
+// and left nothing behind.
 
 import { executionId } from "../../src/base/token.ts";
 import { STEPS_VERSION } from "../../src/definition/steps.ts";
@@ -20,7 +21,10 @@ import type { World } from "./world.ts";
 export const STEP_TYPE = "stepped";
 const LIMITED = "limited";
 const UNFINISHED_MAX = 16;
-/** Some storms let little work through, so programs keep coming and failing for this long afterward. */
+/**
+ * How long to keep submitting jobs and making them fail after the cluster faults have stopped. This is needed because, with some seeds, few
+ * jobs get to run during the faults.
+ */
 const AFTERMATH_MS = 8_000;
 const actions = ["step", "step", "parallel", "caught", "caught", "sleep", "sleep until"] as const;
 
@@ -91,11 +95,11 @@ export class StepPrograms {
     return { kind: "create", jobId, spec: spec(at(this.reference.state.clockMs), policy, { namespace }) };
   }
 
-  /** Records an attempt, and returns its program. */
+  /** Records the start of an attempt. Returns the attempt and the actions that it should perform. */
   began(jobId: string, sequence: number, token: number): readonly [LedgerAttempt, readonly Action[]] {
     const program = this.programs.get(jobId) as Program;
     const { resumes, isOnce } = program;
-    // A resumed run is halfway already, so no quota stops it.
+    // A redrive that resumes a failed run is exempt from the quota, because the run is already partly done.
     const hasQuota = program.hasQuota && (!resumes || (program.firstSequence ??= sequence) === sequence);
     const attempt = { run: resumes ? jobId : `${jobId} ${sequence}`, sequence, token, isOnce, hasQuota };
     this.ledger.began(attempt);

@@ -1,4 +1,4 @@
-// Simulates jobs that are set again and again, under random faults (I31 in upserts.ts).
+// Simulates jobs that are upserted repeatedly, under random faults (I31 in upserts.ts).
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,7 +1,8 @@
-// Sets, pauses and cancels a few one-off jobs through random nodes. The expectations come from the requests in the log. I31 requires:
-// - The last set of a job is followed by a run that starts after it, unless the job is deleted or the run is recorded as not run.
-// - Every attempt has the payload of the latest set, and starts no earlier than that set allows.
-// - Sets never postpone a run beyond `at_latest`, and two attempts of a job never overlap.
+// Upserts ("sets"), pauses and cancels a few one-off jobs by sending requests to random nodes. The expected behavior is derived from the
+// requests in the log. Invariant I31 requires:
+// - A run starts after a job's last upsert, unless the job is deleted or the history records that the run didn't happen.
+// - Every attempt has the payload of the latest upsert, and starts no earlier than that upsert allows.
+// - Upserts never postpone a run beyond `at_latest`, and two attempts of a job never overlap.
 // - A run that was replaced either completes or is cancelled.
 // - A job that is submitted with `keep` is created once, however often it is submitted.
 
@@ -29,7 +30,7 @@ const ids = ["a", "b", "c"].map((name) => `${NAMESPACE}-${name}`);
 type LoggedSet = { readonly tag: string; readonly atMs: number };
 type Account = {
   last: LoggedSet;
-  /** The time of the first set that no run has answered yet, or 0. */
+  /** The time of the earliest upsert that hasn't been followed by a run yet, or 0 if there is none. */
   owedSinceMs: number;
   /** The latest due time that `at_latest` allows. */
   latestMs: number;
@@ -122,7 +123,8 @@ export class Upserts {
     account.last = last;
     account.owedSinceMs ||= atMs;
     account.latestMs = account.owedSinceMs + AT_LATEST_MS;
-    // A due time must be later than the last one, which can add a millisecond for each run that this entry made.
+    // Allow 5 ms of slack. Each due time of a job must be later than the previous due time, so every run that this log entry created can
+    // delay the new due time by a millisecond.
     const allowedMs = Math.max(atMs + 5, Math.min(last.atMs, account.latestMs));
     demand(dueMs <= allowedMs, "I31", `${jobId} is due at ${dueMs}, after ${allowedMs}`);
     if (account.running === 0) return;

@@ -1,4 +1,4 @@
-// A worker that a test steers by hand, through the take route.
+// An HTTP worker that a test controls one request at a time, by calling the API's `take` endpoint directly.
 
 import assert from "node:assert/strict";
 import { ignoreErrors } from "../../src/base/fallbacks.ts";
@@ -56,7 +56,7 @@ export class StepWorker {
     await this.call({ results: [{ token, ...result }] });
   }
 
-  /** Leaves a new job's run asleep after one step, and returns its id. */
+  /** Creates a job whose run completes one step and then sleeps. Returns the run's id. */
   sleeper(id: string, job?: Partial<NewJob>): Promise<string> {
     return this.afterCharge(id, job, { outcome: "snoozed", sleep: "cooling-off", retry_after: "3d" });
   }

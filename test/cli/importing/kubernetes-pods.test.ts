@@ -1,4 +1,4 @@
-// A CronJob becomes a job and a pod template, which together give the CronJob's pod.
+// Tests importing a CronJob as a Pawl job plus a pod template. Together, they must produce the same pod as the CronJob did.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

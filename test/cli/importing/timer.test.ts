@@ -26,7 +26,7 @@ function pair(timer: string, service = ONESHOT, place?: ImportPlace): Promise<Im
   return read(`# /etc/systemd/system/a.timer\n[Timer]\n${timer}\n\n# /etc/systemd/system/a.service\n${service}\n`, "-", place);
 }
 
-/** The exit code and the output of the service's job. */
+/** Imports the service as a job, runs the job's command, and returns its exit code and output. */
 async function runService(service: string): Promise<[number | null, string]> {
   const { jobs, refused } = await pair("OnCalendar=daily", `[Service]\nType=oneshot\n${service}`);
   assert.deepEqual(refused, []);

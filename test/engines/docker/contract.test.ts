@@ -13,18 +13,18 @@ import { connect, contract, executorOn, type TestEngine } from "../../worker/eng
 import { busyboxImage, engineControl, registry } from "../engines.ts";
 import { controlsOf, daemons } from "./daemons.ts";
 
-/** The programs that the mock imitates. */
+/** Shell scripts for the programs that the contract tests run. The mock engine only imitates these programs. */
 const programs = {
   exit: 'exit "$1"',
   say: 'printf "$1"; printf "$2" >&2',
-  // Docker can miss the kernel's report if the container exits at the same moment.
+  // Sleep before exiting, because Docker can miss the kernel's out-of-memory event if the container exits at the same moment.
   hog: "tail /dev/zero; sleep 1; exit 137",
   resume: 'cp "$PAWL_CHECKPOINT" "$PAWL_RESULT"',
   stay: "exec sleep 600",
   listen: 'for name in INT TERM; do trap "printf $name >&2; exit 1" $name; done; sleep 600 & printf ready; wait',
 };
 
-/** Builds the target's images from BusyBox, and moves the private one to the registry. */
+/** Builds the test images from BusyBox on the given engine, and moves the private image to the registry. */
 async function buildImages(t: TestContext, { socket, repository, privateRepository, login }: TestEngine): Promise<void> {
   const engine = await connect(socket);
   const [container, method] = ["contract-build", "POST"] as const;
@@ -33,7 +33,7 @@ async function buildImages(t: TestContext, { socket, repository, privateReposito
   const files = Object.entries(programs).map(([name, script]) => ({ name, mode: 0o755, text: `#!/bin/sh\n${script}\n` }));
   await engine.ask(`/containers/${container}/archive`, { method: "PUT", query: { path: "/bin" }, body: createTar(files) });
   const commit = async (repo: string, tag: string, signal?: string): Promise<void> => {
-    // Podman takes the signal only in `changes`, and Docker only in the body.
+    // Podman accepts the stop signal only in the `changes` query parameter, while Docker accepts it only in the request body.
     const changes = engine.isPodman && signal !== undefined && { changes: `STOPSIGNAL ${signal}` };
     await engine.ask("/commit", { method, query: { container, repo, tag, ...changes }, body: { StopSignal: signal } });
     t.after(() => remove(`${repo}:${tag}`).catch(() => undefined));

@@ -11,7 +11,7 @@ import { connect, WAIT_MS } from "../../worker/engine-contract.ts";
 import { busyboxImage, dockerSocket, engineControl, pawlImage, run } from "../engines.ts";
 import { controlsOf, daemons } from "./daemons.ts";
 
-/** Starts a member for each socket. With "", the member runs no containers. */
+/** Starts a cluster. `sockets` maps each member's id to its container engine's socket, or to "" if it runs no containers. */
 async function clusterOn(t: TestContext, sockets: Readonly<Record<string, string>>) {
   const { nodes, client, folder } = await layOut(t, Object.keys(sockets));
   for (const node of nodes) {
@@ -60,7 +60,7 @@ function untilGone(socket: string, jobId: string) {
   return until(`${jobId} has no container`, WAIT_MS, async () => (await containersOf(socket, jobId)).length === 0);
 }
 
-/** Runs only if the node grants CHOWN. */
+/** A long-running script. It fails at once unless the node grants the container the CHOWN capability. */
 const LONG = "chown 7 /tmp; trap 'exit 1' TERM; sleep 600 & wait";
 
 for (const daemon of daemons) {
@@ -81,7 +81,8 @@ for (const daemon of daemons) {
     const { first, submit, endOf, pawl } = await clusterOn(t, { a: socket, b: daemon.otherSocket.value, c: daemon.otherSocket.value });
     const once = { delivery: "at_most_once" } as const;
     const pinned = { ...once, placement: { tags: ["node:a"] } };
-    // A new cluster refuses `user` until it has the state version that lost attempts need too.
+    // The handling of lost attempts needs a state version that a new cluster takes a moment to reach. The `user` field is rejected until
+    // that same version, so set it and retry until the job is accepted.
     const payload = { image: busyboxImage.value, command: ["sh", "-ec", LONG], user: "0" };
     await until("the job is accepted", WAIT_MS, () => submit("lost", LONG, { ...pinned, payload }).catch(() => undefined));
     await untilRunning(socket, "lost");
@@ -103,7 +104,7 @@ for (const daemon of daemons) {
     if (!requires(t, daemon.socket, dockerSocket, busyboxImage, pawlImage)) return;
     const { first, client, submit, endOf } = await clusterOn(t, { a: "" });
     const startWorker = async (): Promise<string> => {
-      // Podman's socket may be open to its owner only.
+      // With Podman, run the worker as the socket's owner, because other users may not have access to the socket.
       const { uid, gid } = statSync(socket);
       const access = [
         "--network=host",

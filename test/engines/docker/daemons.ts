@@ -1,4 +1,4 @@
-// The real Docker and Podman, and how to crash them.
+// Lists the real Docker and Podman daemons that the tests use, and provides helpers to crash and restart them.
 
 import type { TestContext } from "node:test";
 import { connect } from "../../worker/engine-contract.ts";
@@ -9,7 +9,7 @@ export const daemons = [
   { kind: "Podman", daemon: "podman", socket: podmanSocket, otherSocket: dockerSocket },
 ] as const;
 
-/** The engine is running again after the test, even if that fails. */
+/** Returns functions that crash and restart the engine. The engine is also started after the test, even if the test fails. */
 export function controlsOf(t: TestContext, { daemon, socket }: (typeof daemons)[number]) {
   const restart = async (): Promise<void> => {
     await control("start", daemon);

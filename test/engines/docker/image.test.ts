@@ -15,7 +15,7 @@ import { busyboxImage, dockerSocket, pawlImage, run } from "../engines.ts";
 type Shell = (line: string) => Promise<string>;
 
 const page = pageAt("docs/docker.md");
-/** Commands that can fail during an election, or before a run has ended. */
+/** These commands are retried, because they can fail during an election or before a run has ended. */
 const REPEATED = /cluster status|job logs/;
 
 /** Opens a shell in a new folder, with the image under test named `pawl`. */
@@ -26,7 +26,10 @@ async function openShell(t: TestContext, cleanup: string): Promise<{ cwd: string
   return { cwd, sh };
 }
 
-/** Uses the test's socket and BusyBox, and keeps clear of a container or volume that a reader of the page has created. */
+/**
+ * Adapts text from the manual to use the test's Docker socket and BusyBox image. Also renames the container and volume, so that the test
+ * doesn't touch any that someone created by following the manual on this machine.
+ */
 function localized(text: string): string {
   return text
     .replace("/var/run/docker.sock", dockerSocket.value)
@@ -47,7 +50,7 @@ async function follow(heading: string, sh: Shell, after?: (line: string, output:
   }
 }
 
-/** Does what a browser on the host does with a link from `pawl dashboard`. */
+/** Logs in with a link printed by `pawl dashboard`, as a browser on the host would. */
 async function logIn(sh: Shell, link: string): Promise<void> {
   const [origin, code] = link.split("/#code=");
   const curl = (rest: string): Promise<string> => sh(`curl -sS --cacert ca.pem -b jar -c jar -H 'origin: ${origin}' ${origin}${rest}`);
@@ -124,11 +127,11 @@ test("Compose gives a cluster and a worker that survive a killed member, down an
   copyFileSync(join(root, "compose.yaml"), join(cwd, "compose.yaml"));
   const workerFiles = "docker compose cp worker:/var/lib/pawl - | tar";
   let credentials = "";
-  // This must also work when no other container has used the volumes yet.
+  // Run the `certificates` service first, to check that it works on volumes that no other container has used yet.
   await sh("docker compose run --rm certificates");
   await follow("Three members", sh, async (line) => {
     if (line.includes("compose cp")) credentials = await sh(`${workerFiles} xO`);
-    // Wait for the election, which a reader wouldn't notice.
+    // After a member is killed, wait until there is a leader. A person typing the commands would be too slow to notice the election.
     if (line.includes("kill")) await until("a leader", 60_000, () => sh("docker compose exec pawl-2 pawl job ls").catch(() => false));
   });
   writeFileSync(join(cwd, "compose.override.yaml"), localized(blocksOf(page, "yaml").join("")));

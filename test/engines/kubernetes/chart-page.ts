@@ -11,7 +11,7 @@ import { launcher, temporaryFolder, until } from "../../support/processes.ts";
 import { busyboxImage, pawlImage, run } from "../engines.ts";
 
 const page = pageAt("docs/kubernetes.md");
-/** Each check starts kubectl, which would starve the pods if it ran constantly. */
+/** Poll slowly. Each poll starts kubectl, and running it constantly would starve the pods of CPU. */
 const POLL_MS = 1_000;
 
 export class Reader {
@@ -28,7 +28,10 @@ export class Reader {
     writeFileSync(join(this.folder, "templates.yaml"), this.adapted(blocksOf(page, "yaml")[0] ?? ""));
   }
 
-  /** There is only one image, so the "upgrade" changes a variable, which restarts the same pods. */
+  /**
+   * Substitutes the test's namespaces, chart and images into text from the manual. The test has only one Pawl image, so it simulates an
+   * upgrade by changing an environment variable. That restarts the same pods as a new image would.
+   */
   private adapted(text: string): string {
     return text
       .replaceAll(/(?<=(?:-n|--namespace) )pawl\b|pawl(?=-jobs|\.svc)/g, this.namespace)
@@ -44,7 +47,10 @@ export class Reader {
     return run("timeout", ["400", "bash", "-eo", "pipefail", "-c", this.adapted(script)], { cwd: this.folder, env, input });
   }
 
-  /** Runs a block of a section. `values` are added to its Helm command, with small requests so that all pods fit on one node. */
+  /**
+   * Runs one console block from the section with this heading, and passes `values` to the block's Helm command with --set. `helm install`
+   * also gets small resource requests, so that all pods fit on one Kubernetes node.
+   */
   follow(heading: string, block = 0, ...values: string[]): Promise<string> {
     const text = page.text.split(/^## /m).find((section) => section.startsWith(`${heading}\n`)) ?? "";
     const commands = blocksOf({ ...page, text }, "console")[block]?.replaceAll(/^\$ /gm, "");
@@ -76,7 +82,7 @@ export class Reader {
     });
   }
 
-  /** Waits until exactly this many pods are ready and vote. */
+  /** Waits until the cluster has exactly `count` pods, each of which is ready and is a voting member. */
   async voters(count: number): Promise<Cluster> {
     await this.expect("kubectl -n pawl get pods -l app=pawl --no-headers", new RegExp(`^(\\S+ +1/1 +Running.*\\n?){${count}}$`));
     const status = await this.expect("kubectl -n pawl exec pawl-0 -- pawl cluster status --json", (output) => {

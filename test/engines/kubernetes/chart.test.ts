@@ -1,4 +1,4 @@
-// Follows docs/kubernetes.md on real Kubernetes. It uses up 13 volumes.
+// Runs the steps in docs/kubernetes.md on real Kubernetes. A full run consumes 13 persistent volumes.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -11,7 +11,10 @@ import { busyboxImage, kubeconfig, pawlImage, run } from "../engines.ts";
 import { Reader } from "./chart-page.ts";
 
 const LEDGER_JOBS = ["a", "b", "c"];
-/** Each request takes a second, so every stop finds runs in progress. */
+/**
+ * An HTTP server that records each request in a ledger file. It takes a second to respond, so that runs are in progress whenever a Pawl pod
+ * is stopped.
+ */
 const LEDGER = `mkdir -p /www/cgi-bin; cat > /www/cgi-bin/run <<'END'
 #!/bin/sh
 echo "$HTTP_PAWL_JOB_ID $HTTP_PAWL_SCHEDULED_AT" >> /www/ledger
@@ -40,7 +43,8 @@ async function connectFromShop(reader: Reader): Promise<void> {
 
 async function startLedger(reader: Reader): Promise<void> {
   const readinessProbe = { tcpSocket: { port: 8080 }, periodSeconds: 1 };
-  // Without a request, a busy node starves the ledger, and Pawl rightly retries the calls that time out.
+  // Reserve CPU for the ledger pod. Otherwise it is starved on a busy Kubernetes node, and calls to it time out. Pawl would then retry
+  // those calls, and the retries would look like duplicate runs.
   const resources = { requests: { cpu: "250m" } };
   await startInShop(reader, "ledger", { image: busyboxImage.value, command: ["sh", "-c", LEDGER], readinessProbe, resources });
   await reader.expect("kubectl -n shop get pod ledger", /1\/1/);
@@ -50,14 +54,14 @@ async function startLedger(reader: Reader): Promise<void> {
   }
 }
 
-/** Each job must have called exactly once for every second from `fromMs` until now. */
+/** Checks that each job called the ledger server exactly once for every second from `fromMs` until now. */
 async function checkLedger(t: TestContext, reader: Reader, fromMs: number): Promise<void> {
   const to = new Date().toISOString();
   const first = Math.ceil(fromMs / 1000) + 1;
   const seconds = Array.from({ length: Math.ceil(Date.now() / 1000) - first }, (_, at) => first + at);
   const due = LEDGER_JOBS.flatMap((id) => seconds.map((second) => `${id} ${new Date(second * 1000).toISOString().slice(0, 19)}`));
   await reader.expect("kubectl -n shop exec ledger -- cat /www/ledger", (text) => due.every((each) => text.includes(each)));
-  // A repeat could still come as long as one of those runs is open.
+  // Wait for all runs in this period to end, because an unfinished run could still make a duplicate call.
   const list = `kubectl -n pawl exec pawl-0 -- pawl execution ls --json --type http --to ${to}`;
   for (const status of ["running", "queued"]) await reader.expect(`${list} --status ${status}`, (text) => !text.includes("job_id"));
   const lines = (await reader.sh("kubectl -n shop exec ledger -- cat /www/ledger")).split("\n");
@@ -90,7 +94,7 @@ async function installToUninstall(t: TestContext): Promise<void> {
   const reader = new Reader(t, "chart");
   await reader.createNamespace();
   const allowed = ["env.PAWL", "workers.env.PAWL_WORKER"].map((prefix) => `${prefix}_HTTP_ALLOW_ADDRESSES=10.0.0.0/8`);
-  // A node that is starved for longer than its lease loses its runs, so these pods get more CPU than the other tests'.
+  // Give these pods more CPU than in the other tests, because a node loses its runs if it is starved for longer than its lease.
   const cpu = ["resources.requests.cpu=200m", "workers.resources.requests.cpu=150m"];
   await reader.follow("Install", 0, ...allowed, ...cpu, "workers.replicas=1", "podWorkers.replicas=1");
   await connectFromShop(reader);
@@ -124,7 +128,7 @@ async function moveAndRecover(t: TestContext): Promise<void> {
   for (const pod of ["pawl-0", "pawl-1"]) await reader.expect(`kubectl -n pawl logs ${pod} -c prepare`, /has no usable data/);
   await reader.follow("Recover the cluster");
   await reader.voters(3);
-  // If the recovery recorded a wrong address, a new member could get stuck on it before it's corrected.
+  // Recovery must record the right address from the start. Otherwise a new member could get stuck dialing the wrong address.
   assert.doesNotMatch(await reader.sh("kubectl -n pawl logs pawl-2"), /member addresses changed/);
   await reader.sh("kubectl -n pawl scale statefulset pawl --replicas 1");
   await reader.voters(1);

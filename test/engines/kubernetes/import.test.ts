@@ -1,4 +1,5 @@
-// Imports a real CronJob, and compares what its own pod and Pawl's pod see. Then checks a template's limits against the real kubelet.
+// Imports a real CronJob, and checks that the pod started by Pawl sees the same environment as the CronJob's own pod. Then checks a pod
+// template's restrictions against the real kubelet.
 
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
@@ -74,7 +75,7 @@ const MANIFESTS = [
 const HOST_TEMPLATE = `
   host: &host {namespaces: [${namespace}], images: [${image}], host_paths: [${hostPath}/allowed], users: ["7:8"],
     pod: {metadata: {namespace: ${namespace}}}}`;
-/** More templates than an ordinary worker can have tags. */
+/** Copies of the `host` template. They push the number of templates above the limit on an ordinary worker's tags. */
 const COPIES = Array.from({ length: 400 }, (_, at) => `\n  copy-${at}: *host`).join("");
 
 function kubectl(line: string, input = ""): Promise<string> {
@@ -104,7 +105,10 @@ async function outputOfRun(client: Client, id: string): Promise<string> {
     .trim();
 }
 
-/** One Secret holds the variables, the upstream runs and the registry login, but the container mustn't see the login. */
+/**
+ * Checks that the container can't see the registry credentials, even though they are in the same Kubernetes Secret as its environment
+ * variables and the details of its upstream runs.
+ */
 async function checkSecret(client: Client): Promise<void> {
   const command = ["sh", "-c", "echo $(id -u):$(id -g) $(ls /.pawl) $(env | grep -c hunter2) $(cat $PAWL_UPSTREAM_FILE)"];
   const payload = { image, template: "host", user: "7:8", registry: { $secret: "login" }, memory_mb: 64, command };

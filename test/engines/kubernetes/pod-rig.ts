@@ -15,7 +15,7 @@ const POLL_MS = 300;
 export const HOLD = `trap 'exit 143' TERM; echo "$PAWL_JOB_ID" >> /shared/ledger; until [ -e "/shared/$PAWL_JOB_ID" ]; do sleep 0.3; done`;
 
 export type JobFields = Partial<Omit<NewJob, "payload">> & { readonly payload?: object };
-/** A pod spec whose `containers` follow the job's own. */
+/** The pod spec of a template. Any `containers` listed here are added after the job's own container. */
 type TemplateSpec = Readonly<Record<string, unknown>> & { readonly containers?: readonly object[] };
 
 /** Like until(), but polls slowly, because kubectl is expensive. */
@@ -23,7 +23,7 @@ export function eventually<T>(what: string, look: () => Promise<T | undefined | 
   return until(what, WAIT_MS, async () => (await look()) || undefined, POLL_MS);
 }
 
-/** Starts whatever a test has killed, and waits until the API server reaches the kubelet. */
+/** Restarts any Kubernetes daemon that a test has killed, and waits until the API server can reach the kubelet. */
 export async function reviveKubernetes(): Promise<void> {
   await control("start", "apiserver");
   await control("start", "kubelet");
@@ -46,7 +46,7 @@ export class PodRig {
 
   static async start(t: TestContext, members: readonly string[], specs: Readonly<Record<string, TemplateSpec>> = {}): Promise<PodRig> {
     let rig: PodRig | undefined;
-    // Registered first, because it needs the cluster's folder.
+    // Register this hook first, so that the rig stops before another hook removes the cluster's folder.
     t.after(() => rig?.stop());
     rig = new PodRig(await layOut(t, members));
     for (const node of rig.cluster.nodes) node.start();
@@ -79,7 +79,10 @@ export class PodRig {
     });
   }
 
-  /** The job has one attempt, so a second one shows that no retry was used. */
+  /**
+   * Submits a container job that runs `script`. By default the job allows no retries. So if a test sees a second attempt, Pawl didn't count
+   * the first attempt against `max_attempts`.
+   */
   async submit(id: string, script: string, fields: JobFields = {}): Promise<void> {
     const payload = { image: busyboxImage.value, command: ["sh", "-c", script], env: { IN_SECRET: "yes" }, ...fields.payload };
     const job = { job_id: id, job_type: "container", schedule_time: new Date().toISOString(), retry: { max_attempts: 1 } };
@@ -87,7 +90,7 @@ export class PodRig {
     await eventually(`${id} is submitted`, () => jobs.submit({ ...job, ...fields, payload } as NewJob, { idempotencyKey: id }));
   }
 
-  /** Submits a script that contains HOLD, and waits until it gets there. */
+  /** Submits a job whose script contains `HOLD`, and waits until the script reaches `HOLD`. */
   async hold(id: string, script = HOLD, fields: JobFields = {}): Promise<void> {
     await this.submit(id, script, fields);
     await eventually(`${id} has started`, () => this.starts(id) > 0);

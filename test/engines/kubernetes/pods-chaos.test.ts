@@ -19,7 +19,7 @@ const RUNS = Number(process.env["PAWL_POD_RUNS"] ?? 200);
 const SLOTS = ["--slots", "15"];
 
 type Job = { readonly isAtMostOnce: boolean; readonly code: number; readonly seconds: number };
-/** `interrupted` has the tokens of pods whose exit the kubelet missed. */
+/** `tokens` maps each pod's UID to its fencing token. `interrupted` holds the tokens of pods whose exit the kubelet missed. */
 type Observed = { readonly tokens: Map<string, string | undefined>; readonly interrupted: Set<string | undefined> };
 
 async function replaceWorker(rig: PodRig, signal: NodeJS.Signals): Promise<void> {
@@ -72,7 +72,10 @@ function observePods(rig: PodRig, closed: AbortSignal): Observed {
   return { tokens, interrupted };
 }
 
-/** Returns false if Kubernetes lost the outcome, which happens if the kubelet dies while it starts a container. */
+/**
+ * Checks a run against the ledger. Returns false if Kubernetes lost the run's outcome, which happens if the kubelet dies while it is
+ * starting a container.
+ */
 function checkRun(job: Job, run: Execution, ledger: readonly string[][], { interrupted }: Observed): boolean {
   const own = ledger.filter(([, id]) => id === run.job_id);
   const about = JSON.stringify({ job, run, own });

@@ -30,7 +30,7 @@ const templates = {
 
 type Cases = Record<string, (rig: PodRig, t: TestContext) => Promise<void>>;
 
-/** These share one worker. */
+/** These test cases share one worker. */
 const jobCases: Cases = {
   async "output arrives while the pod runs, with secrets masked, and the result is kept"(rig) {
     await rig.cluster.client.secrets.set("word", "swordfish-1234");
@@ -53,7 +53,7 @@ const jobCases: Cases = {
     await once(registry, "listening");
     const failures = [
       ["exit 3", { exit_codes: "3=give-up" }, /^failed: exit code 3, which this job doesn't retry/],
-      // containerd sometimes misses the kernel's notice.
+      // Also accept a plain exit code 137, because containerd sometimes misses the kernel's out-of-memory event.
       ["sleep 1; exec tail /dev/zero", { resources: { memory_mb: 32 } }, /^failed: (ran out of memory|exit code 137)/],
       ["", { payload: { command: ["nope"] } }, /^failed: program "nope" not found/],
       [
@@ -113,7 +113,7 @@ function gatedPod(name: string, labels: object): object {
   return { apiVersion: "v1", kind: "Pod", metadata: { name, labels, finalizers: [marks.finalizer] }, spec };
 }
 
-/** Each of these has its own cluster and namespace. */
+/** Each of these test cases gets its own Pawl cluster and Kubernetes namespace. */
 const workerCases: Cases = {
   async "jobs behave as documented, and leave nothing behind"(rig, t) {
     await rig.startWorker();
@@ -203,7 +203,7 @@ test("pods outlast the API server and the worker's token, and are lost with thei
   await rig.evict(lostPod);
   assert.match(await rig.outcome("lost"), /^unknown: .*doesn't respond/);
 
-  // A new service account voids the old one's token.
+  // Recreate the service account to invalidate the token that the worker has been using.
   await rig.kubectl("delete serviceaccount worker");
   await rig.kubectl("create serviceaccount worker");
   writeFileSync(rig.file("kube.token"), await rig.kubectl("create token worker"));
