@@ -168,10 +168,19 @@ export const workerCases: Readonly<Record<string, WorkerCase>> = {
   },
 
   async stop(harness, worker) {
+    // `leave` may arrive in one call while the response to a result is still on its way in another. The worker may then exit.
+    const reported = new Set<string>();
+    harness.fault = async ({ results }, forward) => {
+      if (!Array.isArray(results) || results.length === 0) return forward();
+      for (const { token } of results) reported.add(token);
+      const exchange = await forward();
+      await harness.pause(1_500);
+      return exchange;
+    };
     const token = await harness.started(await harness.submit("job", { sleep_ms: 1_000 }));
     worker.kill("SIGTERM");
     await harness.until("the worker exits", () => worker.ended);
-    expect(harness.confirmed.has(token), "the worker exited without reporting its attempt");
+    expect(reported.has(token), "the worker exited without reporting its attempt");
     expect(harness.wasToldToLeave, "the worker exited before it received `leave`");
   },
 
