@@ -12,6 +12,7 @@ import type { Display, Paint } from "./output.ts";
 import { withTimes } from "./format/timestamps.ts";
 import type { ShowTime } from "./format/timestamps.ts";
 import type { JobCopies } from "../client/copies.ts";
+import { isUnlimited } from "../client/nodes.ts";
 import { copyRows } from "./flags/placement.ts";
 
 export type TableView = { readonly head: readonly string[]; readonly rows: readonly (readonly string[])[] };
@@ -79,13 +80,18 @@ function typesText({ types, withdrawn_types: withdrawn }: Pick<Node, "types" | "
   return types?.map((type) => (withdrawn?.includes(type) === true ? `${type} (withdrawn)` : type)).join(", ");
 }
 
+function reservedText(node: Pick<Node, "offered" | "reserved">, resource: "cpu" | "memory_mb"): string {
+  if (!node.offered) return "";
+  return `${node.reserved?.[resource] ?? 0} ${isUnlimited(node, resource) ? "(no limit)" : `of ${node.offered[resource]}`}`;
+}
+
 export function nodeTable(nodes: readonly Node[], paint: Paint): TableView {
   const tells = nodes.some(({ offered }) => offered);
   const tellsKind = nodes.some(({ kind }) => kind);
-  const rows = nodes.map(({ node_id, state, slots, running, tags, draining, offered, reserved, kind, version, ...node }) => [
+  const rows = nodes.map(({ node_id, state, slots, running, tags, draining, kind, version, ...node }) => [
     plain(node_id), statusText(paint, draining && state === "up" ? "draining" : state),
     plain(running), plain(slots), plain(tagsText(tags)),
-    ...(tells ? (["cpu", "memory_mb"] as const).map((each) => (offered ? `${reserved?.[each] ?? 0} of ${offered[each]}` : "")) : []),
+    ...(tells ? (["cpu", "memory_mb"] as const).map((each) => reservedText(node, each)) : []),
     ...(tellsKind ? [kind, version, typesText(node)].map((each) => plain(each ?? "")) : []),
   ]);
   const more = [...(tells ? ["CPU", "MEMORY (MB)"] : []), ...(tellsKind ? ["KIND", "VERSION", "TYPES"] : [])];

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
+import { limits } from "../../src/limits.ts";
 import type { Executor, ExecutorHost, RunContext, RunOutcome } from "../../src/worker/executor.ts";
 import { startWorker } from "../../src/workernode.ts";
 import { pod } from "../jobs/pool.ts";
@@ -25,7 +26,8 @@ async function poolWorker(t: TestContext, name: string, api: string) {
       return outcome.promise;
     },
   };
-  const worker = await startWorker({ servers: [api], token: TOKEN, name, tags: ["template:default"], containerExecutor });
+  const offer = { tags: ["template:default"], cpu: limits.podWorkerCpus, memoryMb: 512 };
+  const worker = await startWorker({ servers: [api], token: TOKEN, name, containerExecutor, ...offer });
   t.after(() => worker.stop());
   await worker.attached;
   return { worker, host: await opened.promise, started: started.promise, end: outcome.resolve };
@@ -51,7 +53,7 @@ test("a pod's attempt survives its worker and a restart of the cluster, and its 
 
   const first = await poolWorker(t, "first", n1.api);
   await soon(/"withdrawn_types":\["container"\],"pool":"k"/, () => client.nodes.list());
-  await soon(/container \(withdrawn\)/, () => pawl("node", "ls"));
+  await soon(/0 \(no limit\) +0 of 512 .*container \(withdrawn\)/, () => pawl("node", "ls"));
   await soon(/WARNING.*first isn't taking container jobs/, () => pawl("cluster", "status", "--check"));
   await soon(/^1$/, () => gauge(n1, "pawl_nodes_withdrawn"));
   const job = { job_id: "job", job_type: "container", payload: { image: "busybox" }, delivery: "at_most_once" } as const;

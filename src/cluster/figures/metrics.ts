@@ -111,7 +111,7 @@ function following(out: Exposition, { state }: Assembled["replica"]): void {
     .gauge("pawl_jobs_with_skips", "Jobs with upcoming runs that a user asked to skip.", state.skips.rows.size)
     .counter("pawl_skipped_on_request_total", "Runs skipped on request, in entries that this process applied.", state.skips.recorded)
     .gauge("pawl_jobs_waiting_for_upstreams", "Jobs that run after other jobs and can still run again.", links.size)
-    .gauge("pawl_nodes_withdrawn", "Members and workers that can't reach Docker, Podman or Kubernetes.", withdrawn.length)
+    .gauge("pawl_nodes_withdrawn", "Nodes that refuse container jobs for now, as when their engine is down.", withdrawn.length)
     .gauge("pawl_pods", "Running attempts that have a Kubernetes pod, or are about to get one.", state.pods.rows.size)
     .gauge("pawl_pods_without_worker", "Pods that are waiting for a worker to take them over.", orphansOf(state).length)
     .counter("pawl_pod_adoptions_total", "Pods given to another worker, in entries that this process applied.", state.pods.adopted)

@@ -3,6 +3,7 @@
 import type { ComponentChildren } from "preact";
 import { useMemo } from "preact/hooks";
 import { typeable } from "../../base/values.ts";
+import { isUnlimited } from "../../client/nodes.ts";
 import { nodeActions } from "../actions/actions.ts";
 import { useQuery } from "../app/use-query.ts";
 import { useStableList } from "../app/stable-list.ts";
@@ -85,18 +86,20 @@ function CurrentRuns({ id, running }: { readonly id: string; readonly running: n
 
 function Facts({ node }: { readonly node: WorkerNode }) {
   const { kind, slots, running, tags, types, version, offered, reserved } = node;
+  const limit = (resource: "cpu" | "memory_mb"): string =>
+    isUnlimited(node, resource) ? "" : ` of ${offered?.[resource].toLocaleString("en")}`;
   const rows: readonly FactRow[] = [
     ["State", <NodeState node={node} />],
     ["Kind", kind === "worker" ? "worker (stores no data)" : "cluster member"],
     ["Slots", `${running} of ${slots} busy`],
     ["Tags", tags.join(", ") || "none"],
     ["Job types", types?.join(", ") ?? "not reported"],
-    ...(node.withdrawn_types ? [["Engine down", node.withdrawn_types.join(", ")] as const] : []),
+    ...(node.withdrawn_types ? [["Not taking", node.withdrawn_types.join(", ")] as const] : []),
     ...(offered === null
       ? []
       : ([
-          ["CPUs", `${reserved.cpu} of ${offered.cpu} reserved`],
-          ["Memory", `${reserved.memory_mb.toLocaleString("en")} of ${offered.memory_mb.toLocaleString("en")} MB reserved`],
+          ["CPUs", `${reserved.cpu}${limit("cpu")} reserved`],
+          ["Memory", `${reserved.memory_mb.toLocaleString("en")}${limit("memory_mb")} MB reserved`],
         ] as const)),
     ["Version", versionLabel(version)],
   ];
