@@ -405,7 +405,7 @@ export const forecast = Type.Object({
   ),
 });
 
-const clockChange = Type.Object(
+export const clockChange = Type.Object(
   { at: instant, minutes: Type.Integer({ description: "How far the clocks go forward; negative if they go back" }), next: instant, text },
   { description: "The next DST change that affects the schedule; `next` is its first scheduled time from then on" },
 );

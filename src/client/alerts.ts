@@ -1,17 +1,18 @@
 // API types for alerts.
 
 import type * as answers from "../api/answers.ts";
-import type { Override, Shape } from "./derive.ts";
+import type * as schemas from "../api/schemas.ts";
+import type { Override, Shape, WithHints } from "./derive.ts";
 
 export type AlertEvent = Shape<typeof answers.alerts>[number]["on"][number];
 /** The events that an alert reports. Every field in `match` must match, and * is a wildcard in `job_id`. */
-export type Alert = {
-  on: readonly AlertEvent[];
+export type Alert = WithHints<Shape<typeof schemas.alert>, AlertHints>;
+
+type AlertHints = {
   /** How long after its due time a job counts as overdue. */
-  after?: string;
-  match?: { namespace?: string; job_id?: string; labels?: Readonly<Record<string, string>> };
+  after?: unknown;
   /** Events within this interval are batched into one message. Defaults to PT5M. */
-  at_most_every?: string;
+  at_most_every?: unknown;
 };
 
 export type NewsEvent = AlertNews["events"][number];

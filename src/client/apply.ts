@@ -3,9 +3,11 @@
 
 import type { Static } from "typebox";
 import type * as schemas from "../api/apply/schemas.ts";
-import type { ErrorCode, Outcome } from "../base/errors.ts";
+import type { ErrorCode } from "../base/errors.ts";
 import type { ClientCall } from "./caller.ts";
 import type { Input, Override } from "./derive.ts";
+
+type ServerResult = Required<Static<typeof schemas.planResponse>["results"][number]>;
 
 export type ApplyCommit = NonNullable<Static<typeof schemas.beginBody>["commit"]>;
 
@@ -15,11 +17,11 @@ export type AppliedName = Static<typeof schemas.appliedResponse>;
 export type ApplyItem = Readonly<Input<Static<typeof schemas.planBody>["items"][number]>>;
 
 /** `from` or `to` is absent if the field isn't set on that side. `drift` means the current value was set manually. */
-export type FieldChange = { field: string; from?: unknown; to?: unknown; drift?: true };
+export type FieldChange = Override<NonNullable<ServerResult["plan"]["changes"]>[number], { drift?: true }>;
 
 export type PlanAction = PlannedItem["action"];
 
-export type ItemError = { code: ErrorCode; message: string; outcome?: Outcome };
+export type ItemError = Override<ServerResult["error"], { code: ErrorCode }>;
 
 /**
  * For a job that is replaced or removed, `after` lists its upstream jobs, and `is_follower` says whether it still waits for them.
@@ -28,7 +30,7 @@ export type ItemError = { code: ErrorCode; message: string; outcome?: Outcome };
  * To see whether a plan fits within the job limits, add up `frees` and `needs` over all of its items.
  */
 export type PlannedItem = Override<
-  NonNullable<Static<typeof schemas.planResponse>["results"][number]["plan"]>,
+  ServerResult["plan"],
   { changes?: FieldChange[]; adopted?: true }
 >;
 
@@ -37,7 +39,7 @@ export type RoomUse = NonNullable<PlannedItem["frees"]>;
 export type Room = NonNullable<PlannedItem["needs"]>["room"];
 
 /** `at` is the item's index in the request. Unchanged items are omitted. */
-export type PlanResult = { at: number; plan?: PlannedItem; error?: ItemError };
+export type PlanResult = Override<ServerResult, { plan?: PlannedItem; error?: ItemError }>;
 
 /** To replace a job in one step, set `replace` and `atomic`. To do it in two, delete the job with `replace` set, then create it. */
 export type ApplyStepItem = Readonly<Input<Static<typeof schemas.stepsBody>["items"][number]>>;

@@ -2,17 +2,18 @@
 
 import type { Static } from "typebox";
 import type * as answers from "../api/answers.ts";
+import type * as schemas from "../api/schemas.ts";
 import type { ClientCall } from "./caller.ts";
 import type { ChangeOptions, ReadOptions } from "./types.ts";
-import type { Override } from "./derive.ts";
+import type { Input, Override, Shape } from "./derive.ts";
 
-export type Weekday = "SUN" | "MON" | "TUE" | "WED" | "THU" | "FRI" | "SAT";
+export type Weekday = NonNullable<schemas.NewCalendarBody["weekend"]>[number];
 /** `date` has the form "2026-12-25". */
-export type Holiday = { date: string; name?: string | undefined };
-export type NewCalendar = { readonly dates?: readonly Holiday[] | undefined; readonly weekend?: readonly Weekday[] | undefined };
+export type Holiday = Input<NonNullable<schemas.NewCalendarBody["dates"]>[number]>;
+export type NewCalendar = Readonly<Input<Override<Shape<typeof schemas.newCalendar>, { dates?: readonly Holiday[] }>>>;
 export type Calendar = Override<Static<typeof answers.calendar>, { weekend: Weekday[]; dates: Holiday[] }>;
 /** `days` is the total number of dates, and `next` lists the next few. */
-export type ListedCalendar = Omit<Calendar, "dates"> & { days: number; next: Holiday[] };
+export type ListedCalendar = Override<Static<typeof answers.calendars>[number], { weekend: Weekday[]; next: Holiday[] }>;
 
 const CALENDARS = "/api/v1/calendars";
 

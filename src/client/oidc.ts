@@ -7,7 +7,7 @@ import type { Override, Shape } from "./derive.ts";
 
 export type MappedGroup = Shape<typeof schemas.group>;
 export type CompanyBegun = Override<Shape<typeof schemas.begun>, { pending: string }>;
-export type CompanyFinished = { name: string; expires_at: string; token: string } | { status: "pending" | "slow_down" };
+export type CompanyFinished = Required<Omit<Shape<typeof schemas.finished>, "back">> | Shape<typeof schemas.waiting>;
 
 export type CompanyCalls = {
   readonly groups: {

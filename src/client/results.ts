@@ -12,15 +12,15 @@ export type ListedOutcome = Shape<typeof resultsResponse>["results"][number];
 export type OutcomeRequest = Input<Shape<typeof resultsRequest>["jobs"][number]>;
 
 export type OutcomeOptions = {
-  /** How long the server waits for news, up to "30s". By default it responds at once. */
+  /** How long the server waits for an update, up to "30s". By default it responds at once. */
   readonly wait?: string | undefined;
   readonly signal?: AbortSignal | undefined;
 };
 
 export type ResultCalls = {
-  /** Returns the outcome of the job's run. If `done` is false, call again. A failed run is an outcome, so it doesn't reject. */
+  /** Returns the outcome of the job's run. If `done` is false, call again. The promise resolves even if the run failed. */
   result(jobId: string, options?: OutcomeOptions & Omit<OutcomeRequest, "job_id">): Promise<JobOutcome>;
-  /** Like `result` for up to 1,000 jobs. Returns only those that have news, as soon as any has. */
+  /** Like `result` for up to 1,000 jobs. Returns as soon as any job has an update, and lists only the jobs that do. */
   results(jobs: readonly OutcomeRequest[], options?: OutcomeOptions): Promise<readonly ListedOutcome[]>;
 };
 

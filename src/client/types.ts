@@ -1,11 +1,12 @@
 // Owns: what the client sends and gets, as TypeScript: the JSON of the HTTP API with its own names. Instants are RFC 3339 texts,
 // durations ISO 8601 texts, fencing tokens decimal texts (they may exceed what a number can hold).
 
+import type { Static } from "typebox";
 import type * as answers from "../api/answers.ts";
 import type * as schemas from "../api/schemas.ts";
 import type { ChangeableFields, NewFields, ShownFields } from "../definition/table.ts";
 import type { Alert } from "./alerts.ts";
-import type { ClockChange, Schedule } from "./times.ts";
+import type { Schedule } from "./times.ts";
 import type { Skip } from "./trigger-skip.ts";
 import type { JobCopies } from "./copies.ts";
 import type { AddedLater, Input, Override, Shape } from "./derive.ts";
@@ -14,10 +15,10 @@ export type { Alert, AlertEvent, AlertNews, AlertState, NewsEvent } from "./aler
 export type { JobCopies, JobCopy } from "./copies.ts";
 export type { ClockChange, Dst, Schedule, ScheduleRule } from "./times.ts";
 
-export type Consistency = "linearizable" | "stale";
+export type Consistency = Shape<typeof schemas.consistency>;
 export type Priority = ShownFields["priority"];
-export type ExecutionStatus = "queued" | "running" | "completed" | "failed" | "cancelled" | "missed" | "skipped" | "unknown";
-export type JobStatus = "scheduled" | "waiting" | "paused" | ExecutionStatus;
+export type ExecutionStatus = Exclude<JobStatus, "scheduled" | "waiting" | "paused">;
+export type JobStatus = Shape<typeof answers.jobStatus>;
 export type LastStatus = Exclude<ExecutionStatus, "queued" | "running">;
 
 export type Retry = NonNullable<NewFields["retry"]>;
@@ -30,8 +31,8 @@ export type Resources = NonNullable<NewFields["resources"]>;
 export type Overlap = ShownFields["overlap"];
 
 /** Which ends of a job release those that run after it; "success" when absent. */
-export type CountingEnd = "success" | "failure" | "completion";
-export type Upstream = { job_id: string; on?: CountingEnd };
+export type CountingEnd = NonNullable<Upstream["on"]>;
+export type Upstream = schemas.DependsOnBody[number];
 
 export type JobChange = ChangeableFields & {
   /** What runs it: "http", "shell", "container", "email", or the name of one of your handlers. */
@@ -133,7 +134,7 @@ export type Job = ListedJob & {
 /** The run of a chain's first job that some upstream jobs have ended for, while others haven't. `job_id`: null in another namespace. */
 export type AwaitedRun = NonNullable<Shape<typeof answers.job>["awaited_run"]>;
 
-export type Execution = Override<Shape<typeof answers.execution>, { status: ExecutionStatus; waiting_for?: WaitingFor }>;
+export type Execution = Override<Shape<typeof answers.execution>, { status: ExecutionStatus }>;
 /** `more`: jobs that belong to it and are left out, the farthest first. */
 export type JobGraph = Override<Shape<typeof answers.graph>, {
   nodes: readonly Override<Shape<typeof answers.graph>["nodes"][number], Pick<ListedJob, "detail"> & { last_status: LastStatus | null }>[];
@@ -166,9 +167,8 @@ export type WokenExecution = Shape<typeof answers.executionWoken>;
 export type CancelledExecution = Shape<typeof answers.executionCancelled>;
 
 export type PreviewedSchedule = Omit<Schedule, "at"> & { after?: string; count?: number; job_id?: string };
-export type Preview =
-  | { text?: string; next: string[]; notes?: string[]; clock_change?: ClockChange }
-  | { error: { code: string; detail: string; field?: string } };
+type PreviewResult = Static<typeof answers.previews>["results"][number];
+export type Preview = AddedLater<Extract<PreviewResult, { text: string }>, "text"> | Exclude<PreviewResult, { text: string }>;
 
 /** Who stopped new starts, when and why. */
 export type Halt = NonNullable<Shape<typeof answers.queue>["paused"]>;
@@ -185,10 +185,7 @@ export type Secret = Shape<typeof answers.secret>;
 /** `default` when absent. */
 export type OfNamespace = { readonly namespace?: string | undefined };
 /** What something waits for that is due. */
-export type WaitingFor = {
-  reason: "slot" | "self" | "key" | "queue" | "rate" | "paused" | "placement" | "steps" | "pod" | "adoption";
-  text: string;
-};
+export type WaitingFor = NonNullable<Shape<typeof answers.execution>["waiting_for"]>;
 /** Numbers are null where the node that was asked does not know them: of the others' progress only the leader does. */
 export type ClusterMember = AddedLater<Shape<typeof answers.cluster>["members"][number], "job_capacity">;
 /** `peer` is "host:port"; a voter, which is the default, begins as a learner and is promoted when it has caught up. */
