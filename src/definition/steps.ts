@@ -24,7 +24,7 @@ export type FinishedStep = StoredStep & { readonly kind: "step" | "failure"; rea
 
 /**
  * A request to store a step. If `step` is omitted, the request only asks the cluster for space to store the run's steps. A worker sends
- * that form before the run's first step or sleep.
+ * that form before the run's first step or sleep, but only if `mustAsk` is set (see `StepsAtStart`).
  */
 export type StepWrite = { readonly sequence: number; readonly token: number; readonly step?: FinishedStep | undefined };
 

@@ -82,7 +82,7 @@ function timeFields(options: EnqueueOptions, nowMs: number): WireFields {
   const { at, cron, every, timezone } = options;
   const [first, second] = TIMES.filter((name) => options[name] !== undefined);
   if (second !== undefined) throw invalid(second, `can't be combined with \`${first}\``);
-  // Reject an explicit undefined, as in `{ at: undefined }`. It is probably a mistake, and the job would run immediately.
+  // Reject an undefined time such as `{ at: undefined }`, except for `in`. It is probably a mistake, and the job would run immediately.
   const missing = first === undefined && TIMES.find((name) => name !== "in" && name in options);
   if (missing) throw invalid(missing, "is undefined; to run the job now, leave the option out");
   if (timezone !== undefined && cron === undefined) throw invalid("timezone", "only applies to `cron`");

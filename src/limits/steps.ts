@@ -15,6 +15,6 @@ export const stepLimits = {
   stepAttemptsMax: 40_000,
   /** The table of live executions has separate capacity for runs with steps. That capacity is this many times the ordinary capacity. */
   durableRunsPerLiveRow: 2,
-  /** A run's newest steps are stored together in one row. Once they reach this size, they are moved to a page in cold storage. */
+  /** A run's newest steps are stored together in one row. Once they reach this size, they are moved to an immutable row (a page). */
   stepPageBytes: 2_048,
 } as const;

@@ -16,7 +16,7 @@ const ARENAS = `# Stop glibc from holding on to unused memory.
 Environment=MALLOC_ARENA_MAX=2
 `;
 
-/** The script that removes a worker's containers. src/worker/remote/start-guardian.ts writes it, but only if container jobs are enabled. */
+/** The script that removes a node's containers. src/worker/remote/start-guardian.ts writes it, but only if container jobs are enabled. */
 const CLEANUP = `${places.runtime}/remove-containers.sh`;
 
 const HARDENED = `# These restrictions also apply to the commands and plugins that jobs run.

@@ -1,4 +1,5 @@
 // Holds a row for each attempt that is running in a pool of Kubernetes workers (H31). The rows are kept in memory and in the database.
+// Other attempts have no row.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import type { PodRef } from "../pods.ts";
