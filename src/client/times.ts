@@ -31,5 +31,5 @@ type ScheduleHints = {
   calendar?: unknown;
 };
 
-/** The schedule's next DST change. `minutes` is how far clocks move forward, and `next` is the first run from then on. */
+/** The schedule's next DST change. `minutes` is the shift, negative if clocks go back. `next` is the first run from then on. */
 export type ClockChange = Shape<typeof answers.clockChange>;

@@ -24,7 +24,7 @@ export type WorkerOffer = {
    */
   readonly granted?: readonly string[] | undefined;
   readonly version: string;
-  /** Whether the worker exits after being idle for a while. Long-lived workers get work before such workers do. */
+  /** Whether the worker exits after being idle for a while. If so, long-lived workers are given work first. */
   readonly leavesIdle?: boolean | undefined;
   /** The machine's boot id. The worker sends it in an HTTP header, which older members ignore. */
   readonly bootId?: string | undefined;

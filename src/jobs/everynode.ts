@@ -18,7 +18,7 @@ import type { NodeRow } from "./tables/nodes.ts";
 
 /** The leader's changes to copies, batched in one command. */
 export type CopiesOrder = {
-  /** Each copy's first due time after `sinceMs`, or 0 if it has none. */
+  /** The copies to schedule. `dueMs` is a copy's first due time after `sinceMs`, or 0 if it has none. */
   readonly dated: readonly (JobRef & { readonly sinceMs: number; readonly dueMs: number })[];
   /** Copies to drop because their node is gone or no longer selected. If the node's session has since changed, its copy is kept. */
   readonly dropped: readonly (JobRef & { readonly session: number; readonly missed?: MissedRuns | undefined })[];

@@ -186,7 +186,7 @@ export class Claims {
     claim.node = undefined;
   }
 
-  /** Keeps the node that the claim already holds. Failing that, reserves the untried node that is closest to having room. */
+  /** Keeps the claim's node if possible. Otherwise, reserves the node with the smallest shortage, avoiding nodes that it held before. */
   private holdNode(claim: RunClaim): void {
     const { line, tried } = claim;
     const suited = this.pools.suited(line.needs);

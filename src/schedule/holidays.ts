@@ -146,7 +146,7 @@ export class WorkingDays implements DueTimes {
     return dueMs !== undefined && this.dayOf(dueMs) === day ? dueMs : Number.POSITIVE_INFINITY;
   }
 
-  /** Of the runs that were moved from days off to this working day, returns the first new time after `afterMs`. */
+  /** Returns the time of the first run after `afterMs` that a day off has moved to this working day. */
   private movedTo(working: number, afterMs: number): number {
     const sources = this.sourcesOf(working);
     const fromTime = this.dayOf(afterMs) < working ? 0 : this.unseenAfter(afterMs) - working * DAY_MS;

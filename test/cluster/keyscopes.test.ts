@@ -1,4 +1,4 @@
-// Tests that each user or token name has its own set of idempotency keys. Keys must also keep working during a rolling upgrade.
+// Tests that idempotency keys are scoped to the name of the user or token. Keys must also keep working during a rolling upgrade.
 
 import assert from "node:assert/strict";
 import { hash } from "node:crypto";

@@ -21,7 +21,7 @@ const FIXED = "one-fixed";
 const AFTER_END = "one-after-end";
 const EVERY_MS = 1_500;
 const ACTION_GAP_MS = 900;
-/** The probability that a simulation includes the two jobs defined here. Other simulations are unaffected. */
+/** The probability that a simulation includes the two jobs defined here. */
 const SHARE = 0.2;
 const SKIPPED = endings.indexOf("skipped");
 

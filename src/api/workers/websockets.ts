@@ -321,7 +321,7 @@ export class WorkerSockets {
   }
 
   /**
-   * Fetches the members' addresses for the welcome message. They are fetched in advance so that a worker gets its welcome before any job. A
+   * Fetches the members' addresses for the welcome message. If they were fetched on demand, a job could overtake the welcome. A
    * burst of connections shares one fetch.
    */
   private async learnServers(): Promise<void> {

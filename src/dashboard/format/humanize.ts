@@ -60,7 +60,7 @@ type Schedule = NonNullable<Job["schedule"]>;
 
 const UNITS: Readonly<Record<string, string>> = { d: "day", h: "hour", min: "minute", s: "second", ms: "millisecond" };
 
-/** Spells out units: "10 min" becomes "10 minutes", and "1 h" becomes "hour". */
+/** Spells out units: "10 min" becomes "10 minutes". A leading 1 is dropped, as in "every hour", unless `hasOne` is set. */
 export function spellUnits(short: string, hasOne = false): string {
   const words = short.replace(/([\d.]+) ([a-z]+)/g, (_, n: string, unit: string) => `${n} ${UNITS[unit] ?? unit}${n === "1" ? "" : "s"}`);
   return hasOne ? words : words.replace(/^1 (?=[a-z]+$)/, "");

@@ -28,7 +28,7 @@ export class FirstSpaces {
     return found === 0 || found % GENERATIONS !== generation ? fallback : (this.spaces[Math.floor(found / GENERATIONS)] as Space);
   }
 
-  /** Records a job whose definition has a different namespace than its class. */
+  /** Records a job whose definition and class name different namespaces. */
   add(job: number, generation: number, space: Space): void {
     this.places ??= new Uint32Array(this.jobsMax + 1);
     let place = this.spaces.indexOf(space);

@@ -86,7 +86,7 @@ export function hasRunOut({ status, lastScheduledAtMs, endedAtMs }: Ended, specJ
     paused,
   } = specFrom(specJson);
   if (schedule.kind !== "at") return false;
-  // An every-node job never becomes due itself (only its copies do), so check whether its scheduled time had passed when it ended.
+  // Every-node jobs never become due themselves (only their copies do), so check whether the job ended after its scheduled time.
   return everyNode === true ? !paused && schedule.atMs <= endedAtMs : lastScheduledAtMs !== 0;
 }
 

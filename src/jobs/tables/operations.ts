@@ -1,7 +1,7 @@
-// Bulk operations with their progress and results, held in memory and as one cold row each.
+// Bulk operations with their progress and results. Each is held in memory and stored in a cold row.
 // - `at` is where the next step begins, usually as a job number. For a redrive, it is the last job id scanned. For a backfill, it is the
 //   number of runs created.
-// (O2) Pause and resume operations are kept for as long as the run history. Nothing else explains the gap in a paused job's runs.
+// (O2) Pause and resume operations are kept as long as the run history, because only they explain the gap in a paused job's runs.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { limits } from "../../limits.ts";

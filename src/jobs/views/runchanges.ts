@@ -1,4 +1,4 @@
-// The changes that concern a single run.
+// Requests to change a single run, such as cancelling or waking it.
 
 import type { StepWrite } from "../../definition/steps.ts";
 import type { SavedProgress } from "../about.ts";

@@ -87,8 +87,8 @@ export function isCreatorAlive(labels: Labels, own: Owner): boolean | undefined 
 }
 
 /**
- * Whether a container was left behind by an earlier process. The answer is valid only while `own` has no container running. Set `mayBeCopy`
- * if the data directory may have been copied from a running node, in which case both directories have the same id.
+ * Whether a container was left behind by an earlier process. Call this only while this process has no container running. Set `mayBeCopy`
+ * if the data directory may have been copied from a running node, because a copy has the same id as the original.
  */
 export function isOrphan(labels: Labels, own: Owner, mayBeCopy: boolean): boolean {
   const isAlive = isCreatorAlive(labels, own);

@@ -9,7 +9,7 @@ export type ResolveCallback = (error: Error | null, found: readonly dns.LookupAd
 export type Resolver = (hostname: string, options: dns.LookupAllOptions, done: ResolveCallback) => void;
 export type DnsHelper = { readonly find: Resolver; close(): void };
 
-/** The helper's script. Inlining it halves the startup time. It starts its threads with one lookup, then sends `null` when ready. */
+/** The helper's script, inlined to halve the startup time. A dummy lookup warms up the thread pool, and `null` then signals ready. */
 const PROGRAM = `
 process.title = "pawl-names";
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGUSR1", "SIGUSR2"]) process.on(signal, () => {});

@@ -110,7 +110,7 @@ function ownGroup(): string | undefined {
       const relative = path.relative(root, inside);
       return relative.startsWith("..") ? [] : [path.join(mountPoint, relative)];
     });
-    // A mount stays in the list even if a later one covers it.
+    // The kernel's mount table also lists mounts that a later mount has hidden.
     return groups.find((group) => fs.existsSync(procsFile(group)));
   } catch {
     return undefined;

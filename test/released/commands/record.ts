@@ -1,4 +1,4 @@
-// Records the output of a release's commands in that release's commands.json. Existing recordings aren't overwritten.
+// Runs commands against a released build, and saves their output to commands.json. Existing recordings aren't overwritten.
 // Usage: node test/released/commands/record.ts NUMBER CHECKOUT
 // NUMBER is a version from versions.ts, and CHECKOUT is a built checkout of that version.
 

@@ -10,7 +10,7 @@ const UNSTABLE: ReadonlySet<string> = new Set([
 const SETS: ReadonlySet<string> = new Set(["may", "may_everywhere"]);
 /**
  * Matches timestamps that depend on when a call was made. Calls are made between 09:30 and 10:00, and these timestamps are either one hour
- * or a whole number of days later.
+ * or a whole number of days after the call.
  */
 const AFTER_CALL = /^\d{4}-\d\d-\d\dT(?:09|10):[345]/;
 

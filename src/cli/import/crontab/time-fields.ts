@@ -111,8 +111,8 @@ function resolveRandom(fields: readonly string[], seed: string): string[] {
 }
 
 /**
- * Where DST matters, rewrites steps as lists: "1-5/2" becomes "1,3,5". Pawl then treats the times as fixed times of day. Cron does the
- * same, unless the minute or hour starts with `*`. A fixed time runs late if DST skips it, and only once if DST repeats it.
+ * Where DST matters, rewrites steps as lists: "1-5/2" becomes "1,3,5". Pawl then treats the times as fixed times of day, as cron does
+ * unless the minute or hour starts with `*`. A fixed time runs late if DST skips it, and runs only once if DST repeats it.
  */
 function asFixedTimes(fields: readonly string[], timezone: string): readonly string[] {
   const [minute = "", hour = "", ...days] = fields;
