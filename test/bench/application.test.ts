@@ -19,6 +19,8 @@ for (const key of ["pawl1", "floor"])
     for (const { figure, value } of figures) assert.ok(value > 0 && Number.isFinite(value), `${figure} is ${value}`);
     assert.equal(figures[0]?.rounds?.length, smokeApplication.rounds);
     assert.equal(figures.map(({ figure }) => figure[0]).join(""), "AABCCDDEE");
+    // With a backlog of several full responses, the worker has two calls open at once.
+    assert.equal((await application.backlog(5_000)).delaysMs.length, 5_000);
   });
 
 test("a round fails if a job was not handled, even if the count is right", () => {

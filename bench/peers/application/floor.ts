@@ -13,7 +13,7 @@ import { ClassicLevel } from "classic-level";
 import { limits } from "../../../src/limits.ts";
 
 type Message = [id: number, url: string, body: string];
-type Take = { readonly results: readonly unknown[]; readonly slots: number; readonly leaving: boolean; readonly wait?: string };
+type Take = Readonly<{ results: readonly unknown[]; slots: number; leaving: boolean; wait?: string; limit?: number }>;
 
 function serve(): void {
   const folder = mkdtempSync(join(tmpdir(), "pawl-floor-"));
@@ -76,7 +76,9 @@ class Core {
     const take = JSON.parse(body) as Take;
     const done = (): void => {
       this.completed += take.results.length;
-      this.poll = { id, take };
+      // A call that only reports results must not replace the worker's open poll.
+      if (take.limit === 0) this.reply(id, JSON.stringify({ attempts: [], cancel: [], leave: false }));
+      else this.poll = { id, take };
     };
     this.workerUrl = url;
     if (take.results.length === 0) {
@@ -105,9 +107,10 @@ class Core {
   private answerPoll(): void {
     if (this.poll === undefined) return;
     const { id, take } = this.poll;
-    if (this.payloads.length === 0 && take.wait !== "0ms" && !take.leaving) return;
+    const count = Math.min(this.payloads.length, limits.takeBatchMax, take.slots - (this.token - this.completed));
+    if (count === 0 && take.wait !== "0ms" && !take.leaving) return;
     this.poll = undefined;
-    const attempts = this.payloads.splice(0, take.slots).map((payload) => ({ token: String(++this.token), type: "application", payload }));
+    const attempts = this.payloads.splice(0, count).map((payload) => ({ token: String(++this.token), type: "application", payload }));
     this.reply(id, JSON.stringify({ attempts, cancel: [], leave: take.leaving }));
   }
 
