@@ -5,6 +5,7 @@ import type {
   AlertState, Attempt, AwaitedRun, Calendar, Cluster, DeadLetter, DeadLetterErrors, Execution, Halt, Holiday, ListedCalendar, ListedJob,
   Node, Operation, Queue, RateLimit, Schedule, Secret, Skip,
 } from "../client/index.ts";
+import { UNLIMITED_OFFER } from "../definition/offers.ts";
 import { isTemplateTag } from "../definition/pod-templates.ts";
 import { durationText, roughDuration } from "./durations.ts";
 import { plain, statusText } from "./output.ts";
@@ -12,7 +13,6 @@ import type { Display, Paint } from "./output.ts";
 import { withTimes } from "./format/timestamps.ts";
 import type { ShowTime } from "./format/timestamps.ts";
 import type { JobCopies } from "../client/copies.ts";
-import { isUnlimited } from "../client/nodes.ts";
 import { copyRows } from "./flags/placement.ts";
 
 export type TableView = { readonly head: readonly string[]; readonly rows: readonly (readonly string[])[] };
@@ -80,9 +80,9 @@ function typesText({ types, withdrawn_types: withdrawn }: Pick<Node, "types" | "
   return types?.map((type) => (withdrawn?.includes(type) === true ? `${type} (withdrawn)` : type)).join(", ");
 }
 
-function reservedText(node: Pick<Node, "offered" | "reserved">, resource: "cpu" | "memory_mb"): string {
-  if (!node.offered) return "";
-  return `${node.reserved?.[resource] ?? 0} ${isUnlimited(node, resource) ? "(no limit)" : `of ${node.offered[resource]}`}`;
+function reservedText({ offered, reserved }: Pick<Node, "offered" | "reserved">, resource: "cpu" | "memory_mb"): string {
+  if (!offered) return "";
+  return `${reserved?.[resource] ?? 0} ${offered[resource] === UNLIMITED_OFFER[resource] ? "(no limit)" : `of ${offered[resource]}`}`;
 }
 
 export function nodeTable(nodes: readonly Node[], paint: Paint): TableView {

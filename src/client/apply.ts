@@ -29,10 +29,7 @@ export type ItemError = Override<ServerResult["error"], { code: ErrorCode }>;
  * dependents.
  * To see whether a plan fits within the job limits, add up `frees` and `needs` over all of its items.
  */
-export type PlannedItem = Override<
-  ServerResult["plan"],
-  { changes?: FieldChange[]; adopted?: true }
->;
+export type PlannedItem = Override<ServerResult["plan"], { changes?: FieldChange[]; adopted?: true }>;
 
 export type RoomUse = NonNullable<PlannedItem["frees"]>;
 /** The namespace's job count and limit, and the cluster's remaining capacity. */

@@ -21,4 +21,7 @@ export type AddedLater<T, Names extends keyof T> = Omit<T, Names> & Partial<Pick
 export type Input<T> = { [Name in keyof T]: undefined extends T[Name] ? T[Name] | undefined : T[Name] };
 
 /** Adds the comments in `Hints` to the fields of `T`, because editors can't show a schema's descriptions. */
-export type WithHints<T, Hints extends Partial<Record<keyof T, unknown>>> = Override<T, { [Name in keyof Hints]: Required<T>[Name & keyof T] }>;
+export type WithHints<T, Hints extends Partial<Record<keyof T, unknown>>> = Override<
+  T,
+  { [Name in keyof Hints]: Required<T>[Name & keyof T] }
+>;

@@ -3,7 +3,6 @@
 import type { Static } from "typebox";
 import type * as answers from "../api/answers.ts";
 import { parseDuration } from "../base/time.ts";
-import { limits } from "../limits.ts";
 import type { ClientCall } from "./caller.ts";
 import type { TakeAnswer, TakeRequest } from "./take.ts";
 import type { ReadOptions } from "./types.ts";
@@ -34,13 +33,6 @@ export type Demand = Static<typeof answers.demand>;
 type NodeResult<Status extends string> = { status: Status; node_id: string };
 
 const API = "/api/v1";
-
-/** What a Kubernetes worker offers unless it is given a limit, because its pods run on other machines. */
-const UNLIMITED = { cpu: limits.podWorkerCpus, memory_mb: limits.memoryMaxMib };
-
-export function isUnlimited({ offered }: Pick<Node, "offered">, resource: keyof typeof UNLIMITED): boolean {
-  return offered?.[resource] === UNLIMITED[resource];
-}
 
 export type NodeCalls = {
   readonly list: (read?: ReadOptions) => Promise<Node[]>;

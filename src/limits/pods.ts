@@ -32,6 +32,4 @@ export const podLimits = {
   podSweepMinMs: 200,
   podSweepMaxMs: 10_000,
   podRemovalsAtOnce: 8,
-  /** The CPUs that a Kubernetes worker offers by default. */
-  podWorkerCpus: 100_000,
 } as const;

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { limits } from "../../src/limits.ts";
+import { UNLIMITED_OFFER } from "../../src/definition/offers.ts";
 import type { Executor, ExecutorHost, RunContext, RunOutcome } from "../../src/worker/executor.ts";
 import { startWorker } from "../../src/workernode.ts";
 import { pod } from "../jobs/pool.ts";
@@ -26,7 +26,7 @@ async function poolWorker(t: TestContext, name: string, api: string) {
       return outcome.promise;
     },
   };
-  const offer = { tags: ["template:default"], cpu: limits.podWorkerCpus, memoryMb: 512 };
+  const offer = { tags: ["template:default"], cpu: UNLIMITED_OFFER.cpu, memoryMb: 512 };
   const worker = await startWorker({ servers: [api], token: TOKEN, name, containerExecutor, ...offer });
   t.after(() => worker.stop());
   await worker.attached;

@@ -7,6 +7,7 @@ import { writeFileSync } from "node:fs";
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import type { Config } from "../../config/config.ts";
+import { UNLIMITED_OFFER } from "../../definition/offers.ts";
 import { limits } from "../../limits.ts";
 import type { KubernetesSettings } from "../../worker/kubernetes/executor.ts";
 import type { WorkerEnd, WorkerOptions } from "../../workernode.ts";
@@ -167,8 +168,8 @@ async function work(flags: Flags, context: Context): Promise<void> {
     containerExecutor: pods.executor,
     tags: [...new Set([...parseList(flags.tags), ...pods.tags])],
     // The pods run elsewhere, so the worker's default capacity doesn't depend on this machine's CPUs and memory.
-    cpu: own.cpu ?? limits.podWorkerCpus,
-    memoryMb: own.memoryMb ?? limits.memoryMaxMib,
+    cpu: own.cpu ?? UNLIMITED_OFFER.cpu,
+    memoryMb: own.memoryMb ?? UNLIMITED_OFFER.memory_mb,
   };
   // With `pawl dev`, never reread the token file, because it could later hold another cluster's token (W2).
   const worker = await startWorker({

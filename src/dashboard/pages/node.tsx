@@ -3,7 +3,7 @@
 import type { ComponentChildren } from "preact";
 import { useMemo } from "preact/hooks";
 import { typeable } from "../../base/values.ts";
-import { isUnlimited } from "../../client/nodes.ts";
+import { UNLIMITED_OFFER } from "../../definition/offers.ts";
 import { nodeActions } from "../actions/actions.ts";
 import { useQuery } from "../app/use-query.ts";
 import { useStableList } from "../app/stable-list.ts";
@@ -87,7 +87,7 @@ function CurrentRuns({ id, running }: { readonly id: string; readonly running: n
 function Facts({ node }: { readonly node: WorkerNode }) {
   const { kind, slots, running, tags, types, version, offered, reserved } = node;
   const limit = (resource: "cpu" | "memory_mb"): string =>
-    isUnlimited(node, resource) ? "" : ` of ${offered?.[resource].toLocaleString("en")}`;
+    offered?.[resource] === UNLIMITED_OFFER[resource] ? "" : ` of ${offered?.[resource].toLocaleString("en")}`;
   const rows: readonly FactRow[] = [
     ["State", <NodeState node={node} />],
     ["Kind", kind === "worker" ? "worker (stores no data)" : "cluster member"],
