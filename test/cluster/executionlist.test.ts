@@ -139,3 +139,23 @@ test("what is old is found without following the chain of all that ran since", a
   assert.ok(answer.kind === "executions" && answer.page.items.length === 5);
   assert.ok(asked < 30, `${asked} records of the chain were read`);
 });
+
+test("a deleted job's run is listed while it is still going, but not under a later job with the same id", async () => {
+  const world = new World(1);
+  const { machine } = world;
+  machine.entry([{ kind: "raiseVersion", to: 4 }]);
+  const queries = new Queries(machine.state, world.store, { page: async () => [] }, realSystem);
+  const counts = async (): Promise<unknown[]> => {
+    const answer = await queries.answer({ kind: "job", jobId: "job" });
+    return [(await world.listed({ jobId: "job" }, 1, 0)).length, answer.kind === "job" && answer.job?.runningCount];
+  };
+  world.create("job");
+  world.run("job");
+  machine.clockMs += SECOND;
+  machine.fire("job", machine.clockMs + SECOND, machine.up("other"));
+  world.remove("job");
+  assert.deepEqual(await counts(), [2, 1]);
+  world.create("job");
+  world.remove("job");
+  assert.deepEqual(await counts(), [0, 0]);
+});

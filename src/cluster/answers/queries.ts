@@ -24,6 +24,7 @@ import type {
 } from "../../jobs/views.ts";
 import { listedNodes, nodeView } from "../../jobs/views/nodes.ts";
 import { endedTokens } from "../../jobs/views/pods.ts";
+import { deletedRowOf } from "../../jobs/views/show.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import { Demands } from "./stats/demand.ts";
@@ -231,9 +232,10 @@ export class Queries {
 
   /** The number of a job in the table, 0 of one that ended, and its newest record; undefined when there is no such job. */
   private chainOf(jobId: string): { job: number; newest: number } | undefined {
-    const job = findJob(this.state, jobId);
+    const found = findJob(this.state, jobId);
+    const ended = found === 0 ? findEnded(this.state, jobId) : undefined;
+    const job = ended === undefined ? found : deletedRowOf(this.state, ended);
     if (job !== 0) return { job, newest: this.state.jobs.history(job) };
-    const ended = findEnded(this.state, jobId);
     return ended && { job: 0, newest: ended.ordinal };
   }
 

@@ -5,6 +5,7 @@ import { utf8Text } from "../../base/bytes.ts";
 import { executionId, tokenText } from "../../base/token.ts";
 import { uncountedAttempts } from "../steps.ts";
 import { coldKeys } from "../tables/cold.ts";
+import { findDeleted } from "../tables/deletedrows.ts";
 import { managerOf } from "../tables/managedrows.ts";
 import { runCountOf } from "../tables/runcounts.ts";
 import { decodeDefinition, specOf } from "../definition.ts";
@@ -64,6 +65,7 @@ export function showJob(state: State, job: number, lastEnded: HistoryRow | undef
 
 export function showEnded(state: State, ended: Ended, last: HistoryRow | undefined): JobView {
   const definition = decodeDefinition(ended.definition);
+  const row = deletedRowOf(state, ended);
   return {
     jobId: definition.jobId,
     uid: definition.uid,
@@ -76,7 +78,7 @@ export function showEnded(state: State, ended: Ended, last: HistoryRow | undefin
     nextDueAtMs: undefined,
     lastScheduledAtMs: present(ended.lastScheduledAtMs),
     revision: ended.revision,
-    runningCount: 0,
+    runningCount: row === 0 ? 0 : (state.jobs.liveCount[row] as number),
     endedAtMs: ended.endedAtMs,
     execution: last ? showRecord(state, last, definition.jobId) : undefined,
   };
@@ -137,4 +139,12 @@ export function showRecord(state: State, row: HistoryRow, jobId: string): Execut
 
 function present(value: number): number | undefined {
   return value === 0 ? undefined : value;
+}
+
+/** Returns the row of a deleted job that still has a run in progress, or 0. An earlier job with the same id doesn't count. */
+export function deletedRowOf(state: State, ended: Ended): number {
+  if (ended.status !== "cancelled") return 0;
+  const { jobId, uid } = decodeDefinition(ended.definition);
+  const row = findDeleted(state, jobId);
+  return row !== 0 && definitionOf(state, row).uid === uid ? row : 0;
 }

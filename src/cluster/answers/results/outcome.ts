@@ -14,13 +14,12 @@ import { readChanges, type Turn } from "../../../jobs/past.ts";
 import type { AwaitedJob, OutcomeView, Receipt } from "../../../jobs/results.ts";
 import type { State } from "../../../jobs/state.ts";
 import { definitionOf } from "../../../jobs/tables/definitionrows.ts";
-import { findDeleted } from "../../../jobs/tables/deletedrows.ts";
 import { findEnded } from "../../../jobs/tables/endedrows.ts";
 import { jobFlags } from "../../../jobs/tables/jobtable.ts";
 import { liveStateNames } from "../../../jobs/tables/livetable.ts";
 import { extrasOf } from "../../../jobs/views/abouts.ts";
 import { isParentView, withCopies } from "../../../jobs/views/copies.ts";
-import { jobStatus, showEnded, showJob } from "../../../jobs/views/show.ts";
+import { deletedRowOf, jobStatus, showEnded, showJob } from "../../../jobs/views/show.ts";
 import { omissionIn } from "../../../jobs/warnings.ts";
 import { limits } from "../../../limits.ts";
 import { rightsOf } from "../namespaces/visibility.ts";
@@ -183,8 +182,8 @@ function lookUp(state: State, jobId: string): FoundJob | undefined {
   const definition = decodeDefinition(ended.definition);
   const status = ended.status as Status;
   // A deleted job's last attempt may still be running, and may still return a result.
-  const deleted = status === "cancelled" ? findDeleted(state, jobId) : 0;
-  if (deleted !== 0 && definitionOf(state, deleted).uid === definition.uid) return { ...inTable(state, deleted), status, isOver: true };
+  const deleted = deletedRowOf(state, ended);
+  if (deleted !== 0) return { ...inTable(state, deleted), status, isOver: true };
   const { lastScheduledAtMs: lastAtMs, ordinal: newestRecord } = ended;
   return { row, definition, spec: specOf(definition), status, isOver: true, lastAtMs, newestRecord };
 }
