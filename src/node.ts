@@ -269,6 +269,7 @@ async function openApi(
     listen: config.api,
     tls: material,
     dashboard: config.dashboard,
+    trustedProxies: config.trustedProxies,
     login: config.login,
     system,
     logger,

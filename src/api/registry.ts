@@ -144,7 +144,11 @@ export function routeName(route: Pick<Route, "method" | "path">): string {
 }
 
 /** Who sent a request. `hold`: an answer without an end, which ends when he may not have it any more. */
-export type Asker = { of(request: FastifyRequest): Requester; hold(request: FastifyRequest, stream: Readable): void };
+export type Asker = {
+  of(request: FastifyRequest): Requester;
+  addressOf(request: FastifyRequest): string;
+  hold(request: FastifyRequest, stream: Readable): void;
+};
 
 /** Registers the table. Call it once, before anything else can add routes. */
 export function mount(app: FastifyInstance, routes: readonly Route[], asker: Asker): void {
@@ -202,7 +206,7 @@ function mountRoute(app: FastifyInstance, row: Route, asker: Asker): void {
     handler: async (request, reply) => {
       if (row.body === undefined) refuseBody(request.body);
       if (row.isList && !request.body) throw unsupported(NDJSON);
-      const call = callOf(row, request, asker.of(request));
+      const call = callOf(row, request, asker.of(request), asker.addressOf(request));
       const result = await row.handle(row.isLongPoll ? { ...call, link: linkOf(request, reply) } : call);
       if (result.body instanceof Readable) asker.hold(request, result.body);
       if (request.method !== "HEAD" || !(result.body instanceof Readable)) return answer(reply, result);
@@ -268,9 +272,9 @@ function fastifyPath(path: string): string {
 }
 
 /** What of a request a route sees. */
-export type Asked = Pick<FastifyRequest, "params" | "headers" | "body" | "query" | "url" | "ip">;
+export type Asked = Pick<FastifyRequest, "params" | "headers" | "body" | "query" | "url">;
 
-export function callOf(row: Route, request: Asked, caller: Requester): Call<unknown, unknown> {
+export function callOf(row: Route, request: Asked, caller: Requester, from: string): Call<unknown, unknown> {
   const params = request.params as Readonly<Record<string, string>>;
   const key = row.change ? idempotencyKey(request.headers["idempotency-key"]) : undefined;
   const sent = request.body === NO_BODY ? null : request.body;
@@ -284,7 +288,7 @@ export function callOf(row: Route, request: Asked, caller: Requester): Call<unkn
     origin: {
       principal: caller.name,
       ...(caller.number === 0 ? {} : { number: caller.number, via: caller.via }),
-      from: request.ip,
+      from,
       route: routeName(row),
       ...(key === undefined ? {} : { key }),
       // Of a list each chunk has its own.

@@ -40,6 +40,7 @@ import { FollowedOutputs } from "./routes/follow-output.ts";
 import { insight } from "./routes/stats.ts";
 import { parseBody } from "./json.ts";
 import { linger } from "./http/lingering-close.ts";
+import { TrustedProxies } from "./http/proxies.ts";
 import { occurrenceRoutes } from "./routes/occurrences.ts";
 import { progressRoutes } from "./routes/progress.ts";
 import { revisionRoutes } from "./revisions/routes.ts";
@@ -72,6 +73,8 @@ export type ApiOptions = {
   readonly system: System;
   /** Whether the dashboard is served beside the API; not unless told. */
   readonly dashboard?: boolean | undefined;
+  /** Addresses and networks whose X-Forwarded-For header names the caller. */
+  readonly trustedProxies?: readonly string[] | undefined;
   /** Turns company login on. */
   readonly login?: CompanySettings | undefined;
   /** A pino logger, or false for silence. */
@@ -97,8 +100,9 @@ export async function createApi(options: ApiOptions): Promise<Api> {
   checkToken(token);
   const warn = (fields: object, message: string): void => app.log.warn(fields, message);
   const tokens = { tokens: options.tokens ?? alone(token), isRotating: options.tokens !== undefined };
-  const access = accessTo({ backend, system, hasTls: options.tls !== undefined, ...tokens, warn, login: options.login });
-  const { app, connections } = bareServer(options, access);
+  const proxies = new TrustedProxies(options.trustedProxies);
+  const access = accessTo({ backend, system, hasTls: options.tls !== undefined, ...tokens, warn, proxies, login: options.login });
+  const { app, connections } = bareServer(options, access, proxies);
   const workers = backend.workers && new WorkerSockets(backend, backend.workers, system, access, connections);
   workers?.serve(app.server);
   const taking = takeRoutes({ backend, system, access, connections });
@@ -166,7 +170,7 @@ function alone(token: string): () => readonly string[] {
 
 type Bare = { readonly app: FastifyInstance; readonly connections: Connections };
 
-function bareServer({ tls, logger, system }: ApiOptions, access: Access): Bare {
+function bareServer({ tls, logger, system }: ApiOptions, access: Access, proxies: TrustedProxies): Bare {
   // Typed as plain HTTP/1.1: Fastify's types differ by server, its requests and replies do not in what is used here.
   const transport: object =
     tls === undefined
@@ -191,7 +195,7 @@ function bareServer({ tls, logger, system }: ApiOptions, access: Access): Bare {
     frameworkErrors: (error, request, reply) => void fail(request, reply, refusalBefore(error, request, access), system),
   };
   const app: FastifyInstance = fastify(settings);
-  const connections = boundConnections(app.server, system);
+  const connections = boundConnections(app.server, system, limits.connectionsMax, proxies);
   decideUpgrades(app.server);
   // After the hook that asks for credentials.
   app.addHook("preParsing", (request, _reply, _payload, done) => {

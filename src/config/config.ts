@@ -56,6 +56,7 @@ export type Config = {
   readonly peer: Address;
   /** Whether the dashboard is served beside the API. */
   readonly dashboard: boolean;
+  readonly trustedProxies?: readonly string[];
   /**
    * Members hold this node; a node without [[cluster.members]] is a cluster of itself. With `join` a new data directory joins a
    * cluster that runs, and members are whom it asks.
@@ -192,6 +193,7 @@ export function loadConfig(given: ConfigSources): Config {
     api: api.value,
     peer: peer.value,
     dashboard,
+    trustedProxies: settingOf<readonly string[]>(sources, keys.trustedProxies)?.value ?? [],
     cluster: { name, shards: 1, members, join },
     auth,
     worker: {

@@ -1,7 +1,9 @@
 // Detects exposed secrets, such as world-readable files or a weak token. These are only warnings, so existing setups keep working.
 
 import { statSync } from "node:fs";
+import { networkInterfaces } from "node:os";
 import { dirname, join } from "node:path";
+import { AddressSet } from "../base/address-set.ts";
 import { isLoopback } from "../base/address.ts";
 import { orElse } from "../base/values.ts";
 import { unlessRefused } from "../base/fallbacks.ts";
@@ -10,14 +12,14 @@ import { readAdminToken } from "./admin-token.ts";
 import type { Config } from "./config.ts";
 import { whyUnreadable } from "./paths.ts";
 
-export type Exposure = { readonly about: "admin_token" | "node_key" | "shell_user" | "tls"; readonly text: string };
+export type Exposure = { readonly about: "admin_token" | "node_key" | "shell_user" | "tls" | "trusted_proxies"; readonly text: string };
 
 const OTHERS_READ = 0o004;
 const OTHERS_ENTER = 0o001;
 
-type Settings = Pick<Config, "auth" | "tls" | "shell" | "api"> & Partial<Pick<Config, "node">>;
+type Settings = Pick<Config, "auth" | "tls" | "shell" | "api" | "trustedProxies"> & Partial<Pick<Config, "node">>;
 
-export function exposures({ auth: { adminTokenFile }, tls, shell, api, node }: Settings): readonly Exposure[] {
+export function exposures({ auth: { adminTokenFile }, tls, shell, api, node, trustedProxies = [] }: Settings): readonly Exposure[] {
   const found: Exposure[] = [];
   const note = (about: Exposure["about"], text: string): void => void found.push({ about, text });
   if (isWorldReadable(adminTokenFile)) {
@@ -34,7 +36,18 @@ export function exposures({ auth: { adminTokenFile }, tls, shell, api, node }: S
   if (shell.enabled && shell.account === undefined && !isLoopback(api.host)) {
     note("shell_user", "shell jobs can read this node's token, certificates and data: set shell.user to run them as another user");
   }
+  const local = shell.enabled ? trustedProxies.find(includesThisMachine) : undefined;
+  if (local !== undefined) {
+    const risk = "so shell jobs can fake their address in the audit log and evade login limits";
+    note("trusted_proxies", `api.trusted_proxies includes this machine (${local}), ${risk}: trust only proxies on other machines`);
+  }
   return found;
+}
+
+function includesThisMachine(range: string): boolean {
+  const trusted = new AddressSet([range], "api.trusted_proxies");
+  const own = orElse(() => Object.values(networkInterfaces()).flatMap((each) => each ?? []), []);
+  return isLoopback(range.replace(/\/.*/, "")) || own.some(({ address }) => trusted.has(address));
 }
 
 export function exposureSamples(config: Settings): readonly (readonly [Exposure["about"], number])[] {

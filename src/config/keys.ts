@@ -98,6 +98,11 @@ export const keys = {
     "api.dashboard", "boolean", "true or false", "true", "serve the dashboard at the API's address; default true",
     (value) => typeof value === "boolean",
   ),
+  trustedProxies: key(
+    "api.trusted_proxies", "list", "IP addresses, or networks as CIDR", "10.0.0.9",
+    "proxies whose X-Forwarded-For header names the caller; default: none",
+    (value) => typeof value === "string" && isCidr(value.includes("/") ? value : `${value}/32`),
+  ),
   shellEnabled: key(
     "shell.enabled", "boolean", "true or false", "false", "allow shell jobs on this node; default false",
     (value) => typeof value === "boolean",

@@ -24,6 +24,9 @@ export type CertificateOptions = {
   readonly authority?: Certificate | undefined;
 };
 
+/** In every node's certificate, because a proxy verifies all its upstreams against one name. Peers check only the URI. */
+const SHARED_NAME = "member.pawl.internal";
+
 const DAY_MS = 86_400_000;
 /** An authority outlives what it signs, so that it can sign anew. */
 const AUTHORITY_DAYS = 3_650;
@@ -115,7 +118,7 @@ function pemOf({ certificate, keys }: Made): Certificate {
 }
 
 function alternativeNames(uri: string, hosts: readonly string[]): JsonGeneralNames {
-  const distinct = [...new Set([...hosts, "localhost", "127.0.0.1"])];
+  const distinct = [...new Set([...hosts, "localhost", "127.0.0.1", SHARED_NAME])];
   return [{ type: "url", value: uri }, ...distinct.map((value) => ({ type: isIP(value) ? ("ip" as const) : ("dns" as const), value }))];
 }
 

@@ -1,7 +1,7 @@
 // Limits the connections on the API and peer ports. Each server sets its own request timeouts.
 // (N1) At the limit, the oldest unauthenticated connection is closed. If all are authenticated, the incoming connection is closed.
 // (N2) One address can hold up to limits.silentPerAddressMax unauthenticated connections. A new connection gets a grace period to
-//      authenticate, so that many clients starting at once don't look like a flood.
+//      authenticate, so that many clients starting at once don't look like a flood. Trusted proxies are exempt.
 // (N3) Worker connections are counted separately, up to limits.workerConnectionsMax, so they never crowd out clients. So are
 //      connections that have waited for a result, up to limits.resultWaitsMax.
 
@@ -21,6 +21,7 @@ type OpenConnection = {
   /** Set if the connection is counted separately (N3). */
   allowance?: Allowance;
 };
+type Proxies = { has(address: string): boolean };
 type Allowance = { left: number };
 
 export type Connections = {
@@ -38,7 +39,7 @@ export type Connections = {
   readonly waiting: (peer: Peer) => boolean;
 };
 
-export function boundConnections(server: Server, system: System, max: number = limits.connectionsMax): Connections {
+export function boundConnections(server: Server, system: System, max: number = limits.connectionsMax, proxies?: Proxies): Connections {
   /** Oldest first. */
   const open = new Map<string, OpenConnection>();
   const perAddress = new Map<string, number>();
@@ -90,7 +91,7 @@ export function boundConnections(server: Server, system: System, max: number = l
       if (open.get(key) === own) open.delete(key);
       leave(address);
     });
-    if (addressCount > limits.silentPerAddressMax) {
+    if (addressCount > limits.silentPerAddressMax && proxies?.has(address) !== true) {
       for (const other of anonymousFrom(address).slice(0, -limits.silentPerAddressMax)) evict(other); // Per-address limit (N2).
     }
     if (open.size > max) evict(oldestAnonymous(open.values()) ?? own); // Enforce the overall limit (N1).

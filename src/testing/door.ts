@@ -51,7 +51,7 @@ async function callRoute(
   try {
     const params = Object.fromEntries(Object.entries(found).map(([name, value]) => [name, decodeURIComponent(value)]));
     const query = validate(row.query, Object.fromEntries(new URLSearchParams(search)), () => validator(row.query, false));
-    const call = callOf(row, { params, headers, body: bodyOf(row, body), query, url, ip: "" }, admin);
+    const call = callOf(row, { params, headers, body: bodyOf(row, body), query, url }, admin, "");
     const { status = 200, headers: replyHeaders, body: result } = await row.handle(call);
     return toResponse(status, result, replyHeaders);
   } catch (error) {

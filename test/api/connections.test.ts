@@ -29,7 +29,7 @@ class FakeSocket extends EventEmitter {
 class Server extends EventEmitter {
   maxConnections = 0;
   readonly system = new TestSystem();
-  readonly bound = boundConnections(this, this.system);
+  readonly bound = boundConnections(this, this.system, limits.connectionsMax, new Set(["10.0.0.9"]));
 
   connect(address: string, hasToken: boolean): FakeSocket {
     const socket = new FakeSocket(address);
@@ -59,6 +59,14 @@ test("at the connection limit, only the oldest unauthenticated connection is evi
   authenticated[0]?.destroy();
   await undefined;
   assert.equal(server.connect("10.0.0.4", true).destroyed, false);
+});
+
+test("a trusted proxy is exempt from the limit per address, but not from the overall limit", () => {
+  const server = new Server();
+  const crowd = Array.from({ length: limits.connectionsMax }, () => server.connect("10.0.0.9", false));
+  server.system.advance(limits.silenceGraceMs);
+  server.connect("10.0.0.9", false);
+  assert.equal(countClosed(crowd), 1);
 });
 
 test("unauthenticated connections are limited per address", () => {

@@ -137,7 +137,8 @@ test("certificates are made for one more node, all anew, and by another authorit
   const added = await certs("--ca", first, "--add", "d", "--host", "10.0.0.4", "--host", "d.example");
   assert.deepEqual([added.code, added.stderr], [0, ""]);
   const read = (...path: string[]): X509Certificate => new X509Certificate(readFileSync(join(...path)));
-  const names = "URI:spiffe://test/server/d, IP Address:10.0.0.4, DNS:d.example, DNS:localhost, IP Address:127.0.0.1";
+  const shared = "DNS:localhost, IP Address:127.0.0.1, DNS:member.pawl.internal";
+  const names = `URI:spiffe://test/server/d, IP Address:10.0.0.4, DNS:d.example, ${shared}`;
   assert.equal(read(first, "d", "node.pem").subjectAltName, names);
   assert.ok(read(first, "d", "node.pem").verify(read(first, "a", "ca.pem").publicKey));
   assert.equal((await certs("--ca", first, "--renew", "--out", next)).code, 0);

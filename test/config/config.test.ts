@@ -34,6 +34,7 @@ test("defaults of a node alone", (t) => {
     api: { host: "127.0.0.1", port: 7500 },
     peer: { host: "127.0.0.1", port: 7600 },
     dashboard: true,
+    trustedProxies: [],
     cluster: {
       name: "test", shards: 1, join: false,
       members: [{ id: "a", peer: { host: "127.0.0.1", port: 7600 }, api: "127.0.0.1:7500", isImplied: true }],

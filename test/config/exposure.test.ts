@@ -41,3 +41,13 @@ test("a world-readable token or key gets a warning, as does a guessable token", 
   writeFileSync(token, "passwordpassword\n");
   assert.deepEqual(warnings(), [`the token in ${token} is easy to guess: create a longer one with openssl rand -hex 32`]);
 });
+
+test("trusting this machine as a proxy gets a warning where shell jobs run", () => {
+  const settings = { auth: { adminTokenFile: "/nonexistent" }, api: { host: "127.0.0.1", port: 1 } };
+  const found = (range: string, enabled: boolean): string[] =>
+    exposures({ ...settings, shell: { enabled }, trustedProxies: [range] }).map(({ about }) => about);
+  for (const range of ["127.0.0.1", "127.8.0.0/16", "::1", "0.0.0.0/0"]) {
+    assert.deepEqual([found(range, true), found(range, false)], [["trusted_proxies"], []], range);
+  }
+  assert.deepEqual(found("203.0.113.9", true), []);
+});

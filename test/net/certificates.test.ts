@@ -26,7 +26,8 @@ test("each node gets a certificate of the authority with its names, for both dir
     assert.equal(Date.parse(node.validTo), NOW_MS + 30 * DAY_MS);
     assert.ok(Date.parse(node.validFrom) < NOW_MS);
   }
-  assert.equal(n1.subjectAltName, "URI:spiffe://prod/server/n1, IP Address:10.0.0.1, DNS:n1.example, DNS:localhost, IP Address:127.0.0.1");
+  const shared = "DNS:localhost, IP Address:127.0.0.1, DNS:member.pawl.internal";
+  assert.equal(n1.subjectAltName, `URI:spiffe://prod/server/n1, IP Address:10.0.0.1, DNS:n1.example, ${shared}`);
   assert.equal(certificateUri(n2.subjectAltName), "spiffe://prod/server/n2");
   assert.notEqual(nodes.n1?.key, nodes.n2?.key);
   assert.notEqual(n1.serialNumber, n2.serialNumber);

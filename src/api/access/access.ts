@@ -12,6 +12,7 @@ import type { CompanySettings } from "../../base/oidc.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { System } from "../../system.ts";
 import { refuseCrossSite } from "../auth.ts";
+import type { TrustedProxies } from "../http/proxies.ts";
 import { groupRoutes } from "../oidc/group-routes.ts";
 import { createOidc } from "../oidc/routes.ts";
 import type { Asker, Route } from "../registry.ts";
@@ -46,11 +47,13 @@ export type AccessOptions = Omit<CallersOptions, "refusals"> & {
   readonly warn: (fields: object, message: string) => void;
   /** Whether the admin's tokens may change. */
   readonly isRotating: boolean;
+  readonly proxies: TrustedProxies;
   readonly login?: CompanySettings | undefined;
 };
 
 export function accessTo(options: AccessOptions): Access {
-  const { backend, system, warn } = options;
+  const { backend, system, warn, proxies } = options;
+  const addressOf = ({ ip, headers }: FastifyRequest): string => proxies.callerOf(ip, headers);
   const refusals = new Refusals(system, warn);
   const callers = new Callers({ ...options, refusals });
   const rows = { backend, people: callers.people };
@@ -70,8 +73,9 @@ export function accessTo(options: AccessOptions): Access {
       ...auditRoutes(backend),
     ],
     metrics: () => refusals.text() + oidc.metrics(),
-    identify: (request) => callers.of(request.headers, request.ip),
-    ofHeaders: (headers, address) => callers.of(headers, address),
+    addressOf,
+    identify: (request) => callers.of(request.headers, addressOf(request)),
+    ofHeaders: (headers, address) => callers.of(headers, proxies.callerOf(address, headers)),
     holdOpen: (connection, headers, caller, end) => guard.holdOpen(connection, headers, caller, end),
     admit: (request, caller, route, isChange) => guard.admit(request, caller, route, isChange),
     of: (request) => guard.of(request),
