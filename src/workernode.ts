@@ -1,5 +1,5 @@
 // A standalone worker, used by `pawl worker` and createWorker(). It has the same executors as a node, plus a thread that connects to the
-// cluster. It stores no state, opens no port and may exit at any time.
+// cluster. It stores no jobs, opens no port and may exit at any time.
 // (W1) When stopped gracefully, the worker refuses new work and gives running attempts the grace period to finish. It hands unfinished
 //      attempts back to the cluster, and then waits until all results are acknowledged.
 
@@ -16,6 +16,7 @@ import { version } from "./base/version.ts";
 import { accountOf } from "./config/account.ts";
 import { isCapability } from "./config/capabilities.ts";
 import { isWorldReadable } from "./config/exposure.ts";
+import { MembersFile } from "./config/members-file.ts";
 import { isTemplateTag } from "./definition/pod-templates.ts";
 import type { StepWrite } from "./definition/steps.ts";
 import type { SavedProgress } from "./jobs/about.ts";
@@ -43,6 +44,8 @@ export { usualSocket };
 export type WorkerOptions = {
   /** Member URLs. One is enough, since the others are discovered. */
   readonly servers: readonly string[];
+  /** A file in which to remember the discovered members, in case `servers` are gone after a restart. */
+  readonly membersFile?: string | undefined;
   /** A token with worker:run in all namespaces. */
   readonly token?: string | undefined;
   /** A file that contains the token, as an alternative to `token`. It is reread for each new connection. */
@@ -242,6 +245,7 @@ class RemoteWorker implements RunningWorker {
   private readonly options: WorkerOptions;
   private readonly executors: ReadonlyMap<string, Executor>;
   private readonly logger: Logger;
+  private readonly membersFile: MembersFile | undefined;
   private readonly thread: Worker;
   private readonly runner: Runner;
   private readonly outputs = new OutputUploader(realSystem, (outputs, isAnswered) => this.post({ kind: "outputs", outputs, isAnswered }));
@@ -264,6 +268,8 @@ class RemoteWorker implements RunningWorker {
     // Avoid an unhandled rejection. Callers that don't await `attached` get the error from `ended`.
     this.attached.catch(() => undefined);
     this.ended = new Promise((resolve) => (this.settleEnded = resolve));
+    const { membersFile, servers } = options;
+    this.membersFile = membersFile ? new MembersFile(membersFile, servers, (text) => logger.warn({ name }, text)) : undefined;
     this.thread = this.startThread();
     this.runner = new Runner({
       executors,
@@ -309,7 +315,8 @@ class RemoteWorker implements RunningWorker {
       offer,
       lostAfterMs: this.options.lostAfterMs ?? limits.workerLostMinMs,
     };
-    const workerData: ThreadOptions = { servers, token, tokenFile, ca, about, pool: this.executors.get("container")?.pool };
+    const remembered = this.membersFile?.read() ?? [];
+    const workerData: ThreadOptions = { servers, remembered, token, tokenFile, ca, about, pool: this.executors.get("container")?.pool };
     const thread = startThread("worker/remote/thread", workerData);
     thread.on("message", (message: FromThread) => this.take(message));
     thread.on("error", (error) => {
@@ -331,6 +338,8 @@ class RemoteWorker implements RunningWorker {
         this.cluster = message.clusterId;
         this.dropMemberQuestions();
         return this.settleAttached.resolve();
+      case "members":
+        return this.membersFile?.write(message.urls);
       case "start":
         return this.runner.start(message.batch);
       case "stop":

@@ -3,6 +3,7 @@
 import { formatDuration, parseDuration } from "../../base/time.ts";
 import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
+import { UPGRADE_DROPPED } from "../../worker/remote/messages.ts";
 import * as answers from "../answers.ts";
 import type { Backend } from "../backend.ts";
 import { HttpRefusal } from "../problem.ts";
@@ -26,9 +27,10 @@ export function workerRoutes(backend: Backend): readonly Route[] {
       answers: {},
       contentType: "application/octet-stream",
       summary: "Opens the WebSocket that `pawl worker` uses. Its protocol is internal and can change between versions",
-      handle: () => {
+      handle: ({ header }) => {
         const how = "connect with `pawl worker --join`, or with createWorker() in a program";
-        throw new HttpRefusal(426, "invalid", "WebSocket required", `this address is for workers: ${how}`, { upgrade: "websocket" });
+        const why = header("sec-websocket-key") === undefined ? `this address is for workers: ${how}` : UPGRADE_DROPPED;
+        throw new HttpRefusal(426, "invalid", "WebSocket required", why, { upgrade: "websocket" });
       },
     }),
     route({

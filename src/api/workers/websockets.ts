@@ -3,6 +3,7 @@
 // (S2) A worker may report only on attempts that it received on this connection or already held when it connected.
 // (S3) A slow or silent worker is disconnected. When it reconnects to any member, it gets everything it missed.
 // (S4) Heartbeats are forwarded in batches, a few times a second. Other messages go at the end of the event loop turn.
+// (S5) A worker behind a proxy isn't given the members' addresses. If a firewall hides them, trying each would outlast the worker's lease.
 
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
@@ -15,13 +16,21 @@ import type { System, Timer } from "../../system.ts";
 import type { OutputSink } from "../../worker/executor.ts";
 import type { WorkerDoor } from "../../worker/remote/backend.ts";
 import type { AttachRefusal, FromWorker, MemberFrame, ToWorker, WorkerFrame } from "../../worker/remote/messages.ts";
-import { OFFER_HEADER, olderVersionIn, siftForOlder, STATE_VERSION_HEADER, STEPS_HEADER } from "../../worker/remote/older-workers.ts";
+import {
+  MEMBERS_VERSION,
+  OFFER_HEADER,
+  olderVersionIn,
+  siftForOlder,
+  STATE_VERSION_HEADER,
+  STEPS_HEADER,
+} from "../../worker/remote/older-workers.ts";
 import { decodeWorkerFrame, encodeMemberFrame } from "../../worker/remote/wire.ts";
 import { withOpenSecrets } from "../../worker/startdetails.ts";
 import type { Access } from "../access/access.ts";
 import { need } from "../access/authentication.ts";
 import type { Backend } from "../backend.ts";
 import type { Connections } from "../../net/connections.ts";
+import { FORWARDED_FOR } from "../http/proxies.ts";
 import { problemOf } from "../problem.ts";
 import { PREFIX } from "../registry.ts";
 import { parseHello, parseOffer, parsePod, parseSteps, parseTokens } from "./hello.ts";
@@ -46,6 +55,9 @@ class WorkerConnection {
   isAttached = false;
   olderVersion: number | undefined;
   hasSteps = false;
+  isProxied = false;
+  /** Whether to tell the worker when the members change. */
+  followsMembers = false;
   offer: unknown;
   worker = "";
   bootId: string | undefined;
@@ -128,6 +140,7 @@ export class WorkerSockets {
     const conn = new WorkerConnection(1 + Math.floor(this.system.random() * CONNECTIONS), socket, this.system.monotonicMs());
     conn.olderVersion = olderVersionIn(headers[STATE_VERSION_HEADER]);
     conn.hasSteps = headers[STEPS_HEADER] === "1";
+    conn.isProxied = FORWARDED_FOR in headers;
     conn.offer = jsonOrText(String(headers[OFFER_HEADER] ?? "{}"));
     const bootId = String(headers["pawl-boot-id"] ?? "");
     if (BOOT_ID_FORM.test(bootId)) conn.bootId = bootId;
@@ -144,6 +157,7 @@ export class WorkerSockets {
     this.looking = this.lines.size === 0 ? undefined : this.system.after(limits.workerBeatMs, () => this.look());
     const beforeMs = this.system.monotonicMs() - limits.leaseLeaderMs;
     for (const conn of this.lines.values()) if (conn.heardAtMs < beforeMs) conn.socket.terminate();
+    void this.learnServers();
   }
 
   private gone(conn: WorkerConnection, isOver: boolean): void {
@@ -279,10 +293,11 @@ export class WorkerSockets {
     if (conn === undefined) return;
     if (message.kind === "refused") return this.refuse(conn, message.refusal);
     if (message.kind === "welcome") {
+      conn.followsMembers = !conn.isProxied && (conn.olderVersion ?? MEMBERS_VERSION) >= MEMBERS_VERSION;
       return this.send(conn, {
         kind: "welcome",
         clusterId: message.clusterId,
-        servers: this.servers,
+        servers: conn.isProxied ? [] : this.servers, // (S5)
         investigates: true,
         takesProgress: true,
         takesSteps: true,
@@ -322,14 +337,18 @@ export class WorkerSockets {
 
   /**
    * Fetches the members' addresses for the welcome message. If they were fetched on demand, a job could overtake the welcome. A
-   * burst of connections shares one fetch.
+   * burst of connections shares one fetch. Connected workers are told of any change.
    */
   private async learnServers(): Promise<void> {
     const nowMs = this.system.monotonicMs();
     if (nowMs - this.serversAtMs < limits.workerWelcomeMs) return;
     this.serversAtMs = nowMs;
     const found = await this.backend.query({ kind: "cluster" }, "stale").catch(() => undefined);
-    if (found?.answer.kind === "cluster") this.servers = found.answer.cluster.members.map(({ api }) => api).filter((api) => api !== "");
+    if (found?.answer.kind !== "cluster") return;
+    const servers = found.answer.cluster.members.map(({ api }) => api).filter((api) => api !== "");
+    if (servers.length === 0 || servers.join() === this.servers.join()) return;
+    this.servers = servers;
+    for (const conn of this.lines.values()) if (conn.followsMembers) this.send(conn, { kind: "members", servers });
   }
 
   private refuse(conn: WorkerConnection, refusal: AttachRefusal): void {

@@ -25,6 +25,7 @@ const POD_FLAGS = ["kubernetesTemplates", "kubernetesPool", "kubernetesStartTime
 
 type Flags = GlobalOptions & {
   readonly join?: string;
+  readonly membersFile?: string;
   readonly name?: string;
   readonly slots?: string;
   readonly tags?: string;
@@ -108,8 +109,9 @@ Cases:
 
 export function addWorker(program: Command, context: Context): void {
   const worker = withFlags(program.command("worker"), "the host name plus four digits")
-    .description("run jobs on this machine, without storing any data")
+    .description("run this machine as a worker, which runs jobs but stores no data")
     .option("--exit-when-idle [duration]", `exit after being idle this long; ${IDLE} if no value is given (PAWL_WORKER_EXIT_WHEN_IDLE)`)
+    .option("--members-file <file>", "remember the cluster's members across restarts in this file (PAWL_WORKER_MEMBERS_FILE)")
     .option("--kubernetes", "run container jobs as Kubernetes pods (PAWL_WORKER_KUBERNETES)");
   withPoolFlags(worker)
     .option("--kubernetes-start-timeout <time>", "how long a pod may wait to start; 10m by default (PAWL_WORKER_KUBERNETES_START_TIMEOUT)")
@@ -174,7 +176,7 @@ async function work(flags: Flags, context: Context): Promise<void> {
   // With `pawl dev`, never reread the token file, because it could later hold another cluster's token (W2).
   const worker = await startWorker({
     ...own,
-    ...(nodes ? devDefaults(nodes, flags) : { tokenFile }),
+    ...(nodes ? devDefaults(nodes, flags) : { tokenFile, membersFile: flags.membersFile }),
     ...forPods,
     servers,
     token,
@@ -257,7 +259,7 @@ function withEnv(flags: Flags, { env, stderr }: Context["io"]): Flags {
   const names = ["name", "slots", "tags", "cpu", "memory", "namespaces", "grace", "lostAfter", "exitWhenIdle", ...executors] as const;
   const variable = (name: string): string | undefined => env[`PAWL_WORKER_${name.replaceAll(/[A-Z]/g, "_$&").toUpperCase()}`] || undefined;
   const found = Object.fromEntries(
-    [...names, ...POD_FLAGS].flatMap((name) => {
+    [...names, "membersFile" as const, ...POD_FLAGS].flatMap((name) => {
       const value = flags[name] ?? variable(name);
       return value === undefined ? [] : [[name, value]];
     }),

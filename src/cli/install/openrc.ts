@@ -41,13 +41,13 @@ const NODE_START = `	checkpath -d -m 0700 -o "$command_user" ${places.data} /var
 	# Take ownership of files that root put there, such as certificates or a restored backup.
 	chown -R "$command_user" ${places.data}`;
 
-const WORKER_START = `	export RUNTIME_DIRECTORY=${places.runtime}
+const WORKER_START = `	export RUNTIME_DIRECTORY=${places.runtime} PAWL_WORKER_MEMBERS_FILE=${places.workerMembers}
 	rm -rf ${places.runtime}
 	checkpath -d -m 0755 -o "$command_user" ${places.runtime} || return 1
-	checkpath -d -m 0700 -o "$command_user" /var/log/pawl || return 1
+	checkpath -d -m 0700 -o "$command_user" /var/log/pawl ${places.workerState} || return 1
 	checkpath -f -m 0640 -o "root:\${command_user#*:}" ${places.workerToken} || return 1
 	# The user changes with --shell and --container.
-	chown -R "$command_user" /var/log/pawl`;
+	chown -R "$command_user" /var/log/pawl ${places.workerState}`;
 
 function script(setup: ServiceSetup): string {
   const {

@@ -31,6 +31,8 @@ export const places = {
   workerToken: "/etc/pawl/worker.token",
   /** Records what `pawl worker install` last installed. */
   workerReceipt: "/etc/pawl/worker-installed.json",
+  workerState: "/var/lib/pawl-worker",
+  workerMembers: "/var/lib/pawl-worker/members.json",
   runtime: "/run/pawl",
   /** Created when the worker service attaches to the cluster, and removed when it stops. */
   attached: "/run/pawl/attached",

@@ -90,6 +90,10 @@ function workerLines({ argv, isPacked }: ServiceSetup, { stopSeconds, socketGrou
 ExecStart=${argv.join(" ")} worker --token-file \${CREDENTIALS_DIRECTORY}/worker.token
 # Only root can read the token. After changing it, run: systemctl restart pawl
 LoadCredential=worker.token:${places.workerToken}
+# The worker remembers the members, in case those in --join are removed.
+StateDirectory=pawl-worker
+StateDirectoryMode=0700
+Environment=PAWL_WORKER_MEMBERS_FILE=${places.workerMembers}
 # Your own variables, such as those that plugins need, and then the worker's options.
 EnvironmentFile=-${places.environment}
 EnvironmentFile=${places.workerOptions}

@@ -6,7 +6,7 @@ import type { Machine } from "./machine.ts";
 import { managers } from "./service-managers.ts";
 import { commandStep, installedRole, type InstallStep } from "./plan.ts";
 
-const PAWL_PATHS = ["/etc/pawl", places.data, "/var/log/pawl", `${places.unit}.d`, "/etc/conf.d/pawl"];
+const PAWL_PATHS = ["/etc/pawl", places.data, places.workerState, "/var/log/pawl", `${places.unit}.d`, "/etc/conf.d/pawl"];
 
 /** `purge` also removes the settings, keys, data, executable and the node's user account. `kept` lists the paths that remain. */
 export function planUninstall(

@@ -1,6 +1,8 @@
 // Keeps a worker connected to a cluster member. The worker tries the configured servers in turn, and then the servers that it learned from
 // the cluster. It gives up only if it is permanently rejected.
 // (L2) After a temporary rejection (name taken, cluster full), the worker retries more slowly and warns once.
+// (L3) Members remembered from before a restart may belong to another cluster by now. They are tried only after every configured server,
+//      and their rejection is never permanent.
 
 import type { Readable } from "node:stream";
 import { WebSocket, type ClientOptions } from "ws";
@@ -10,7 +12,7 @@ import { PODS_PENDING } from "../../jobs/pods.ts";
 import { maxStateVersion } from "../../jobs/versions.ts";
 import { limits } from "../../limits.ts";
 import type { System, Timer } from "../../system.ts";
-import type { AttachRefusal, WorkerFrame } from "./messages.ts";
+import { UPGRADE_DROPPED, type AttachRefusal, type WorkerFrame } from "./messages.ts";
 import { OFFER_HEADER, STATE_VERSION_HEADER, STEPS_HEADER } from "./older-workers.ts";
 import { encodeWorkerFrame } from "./wire.ts";
 import { bootId } from "../../base/bootid.ts";
@@ -18,6 +20,8 @@ import { orElse } from "../../base/values.ts";
 
 export type MemberConnectionOptions = {
   readonly servers: readonly string[];
+  /** The members' URLs from before a restart (L3). */
+  readonly remembered?: readonly string[];
   /** Called for each connection, since the token may be rotated. */
   readonly token: () => string;
   /** CA certificates (PEM) for verifying the cluster's certificate. */
@@ -55,6 +59,7 @@ export interface MemberConnectionListener {
   received(data: Uint8Array): void;
   /** The member has processed everything sent before the last ping. */
   answered?(): void;
+  learned?(urls: readonly string[]): void;
   failed(error: PawlError): void;
   warn(text: string): void;
 }
@@ -67,6 +72,9 @@ export class MemberConnection {
   private readonly user: MemberConnectionListener;
   private readonly bootId = bootId() ?? "";
   private told: readonly string[] = [];
+  private remembered: readonly string[];
+  private isTryingRemembered = false;
+  private dials = 0;
   private socket: Socket | undefined;
   private next = 0;
   private delayMs: number = limits.workerReconnectMinMs;
@@ -78,22 +86,28 @@ export class MemberConnection {
   constructor(options: MemberConnectionOptions, user: MemberConnectionListener) {
     this.options = options;
     this.user = user;
+    this.remembered = (options.remembered ?? []).filter((url) => !options.servers.includes(url));
     this.next = Math.floor(options.system.random() * options.servers.length);
   }
 
   /** Records the members' addresses. An address without a URL scheme uses the scheme of the first configured server. */
   learn(servers: readonly string[]): void {
     const { protocol } = new URL(this.options.servers[0] as string);
-    // Ignore an empty list, which a member may send just after it starts.
+    // Ignore an empty list, which a member sends behind a proxy, and may send just after it starts.
     if (servers.length > 0) this.told = servers.map((server) => (server.includes("://") ? server : `${protocol}//${server}`));
+    else if (this.isTryingRemembered) this.told = this.remembered;
+    this.remembered = [];
+    this.user.learned?.(this.told);
     this.delayMs = limits.workerReconnectMinMs;
     this.warned.clear();
   }
 
   connect(): void {
     if (this.isClosed) return;
-    const servers = [...new Set([...this.options.servers, ...this.told])];
+    const remembered = this.dials++ < this.options.servers.length ? [] : this.remembered;
+    const servers = [...new Set([...this.options.servers, ...this.told, ...remembered])];
     const server = servers[this.next++ % servers.length] as string;
+    this.isTryingRemembered = remembered.includes(server);
     const { ca, dial = (url, options) => new WebSocket(url, options) } = this.options;
     let socket: Socket;
     try {
@@ -122,7 +136,11 @@ export class MemberConnection {
     socket.on("unexpected-response", (_, response) => {
       const chunks: Buffer[] = [];
       response.on("data", (chunk: Buffer) => chunks.push(chunk));
-      response.on("end", () => this.answered(server, response.statusCode ?? 0, Buffer.concat(chunks).toString()));
+      response.on("end", () => {
+        if (this.socket === socket) this.answered(server, response.statusCode ?? 0, Buffer.concat(chunks).toString());
+        // A proxy may keep the connection open.
+        socket.terminate();
+      });
       response.on("error", () => this.lost(socket, server, "the response was cut off"));
     });
     socket.on("error", (error) => this.lost(socket, server, error.message));
@@ -140,11 +158,11 @@ export class MemberConnection {
 
   private answered(server: string, status: number, body: string): void {
     const { detail = `status ${status}` } = orElse(() => JSON.parse(body) as { readonly detail?: string }, {});
-    if (status === 401 || status === 403) {
+    if ((status === 401 || status === 403) && !this.isTryingRemembered) {
       void this.close();
       return this.user.failed(new PawlError(status === 401 ? "unauthorized" : "forbidden", `${server}: ${detail}`));
     }
-    this.later(server, detail);
+    this.later(server, status === 426 ? UPGRADE_DROPPED : detail);
   }
 
   private lost(socket: Socket, server: string, why: string): void {

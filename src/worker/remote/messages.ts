@@ -11,6 +11,9 @@ import type { RefusedSteps } from "../step-batches.ts";
 import type { ResultBatch, StartBatch, StopBatch } from "../types.ts";
 import type { ProgressReport } from "../../jobs/results.ts";
 
+export const UPGRADE_DROPPED =
+  "a proxy dropped the WebSocket upgrade. It must pass on the Upgrade and Connection headers (see docs/proxies.md)";
+
 /** Sent by a worker when it attaches. `held` lists its running attempts and those with uncommitted results. */
 export type WorkerHello = Omit<AttachFields, "connection" | "replaces"> & {
   /** The cluster that the worker was last attached to. The attempts in `held` belong to that cluster. */
@@ -82,7 +85,7 @@ export type OutputFrame = {
 };
 
 export type MemberFrame =
-  /** `servers` lists the API addresses of all members. The flags say which of the newer frames this member accepts. */
+  /** `servers` lists the API addresses of all members, or none behind a proxy. The flags say which newer frames this member accepts. */
   | {
       readonly kind: "welcome";
       readonly clusterId: string;
@@ -92,6 +95,8 @@ export type MemberFrame =
       readonly takesSteps?: true;
       readonly takesPods?: true;
     }
+  /** The members have changed since the welcome. Workers before state version 4 can't decode this frame. */
+  | { readonly kind: "members"; readonly servers: readonly string[] }
   | { readonly kind: "refused"; readonly refusal: AttachRefusal }
   | Lease
   /** Here `batch.notAfterMs` is the time remaining, not a timestamp. */

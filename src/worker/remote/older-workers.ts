@@ -20,6 +20,8 @@ export const STEPS_HEADER = "pawl-steps";
  */
 export const OFFER_HEADER = "pawl-offer";
 const FIELDS_VERSION = 3;
+/** From this state version on, workers understand the "members" frame. */
+export const MEMBERS_VERSION = 4;
 
 /** Returns the worker's state version if it is older than ours. */
 export function olderVersionIn(header: unknown): number | undefined {

@@ -5,6 +5,7 @@ import type { MemberFrame, OutputFrame, WorkerFrame, WorkerHello } from "./messa
 
 export type ThreadOptions = {
   readonly servers: readonly string[];
+  readonly remembered: readonly string[];
   readonly token: string;
   readonly tokenFile: string | undefined;
   readonly ca: string | undefined;
@@ -27,6 +28,7 @@ export type FromThread =
   | Extract<MemberFrame, { kind: "start" | "stop" | "saved" | "heard" | "findings" | "stored" | "ended" }>
   /** The request with this id wasn't sent, because the worker isn't attached to a member that can handle it. */
   | { readonly kind: "unsent"; readonly id: number }
+  | { readonly kind: "members"; readonly urls: readonly string[] }
   | { readonly kind: "outputs_left" }
   | { readonly kind: "warn"; readonly text: string }
   | { readonly kind: "failed"; readonly code: ErrorCode; readonly message: string }

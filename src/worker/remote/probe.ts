@@ -3,6 +3,7 @@
 import { PawlError } from "../../base/errors.ts";
 import type { System } from "../../system.ts";
 import { MemberConnection } from "./connection.ts";
+import { UPGRADE_DROPPED } from "./messages.ts";
 
 type ProbeOptions = { readonly servers: readonly string[]; readonly token: string; readonly ca?: string | undefined };
 
@@ -28,6 +29,7 @@ export async function probe({ servers, token, ca }: ProbeOptions, system: System
     if (failure.code !== "unavailable") throw failure;
     failures.push(failure);
   }
-  const check = "Check --join and --ca-file, and that the cluster is up";
-  throw new PawlError("unavailable", `can't connect to ${failures.map(({ message }) => message).join("; ")}. ${check}`);
+  const isExplained = failures.every(({ message }) => message.endsWith(UPGRADE_DROPPED));
+  const check = isExplained ? "" : ". Check --join and --ca-file, and that the cluster is up";
+  throw new PawlError("unavailable", `can't connect to ${failures.map(({ message }) => message).join("; ")}${check}`);
 }

@@ -12,7 +12,7 @@ import type { FromThread, ThreadOptions, ToThread } from "./port.ts";
 import { UnackedOutputs } from "./unacked-output.ts";
 import { decodeMemberFrame } from "./wire.ts";
 
-const { servers, token, tokenFile, ca, pool, about } = workerData as ThreadOptions;
+const { servers, remembered, token, tokenFile, ca, pool, about } = workerData as ThreadOptions;
 const post = (message: FromThread): void => parentPort?.postMessage(message);
 const BIRTHS = 2 ** 48 - 1;
 
@@ -23,6 +23,7 @@ let withdrawn: readonly string[] | undefined;
 const connection = new MemberConnection(
   {
     servers,
+    remembered,
     ca,
     system: realSystem,
     offer: () => ({ pool, withdrawn }),
@@ -39,9 +40,11 @@ const connection = new MemberConnection(
       if (frame === undefined) return;
       if (frame.kind === "saved" || frame.kind === "heard" || frame.kind === "findings" || frame.kind === "stored") return post(frame);
       if (frame.kind === "ended") return post(frame);
+      if (frame.kind === "members") return connection.learn(frame.servers);
       if (frame.kind === "welcome") investigates = frame.investigates === true;
       attachment.received(frame);
     },
+    learned: (urls) => post({ kind: "members", urls }),
     answered: () => outputs.answered(),
     failed: ({ code, message }) => post({ kind: "failed", code, message }),
     warn: (text) => post({ kind: "warn", text }),

@@ -15,6 +15,7 @@ import type { MemberFrame, WorkerFrame } from "./messages.ts";
 const kinds = {
   hello: 1, beat: 2, results: 3, output: 4, save: 5, bye: 6, investigate: 7, timed_output: 8, progress: 9, steps: 10, pod: 11, tokens: 12,
   welcome: 17, refused: 18, lease: 19, start: 20, stop: 21, forget: 22, saved: 23, heard: 24, findings: 25, stored: 26, ended: 27,
+  members: 28,
 } as const;
 const names = new Map<number, string>(Object.entries(kinds).map(([name, kind]) => [kind, name]));
 
@@ -107,6 +108,7 @@ export function decodeMemberFrame(data: Uint8Array): MemberFrame {
       case "start":
         return { kind, batch: decodeStarts(input) };
       case "welcome":
+      case "members":
       case "refused":
       case "stop":
       case "saved":

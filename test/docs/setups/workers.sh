@@ -16,8 +16,20 @@ upgrade_worker() {
   await prints '^pawl-jobs' pawl job logs who
 }
 
+# The worker was given only web1.
+remove_first_member() {
+  await lead web2
+  pawl cluster remove web1 --force
+  ssh -t web1 sudo pawl uninstall --purge --yes
+  ssh -t web4 sudo systemctl restart pawl
+  await ssh web4 test -e /run/pawl/attached
+  pawl job add --id back --tag gpu -- echo back
+  await prints '^back' pawl job logs back
+}
+
 before() {
   case $1 in
     "pawl node demand"*) upgrade_worker; pawl job add --id train --in 4m --tag gpu --type noop ;;
+    machines=*) remove_first_member ;;
   esac
 }
