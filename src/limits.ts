@@ -26,6 +26,7 @@ import { sharingLimits } from "./limits/sharing.ts";
 import { workerLimits } from "./limits/workers.ts";
 import { oneRunLimits } from "./limits/onerun.ts";
 import { resultLimits } from "./limits/results.ts";
+import { backupLimits } from "./limits/backups.ts";
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -34,6 +35,7 @@ export const limits = {
   ...accessLimits,
   ...answerLimits,
   ...applyLimits,
+  ...backupLimits,
   ...clockLimits,
   ...containerLimits,
   ...podLimits,

@@ -98,6 +98,8 @@ export type Config = {
   readonly alerts: { readonly includesOutput: boolean; readonly dashboardUrl: string | undefined; readonly timeZone: string | undefined };
   /** Undefined where company login is off. */
   readonly login?: CompanySettings | undefined;
+  /** Where scheduled backups may go; undefined if neither is set. */
+  readonly backup?: { readonly folders: readonly string[]; readonly allowAddresses: readonly string[] } | undefined;
   /** How long ended executions and ended jobs are kept; that of the leader counts. */
   readonly history: { readonly retentionDays: number };
   /** How much of the log is kept behind a checkpoint, in MiB, and how many jobs there is room for. */
@@ -211,6 +213,7 @@ export function loadConfig(given: ConfigSources): Config {
     shell: shellOf(sources),
     ...containerOf(sources),
     ...emailOf(sources),
+    ...backupOf(sources),
     ...loginOf(sources, pathOf),
     alerts: alertsOf(sources, dashboard ? memberUrl(own?.fields.api ?? formatAddress(api.value), tls !== undefined) : undefined),
     history: { retentionDays: settingOf<number>(sources, keys.retentionDays)?.value ?? limits.historyRetentionDefaultDays },
@@ -390,6 +393,12 @@ function containerOf(sources: Sources): Pick<Config, "container"> {
   const mounts = settingOf<readonly string[]>(sources, keys.containerMounts)?.value ?? [];
   const capabilities = settingOf<readonly string[]>(sources, keys.containerCapabilities)?.value;
   return { container: { socket, mounts, ...(capabilities && { capabilities }) } };
+}
+
+function backupOf(sources: Sources): Pick<Config, "backup"> {
+  const folders = settingOf<readonly string[]>(sources, keys.backupFolders)?.value ?? [];
+  const allowAddresses = settingOf<readonly string[]>(sources, keys.backupAllowAddresses)?.value ?? [];
+  return folders.length + allowAddresses.length === 0 ? {} : { backup: { folders, allowAddresses } };
 }
 
 function emailOf(sources: Sources): Pick<Config, "email" | "inbox"> {

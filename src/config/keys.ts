@@ -222,6 +222,16 @@ export const keys = {
     isSecret: true,
   },
   loginCaFile: key("login.ca_file", "text", "a path", "./company-ca.pem", "private CA of the provider or the proxy", filled),
+  backupFolders: key(
+    "backup.folders", "list", "absolute paths", "/var/backups/pawl",
+    "folders that scheduled backups may go to, including subfolders; default: none",
+    (value) => typeof value === "string" && isAbsolute(value) && !/\p{Cc}/u.test(value),
+  ),
+  backupAllowAddresses: key(
+    "backup.allow_addresses", "list", "networks as CIDR", "10.0.5.0/24",
+    "non-public networks that scheduled backups may reach, besides `http.allow_addresses`; default: none",
+    (value) => typeof value === "string" && isCidr(value),
+  ),
   retentionDays: key(
     "history.retention_days", "integer", `an integer from 1 to ${limits.historyRetentionMaxDays}`, "30",
     "days to keep finished runs and finished jobs; default 30", between(1, limits.historyRetentionMaxDays),

@@ -18,6 +18,7 @@ import type { Field, FieldValues } from "../definition/table.ts";
 import type { Change } from "./views.ts";
 import { afterEndOf } from "../definition/afterend.ts";
 import type { StepQuota } from "./tables/groups.ts";
+import { SYSTEM_NAMESPACE } from "../definition/backup-job.ts";
 
 /** `max`: the highest state version that a build understands. Then which version each kind of command and of plan item needs. */
 export type Versions = {
@@ -138,6 +139,8 @@ export function neededBy(change: Change | { readonly kind: "membership" | "trans
   const quota: StepQuota = (set?.kind === "set" && set.value) || {};
   if (quota.stepRuns !== undefined) needs.push({ version: 4, field: "step_runs" });
   if (quota.stepBytes !== undefined) needs.push({ version: 4, field: "step_bytes" });
+  const { namespace } = change.kind === "create" ? change.spec : change.kind === "secret" ? change : {};
+  if (namespace === SYSTEM_NAMESPACE) needs.push({ version: 4, field: "a backup schedule" });
   if (change.kind === "pod") needs.push({ version: 4, field: "pods" });
   if (change.kind === "skip") needs.push({ version: 3, field: "skip" });
   if (change.kind === "trigger" && change.inputs !== undefined) needs.push({ version: 3, field: "inputs" });

@@ -25,6 +25,7 @@ import type { SkipChange, Skipping, TriggerChange } from "./onerun.ts";
 import type { CopiesView } from "./views/copyviews.ts";
 import type { ResultAnswer, ResultQuestion } from "./results.ts";
 import type { AttemptView, StepView, Usage } from "./views/attemptviews.ts";
+import type { BackupStatus } from "./backups.ts";
 
 export type { AlertView, DeadLetterQuery, DeadLetterView, DueTimesView, FailureView, NodeView, OperationView, SecretView };
 export type { AttemptView, ExecutionViewStatus, JobViewStatus, Usage };
@@ -153,7 +154,7 @@ type Question =
       { readonly cursor?: string | undefined })
   /** The same, by error. */
   | ({ readonly kind: "failures"; readonly filter: DeadLetterQuery } & Within)
-  | { readonly kind: "alerts" }
+  | { readonly kind: "alerts" } | { readonly kind: "backups" }
   | ManagedQuestion | ResultQuestion | EndedQuestion
   | ({ readonly kind: "operations"; readonly number?: number | undefined } & Within)
   | ({ readonly kind: "due_times" } & DueTimesAsked)
@@ -495,6 +496,7 @@ export type Answer =
   | { readonly kind: "dead_letters"; readonly page: Page<DeadLetterView>; readonly count: number }
   | { readonly kind: "failures"; readonly failures: readonly FailureView[]; readonly count: number }
   | { readonly kind: "alerts"; readonly alerts: readonly AlertView[] }
+  | { readonly kind: "backups"; readonly status: BackupStatus | undefined }
   | ManagedAnswer | ResultAnswer | EndedAnswer
   | { readonly kind: "operations"; readonly operations: readonly OperationView[] }
   | { readonly kind: "due_times"; readonly found: DueTimesView | undefined }

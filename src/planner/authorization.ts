@@ -20,6 +20,7 @@ import type { Plannable } from "./changes.ts";
 import { authorizeManage } from "./managed.ts";
 import { selectionText } from "./operations.ts";
 import { auditedDetails, isOtherInputs } from "./inputauthorization.ts";
+import { BACKUP_JOB, BACKUP_TYPE, SYSTEM_NAMESPACE } from "../definition/backup-job.ts";
 
 export type AuthorizedChange = { readonly actor: Actor; readonly event: AuditTold };
 
@@ -67,6 +68,12 @@ function auditVerb(before: Principal | undefined, value: PrincipalFields | undef
   if (value.password !== before.password) return "password";
   if (value.code !== undefined && value.code.hash !== before.code?.hash) return "code";
   return (value.endedLogins?.length ?? 0) > 0 && value.endedLogins?.at(-1)?.id !== before.endedLogins?.at(-1)?.id ? "logout" : "update";
+}
+
+function checkBackupType(namespace: string, jobType: string): void {
+  if ((jobType === BACKUP_TYPE) === (namespace === SYSTEM_NAMESPACE)) return;
+  const message = `job_type: ${BACKUP_TYPE} and its namespace are reserved for \`pawl backup schedule\``;
+  throw new PawlError("unprocessable", message, { field: "job_type" });
 }
 
 class Authorizer {
@@ -132,18 +139,23 @@ class Authorizer {
   }
 
   private need(permission: Permission, namespace: string): void {
+    // A backup holds the data of all namespaces (H32).
+    if (namespace === SYSTEM_NAMESPACE) return this.need("cluster:admin", "*");
     if (this.rights.may(permission, namespace)) return;
     const where = namespace === "*" ? "for all namespaces" : `in ${namespace}`;
     throw new PawlError("forbidden", `${this.name} lacks ${permission} ${where}`);
   }
 
   private mayMake(namespace: string, { jobType }: ClassSpec, schedule: WhenSpec | undefined): void {
+    checkBackupType(namespace, jobType);
     this.need("jobs:write", namespace);
     if (runsPrograms(jobType)) this.need("shell:write", namespace);
     if (schedule?.kind === "alert") this.need("settings:write", namespace);
     this.mayHear(schedule);
     if (schedule?.kind !== "after") return;
     for (const { jobId } of schedule.upstreams) {
+      // A dependent job keeps its upstream job from being deleted.
+      if (jobId === BACKUP_JOB) this.need("jobs:write", SYSTEM_NAMESPACE);
       if (!this.specs.has(jobId)) this.specs.set(jobId, this.specOf(jobId));
       const spec = this.specs.get(jobId);
       if (spec === undefined || this.rights.may("jobs:read", spec.namespace)) continue;
@@ -184,6 +196,7 @@ class Authorizer {
 
   private ofJob(change: Exclude<Plannable, { kind: "save" | "store_steps" | "pod" }> & { readonly jobId: string }): AuditTold {
     const [action, permission] = jobActions[change.kind] as readonly [string, Permission];
+    if (change.jobId === BACKUP_JOB) return this.ofBackupJob(change, action, permission);
     const spec = this.specOf(change.jobId);
     // Leave it to the state machine to report a missing job (J1).
     if (spec === undefined) return { book: "work", action, target: change.jobId };
@@ -194,8 +207,18 @@ class Authorizer {
     return { book: "work", action, target: change.jobId, namespace, ...auditedDetails(change) };
   }
 
+  /** Goes by the id alone, because the entry that creates the job may still be in flight. */
+  private ofBackupJob(change: Change, action: string, permission: Permission): AuditTold {
+    this.need(permission, SYSTEM_NAMESPACE);
+    if (change.kind === "backfill") {
+      throw new PawlError("unprocessable", "a backup can't be taken for a past time; to take one now, run `pawl backup schedule --now`");
+    }
+    return { book: "work", action, target: BACKUP_JOB, namespace: SYSTEM_NAMESPACE, ...auditedDetails(change) };
+  }
+
   private mayChange(spec: JobSpec, { class: shared, payload, schedule, inputs }: JobPatch): void {
     const jobType = shared?.jobType ?? spec.class.jobType;
+    if (jobType !== spec.class.jobType) checkBackupType(spec.namespace, jobType);
     const isNewCommand = shared?.jobType !== undefined || payload !== undefined || isOtherInputs(spec.inputs, inputs);
     if (runsPrograms(jobType) && isNewCommand) this.need("shell:write", spec.namespace);
     if (schedule?.kind === "alert") this.need("settings:write", spec.namespace);

@@ -54,6 +54,7 @@ import { ProgressBoard } from "./results/progress.ts";
 import { ResultWaits } from "./results/waits.ts";
 import { everything } from "../../jobs/access.ts";
 import { showSteps } from "../../jobs/views/steps.ts";
+import { backupStatus } from "../../planner/backup-status.ts";
 
 const EVENTS_PER_STEP = 8;
 
@@ -141,6 +142,8 @@ export class Queries {
         return { kind: "operations", operations: await this.operationsBy(query) };
       case "alerts":
         return { kind: "alerts", alerts: this.followUps.alerts() };
+      case "backups":
+        return { kind: "backups", status: backupStatus(this.state, this.system.wallMs()) };
       case "managed_set":
       case "managed_items":
       case "managed_room":

@@ -18,6 +18,7 @@ import { dueWaiting } from "./livestats.ts";
 import type { Timings } from "./timings.ts";
 import { durableMax } from "../../jobs/capacity.ts";
 import { liveRowsUsed } from "../../jobs/steps.ts";
+import { backupStatus } from "../../planner/backup-status.ts";
 
 export function coreMetrics(core: Assembled): string {
   const out = new Exposition();
@@ -28,6 +29,7 @@ export function coreMetrics(core: Assembled): string {
   out.gauge("pawl_results_awaited", "Job results that callers are waiting for on this node.", core.queries.results.jobCount);
   resources(out, core);
   stored(out, core);
+  backups(out, core.replica);
   durations(out, core.timings);
   return out.text;
 }
@@ -191,6 +193,15 @@ function stored(out: Exposition, { replica, log, history, checkpointer, scrubber
     .gauge("pawl_scrub_rounds", "Completed passes of rereading and verifying all stored data.", scrubber.rounds)
     .gauge("pawl_disk_free_bytes", "Free space on the data directory's disk.", space.free.bytes)
     .gauge("pawl_disk_free_inodes", "Free inodes on the data directory's disk; +Inf if there is no fixed limit.", space.free.inodes);
+}
+
+function backups(out: Exposition, { state, clock }: Assembled["replica"]): void {
+  const status = backupStatus(state, clock.read().nowMs);
+  const lastSeconds = Math.floor((status?.last?.atMs ?? 0) / 1000);
+  out
+    .gauge("pawl_backup_scheduled", "1 if the cluster has a backup schedule.", Number(status !== undefined))
+    .gauge("pawl_backup_failing", "1 while scheduled backups are paused, failing or overdue.", Number(status?.problem !== undefined))
+    .gauge("pawl_backup_last_success_timestamp_seconds", "When the last successful scheduled backup began; 0 for none.", lastSeconds);
 }
 
 function durations(out: Exposition, timings: Timings): void {

@@ -32,6 +32,7 @@ import type { ScheduleBook } from "../../planner/schedulebook.ts";
 import type { System } from "../../system.ts";
 import type { ColdPages } from "../answers/stores.ts";
 import { hasTraits, TableSearch } from "../answers/search/tablesearch.ts";
+import { SYSTEM_NAMESPACE } from "../../definition/backup-job.ts";
 
 /** `jobs` lists the step's jobs. They are checked again when the step is proposed, because some may be due by then. */
 type PreparedStep = {
@@ -350,6 +351,8 @@ class JobSelector {
   fits(job: number): boolean {
     const { jobs } = this.state;
     const { action, index } = this.operation;
+    // Someone who pauses or deletes all jobs doesn't mean to stop the backups (H32).
+    if (this.state.classOf(job).spec.namespace === SYSTEM_NAMESPACE) return false;
     if (this.state.everyNode.copies.size > 0 && this.goesWithParent(job)) return false;
     if (action === "pause" && jobs.has(job, jobFlags.paused)) return false;
     if (action === "resume" && !jobs.has(job, jobFlags.paused)) return false;

@@ -9,6 +9,7 @@ import { liveState, runKind } from "../tables/livetable.ts";
 import type { NodeRow } from "../tables/nodes.ts";
 import type { State } from "../state.ts";
 import { nodeTag } from "../../definition/copies.ts";
+import { SYSTEM_NAMESPACE } from "../../definition/backup-job.ts";
 
 /** Job types that every node recognizes, even a node on which they are disabled. */
 const builtInTypes: readonly string[] = ["noop", "http", "shell", "email"];
@@ -163,6 +164,8 @@ export function acceptsJob(
   { offer, worker, rules }: Pick<NodeRow, "offer" | "worker" | "rules">,
   { jobType, namespace, needsSteps }: RunNeeds,
 ): boolean {
+  // Every member can take a backup. A worker must never get its credentials, whatever types it offers (H32).
+  if (namespace === SYSTEM_NAMESPACE) return worker === undefined;
   if (needsSteps === true && !supportsSteps({ worker })) return false;
   const types = offer?.types ?? (rules.tellTypes ? builtInTypes : undefined);
   if (types !== undefined && !types.includes(jobType)) return false;

@@ -48,6 +48,8 @@ import { conversionProblem, lastDueOfCopies, runsOfCopies } from "./conversion.t
 import { Copier, triggerCopies } from "./everynode.ts";
 import type { NodeCounts } from "./everynode.ts";
 import { rememberDeleted } from "../tables/deletedrows.ts";
+import { BACKUP_JOB } from "../../definition/backup-job.ts";
+import { forgetBackups } from "./backups.ts";
 
 export const copier: Copier = new Copier({ applyCreate, applyUpdate, applyPause, applyResume, applyCancel, cancel, current, findJob });
 
@@ -184,7 +186,16 @@ export function applyUpdate(state: State, body: ByteReader, index: number): Repl
   const definition = definitionOf(state, job);
   const { jobId } = definition;
   redefine(state, job, { jobId, nextDueMs, fields, runsMax }, reschedule, definition);
+  if (jobId === BACKUP_JOB) cancelRuns(state, job);
   return { kind: "done", status: "updated", jobId, sequence: undefined, index };
+}
+
+/** A run keeps its definition (H12), so an unfinished backup would still use the old address and the old number to keep (H32). */
+function cancelRuns(state: State, job: number): void {
+  for (let slot = state.jobs.liveHead[job] as number, next = 0; slot !== 0; slot = next) {
+    next = state.live.nextOfJob[slot] as number;
+    cancelLive(state, slot);
+  }
 }
 
 /** Gives a job its next revision, which builds on `definition`. The caller has checked that it fits. */
@@ -257,7 +268,7 @@ function reclass(state: State, job: number, to: number): void {
 }
 
 /** Writes the definition under a new revision; the old one stays while a live execution runs it (H12). */
-function revise(
+export function revise(
   state: State, job: number, specJson: Uint8Array, did: Turn["did"] | undefined, definition = definitionOf(state, job),
 ): { jobId: string } {
   const { jobs } = state;
@@ -366,6 +377,7 @@ function cancelJob(state: State, job: number, cancelRunning: boolean): string {
   const generation = jobs.generation[job] as number;
   const definition = definitionOf(state, job);
   const { jobId } = definition;
+  if (jobId === BACKUP_JOB) forgetBackups(state);
   copier.dropCopies(state, job, cancelRunning);
   if (jobs.has(job, jobFlags.dead)) dropDeadLetter(state, jobId);
   jobs.flags[job] = ((jobs.flags[job] as number) & ~jobFlags.dead) | jobFlags.deleted;

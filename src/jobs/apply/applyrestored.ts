@@ -13,7 +13,13 @@ import { ending, endExecution, retryExecution } from "./executions.ts";
 import { liveState } from "../tables/livetable.ts";
 import type { State } from "../state.ts";
 import { makeUnsure } from "../unsure.ts";
-import { endBranch, noteInheritedTokens } from "../lineage.ts";
+import { PAUSED_BY_RESTORE, endBranch, noteInheritedTokens } from "../lineage.ts";
+import { BACKUP_JOB } from "../../definition/backup-job.ts";
+import { specBytes } from "../../definition/stored.ts";
+import { putBackupRecord } from "../backups.ts";
+import { specOf } from "../definition.ts";
+import { definitionOf } from "../tables/definitionrows.ts";
+import { findJob, pauseRow, revise } from "./applychanges.ts";
 
 /** Starts per execution that token floors leave room for: execution numbers are raised to a 16th of the token floor. */
 const TOKENS_PER_SEQUENCE = 16;
@@ -28,9 +34,26 @@ export function applyRestored(state: State, body: ByteReader, index: number): vo
   noteInheritedTokens(state);
   // Execution ids are Idempotency-Keys at the jobs' targets: one that the earlier cluster gave must not come again for another run.
   state.lastSequence = Math.max(state.lastSequence, Math.floor(command.tokenFloor / TOKENS_PER_SEQUENCE));
+  if (command.reason === "restore") pauseBackups(state);
   endAttempts(state, command.reason);
   closeSessions(state);
   if (command.reason === "restore" && !command.catchUp) makeUnsure(state, command.atMs);
+}
+
+/**
+ * The restored cluster may be a test copy, whose backups would pass for the original's newest (H32). A scheduled backup always contains the
+ * run that took it, so that run must not be retried either.
+ */
+function pauseBackups(state: State): void {
+  const job = findJob(state, BACKUP_JOB);
+  if (job === 0) return;
+  const { jobs } = state;
+  while (jobs.liveHead[job] !== 0) endExecution(state, jobs.liveHead[job] as number, ending.cancelled, state.clockMs, "cancelled; restore");
+  state.changedBy = PAUSED_BY_RESTORE;
+  revise(state, job, specBytes({ ...specOf(definitionOf(state, job)), paused: true }), "pause");
+  state.changedBy = undefined;
+  pauseRow(state, job);
+  putBackupRecord(state.settings, { isRestored: true });
 }
 
 /** What was live is tried again with a newer token where its policy allows another attempt; else nobody knows how it ended. */

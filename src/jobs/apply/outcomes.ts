@@ -18,6 +18,8 @@ import { isWarned } from "../warnings.ts";
 import { notifyAlert } from "./alerting.ts";
 import { noteMessage } from "./messages.ts";
 import { fingerprintOf } from "./steplife.ts";
+import { BACKUP_TYPE } from "../../definition/backup-job.ts";
+import { noteBackup } from "./backups.ts";
 
 const COMPLETED = endings.indexOf("completed");
 const UNKNOWN = endings.indexOf("unknown");
@@ -29,6 +31,7 @@ const REDRIVE = 2;
 export function noteExecution(state: State, job: number, leaving: Definition | undefined): void {
   const { jobs, record } = state;
   if (jobs.has(job, jobFlags.follows)) noteMessage(state, job);
+  if (record.jobType === BACKUP_TYPE) noteBackup(state, job);
   const failed = isFailure(record.ending);
   const wasDead = jobs.has(job, jobFlags.dead);
   const warned = isWarned(record.ending, record.note !== "") && state.alerts.hears("warned");

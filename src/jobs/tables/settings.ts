@@ -35,6 +35,8 @@ export const settingNames = {
   inheritedTokens: "inherited-tokens",
   /** Set when a restored cluster is paused after being active, to tell this pause from the pause that follows a restore (lineage.ts). */
   activeBranch: "active-branch",
+  /** The outcome of scheduled backups (backups.ts). */
+  backup: "backup",
 } as const;
 
 export type Trouble = { readonly name: string; readonly text: string };

@@ -9,6 +9,7 @@ import type { State } from "../state.ts";
 import { DEFAULT_QUEUE, type JobSpec } from "../../definition/spec.ts";
 import type { OperationRow } from "../tables/operations.ts";
 import { matchesSearch, searchBy } from "./searchtext.ts";
+import { SYSTEM_NAMESPACE } from "../../definition/backup-job.ts";
 
 type JobIdentity = { readonly jobId: string; readonly uid: number; readonly spec: JobSpec };
 
@@ -41,6 +42,7 @@ function hasReached(operation: OperationRow, job: number, { jobId, uid, spec }: 
 /** Whether the operation selects the job, judging only by the job's id and definition. `rights` are those of the requester. */
 export function isSelected({ select, byWords }: OperationRow, jobId: string, spec: JobSpec, rights: Rights | undefined): boolean {
   const { namespace, labels = {}, prefix = "", search, queue, jobType } = select;
+  if (spec.namespace === SYSTEM_NAMESPACE) return false;
   if (!matchesSearch(jobId, spec, searchBy(search, rights, byWords))) return false;
   if (select.owner !== undefined && select.owner !== spec.owner) return false;
   const { class: shared } = spec;

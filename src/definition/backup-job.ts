@@ -1,0 +1,18 @@
+// The job that takes scheduled backups (H32). No release accepts ~ in a job id, namespace or queue, so its names can't be a user's.
+
+export const SYSTEM_NAMESPACE = "pawl~system";
+export const BACKUP_JOB = "pawl~backup";
+export const BACKUP_TYPE = "pawl~backup";
+/** Both parts of the S3 key are in one secret, so that they change together. */
+export const BACKUP_SECRET = "backup-credentials";
+
+export type BackupPayload = {
+  readonly to: string;
+  readonly keep: number;
+  readonly endpoint?: string | undefined;
+  readonly region?: string | undefined;
+  readonly credentials?: { readonly $secret: typeof BACKUP_SECRET } | undefined;
+};
+
+/** The result of a completed run. */
+export type BackupResult = { readonly location: string; readonly bytes: number; readonly index: number; readonly deleted: number };
