@@ -26,7 +26,7 @@ import { inject } from "postject";
 
 // Only Linux is supported. On macOS, the executable would need a separate segment for the embedded files, and a new signature.
 if (process.platform !== "linux") {
-  process.stderr.write("pawl: the single executable can only be built on Linux. To use Pawl here, run `npm install --global .` instead.\n");
+  process.stderr.write("pawl: the single executable can only be built on Linux. To use Pawl here, run `npm install --global ./bin`.\n");
   process.exit(1);
 }
 

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { dirname, join, matchesGlob } from "node:path";
 import { test } from "node:test";
-import { anchorsOf, linksOf, pageAt, root } from "./pages.ts";
+import { anchorsOf, linksOf, manualPages, pageAt, root } from "./pages.ts";
 
 function filesIn(folder: string, pattern: RegExp): string[] {
   const names = readdirSync(join(root, folder), { recursive: true, encoding: "utf8" });
@@ -44,6 +44,15 @@ test("every page that the program or the example settings name exists", () => {
   assert.ok(named.length > 10);
   assert.deepEqual(
     named.filter(([, path = "", anchor]) => !targetExists(path, anchor)).map(([text]) => text),
+    [],
+  );
+});
+
+test("no page for users sends them to the decisions or the correctness rules", () => {
+  const forUsers = manualPages().filter(({ path }) => !/^docs\/(?:README|development|correctness)\.md$/.test(path));
+  const links = forUsers.flatMap((page) => linksOf(page).map((target) => `${page.path}: ${target}`));
+  assert.deepEqual(
+    links.filter((link) => /decisions\/|correctness\.md/.test(link)),
     [],
   );
 });

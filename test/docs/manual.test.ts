@@ -54,11 +54,13 @@ function commandsIn(help: string): string[] {
   return [...list.matchAll(/^ {2}([a-z-]+)/gm)].map(([, name]) => name as string).filter((name) => name !== "help");
 }
 
-test("the README is a first screen: it is short, and leads to every page", () => {
-  const [readme, ...others] = pages as [(typeof pages)[0], ...typeof pages];
+test("the README is a first screen: it is short, and leads to the index, which lists every page", () => {
+  const [readme, index, ...others] = pages as [(typeof pages)[0], (typeof pages)[0], ...typeof pages];
   const lines = readme.text.split("\n").length;
   assert.ok(lines <= README_LINES_MAX, `the README has ${lines} lines, ${README_LINES_MAX} are allowed: write it on a page of docs/`);
-  const linked = new Set(linksOf(readme).map((target) => target.split("#")[0]));
+  const first = new Set(linksOf(readme).flatMap((target) => target.match(/^docs\/.*\.md/) ?? []));
+  assert.ok(first.delete(index.path) && first.size <= 6, `the README should link to the index and up to six pages: ${[...first].join()}`);
+  const linked = new Set(linksOf(index).map((target) => `docs/${target}`));
   assert.deepEqual(others.map(({ path }) => path).filter((path) => !linked.has(path)), []);
 });
 

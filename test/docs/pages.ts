@@ -14,11 +14,11 @@ export function pageAt(path: string): Page {
   return { path, text: readFileSync(join(root, path), "utf8") };
 }
 
-/** The README, and the pages in the order in which it names them. */
+/** The README, and the pages in the order of the manual's index. */
 export function manualPages(): Page[] {
-  const readme = pageAt("README.md");
+  const [readme, index] = [pageAt("README.md"), pageAt("docs/README.md")];
   const names = readdirSync(join(root, "docs")).filter((name) => name.endsWith(".md") && name !== measured);
-  const placeOf = (name: string): number => readme.text.lastIndexOf(`](docs/${name})`);
+  const placeOf = (name: string): number => index.text.indexOf(`](${name})`);
   return [readme, ...names.toSorted((a, b) => placeOf(a) - placeOf(b)).map((name) => pageAt(`docs/${name}`))];
 }
 

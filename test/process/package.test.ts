@@ -107,6 +107,16 @@ test("`npm install --global .` in a fresh clone installs the clone's packages", 
   await assert.rejects(run("sh", ["-c", script, tools], { cwd: clone, env }), /asked for npm ci .*--global=false/);
 });
 
+test("the README's install command prints no warning, and links a working `pawl`", async (t) => {
+  const prefix = temporaryFolder(t);
+  const command = /npm install .*/.exec(readFileSync(join(root, "README.md"), "utf8"))?.[0];
+  // npm puts the pinned Node.js on the PATH of its scripts, but users install with their own.
+  const path = process.env["PATH"]?.split(":").filter((folder) => !folder.includes("node_modules"));
+  const env = { PATH: path?.join(":"), HOME: prefix, npm_config_prefix: prefix, npm_config_update_notifier: "false" };
+  assert.equal((await run("sh", ["-c", `${command} --offline`], { cwd: root, env })).stderr, "");
+  assert.match((await run(join(prefix, "bin", "pawl"), ["--version"], { env })).stdout, /^\d+\.\d+\.\d+\n$/);
+});
+
 test("the package holds what it needs and runs in an empty project", async (t) => {
   const folder = temporaryFolder(t);
   const project = await projectWith(await pack(root, folder), folder);

@@ -31,5 +31,5 @@ test("the executable isn't built on macOS, and the refusal says what to do inste
   const folder = temporaryFolder(t);
   const { status, stderr } = onMacos(["bin/binary.mjs", join(folder, "pawl")]);
   assert.deepEqual([status, readdirSync(folder)], [1, []]);
-  assert.match(stderr, /^pawl: the single executable can only be built on Linux\. .*`npm install --global \.`.*\n$/);
+  assert.match(stderr, /^pawl: the single executable can only be built on Linux\. .*`npm install --global \.\/bin`.*\n$/);
 });
