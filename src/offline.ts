@@ -9,9 +9,10 @@
 import { readdirSync } from "node:fs";
 import { formatAddress } from "./base/address.ts";
 import { PawlError } from "./base/errors.ts";
+import { fingerprintOf } from "./cluster/members/clusterkey.ts";
 import type { DiskUse, Heir } from "./cluster/recovery/heir.ts";
 import { beginBlank } from "./cluster/recovery/offlineblank.ts";
-import { clearRestore, restoreBackup } from "./cluster/recovery/offlinerestore.ts";
+import { clearRestore, inspectBackup, restoreBackup } from "./cluster/recovery/offlinerestore.ts";
 import type { RestoredBackup } from "./cluster/recovery/offlinerestore.ts";
 import { Remains } from "./cluster/recovery/remains.ts";
 import type { Config } from "./config/config.ts";
@@ -20,19 +21,19 @@ import type { Contact } from "./config/identity.ts";
 import { checkStandstill, clearStandstill, readStandstill, writeStandstill } from "./config/standstill.ts";
 import { RESTORED_PREFIX } from "./jobs/loginstate.ts";
 import { limits } from "./limits.ts";
-import { takeOut } from "./storage/copies/aside.ts";
-import { BackupFile, verifyBackup, verifyPassing } from "./storage/copies/backup.ts";
-import type { BackupSummary } from "./storage/copies/backup.ts";
+import { setAside, takeOut } from "./storage/copies/aside.ts";
+import { BackupFile } from "./storage/copies/backup.ts";
+import type { BackupSource, BackupSummary } from "./storage/copies/backup.ts";
 import { holdDirectory } from "./storage/disk/hold.ts";
 import { LevelDisk } from "./storage/disk/leveldisk.ts";
 import type { System } from "./system.ts";
 import { clusterKeyFile, clusterKeysIn } from "./threads/clusterkeyfile.ts";
 
 export type { Outlook } from "./cluster/recovery/outlook.ts";
-export type { RestoredBackup } from "./cluster/recovery/offlinerestore.ts";
 export type { Remains } from "./cluster/recovery/remains.ts";
-export type { BackupSummary } from "./storage/copies/backup.ts";
-export { verifyBackup, verifyPassing } from "./storage/copies/backup.ts";
+export type { BackupSource, BackupSummary } from "./storage/copies/backup.ts";
+export { passBackup, verifyBackup, verifyPassing } from "./storage/copies/backup.ts";
+export { listBackups, matchesName, sourceIn, withStore, type BackupStore } from "./storage/backups/catalog.ts";
 
 export type CarryOptions = {
   /** Tokens are above this counter besides. */
@@ -41,7 +42,12 @@ export type CarryOptions = {
   readonly paused?: boolean | undefined;
   /** The key of the cluster that the backup is of: without it secrets cannot be read. */
   readonly clusterKey?: string | undefined;
+  /** Moves the directory's data aside instead of refusing it. */
+  readonly replace?: boolean | undefined;
 };
+
+/** `hasKey` says whether the node has the backup's cluster key. `aside` is the folder with the replaced data. */
+export type RestoreReport = RestoredBackup & { readonly secrets: number; readonly hasKey: boolean; readonly aside: string | undefined };
 
 const CLUSTER_ID_CHARS = 20;
 /** What may be in a directory that counts as empty: what an operator puts there before the first start. */
@@ -68,36 +74,35 @@ export async function saveBackup(
   }
 }
 
-/** Hands each piece of a backup on and checks it as it passes: when this ends without an error, all of it went through whole. */
-export function passBackup(
-  source: AsyncIterable<Uint8Array>, write: (bytes: Uint8Array) => Promise<void>, progress: (bytes: number) => void,
-): Promise<BackupSummary> {
-  async function* passing(): AsyncGenerator<Uint8Array, void, undefined> {
-    for await (const piece of source) {
-      await write(piece);
-      yield piece;
-    }
-  }
-  return verifyPassing("in transit", passing(), progress);
-}
-
-/** Makes of a backup, in an empty data directory, the first node of a cluster of its own. */
+/** Makes of a backup the first node of a cluster of its own. An unusable backup or a wrong key changes nothing. */
 export async function restore(
-  config: Config, file: string, options: CarryOptions, system: System, progress: (bytes: number) => void,
-): Promise<RestoredBackup> {
+  config: Config, file: BackupSource, options: CarryOptions, system: System, progress: (bytes: number) => void,
+): Promise<RestoreReport> {
   const { dataDir, id } = config.node;
   const keys = options.clusterKey === undefined ? undefined : clusterKeysIn(options.clusterKey);
   return onDirectory(config, system, async (use) => {
-    const isAgain = readStandstill(dataDir)?.by === "restore";
-    if (!isAgain) mustBeEmpty(dataDir);
-    await verifyBackup(file);
-    writeStandstill(dataDir, { atMs: system.wallMs(), reason: "a restore was started here and didn't finish", by: "restore" });
+    const begun = readStandstill(dataDir);
+    const isAgain = begun?.by === "restore";
+    if (!isAgain && options.replace !== true) mustBeEmpty(dataDir);
+    const { fingerprint, secrets } = await inspectBackup(use, file, system.wallMs(), progress);
+    const hasKey = (keys ?? clusterKeyFile(dataDir).read()).some((key) => fingerprintOf(key) === fingerprint);
+    if (keys !== undefined && fingerprint !== "" && !hasKey) {
+      const next = "use the key that the cluster had at the time, or leave out --cluster-key and set all secrets again";
+      throw new PawlError("config", `${options.clusterKey} isn't the cluster key of this backup; ${next}`);
+    }
+    const note = { atMs: system.wallMs(), reason: "a restore was started here and didn't finish", by: "restore" } as const;
+    const aside = isAgain ? begun.aside : options.replace === true ? stamped("replaced", system) : undefined;
+    if (aside !== undefined) {
+      writeStandstill(dataDir, { ...note, aside });
+      await setAside(dataDir, aside);
+    }
+    writeStandstill(dataDir, note);
     if (isAgain) await clearRestore(use.disk);
     if (keys !== undefined) clusterKeyFile(dataDir).write(keys);
     const done = await restoreBackup(use, file, heirOf(config, options, system), progress);
     claimRestored(dataDir, config.cluster.name, id, config.cluster.join);
     clearStandstill(dataDir);
-    return done;
+    return { ...done, secrets, hasKey, aside };
   });
 }
 
@@ -105,7 +110,7 @@ function mustBeEmpty(dataDir: string): void {
   const marker = readStandstill(dataDir)?.by === "loss" ? "quarantined.json" : undefined;
   const stray = readdirSync(dataDir).find((name) => !PUT_BEFORE.has(name) && name !== marker);
   if (stray === undefined) return;
-  throw new PawlError("exists", `${dataDir} is not empty (it contains ${stray}); restore into an empty data directory`);
+  throw new PawlError("exists", `${dataDir} is not empty (it contains ${stray}); add --replace to move its data aside`);
 }
 
 /** Makes of this node the only voter of a new cluster, if `decide` says so to what is left of the old one. */
@@ -159,7 +164,11 @@ export async function resync(
 function asideOf(dataDir: string, system: System): string {
   const begun = readStandstill(dataDir);
   if (begun?.by === "resync" && begun.aside !== undefined) return begun.aside;
-  return `damaged-${new Date(system.wallMs()).toISOString().replaceAll(/[:.]/g, "-")}`;
+  return stamped("damaged", system);
+}
+
+function stamped(name: string, system: System): string {
+  return `${name}-${new Date(system.wallMs()).toISOString().replaceAll(/[:.]/g, "-")}`;
 }
 
 /** (O1) */

@@ -65,11 +65,12 @@ export function clusterRoutes(
     growRoute(backend),
     ...memberRoutes(backend, system),
     route({
-      method: "GET", path: `${PREFIX}/cluster/backup`, permission: "cluster:admin", reach: "cluster",
+      method: "GET", path: `${PREFIX}/cluster/backup`, permission: "cluster:backup", reach: "cluster",
       change: false, audit: "cluster.backup",
-      summary: "Downloads a backup of this node's applied state, without history",
-      query: noQuery, answers: { 200: Type.String({ description: "The backup file" }) }, contentType: BACKUP_TYPE,
-      handle: async () => ({ body: Readable.from(await backend.backup(), { objectMode: false }), contentType: BACKUP_TYPE }),
+      summary: "Downloads a backup of the cluster, without history",
+      query: readQuery, answers: { 200: Type.String({ description: "The backup file" }) }, contentType: BACKUP_TYPE,
+      handle: async ({ query }) =>
+        ({ body: Readable.from(await backend.backup(query.consistency), { objectMode: false }), contentType: BACKUP_TYPE }),
     }),
     route({
       method: "GET", path: `${PREFIX}/openapi.json`, permission: "api:read", reach: "any", change: false, summary: "Returns this document",

@@ -28,6 +28,8 @@ export type ClientCall = {
   readonly repeatable?: boolean;
   readonly idempotencyKey?: string | undefined;
   readonly signal?: AbortSignal | undefined;
+  /** A path to read first, from the same server. If that server has no majority or is unavailable, the call moves on. */
+  readonly probe?: string;
   /** Of a long poll. */
   readonly waitMs?: number | undefined;
 };
@@ -124,6 +126,10 @@ export class Caller {
     if (key !== undefined) headers["idempotency-key"] = key;
     if (call.headers !== undefined) Object.assign(headers, call.headers);
     const server = servers[this.turn % servers.length] as string;
+    if (call.probe !== undefined) {
+      const probed = await this.tryOnce({ method: "GET", path: call.probe, signal }, undefined, textOf);
+      if (probed instanceof PawlError && worthRetrying.has(probed.code)) return probed;
+    }
     try {
       const response = await transport.send({ server, method, path, headers, body, signal, ...(waitMs && { waitMs }) });
       if (response.status < 300) return await read(response);

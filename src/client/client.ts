@@ -1,12 +1,13 @@
 // Owns: the calls that a program can make to a cluster, typed. How they are tried over servers is in caller.ts, how bytes travel in
 // transport.ts. Every call rejects with a PawlError; for changes its outcome says whether something may have happened.
 
-import { PawlError, messageOf } from "../base/errors.ts";
+import { PawlError } from "../base/errors.ts";
 import { limits } from "../limits.ts";
 import { realSystem } from "../system.ts";
 import type { System } from "../system.ts";
 import { accessCalls } from "./access.ts";
 import { applyCalls } from "./apply.ts";
+import { downloadBackup } from "./backup-download.ts";
 import { calendarCalls } from "./calendars.ts";
 import { Caller, textOf } from "./caller.ts";
 import type { ClientCall } from "./caller.ts";
@@ -267,9 +268,8 @@ function clusterCalls(caller: Caller, json: Json) {
     /** Makes a voter a learner that is promoted again when it has caught up. Refused as `remove` is, unless `force` is true. */
     demote: (id: string, options: { force?: boolean } = {}) =>
       change("POST", member(id, `/demote${queryOf({ force: options.force === true ? "true" : undefined })}`)),
-    /** The file of a backup of one server's state, piece by piece. Reading it throws "unavailable" when it breaks off. */
-    backup: (): Promise<AsyncIterable<Uint8Array>> =>
-      caller.run({ method: "GET", path: path("/backup") }, async ({ body }) => unbroken(body)),
+    /** A backup file, piece by piece. It needs a majority, unless it may be stale. Reading it throws "unavailable" when it breaks off. */
+    backup: (read: ReadOptions = {}) => downloadBackup(caller, read),
     /** Hands leadership to this member, or to the voter that is furthest. */
     transfer: (to?: string) => change("POST", path("/transfer"), to === undefined ? {} : { to }),
   };
@@ -386,15 +386,6 @@ function executionCalls(caller: Caller, json: Json) {
     follow: (executionId: string, given: { readonly signal?: AbortSignal | undefined } = {}) =>
       follow(caller, path(executionId, "/logs?follow=true"), given.signal),
   };
-}
-
-async function* unbroken(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
-  try {
-    yield* body;
-  } catch (error) {
-    const message = `the response was cut off: ${messageOf(error)}; try again, or use another server`;
-    throw new PawlError("unavailable", message, { cause: error });
-  }
 }
 
 type Query = Readonly<Record<string, string | number | boolean | readonly string[] | undefined>>;

@@ -383,11 +383,11 @@ export class Host {
     const { assembled } = this;
     try {
       if (assembled === undefined) throw replaced();
-      const { replica } = assembled;
+      const { replica, replica: { state } } = assembled;
       if (consistency === "linearizable" && query.kind !== "events") await this.readPoint();
       const ageMs = replica.ageMs();
       const answer = await this.answerTo(query, assembled);
-      this.parts.post({ kind: "answered", id, answered: { answer, appliedIndex: replica.state.appliedIndex, ageMs } });
+      this.parts.post({ kind: "answered", id, answered: { answer, appliedIndex: state.appliedIndex, ageMs, clockMs: state.clockMs } });
     } catch (error) {
       const refusal = this.assembled === assembled ? error : replaced();
       if (!(refusal instanceof PawlError) || refusal.code === "quarantined")

@@ -12,7 +12,7 @@ export type Standstill = {
   readonly reason: string;
   /** What was begun and is to be done again; "damage" when a node found its data damaged, "loss" when it has none. */
   readonly by: "damage" | "loss" | "restore" | "resync";
-  /** Folder into which a resync moves what was damaged. */
+  /** Folder into which a resync or a restore moves the old data. */
   readonly aside?: string | undefined;
 };
 

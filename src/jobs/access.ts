@@ -6,7 +6,7 @@ export const permissions = [
   "jobs:read", "jobs:write", "jobs:trigger", "executions:read", "executions:cancel", "logs:read",
   "schedules:preview", "events:read", "cluster:read", "cluster:admin", "metrics:read", "api:read",
   "executions:verify", "jobs:payload", "settings:write", "secrets:write", "cluster:operate",
-  "access:admin", "audit:read", "shell:write", "worker:run", "executions:report",
+  "access:admin", "audit:read", "shell:write", "worker:run", "executions:report", "cluster:backup",
 ] as const;
 export type Permission = (typeof permissions)[number];
 
@@ -28,7 +28,7 @@ const admin: readonly Permission[] = [...operator, "access:admin", "audit:read"]
 
 export const roles = { viewer, submitter, operator, admin } as const;
 /** These permissions can affect all namespaces, so the admin role includes them only when it is granted as admin@*. */
-const globalAdminOnly: readonly Permission[] = ["cluster:admin", "shell:write", "worker:run"];
+const globalAdminOnly: readonly Permission[] = ["cluster:admin", "cluster:backup", "shell:write", "worker:run"];
 
 /** Whether this job type runs programs on the node's machine, which requires shell:write. */
 export function runsPrograms(jobType: string): boolean {
@@ -43,6 +43,7 @@ export function parseGrant(text: string): Grant | undefined {
   const at = text.lastIndexOf("@");
   const [what, namespace] = [text.slice(0, at), text.slice(at + 1)];
   if (at < 1 || !NAMESPACE.test(namespace)) return undefined;
+  if (what === "cluster:admin") return { what, namespace, may: new Set([what, "cluster:backup"] as const) };
   if ((permissions as readonly string[]).includes(what)) return { what, namespace, may: new Set([what as Permission]) };
   if (!Object.hasOwn(roles, what)) return undefined;
   const own = roles[what as keyof typeof roles];

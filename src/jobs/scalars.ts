@@ -14,12 +14,22 @@ export function checkFormat(format: number): void {
 
 /** Reads a stored state's version without loading the state. */
 export function versionIn(scalars: Uint8Array): number {
+  const input = readerAtClock(scalars);
+  for (let counters = 0; counters < 5; counters++) input.f64();
+  for (let counts = 0; counts < 3; counts++) input.u32();
+  return input.u32();
+}
+
+/** Reads the time of a stored state's newest entry. */
+export function clockIn(scalars: Uint8Array): number {
+  return readerAtClock(scalars).f64();
+}
+
+function readerAtClock(scalars: Uint8Array): ByteReader {
   const input = new ByteReader(scalars);
   checkFormat(input.u8());
   for (let names = 0; names < 2; names++) input.string();
   input.u8();
   for (let sizes = 0; sizes < 2; sizes++) input.u32();
-  for (let counters = 0; counters < 5; counters++) input.f64();
-  for (let counts = 0; counts < 3; counts++) input.u32();
-  return input.u32();
+  return input;
 }

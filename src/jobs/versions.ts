@@ -151,6 +151,9 @@ export function neededBy(change: Change | { readonly kind: "membership" | "trans
   if (change.kind === "principal" && (change.value?.kind === "group" || change.value?.company !== undefined)) {
     needs.push({ version: 3, field: "company login" });
   }
+  if (change.kind === "principal" && change.value?.grants?.some((grant) => grant.startsWith("cluster:backup@"))) {
+    needs.push({ version: 4, field: "grants", value: "cluster:backup" });
+  }
   if (change.kind === "operate" || change.kind === "end_operation") needs.push({ version: 2, field: "operations" });
   if (change.kind === "operate" && change.select.search !== undefined) needs.push({ version: 3, field: "select.search" });
   if (change.kind === "operate" && (change.select.lastStatus ?? change.select.owner ?? change.select.due) !== undefined) {

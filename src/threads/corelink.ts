@@ -11,6 +11,7 @@ import type { Worker } from "node:worker_threads";
 import type { Logger } from "pino";
 import { starting } from "../api/http/startup-server.ts";
 import type { Backend, BulkReply, OutputPart } from "../api/backend.ts";
+import type { BackupStream } from "../base/backup-address.ts";
 import { PawlError } from "../base/errors.ts";
 import { CoreWatch } from "../cluster/figures/corewatch.ts";
 import { received } from "../cluster/port.ts";
@@ -257,7 +258,7 @@ export class CoreLink {
         transfer: (to) => this.changeCluster({ kind: "transfer", id: ++this.lastId, to }),
         renewKey: (step) => this.changeCluster({ kind: "renew_key", id: ++this.lastId, step }),
       },
-      backup: () => this.backup(clusterName, version),
+      backup: (consistency = "linearizable") => this.backup(clusterName, version, consistency),
       heartbeat: async (node, executionId, token) => {
         if (node === self) this.runner?.heard(executionId, token);
         else await this.changeCluster({ kind: "beat", id: ++this.lastId, node, executionId, token });
@@ -403,8 +404,8 @@ export class CoreLink {
   }
 
   /** The bytes of a backup, once its first chunk is there. Whoever reads them no further ends it (C3). */
-  private async backup(cluster: string, version: string): Promise<AsyncIterable<Uint8Array>> {
-    const { answer } = await this.query({ kind: "cluster" }, "stale");
+  private async backup(cluster: string, version: string, consistency: Consistency): Promise<BackupStream> {
+    const { answer, appliedIndex, clockMs = this.system.wallMs() } = await this.query({ kind: "cluster" }, consistency);
     const clusterId = answer.kind === "cluster" ? answer.cluster.clusterId : "";
     if (clusterId === "") throw new PawlError("unavailable", "this node is not part of a cluster yet; try again when it is ready");
     const id = ++this.lastId;
@@ -422,7 +423,7 @@ export class CoreLink {
       first = undefined;
       return chunk === undefined ? ask("backup_next") : Promise.resolve(chunk);
     };
-    const pieces = backupBytes({ cluster, clusterId, version, takenAtMs: this.system.wallMs() }, { next });
+    const pieces = backupBytes({ cluster, clusterId, version, takenAtMs: clockMs }, { next });
     // Not a generator: one that was never begun would end without a word.
     const reader: AsyncIterator<Uint8Array> = {
       next: () => pieces.next(),
@@ -431,7 +432,7 @@ export class CoreLink {
         return { done: true, value: undefined };
       },
     };
-    return { [Symbol.asyncIterator]: () => reader };
+    return { index: appliedIndex, [Symbol.asyncIterator]: () => reader };
   }
 
   outputSources(self: string): OutputSources {

@@ -1,6 +1,7 @@
 // A backend in memory with the contract of src/api/backend.ts, so small that its answers are plain to see. It keeps the jobs that
 // it was given, records every change, and fails as a test tells it to.
 
+import type { BackupStream } from "../../src/base/backup-address.ts";
 import { PawlError } from "../../src/base/errors.ts";
 import { isTimed, patched } from "../../src/definition/spec.ts";
 import type { JobSpec } from "../../src/definition/spec.ts";
@@ -313,11 +314,11 @@ export class FakeBackend implements Backend {
     },
   };
 
-  async backup(): Promise<AsyncIterable<Uint8Array>> {
+  async backup(): Promise<BackupStream> {
     if (this.failure !== undefined) throw this.failure;
-    return (async function* () {
+    return Object.assign((async function* () {
       for (const part of ["whole ", "backup"]) yield Buffer.from(part);
-    })();
+    })(), { index: 42 });
   }
 
   async logs(executionId: string): Promise<OutputPart[] | undefined> {

@@ -6,8 +6,9 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { opBytes } from "../../src/storage/state/copychunk.ts";
 import { backupBytes } from "../../src/storage/copies/backup.ts";
+import { fakeBackup } from "../support/backups.ts";
 import { NOW_MS, fakeServer, folder, ranWith } from "./helpers.ts";
-import type { Ran } from "./helpers.ts";
+import type { Canned, Ran } from "./helpers.ts";
 
 test("what is no backup, is refused or cannot be written leaves no file", async (t) => {
   const dir = folder(t);
@@ -59,4 +60,21 @@ test("a backup goes through a pipe whole, or says that it did not", async (t) =>
     assert.deepEqual([broken.code, /byte \d+: unexpected end of file/.test(broken.stderr)], [74, true], broken.stderr);
   }
   assert.match((await run(whole, ["backup", "-"], true)).stderr, /pawl backup - > FILE/);
+});
+
+test("an older node that is cut off is used only with --stale", async (t) => {
+  const dir = folder(t);
+  const olderNode = async (index: number, status: Canned): Promise<string> => {
+    const body = Buffer.concat(await Array.fromAsync(fakeBackup({ index })));
+    const backup = (url: string): Canned => (url.includes("?") ? { status: 400, body: { code: "invalid" } } : { body });
+    return (await fakeServer(t, { "GET /api/v1/cluster": status, "GET /api/v1/cluster/backup": backup })).url;
+  };
+  const [cutOff, current] = [await olderNode(5, { status: 503, body: { code: "no_quorum" } }), await olderNode(9, { body: {} })];
+  const backUp = (name: string, servers: string, ...flags: string[]): Promise<Ran> =>
+    ranWith(["backup", join(dir, name), ...flags], { env: { PAWL_SERVER: servers, PAWL_TOKEN: "a-token-for-tests" } });
+  const refused = await backUp("a", cutOff);
+  assert.deepEqual([refused.code, /use --stale/.test(refused.stderr), readdirSync(dir)], [5, true, []], refused.stderr);
+  assert.match((await backUp("b", `${cutOff},${current}`)).stdout, /as of index 9,/);
+  const stale = await backUp("c", cutOff, "--stale");
+  assert.match(stale.stderr + stale.stdout, /recent changes may be missing.*as of index 5,/s);
 });

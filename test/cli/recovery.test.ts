@@ -1,7 +1,7 @@
 // The commands for a data directory without a node: what they refuse, what they leave, and that done again they come to their end.
 
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
@@ -61,6 +61,8 @@ test("restore makes an empty directory that of a node which has not started, and
   mkdirSync(late);
   const behind = await ranWith(["restore", await backupIn(late, NOW_MS + 1), ...others]);
   assert.deepEqual([behind.code, /clock is behind/.test(behind.stderr)], [1, true], behind.stderr);
+  assert.equal(readStandstill(empty), undefined);
+  assert.equal((await ranWith(["restore", file, "--token-floor", "9223372036854775807", ...others])).code, 2);
   assert.throws(() => checkStandstill(empty), /a restore was started here and didn't finish; run `pawl restore` again/);
   const again = await ranWith(["restore", file, "--json", "--token-floor", "99999999999999999", ...others]);
   assert.equal(again.code, 0, again.stderr);
@@ -89,6 +91,32 @@ test("a restore that left an installed state behind is done again from nothing",
   assert.deepEqual([again.code, readStandstill(dataDir)], [0, undefined], again.stderr);
 });
 
+test("restore --replace keeps the old data, even if it was interrupted while moving it", async (t) => {
+  const place = placed(t);
+  const { dir, dataDir, flags } = place;
+  used(place);
+  const aside = join(dataDir, "replaced-begun");
+  mkdirSync(aside);
+  renameSync(join(dataDir, "log-1"), join(aside, "log-1"));
+  writeStandstill(dataDir, { atMs: NOW_MS, reason: "cut", by: "restore", aside: "replaced-begun" });
+  const { code, stderr } = await ranWith(["restore", await backupIn(dir), "--replace", ...flags]);
+  assert.equal(code, 0, stderr);
+  for (const name of ["log-1", "state-1"]) assert.equal(readFileSync(join(aside, name, "row"), "utf8"), name);
+  assert.ok(existsSync(join(dataDir, "damaged-old")));
+});
+
+test("a backup is as old as its data, even if an older node stamped it with the time of the download", async (t) => {
+  const dir = folder(t);
+  const disk = new LevelDisk(dir, atOnce);
+  const kept = await Kept.open(disk, capacity, NOW_MS);
+  await kept.found((delivery) => spec(hourly, { delivery }));
+  kept.clockMs += 25_000;
+  await kept.backup(join(dir, "stale.pawl"));
+  await disk.close();
+  const { stdout } = await ranWith(["backup", "verify", join(dir, "stale.pawl"), "--json"]);
+  assert.equal(Date.parse(JSON.parse(stdout).taken_at), NOW_MS);
+});
+
 test("recover tells, and changes nothing without --yes; without a node, or on damage, it refuses", async (t) => {
   const { dir, dataDir, flags } = placed(t);
   const recover = ["recover", "--force-new-cluster", ...flags];
@@ -98,6 +126,8 @@ test("recover tells, and changes nothing without --yes; without a node, or on da
   const before = await logOf(dataDir);
   const told = await ranWith(recover);
   assert.deepEqual([told.code, await logOf(dataDir)], [1, before], told.stderr);
+  const dry = await ranWith([...recover, "--dry-run", "--yes"]);
+  assert.deepEqual([dry.code, dry.stdout, await logOf(dataDir)], [0, told.stdout, before], dry.stderr);
   assert.match(told.stdout, /may be lost: any later entries on the other nodes/);
   writeStandstill(dataDir, { atMs: NOW_MS, reason: "a row is bad", by: "damage" });
   const damaged = await ranWith([...recover, "--yes"]);

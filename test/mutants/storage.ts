@@ -169,6 +169,26 @@ export const storage: readonly Mutant[] = [
     find: "if (chunk.number !== due || chunk.copy !== copy)",
     put: "if (chunk.copy !== copy)",
   }),
+  mutant("54", "pruning deletes another cluster's backups", "test/storage/stores.test.ts", {
+    file: "src/storage/backups/catalog.ts",
+    find: "file?.clusterId === written.clusterId && ",
+    put: "",
+  }),
+  mutant("54", "pruning trusts a file's name", "test/storage/stores.test.ts", {
+    file: "src/storage/backups/catalog.ts",
+    find: " || !(await matchesName(store, backup))",
+    put: "",
+  }),
+  mutant("54", "a backup isn't read back", "test/storage/stores.test.ts", {
+    file: "src/storage/backups/catalog.ts",
+    find: "await readBack(store, name, sent);",
+    put: "",
+  }),
+  mutant("54", "a wrong clock decides which backup is the latest", "test/storage/stores.test.ts", {
+    file: "src/storage/backups/catalog.ts",
+    find: " || b.index - a.index",
+    put: "",
+  }),
   mutant("56", "a second copy is refused while a first one lies there", storageStatecopy, {
     file: "src/storage/copies/statestage.ts",
     find: "const begins = chunk.number === 0 && chunk.copy !== this.copy;",

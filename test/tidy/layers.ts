@@ -40,7 +40,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   cli: [
     "base", "definition", "jobs", "schedule", "net", "client", "api", "config", "node", "offline", "workernode", "threads/logoutput.ts",
     "storage/disk/hold.ts", "testing/remote.ts", "worker/kubernetes/templates.ts", "worker/kubernetes/notation.ts",
-    "worker/kubernetes/executor.ts", ...everywhere,
+    "worker/kubernetes/executor.ts", "worker/http/trusted-cas.ts", ...everywhere,
   ],
   library: [
     "base", "client", "jobs/access.ts", "cli/devfile.ts", "config/paths.ts", "worker/retry-errors.ts", "worker/handler-errors.ts",
@@ -76,6 +76,7 @@ export const folders: Readonly<Record<string, readonly string[]>> = {
   "jobs/views": ["apply", "tables"],
   "jobs/apply": ["tables"],
   "jobs/tables": [],
+  "storage/backups": ["copies"],
   "storage/copies": ["state", "history"],
   "storage/state": ["history"],
   "storage/history": [],
@@ -97,6 +98,8 @@ export const homes: Readonly<Record<string, readonly string[]>> = {
   "node:tls": ["net", "api", "worker", "library"],
   "classic-level": ["storage"],
   level: ["storage"],
+  aws4fetch: ["storage"],
+  "@rgrove/parse-xml": ["storage"],
   "cron-parser": ["schedule"],
   "smol-toml": ["config"],
   yaml: ["cli", "worker"],

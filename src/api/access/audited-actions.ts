@@ -1,9 +1,10 @@
 // Commands in the Raft log are audited automatically. Membership, leadership, clock and backup actions aren't, so this module writes an
 // audit record before each of them.
 // (R1) If an older member doesn't support audit records, the action runs without a record.
-// (R2) An admin may need a backup when quorum is lost. If the audit write fails, the backup proceeds and is logged locally.
+// (R2) An admin may need a stale backup when quorum is lost. If the audit write fails, the backup proceeds and is logged locally.
 
 import { PawlError } from "../../base/errors.ts";
+import { isObject } from "../../base/values.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import type { Backend } from "../backend.ts";
@@ -17,13 +18,18 @@ export function recorded(row: Route, backend: Backend, system: System, warn: War
   const write = async (call: Call<unknown, unknown>): Promise<void> => {
     const { origin } = call;
     const key = origin.key && `${origin.key}#record`;
+    // An older leader doesn't know cluster:backup.
+    const needed = permission === "cluster:backup" && call.caller.rights.may("cluster:admin", "*") ? "cluster:admin" : permission;
     await backend
-      .change({ kind: "record", action: audit, target: targetOf(row, call), permission }, { ...origin, key })
+      .change({ kind: "record", action: audit, target: targetOf(row, call), permission: needed }, { ...origin, key })
       .catch(ignoreUpgradePending);
   };
   return {
     ...row,
     handle: async (call) => {
+      // Don't record a backup that will be refused for lack of a majority.
+      const isStale = isObject(call.query) && call.query["consistency"] === "stale";
+      if (audit === "cluster.backup" && !isStale) await backend.query({ kind: "cluster" }, "linearizable");
       if (audit === "cluster.backup" && call.caller.number === 0) await waitForAudit(write(call), { action: audit }, system, warn);
       else await write(call);
       return row.handle(call);

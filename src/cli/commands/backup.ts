@@ -1,47 +1,86 @@
 // Owns: `pawl backup`: a backup of a running cluster in a file, and the check of such a file. Its form is src/storage/copies/backup.ts's.
 
 import type { Command } from "commander";
+import { hasScheme } from "../../base/backup-address.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { BackupSummary } from "../../offline.ts";
 import type { Context, GlobalOptions } from "../context.ts";
-import { output } from "../output.ts";
+import { addS3Options, type S3Flags } from "../flags/s3.ts";
+import { output, plain } from "../output.ts";
 import type { Sink } from "../output.ts";
 import { warnIfOutputIsPublic } from "../auth/private-file.ts";
 import { inWords, progress } from "../progress.ts";
+
+type BackupOptions = GlobalOptions & S3Flags & { readonly stale?: boolean };
 
 export function addBackup(program: Command, context: Context): void {
   const backup = program
     .command("backup [file]")
     .description("write a backup, without history, to a new file or to - (standard output)")
+    .option("--stale", "back up one node, even without a majority; recent changes may be missing")
     .action((file: string | undefined, _: unknown, command: Command) => save(file, command.optsWithGlobals<GlobalOptions>(), context));
-  backup
-    .command("verify <file>")
-    .description("check a backup for damage, without a server; - for standard input")
+  addS3Options(backup.command("ls"))
+    .argument("[address]", "a folder or s3://BUCKET/PREFIX; by default, where the cluster's schedule writes")
+    .description("list scheduled backups, newest first")
+    .action((address: string | undefined, _: unknown, command: Command) => list(address, command.optsWithGlobals(), context));
+  addS3Options(backup.command("verify"))
+    .argument("<file>", "a path, an S3 address, or - for standard input; end it with /latest for the newest scheduled backup there")
+    .description("check a backup for damage, without a server")
     .action((file: string, _: unknown, command: Command) => verify(file, command.optsWithGlobals<GlobalOptions>(), context));
 }
 
-async function save(file: string | undefined, options: GlobalOptions, context: Context): Promise<void> {
+async function save(file: string | undefined, options: BackupOptions, context: Context): Promise<void> {
   if (file === undefined) throw new PawlError("config", "name the file to write: pawl backup FILE");
+  if (hasScheme(file)) throw new PawlError("config", "`pawl backup` writes a local file; to back up to S3, use `pawl backup schedule`");
   const { passBackup, saveBackup } = await import("../../offline.ts");
   if (file === "-") {
     const { io } = context;
     if (io.stdout.isTTY === true) throw new PawlError("config", "can't write a backup to a terminal; use pawl backup - > FILE");
     if (options.json !== true) warnIfOutputIsPublic(io);
-    const source = await context.connect(options).cluster.backup();
+    const source = await download(options, context);
     const summary = await passBackup(source, (bytes) => written(io.stdout, bytes), () => undefined);
     // Standard output is the backup.
     return tell("the backup", summary, options, { ...context, out: output({ ...io, stdout: io.stderr }) });
   }
   const shown = progress(context.io, "backup");
-  const source = await context.connect(options).cluster.backup();
+  const source = await download(options, context);
   tell(file, await saveBackup(file, source, shown.at).finally(shown.end), options, context);
 }
 
-async function verify(file: string, options: GlobalOptions, context: Context): Promise<void> {
+async function download(options: BackupOptions, context: Context): Promise<AsyncIterable<Uint8Array>> {
+  const isStale = options.stale === true;
+  try {
+    const source = await context.connect(options).cluster.backup(isStale ? { consistency: "stale" } : {});
+    if (isStale && options.json !== true) context.io.stderr.write("warning: this is one node's data, so recent changes may be missing\n");
+    return source;
+  } catch (error) {
+    if (!(error instanceof PawlError) || error.code !== "no_quorum") throw error;
+    const next = "to save what one node knows, use --stale with the admin token";
+    throw new PawlError(error.code, `no backup was taken, because no node that answered has a majority; ${next}`, { cause: error });
+  }
+}
+
+async function list(named: string | undefined, options: BackupOptions, context: Context): Promise<void> {
+  const { io, out } = context;
+  const { listBackups } = await import("../../offline.ts");
+  const { inStore } = await import("../operations/stored-backups.ts");
+  if (named === undefined) throw new PawlError("config", "name the folder or S3 address: pawl backup ls ADDRESS");
+  const [address, flags] = [named, options];
+  const backups = (await inStore(address, flags, io, listBackups)).map(({ location, bytes, clusterId, takenAtMs }) => {
+    return { file: location, bytes, cluster_id: clusterId, taken_at: new Date(takenAtMs).toISOString() };
+  });
+  if (options.json) return out.json(backups);
+  if (backups.length === 0) return out.line(`${plain(address)} has no scheduled backups`);
+  out.table(["AS OF", "SIZE", "FILE"], backups.map(({ file, bytes, taken_at: at }) => [out.time(at), inWords(bytes), plain(file)]));
+}
+
+async function verify(file: string, options: BackupOptions, context: Context): Promise<void> {
   const { verifyBackup, verifyPassing } = await import("../../offline.ts");
-  const shown = progress(context.io, "verifying");
-  const verified = file === "-" ? verifyPassing("on standard input", context.io.input(), shown.at) : verifyBackup(file, shown.at);
-  tell(file === "-" ? "the backup" : file, await verified.finally(shown.end), options, context);
+  const { withBackup } = await import("../operations/stored-backups.ts");
+  const { io } = context;
+  const { at, end } = progress(io, "verifying");
+  if (file === "-") return tell("the backup", await verifyPassing("on standard input", io.input(), at).finally(end), options, context);
+  await withBackup(file, options, io, async (source, name) => tell(name, await verifyBackup(source, at).finally(end), options, context));
 }
 
 function written(sink: Sink, bytes: Uint8Array): Promise<void> {
@@ -52,6 +91,6 @@ function tell(file: string, { header, end, fileBytes }: BackupSummary, { json }:
   const { cluster, clusterId, version } = header;
   const taken = new Date(header.takenAtMs).toISOString();
   if (json) return out.json({ file, bytes: fileBytes, cluster, cluster_id: clusterId, index: end.index, taken_at: taken, version });
-  const at = out.time(taken, taken);
+  const at = out.time(taken);
   out.line(`${file} is intact: ${inWords(fileBytes)}, cluster ${cluster} (${clusterId}) as of index ${end.index}, ${at}`);
 }

@@ -5,21 +5,26 @@ import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import { tokenText } from "../../base/token.ts";
 import type { Config } from "../../config/config.ts";
-import type { Outlook, Remains, RestoredBackup } from "../../offline.ts";
+import type { Outlook, Remains, RestoreReport } from "../../offline.ts";
 import type { Context } from "../context.ts";
 import { addDirectory, configOf, floorOf, floorOption } from "../directory.ts";
 import type { DirectoryOptions } from "../directory.ts";
+import { addS3Options, type S3Flags } from "../flags/s3.ts";
 import { progress } from "../progress.ts";
 
 type CarryOptions = DirectoryOptions & { readonly tokenFloor?: string };
-type RestoreOptions = CarryOptions & { readonly catchUp?: boolean; readonly paused?: boolean; readonly clusterKey?: string };
-type RecoverOptions = CarryOptions & { readonly forceNewCluster?: boolean; readonly yes?: boolean };
+type RestoreOptions = CarryOptions & S3Flags & {
+  readonly catchUp?: boolean; readonly paused?: boolean; readonly clusterKey?: string; readonly replace?: boolean;
+};
+type RecoverOptions = CarryOptions & { readonly forceNewCluster?: boolean; readonly yes?: boolean; readonly dryRun?: boolean };
 
 const SHARD = 0;
 
 export function addRecovery(program: Command, context: Context): void {
-  addDirectory(program.command("restore <file>"))
+  addS3Options(addDirectory(program.command("restore")))
+    .argument("<file>", "a backup's path or S3 address; end it with /latest for the newest scheduled backup there")
     .description("start a new cluster from a backup")
+    .option("--replace", "move the node's current data to replaced-TIME/ in its data directory")
     .option("--catch-up", "treat runs due since the backup as missed during downtime, even if they may have run")
     .option("--paused", "start no runs until `pawl cluster resume`, so you can inspect a copy while the original is running")
     .option("--cluster-key <file>", "the original cluster's cluster.key; without it, you must set all secrets again")
@@ -28,7 +33,8 @@ export function addRecovery(program: Command, context: Context): void {
   addDirectory(program.command("recover"))
     .description("rebuild the cluster from one node, after the majority is permanently lost")
     .requiredOption("--force-new-cluster", "make this node the only voter of a new cluster")
-    .option("--yes", "go ahead; without this flag, only show what would happen")
+    .option("--dry-run", "only show what this node has, and what would happen")
+    .option("--yes", "go ahead; without this flag, nothing changes")
     .option(...floorOption)
     .action((_: unknown, command: Command) => recover(command.optsWithGlobals<RecoverOptions>(), context));
 }
@@ -37,23 +43,32 @@ async function restore(file: string, options: RestoreOptions, context: Context):
   const config = configOf(options, context);
   const { io, out } = context;
   const offline = await import("../../offline.ts");
+  const { withBackup } = await import("../operations/stored-backups.ts");
   const shown = progress(io, "restoring");
-  const { paused, clusterKey, catchUp = false } = options;
-  const carry = { tokenFloor: floorOf(options.tokenFloor), catchUp, paused, clusterKey };
-  const done = await offline.restore(config, file, carry, io.system, shown.at).finally(shown.end);
+  const { paused, clusterKey, replace, catchUp = false } = options;
+  const carry = { tokenFloor: floorOf(options.tokenFloor), catchUp, paused, clusterKey, replace };
+  const done = await withBackup(file, options, io, async (source, location) => {
+    return { ...(await offline.restore(config, source, carry, io.system, shown.at)), location };
+  }).finally(shown.end);
   if (options.json) return out.json(restoredJson(config, done));
   const { header, end } = done.backup;
   const asOf = `as of index ${end.index} at ${timeText(header.takenAtMs, context)}`;
   out.line(`restored the backup of cluster ${header.cluster}, ${asOf}, to ${config.node.dataDir}`);
+  if (done.location !== file) out.line(`file: ${done.location}`);
+  if (done.aside !== undefined) out.line(`old data: in ${config.node.dataDir}/${done.aside}; delete it when you no longer need it`);
+  const lost = "unreadable without the cluster key. Restore again with --replace and --cluster-key, or set them again";
+  if (done.secrets > 0) out.line(`secrets: ${done.secrets}, ${done.hasKey ? "and the cluster key matches" : lost}`);
   tellOutlook(done.outlook, "restore", context);
   if (options.paused === true) out.line("no runs start until you run `pawl cluster resume`");
   tellNext(config, context);
 }
 
-function restoredJson({ node }: Config, { backup, outlook }: RestoredBackup): unknown {
+function restoredJson({ node }: Config, done: RestoreReport & { readonly location: string }): unknown {
+  const { backup, outlook, location, secrets, hasKey, aside } = done;
   const { header, end } = backup;
   const from = { cluster: header.cluster, cluster_id: header.clusterId, index: end.index, taken_at: iso(header.takenAtMs) };
-  return { node_id: node.id, data_dir: node.dataDir, ...from, ...outlookJson(outlook) };
+  const more = { file: location, secrets, has_cluster_key: hasKey, kept_in: aside ?? null };
+  return { node_id: node.id, data_dir: node.dataDir, ...from, ...outlookJson(outlook), ...more };
 }
 
 function outlookJson(outlook: Outlook): Readonly<Record<string, unknown>> {
@@ -77,9 +92,12 @@ function tellOutlook(outlook: Outlook, reason: string, { out }: Context): void {
   out.line("check `pawl user ls` and `pawl token ls`, and make those changes again");
 }
 
-function tellNext({ node }: Config, { out }: Context): void {
-  out.line(`next: start ${node.id}, with its service or \`pawl start\`. Add each other member with \`pawl cluster add --no-wait\`, run`);
-  out.line("`pawl resync` on its machine, and start it. Nodes that still have the old cluster's data are refused.");
+function tellNext({ node, cluster }: Config, { out }: Context): void {
+  const others = cluster.members.map(({ id }) => id).filter((id) => id !== node.id);
+  const start = `start ${node.id}, with its service or \`pawl start\``;
+  const deploy = `next: if you use \`pawl cluster deploy\`, run it with \`--resync ${others.join(",")}\`.`;
+  out.line(others.length === 0 ? `next: ${start}.` : `${deploy}\nOtherwise, ${start}.`);
+  out.line("Then add any other member with `pawl cluster add --no-wait`, run `pawl resync` on its machine, and start it.");
 }
 
 async function recover(options: RecoverOptions, context: Context): Promise<void> {
@@ -87,11 +105,13 @@ async function recover(options: RecoverOptions, context: Context): Promise<void>
   const { io, out } = context;
   const offline = await import("../../offline.ts");
   const carry = { tokenFloor: floorOf(options.tokenFloor), catchUp: false };
+  const isWanted = options.yes === true && options.dryRun !== true;
   const isDone = await offline.recover(config, carry, io.system, (remains) => {
-    if (options.json) out.json({ ...remainsJson(config, remains), done: options.yes === true });
+    if (options.json) out.json({ ...remainsJson(config, remains), done: isWanted });
     else tellRemains(config, remains, context);
-    return options.yes === true;
+    return isWanted;
   });
+  if (options.dryRun === true) return;
   if (!isDone) throw new PawlError("conflict", "nothing was changed; to do this, run it again with --yes");
   if (!options.json) tellNext(config, context);
 }
@@ -115,7 +135,7 @@ function tellRemains(config: Config, remains: Remains, context: Context): void {
 }
 
 function timeText(ms: number, { out }: Pick<Context, "out">): string {
-  return out.time(iso(ms), iso(ms));
+  return out.time(iso(ms));
 }
 
 function iso(ms: number): string {

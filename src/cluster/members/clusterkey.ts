@@ -233,7 +233,7 @@ export class ClusterKey {
   }
 }
 
-function readKeySetting({ state }: ReplicaView): KeySetting {
+export function readKeySetting({ state }: Pick<ReplicaView, "state">): KeySetting {
   const text = state.settings.get(settingNames.key);
   return text === "" ? { fingerprint: "" } : (JSON.parse(text) as KeySetting);
 }

@@ -8,8 +8,8 @@ import { BugError, PawlError } from "../../base/errors.ts";
 import { allAtOnce } from "../../base/parts.ts";
 import { State, lane, timerMemory } from "../../jobs/state.ts";
 import type { Capacity } from "../../jobs/state.ts";
-import { layBackup } from "../../storage/copies/backup.ts";
-import type { BackupSummary } from "../../storage/copies/backup.ts";
+import { layBackup, verifiedScalars } from "../../storage/copies/backup.ts";
+import type { BackupSource, BackupSummary } from "../../storage/copies/backup.ts";
 import type { Disk } from "../../storage/disk.ts";
 import { noHistory } from "../../storage/history/historymarks.ts";
 import { install } from "../../storage/copies/install.ts";
@@ -17,6 +17,7 @@ import { openLog } from "../../storage/log.ts";
 import { isLogSegment } from "../../storage/log/logsegments.ts";
 import { StateStage } from "../../storage/copies/statestage.ts";
 import { Wheel } from "../../wheel/wheel.ts";
+import { readKeySetting } from "../members/clusterkey.ts";
 import { beginning, checkClock } from "./heir.ts";
 import type { DiskUse, Heir } from "./heir.ts";
 import { Tally, outlookOf } from "./outlook.ts";
@@ -32,7 +33,9 @@ export type RestoredBackup = { readonly backup: BackupSummary; readonly outlook:
  * Throws PawlError: "exists" when there is a log, "conflict" when the clock is behind, "quarantined" and "invalid" when the backup
  * cannot be used.
  */
-export async function restoreBackup(use: DiskUse, file: string, heir: Heir, progress: (bytes: number) => void): Promise<RestoredBackup> {
+export async function restoreBackup(
+  use: DiskUse, file: BackupSource, heir: Heir, progress: (bytes: number) => void,
+): Promise<RestoredBackup> {
   const { disk, capacity } = use;
   const log = await openLog(disk);
   if (log.position().number !== 0) throw new PawlError("exists", "a log already exists; restore into an empty data directory");
@@ -51,6 +54,16 @@ export async function restoreBackup(use: DiskUse, file: string, heir: Heir, prog
   const outlook = outlookOf(stored.state, entries);
   await stored.close();
   return { backup, outlook };
+}
+
+/** Checks, without writing anything, that a backup is intact and fits this node and its clock. Returns what it needs as a cluster key. */
+export async function inspectBackup(
+  { capacity }: DiskUse, file: BackupSource, nowMs: number, progress: (bytes: number) => void,
+): Promise<{ readonly fingerprint: string; readonly secrets: number }> {
+  const state = blankState(capacity);
+  state.restoreScalars(await verifiedScalars(file, progress), 0);
+  checkClock(nowMs, state.clockMs);
+  return { fingerprint: readKeySetting({ state }).fingerprint, secrets: state.secrets };
 }
 
 /** A state to lay tables into, that keeps no cold rows. */

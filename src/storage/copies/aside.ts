@@ -2,7 +2,7 @@
 // who the node is stays: identity, token, certificates, and the journal of what it runs.
 // (M1) Done again after a crash it comes to the same: what was moved already stays where it is.
 
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
+import { copyFileSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -20,8 +20,26 @@ export async function takeOut(dataDir: string, aside: string | undefined): Promi
     if (isMoved) remove(join(dataDir, name));
     else renameSync(join(dataDir, name), join(kept, name));
   }
-  for (const folder of kept === undefined ? [dataDir] : [kept, dataDir]) {
-    const handle = await open(folder, "r");
+  await sync(kept === undefined ? [dataDir] : [kept, dataDir]);
+}
+
+/** Before a restore, moves the data and the node's identity into the folder `aside`, with a copy of their key. Deletes nothing (M1). */
+export async function setAside(dataDir: string, aside: string): Promise<void> {
+  const kept = join(dataDir, aside);
+  mkdirSync(kept, { recursive: true, mode: 0o700 });
+  for (const name of readdirSync(dataDir)) {
+    const [from, to] = [join(dataDir, name), join(kept, name)];
+    if (DATA.test(name) || ["identity.json", "output", "founded-alone"].includes(name)) renameSync(from, to);
+    if (name !== "cluster.key") continue;
+    copyFileSync(from, to);
+    await sync([to]);
+  }
+  await sync([kept, dataDir]);
+}
+
+async function sync(paths: readonly string[]): Promise<void> {
+  for (const path of paths) {
+    const handle = await open(path, "r");
     await handle.sync().finally(() => handle.close());
   }
 }

@@ -16,7 +16,10 @@ import { zstdCompress, zstdDecompress } from "node:zlib";
 import { ByteReader, ByteWriter, utf8Bytes } from "../../base/bytes.ts";
 import { checksum } from "../../base/checksum.ts";
 import { PawlError, assert, messageOf } from "../../base/errors.ts";
+import { orElse } from "../../base/values.ts";
+import { clockIn } from "../../jobs/scalars.ts";
 import { limits } from "../../limits.ts";
+import { decodeSummary } from "../state/checkpointformat.ts";
 import { decodeChunk, encodeChunk, opBytes } from "../state/copychunk.ts";
 import { unknownFormat } from "../quarantine.ts";
 import type { FileHandle } from "node:fs/promises";
@@ -28,6 +31,7 @@ export type BackupHeader = {
   readonly cluster: string;
   readonly clusterId: string;
   readonly version: string;
+  /** The time of the data: the backup has every change up to then. */
   readonly takenAtMs: number;
 };
 export type BackupSummary = {
@@ -36,6 +40,9 @@ export type BackupSummary = {
   readonly chunks: number;
   readonly fileBytes: number;
 };
+
+/** The path of a backup, or a backup in a store. Each call of `read` starts at the first byte. */
+export type BackupSource = string | { readonly location: string; read(): AsyncIterable<Uint8Array> };
 
 /** Where a backup is written to. */
 export interface BackupSink {
@@ -98,8 +105,8 @@ export async function* backupBytes(header: BackupHeader, source: ChunkSource): A
 }
 
 /** Reads all of a backup and checks it (V2). `progress` is told the bytes read so far. Throws PawlError("quarantined"). */
-export async function verifyBackup(path: string, progress: (bytes: number) => void = () => undefined): Promise<BackupSummary> {
-  return summaryOf(readBackup(path, progress));
+export async function verifyBackup(source: BackupSource, progress: (bytes: number) => void = () => undefined): Promise<BackupSummary> {
+  return summaryOf(readBackup(source, progress));
 }
 
 /** The same for a backup that only passes by; `name` says which one. */
@@ -107,13 +114,65 @@ export function verifyPassing(name: string, pieces: AsyncIterable<Uint8Array>, p
   return summaryOf(readChunks(name, new PassingBytes(pieces), progress));
 }
 
+/** Hands each piece of a backup on and checks it as it passes: when this ends without an error, all of it went through whole. */
+export function passBackup(
+  source: AsyncIterable<Uint8Array>, write: (bytes: Uint8Array) => Promise<void>, progress: (bytes: number) => void = () => undefined,
+): Promise<BackupSummary> {
+  async function* passing(): AsyncGenerator<Uint8Array, void, undefined> {
+    for await (const piece of source) {
+      await write(piece);
+      yield piece;
+    }
+  }
+  return verifyPassing("in transit", passing(), progress);
+}
+
+/** Reads only as far as the header. `whole` yields the backup from its first byte. The caller must end `pieces`. */
+export async function readHeader(
+  name: string, pieces: AsyncIterator<Uint8Array>,
+): Promise<{ readonly header: BackupHeader; readonly whole: AsyncIterable<Uint8Array> }> {
+  const start: Uint8Array[] = [];
+  async function* read(isPeeking: boolean): AsyncGenerator<Uint8Array, void, undefined> {
+    yield* start;
+    for (let step = await pieces.next(); step.done !== true; step = await pieces.next()) {
+      if (isPeeking) start.push(step.value);
+      yield step.value;
+    }
+  }
+  const frames = new FrameReader(name, new PassingBytes(read(true)));
+  await frames.begin();
+  return { header: decodeHeader(await frames.next(kinds.header)), whole: read(false) };
+}
+
+/** Verifies a backup, and returns the scalars of its state. */
+export async function verifiedScalars(source: BackupSource, progress: (bytes: number) => void): Promise<Uint8Array> {
+  const summaries = new Summaries();
+  for await (const chunk of readBackup(source, progress)) summaries.note(chunk);
+  if (summaries.scalars === undefined) throw new PawlError("quarantined", "the backup contains no checkpoint; use another backup");
+  return summaries.scalars;
+}
+
+/** Finds the summary of the checkpoint that a copy ends with. Keys of summaries sort by checkpoint number. */
+class Summaries {
+  scalars: Uint8Array | undefined;
+  private key = "";
+
+  note({ ops }: Chunk): void {
+    for (const op of ops) {
+      if (!("put" in op) || !op.put.startsWith("s/") || op.put < this.key) continue;
+      this.key = op.put;
+      this.scalars = decodeSummary(op.put, op.value).scalars;
+    }
+  }
+}
+
 async function summaryOf(reading: AsyncGenerator<Chunk, BackupSummary, undefined>): Promise<BackupSummary> {
   for (let step = await reading.next(); ; step = await reading.next()) if (step.done === true) return step.value;
 }
 
 /** Lays a backup down, going on where an earlier try ended. What is laid down counts only if this ends without an error. */
-export async function layBackup(path: string, stage: StateStage, progress: (bytes: number) => void): Promise<BackupSummary> {
-  const reading = readBackup(path, progress);
+export async function layBackup(source: BackupSource, stage: StateStage, progress: (bytes: number) => void): Promise<BackupSummary> {
+  const reading = readBackup(source, progress);
   try {
     for (let step = await reading.next(); ; step = await reading.next()) {
       if (step.done === true) return step.value;
@@ -127,8 +186,10 @@ export async function layBackup(path: string, stage: StateStage, progress: (byte
 }
 
 /** The chunks of a backup, each checked; what follows the last one is checked before the summary is given. */
-export async function* readBackup(path: string, progress: (bytes: number) => void): AsyncGenerator<Chunk, BackupSummary, undefined> {
-  const file = await openFile(path);
+export async function* readBackup(
+  source: BackupSource, progress: (bytes: number) => void,
+): AsyncGenerator<Chunk, BackupSummary, undefined> {
+  const [path, file] = typeof source === "string" ? [source, await openFile(source)] : [source.location, new PassingBytes(source.read())];
   try {
     return yield* readChunks(path, file, progress);
   } finally {
@@ -142,6 +203,7 @@ async function* readChunks(
   const frames = new FrameReader(path, source);
   await frames.begin();
   const header = decodeHeader(await frames.next(kinds.header));
+  const summaries = new Summaries();
   let before: Chunk | undefined;
   const counts = { chunks: 0, ops: 0, bytes: 0 };
   while (before?.end === undefined) {
@@ -149,6 +211,7 @@ async function* readChunks(
     counts.chunks++;
     counts.ops += chunk.ops.length;
     counts.bytes += chunk.ops.reduce((sum, op) => sum + opBytes(op), 0);
+    summaries.note(chunk);
     before = chunk;
     progress(frames.at);
     yield chunk;
@@ -157,7 +220,10 @@ async function* readChunks(
   if (end.ops !== counts.ops || end.bytes !== counts.bytes) throw frames.damaged("the chunks don't match the totals in the last chunk");
   await frames.trailer(counts);
   progress(frames.at);
-  return { header, end, chunks: counts.chunks, fileBytes: frames.at };
+  // Older nodes wrote the time of the download into the header, however old their data was.
+  const { scalars } = summaries;
+  const takenAtMs = Math.min(header.takenAtMs, scalars === undefined ? Infinity : orElse(() => clockIn(scalars), Infinity));
+  return { header: { ...header, takenAtMs }, end, chunks: counts.chunks, fileBytes: frames.at };
 }
 
 /** A file, or what is read as one from its beginning to its end. */
@@ -184,6 +250,10 @@ class PassingBytes implements ByteSource {
     out.set(taken, at);
     this.piece = this.piece.subarray(taken.length);
     return { bytesRead: taken.length };
+  }
+
+  async close(): Promise<void> {
+    await this.pieces.return?.();
   }
 }
 

@@ -1,0 +1,37 @@
+// The flags and environment variables that say how to reach S3-compatible storage. Keys have no flags, because `ps` would show them.
+
+import { readFileSync } from "node:fs";
+import { parseEnv } from "node:util";
+import type { Command } from "commander";
+import type { S3Access } from "../../base/backup-address.ts";
+import { PawlError, messageOf } from "../../base/errors.ts";
+import type { Io } from "../output.ts";
+
+export type S3Flags = { readonly endpoint?: string | undefined; readonly region?: string | undefined; readonly s3Env?: string | undefined };
+
+export function addS3Options(command: Command): Command {
+  return command
+    .option("--s3-env <file>", "read AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and other AWS_ settings from a file, not the environment")
+    .option("--endpoint <url>", "the S3-compatible server; default Amazon S3 (AWS_ENDPOINT_URL)")
+    .option("--region <name>", "the bucket's region; default us-east-1 (AWS_REGION)");
+}
+
+/** A file replaces the whole environment, so that its keys are never mixed with another account's session token or endpoint. */
+export function s3AccessOf({ endpoint, region, s3Env }: S3Flags, env: Io["env"]): S3Access {
+  const values = s3Env === undefined ? env : readEnvFile(s3Env);
+  const get = (name: string): string | undefined => (values[`AWS_${name}`] === "" ? undefined : values[`AWS_${name}`]);
+  const [accessKeyId, secretAccessKey, sessionToken] = [get("ACCESS_KEY_ID"), get("SECRET_ACCESS_KEY"), get("SESSION_TOKEN")];
+  return {
+    endpoint: endpoint ?? get("ENDPOINT_URL_S3") ?? get("ENDPOINT_URL"),
+    region: region ?? get("REGION") ?? get("DEFAULT_REGION"),
+    credentials: accessKeyId === undefined || secretAccessKey === undefined ? undefined : { accessKeyId, secretAccessKey, sessionToken },
+  };
+}
+
+function readEnvFile(file: string): Io["env"] {
+  try {
+    return parseEnv(readFileSync(file, "utf8"));
+  } catch (error) {
+    throw new PawlError("config", `--s3-env: can't read ${file} (${messageOf(error).split(":", 1)[0]})`, { cause: error });
+  }
+}

@@ -1,0 +1,122 @@
+// Names, writes, lists and prunes the backups in a store. A name looks like pawl-20270104T060000Z-CLUSTERID-INDEX.pawl.
+// (S1) A file gets its name only after all its bytes were checked, and older files are pruned only after it was read back.
+// (S2) Pruning deletes a finished file only if both its name and its header say that it is an older backup of the same cluster.
+// (S3) A cluster's backups are ordered by log index, so a wrong clock can't make an old one the latest.
+
+import { parseStoreAddress, type BackupStream } from "../../base/backup-address.ts";
+import { PawlError } from "../../base/errors.ts";
+import { passBackup, readHeader, verifyBackup, type BackupHeader, type BackupSource, type BackupSummary } from "../copies/backup.ts";
+import { folderStore } from "./folder.ts";
+import type { StoreOptions } from "./s3-client.ts";
+import type { BackupStore } from "./store.ts";
+
+export type { StoreOptions } from "./s3-client.ts";
+export type { BackupStore } from "./store.ts";
+
+type Named = { readonly name: string; readonly clusterId: string; readonly index: number; readonly takenAtMs: number };
+/** The backup includes the log at least up to `index`. */
+export type StoredBackup = Named & { readonly location: string; readonly bytes: number };
+export type WrittenBackup = StoredBackup & { readonly isVerified: true };
+
+const PREFIX = "pawl-";
+const NAME = /^pawl-(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\dZ)-([\w-]+)-(\d{1,15})\.pawl$/;
+
+function nameOf({ clusterId, takenAtMs }: BackupHeader, index: number): string {
+  return `${PREFIX}${new Date(takenAtMs).toISOString().replaceAll(/[:-]|\.\d+/g, "")}-${clusterId}-${index}.pawl`;
+}
+
+function parseName(name: string): Named | undefined {
+  const [clusterId, index] = NAME.exec(name)?.slice(-2) ?? [];
+  const takenAtMs = Date.parse(name.replace(NAME, "$1-$2-$3:$4:$5"));
+  return clusterId === undefined || Number.isNaN(takenAtMs) ? undefined : { name, clusterId, index: Number(index), takenAtMs };
+}
+
+export async function withStore<T>(address: string, options: StoreOptions, use: (store: BackupStore) => Promise<T>): Promise<T> {
+  const parsed = parseStoreAddress(address);
+  const store = parsed.kind === "folder" ? folderStore(parsed.path, options.signal) : (await import("./s3.ts")).s3Store(parsed, options);
+  try {
+    return await use(store);
+  } finally {
+    await store.close();
+  }
+}
+
+export function sourceIn(store: BackupStore, name: string): BackupSource {
+  return { location: store.locationOf(name), read: () => store.read(name) };
+}
+
+/** Lists the backups cluster by cluster, newest first (S3). It reads only their names. */
+export async function listBackups(store: BackupStore): Promise<StoredBackup[]> {
+  const found = (await store.list(PREFIX)).flatMap(({ name, bytes }) => {
+    const named = parseName(name);
+    return named === undefined ? [] : [{ ...named, bytes, location: store.locationOf(name) }];
+  });
+  const byTime = found.toSorted((a, b) => b.takenAtMs - a.takenAtMs);
+  const clusters = [...new Set(byTime.map(({ clusterId }) => clusterId))];
+  return byTime.toSorted((a, b) => clusters.indexOf(a.clusterId) - clusters.indexOf(b.clusterId) || b.index - a.index);
+}
+
+/** Writes a backup and verifies it by reading it back (S1). Always ends `source`, so that the node stops copying. */
+export async function addBackupTo(store: BackupStore, source: BackupStream): Promise<WrittenBackup> {
+  const pieces = source[Symbol.asyncIterator]();
+  try {
+    const { header, whole } = await readHeader("in transit", pieces);
+    const name = nameOf(header, source.index);
+    const sent = await upload(store, name, whole);
+    await readBack(store, name, sent);
+    const { clusterId, takenAtMs } = header;
+    return { name, location: store.locationOf(name), bytes: sent.fileBytes, index: source.index, clusterId, takenAtMs, isVerified: true };
+  } finally {
+    await pieces.return?.();
+  }
+}
+
+async function upload(store: BackupStore, name: string, pieces: AsyncIterable<Uint8Array>): Promise<BackupSummary> {
+  const file = await store.create(name);
+  try {
+    const summary = await passBackup(pieces, (bytes) => file.write(bytes));
+    await file.finish();
+    return summary;
+  } catch (error) {
+    // Report the first error. If the cleanup fails too, the next pruning repeats it.
+    await Promise.allSettled([file.abandon()]);
+    throw error;
+  }
+}
+
+async function readBack(store: BackupStore, name: string, sent: BackupSummary): Promise<void> {
+  const read = await verifyBackup(sourceIn(store, name)).catch(ignoreUnusable);
+  if (read?.fileBytes === sent.fileBytes && read.end.index === sent.end.index && read.header.clusterId === sent.header.clusterId) return;
+  await Promise.allSettled([store.remove(name)]);
+  throw new PawlError("io", `${store.locationOf(name)} was damaged or missing when Pawl read it back; check the storage`);
+}
+
+/** Rethrows errors that say nothing about the file, such as a lost connection. */
+function ignoreUnusable(error: unknown): undefined {
+  if (!(error instanceof PawlError && ["quarantined", "too_new", "not_found"].includes(error.code))) throw error;
+}
+
+/** Whether the file starts like the backup that its name promises. */
+export async function matchesName(store: BackupStore, { name, index }: StoredBackup): Promise<boolean> {
+  const pieces = store.read(name)[Symbol.asyncIterator]();
+  try {
+    const start = await readHeader(name, pieces).catch(ignoreUnusable);
+    return start !== undefined && nameOf(start.header, index) === name;
+  } finally {
+    await pieces.return?.();
+  }
+}
+
+/** Keeps `written` and the `keep - 1` backups before it, and returns the names that it deleted (S2). Newer ones belong to a later run. */
+export async function pruneBackups(store: BackupStore, written: WrittenBackup, keep: number): Promise<string[]> {
+  const isOlder = (file: Named | undefined): boolean => file?.clusterId === written.clusterId && file.index < written.index;
+  const deleted: string[] = [];
+  let count = 1;
+  for (const backup of await listBackups(store)) {
+    if (!isOlder(backup) || !(await matchesName(store, backup)) || ++count <= keep) continue;
+    await store.remove(backup.name);
+    deleted.push(backup.name);
+  }
+  for (const { name, remove } of await store.unfinished(PREFIX)) if (isOlder(parseName(name))) await remove();
+  return deleted;
+}

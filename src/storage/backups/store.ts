@@ -1,0 +1,22 @@
+// What a folder and an S3 bucket have in common. A store only moves bytes: catalog.ts decides which files are backups.
+
+export type StoreFile = { readonly name: string; readonly bytes: number };
+export type UnfinishedFile = { readonly name: string; readonly remove: () => Promise<void> };
+
+/** A file that can't be listed or read under its name until it is finished. */
+export type StoreUpload = { write(bytes: Uint8Array): Promise<void>; finish(): Promise<void>; abandon(): Promise<void> };
+
+export type BackupStore = {
+  /** The file's full path or address. */
+  locationOf(name: string): string;
+  /** Lists the files whose names start with `prefix`, without those in subfolders. */
+  list(prefix: string): Promise<StoreFile[]>;
+  /** Lists uploads that are in progress or were killed. */
+  unfinished(prefix: string): Promise<UnfinishedFile[]>;
+  /** Throws "not_found" if the file doesn't exist. */
+  read(name: string): AsyncIterable<Uint8Array>;
+  create(name: string): Promise<StoreUpload>;
+  /** Succeeds if the file is already gone. */
+  remove(name: string): Promise<void>;
+  close(): Promise<void>;
+};

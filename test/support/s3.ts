@@ -1,0 +1,44 @@
+// Starts SeaweedFS as a real S3 server on loopback, with authentication and the bucket "ops".
+
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { TestContext } from "node:test";
+import type { S3Access } from "../../src/base/backup-address.ts";
+import { S3Client } from "../../src/storage/backups/s3-client.ts";
+import { realSystem } from "../../src/system.ts";
+import { freePorts, temporaryFolder, until } from "./processes.ts";
+import { installed } from "./requires.ts";
+
+export type S3Server = { readonly access: S3Access; readonly env: Readonly<Record<string, string>> };
+
+export const seaweedfs = installed("weed");
+
+const [accessKey, secretKey] = ["pawl-backups", "secret-key-of-the-tests"];
+const FLAGS = [
+  "-ip=127.0.0.1 -ip.bind=127.0.0.1 -master.telemetry=false -master.volumeSizeLimitMB=512 -volume.max=30 -volume.minFreeSpace=0",
+  "-s3.port.iceberg=0 -s3.localSocket=s3.sock -filer.localSocket=filer.sock",
+].join(" ");
+
+export async function startS3(t: TestContext): Promise<S3Server> {
+  let stop = (): Promise<unknown> => Promise.resolve();
+  const dir = temporaryFolder(t, () => stop());
+  const identity = { name: "pawl", credentials: [{ accessKey, secretKey }], actions: ["Admin", "Read", "Write", "List"] };
+  writeFileSync(join(dir, "s3.json"), JSON.stringify({ identities: [identity] }));
+  const names = ["s3", "master", "volume", "filer"].flatMap((name) => [`${name}.port`, `${name}.port.grpc`]);
+  const ports = await freePorts(names.length);
+  const flags = [...FLAGS.split(" "), `-dir=${dir}`, "-s3", "-s3.config=s3.json", ...names.map((name, at) => `-${name}=${ports[at]}`)];
+  const env = { PATH: process.env["PATH"], HOME: dir, TMPDIR: dir };
+  const child = spawn("setpriv", ["--pdeathsig", "KILL", "weed", "server", ...flags], { cwd: dir, env, stdio: "ignore" });
+  const exited = once(child, "exit");
+  stop = () => (child.kill("SIGKILL"), exited);
+
+  const endpoint = `http://127.0.0.1:${ports[0]}`;
+  const access = { endpoint, credentials: { accessKeyId: accessKey, secretAccessKey: secretKey } };
+  const client = new S3Client("ops", { ...access, system: realSystem });
+  await until("the bucket exists", 60_000, () => client.call({ action: "create the bucket", method: "PUT", key: "" }));
+  await until("S3 takes files", 60_000, () => client.call({ action: "write", method: "PUT", key: "ready", body: Buffer.alloc(4096) }));
+  await client.close();
+  return { access, env: { AWS_ENDPOINT_URL: endpoint, AWS_ACCESS_KEY_ID: accessKey, AWS_SECRET_ACCESS_KEY: secretKey } };
+}
