@@ -10,6 +10,14 @@ export const serviceLimits = {
   installWaitMs: 30_000,
   /** A shorter wait, used if too few machines respond. The others may be running behind a firewall that blocks their API. */
   installAloneMs: 5_000,
+  /** How long `pawl cluster deploy` waits for a leader, or for a member to come up. */
+  deployWaitMs: 60_000,
+  /** How long it waits for an upload, a command on a machine, or a member that is catching up. */
+  deployStepMs: 1_800_000,
+  /** After waiting this long, it prints what it is waiting for, and polls less often. */
+  deployQuietMs: 5_000,
+  deploySlowPollMs: 2_000,
+  deployOutputMaxChars: 4_000_000,
   /** After its grace period, a worker service gets this much extra time to kill its remaining runs and report them. */
   workerStopMs: 25_000,
   /**

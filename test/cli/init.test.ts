@@ -46,8 +46,8 @@ function machineOf(t: TestContext): FakeMachine {
   return new FakeMachine(t, { argv: ["/usr/bin/node", "/usr/lib/pawl"], isPacked: false });
 }
 
-async function installFrom(machine: FakeMachine, from: string): Promise<FolderPlan> {
-  const plan = await planFrom("systemd", readFolder(from, LATER_MS), machine);
+async function installFrom(machine: FakeMachine, from: string, isSettled = false): Promise<FolderPlan> {
+  const plan = await planFrom("systemd", readFolder(from, LATER_MS), machine, async () => isSettled);
   for (const step of plan.steps) step.run();
   plan.finish();
   return plan;
@@ -80,7 +80,7 @@ test("init never makes a second cluster by accident (I1)", async (t) => {
   const identity = (): string[] => ["ca-key.pem", "admin.token", "web1/node.pem"].map((path) => admin.read(path));
   const before = identity();
   rmSync(join(out, "web3"), { recursive: true });
-  assert.match((await admin.init(...THREE.toReversed())).stdout, /^Updated the folders of the cluster pawl/);
+  assert.match((await admin.init(...THREE.toReversed())).stdout, /^Updated the folders of web3 /);
   assert.equal(readFolder(join(out, "web3"), LATER_MS).tls.ca, admin.read("ca.pem"));
   const other = ["--out", join(home, "other")];
   for (const words of [[...THREE, ...other], [...THREE, ...other, "--name", "b"], ["web1=10.0.0.9"], [...THREE, "--api-port", "8500"]]) {
@@ -226,9 +226,9 @@ test("job permissions are kept when init runs again", async (t) => {
   assert.equal((await admin.init("--shell-user", 'a"b')).code, 2);
 });
 
-test("adding, moving and removing a machine leaves the others' folders alone (P1)", async (t) => {
+test("adding, moving and removing a machine updates every member list, even in an edited file", async (t) => {
   const admin = await adminOf(t, ...THREE, "--shell");
-  const untouched = (): string[] => ["web2/pawl.toml", "web2/node.pem", "admin.token"].map((path) => admin.read(path));
+  const untouched = (): string[] => ["web2/node.pem", "admin.token"].map((path) => admin.read(path));
   const clusterOf = (id: string): readonly unknown[] => {
     const {
       config: { cluster },
@@ -237,16 +237,17 @@ test("adding, moving and removing a machine leaves the others' folders alone (P1
     return [server, cluster.join, cluster.members.map((member) => member.id).join()];
   };
   const before = untouched();
-  const { stdout } = await admin.init("--add", "web4=10.0.0.4");
-  assert.match(stdout, /pawl cluster add web4 --peer 10\.0\.0\.4:7600 --api https:\/\/10\.0\.0\.4:7500 --no-wait/);
-  assert.doesNotMatch(stdout, /web1/);
-  assert.match((await admin.init("--add", "web4=10.0.0.4")).stdout, /already exists .* No settings changed\. If you haven't installed/);
+  appendFileSync(join(admin.out, "web2", "pawl.toml"), "# mine\n");
+  assert.match((await admin.init("--add", "web4=10.0.0.4")).stdout, /^ {2}pawl cluster deploy/m);
+  assert.match((await admin.init("--add", "web4=10.0.0.4")).stdout, /already exists .* nothing changed/);
   assert.equal((await admin.init("--move", "web3=10.0.0.13")).code, 0);
   assert.match(new X509Certificate(admin.read("web3/node.pem")).subjectAltName ?? "", /10\.0\.0\.13/);
-  assert.match((await admin.init("--remove", "web1")).stdout, /^Deleted the folder of web1/);
-  assert.deepEqual(clusterOf("web4"), ["https://10.0.0.4:7500", true, "web1,web2,web3,web4"]);
-  assert.deepEqual(clusterOf("web3"), ["https://10.0.0.13:7500", false, "web1,web2,web3,web4"]);
+  assert.match((await admin.init("--remove", "web1")).stdout, /^Deleted the folder of web1.*pawl cluster remove web1/);
+  assert.deepEqual(clusterOf("web4"), ["https://10.0.0.4:7500", true, "web2,web3,web4"]);
+  assert.deepEqual(clusterOf("web3"), ["https://10.0.0.13:7500", false, "web2,web3,web4"]);
   assert.deepEqual(untouched(), before);
+  assert.match(admin.read("web2/pawl.toml"), /^(?!.*web1).*10\.0\.0\.13.*web4.*# mine\n$/s);
+  rmSync(join(admin.out, "web2", "pawl.toml"));
   const { servers } = findConnection({}, { HOME: admin.home, PAWL_SERVICE_ROOT: admin.home });
   assert.deepEqual(
     servers,
@@ -275,16 +276,16 @@ test("--set reaches all machines or the named ones, and keeps passwords out of p
   assert.doesNotMatch(admin.read("web1/pawl.toml"), /secret/);
 });
 
-test("init lists the machines whose files changed, or all if none did", async (t) => {
+test("init lists the machines whose files changed", async (t) => {
   const admin = await adminOf(t, ...THREE);
-  const listed = ({ stdout }: Ran): string => stdout.match(/(?<=--from \S*web)\d/g)?.join("") ?? "";
+  const listed = ({ stdout }: Ran): string => stdout.match(/(?<= web)\d/g)?.join("") ?? "";
   const env = { HOME: admin.home, PAWL_EMAIL_URL: "smtp://mail.example.com", PAWL_EMAIL_FROM: "pawl@example.com" };
-  assert.equal(listed(await ranWith(["cluster", "init", "--add", "web4=10.0.0.4"], { env })), "1234");
+  assert.equal(listed(await ranWith(["cluster", "init"], { env })), "123");
   assert.equal(listed(await admin.init("--only", "web2", "--set", "worker.slots=8")), "2");
   assert.equal(listed(await admin.init("--unset", "worker.slots")), "2");
   writeFileSync(join(admin.out, "admin.token"), "0123456789abcdefg\n");
-  assert.equal(listed(await admin.init("--remove", "web4")), "123");
   assert.equal(listed(await admin.init()), "123");
+  assert.equal(listed(await admin.init()), "");
 });
 
 test("wrong changes are refused without repeating a password, and nothing is written", async (t) => {
@@ -331,17 +332,55 @@ test("a new admin token also reaches a folder that was put together by hand", as
 });
 
 test("--certificates leaves everything else for a later install", async (t) => {
-  const admin = await adminOf(t, ...THREE);
+  const admin = await adminOf(t, "web1=127.0.0.1");
   const [machine, web1] = [machineOf(t), join(admin.out, "web1")];
   const planned = (): Promise<FolderPlan> => planCertificates("systemd", readFolder(web1, LATER_MS), machine);
   await assert.rejects(planned(), /no node is installed/);
   await installFrom(machine, web1);
   assert.doesNotMatch((await admin.init("--shell", "--renew")).stdout, /--certificates/);
-  assert.match((await admin.init("--renew")).stdout, /install --from web1 --certificates/);
+  assert.match((await admin.init("--renew")).stdout, /install --from \S*web1 --certificates/);
   const plan = await planned();
   for (const step of plan.steps) step.run();
   plan.finish();
   assert.deepEqual([plan.start, machine.read("/var/lib/pawl/tls/node.pem")], [undefined, admin.read("web1/node.pem")]);
   assert.doesNotMatch(machine.read("/etc/pawl/pawl.toml") ?? "", /shell/);
   assert.equal((await installFrom(machine, web1)).start, "restart");
+});
+
+test("a new member list needs no restart, keeps edits, and never changes who votes (R4)", async (t) => {
+  const admin = await adminOf(t, ...THREE);
+  const [machine, web1] = [machineOf(t), join(admin.out, "web1")];
+  const installed = (): string | undefined =>
+    machine
+      .read("/etc/pawl/pawl.toml")
+      ?.match(/\d+(?=:7600)|mine/g)
+      ?.join();
+  await admin.init("--add", "web4=10.0.0.4");
+  await installFrom(machine, web1);
+  assert.equal(installed(), "1,2,3");
+  machine.put("/var/lib/pawl/identity.json", '{"cluster":"pawl","node":"web1","incarnation":1}');
+  appendFileSync(machine.path("/etc/pawl/pawl.toml"), "# mine\n");
+  await admin.init("--remove", "web2", "--move", "web3=10.0.0.13");
+  assert.deepEqual([(await installFrom(machine, web1)).start, installed()], [undefined, "1,2,13,mine"]);
+  assert.deepEqual([(await installFrom(machine, web1, true)).start, installed()], [undefined, "1,13,4,mine"]);
+});
+
+test("init updates the member lists that an earlier version left out of date", async (t) => {
+  const admin = await adminOf(t, ...THREE);
+  const plan = JSON.parse(admin.read("cluster.json")) as { machines: object[] };
+  const machines = plan.machines.slice(1).map((each) => ({ ...each, members: plan.machines }));
+  writeFileSync(join(admin.out, "cluster.json"), JSON.stringify({ ...plan, machines }));
+  assert.equal((await admin.init()).code, 0);
+  assert.doesNotMatch(admin.read("web2/pawl.toml") + admin.read("cluster.json"), /web1/);
+});
+
+test("--replace-ca certifies the current machines, even if the old key is lost", async (t) => {
+  const admin = await adminOf(t, ...THREE);
+  const old = admin.read("ca.pem");
+  await admin.init("--remove", "web1", "--move", "web3=10.0.0.13");
+  rmSync(join(admin.out, "ca-key.pem"));
+  assert.equal((await admin.init("--replace-ca")).code, 0);
+  const certificate = new X509Certificate(admin.read("web3/node.pem"));
+  assert.ok(certificate.verify(new X509Certificate(admin.read("new-ca.pem")).publicKey) && certificate.checkIP("10.0.0.13"));
+  assert.deepEqual([admin.read("web3/ca.pem"), existsSync(join(admin.out, "web1"))], [admin.read("new-ca.pem") + old, false]);
 });

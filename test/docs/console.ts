@@ -49,6 +49,11 @@ const VARYING: readonly (readonly [RegExp, string])[] = [
   [/ ?\r?\n/g, "\n"],
 ];
 
+/** `pawl cluster deploy` prints these lines only when a step is slow. */
+export function withoutWaits(text: string): string {
+  return text.replaceAll(/^Waiting for [^.]* to [^.]*\.\r?\n/gm, "");
+}
+
 export function normalizeOutput(text: string, varying: readonly RegExp[] = []): string {
   const own = varying.map((pattern) => [pattern, "VARIES"] as const);
   return [...own, ...VARYING].reduce((rest, [pattern, word]) => rest.replaceAll(pattern, word), text).trim();

@@ -7,6 +7,7 @@ import { chmodSync, copyFileSync, cpSync, existsSync, mkdirSync, readFileSync, r
 import { basename, dirname, join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { ADMIN, type Lan, type LanOutput } from "../support/lan/lan.ts";
+import { withoutWaits } from "./console.ts";
 import { blocksOf, root, type Page } from "./pages.ts";
 
 const executable = process.env["PAWL_TEST_EXECUTABLE"] || join(root, "dist.binary", "pawl");
@@ -67,7 +68,7 @@ export class Terminal {
     const { code, text } = await this.run("script -qec 'bash /tmp/line' /dev/null", line);
     if (/^(?:export|unset|cd|umask) /.test(line)) this.exports.push(line);
     // Remove progress lines, which start with a carriage return.
-    return { code, text: stripVTControlCharacters(text).replace(/^\r[^\n]+\n/gm, "") };
+    return { code, text: withoutWaits(stripVTControlCharacters(text)).replace(/^\r[^\n]+\n/gm, "") };
   }
 
   /** Starts a command that runs until it is stopped, as if in another terminal. */

@@ -6,7 +6,7 @@ import { copyFileSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import type { Cluster } from "../../src/client/index.ts";
-import { commandsOf, normalizeOutput } from "../docs/console.ts";
+import { commandsOf, normalizeOutput, withoutWaits } from "../docs/console.ts";
 import { blocksOf, pageAt, root } from "../docs/pages.ts";
 import { ADMIN, Lan, lanObstacle } from "../support/lan/lan.ts";
 import { until } from "../support/processes.ts";
@@ -62,7 +62,9 @@ async function typeThePage(lan: Lan): Promise<void> {
   copyFileSync(executable, lan.path(ADMIN, "/var/built/pawl"));
   lan.addCommand(ADMIN, "npm", '[ "$*" = "run build:binary" ] && mv /var/built dist.binary && echo ...');
   assert.ok(commands.length >= 5 && commands.length <= 10, `the page has ${commands.length} commands`);
-  for (const { line, printed } of commands) assert.equal(normalizeOutput(await runOn(lan, ADMIN, line)), normalizeOutput(printed), line);
+  for (const { line, printed } of commands) {
+    assert.equal(normalizeOutput(withoutWaits(await runOn(lan, ADMIN, line))), normalizeOutput(printed), line);
+  }
   await assertMail(lan, 0);
 }
 
@@ -94,13 +96,8 @@ async function checkRenewal(lan: Lan): Promise<void> {
 
 async function checkLostDisk(lan: Lan): Promise<void> {
   await runOn(lan, "web3", "sudo pawl uninstall --purge --yes");
-  const outages = pageAt("docs/outages.md");
-  const text = outages.text.split(/^## /m).find((section) => section.startsWith("A machine lost its disk")) ?? "";
-  const [copy = "", install = "", resync = ""] = commandsOf({ ...outages, text }).map(({ line }) => line);
-  await runOn(lan, ADMIN, copy);
-  assert.match(await runOn(lan, ADMIN, install, 1), /its data is gone.*pawl resync/);
-  assert.match(await runOn(lan, ADMIN, resync), /The cluster is up with all 3 machines\.\n$/);
-  await until("web3 votes again", 60_000, async () => (await statusOf(lan)).members.every(({ role }) => role !== "learner"));
+  assert.match(await runOn(lan, ADMIN, "pawl cluster deploy"), /^web3 {2}installed, resynced and started/m);
+  assert.ok((await statusOf(lan)).members.every(({ role }) => role !== "learner"));
 }
 
 async function checkFailover(lan: Lan): Promise<void> {
@@ -182,6 +179,23 @@ test("the first machine can still start the cluster if a second one was added be
   const install = "./pawl install --from pawl-cluster/web1";
   await runOn(lan, "web1", /run `(sudo .*?)`/.exec(await runOn(lan, "web1", install, 1))?.[1] ?? assert.fail("no advice"));
   assert.match(await runOn(lan, "web1", `${install} && systemctl is-enabled pawl`), /^Installed and started web1.*is up\.\nenabled\n$/s);
+});
+
+test("a deploy installs and upgrades the machine that it runs on, without ssh", async (t) => {
+  const lan = await startLan(t, { web1: MACHINES.web1 });
+  if (lan === undefined) return;
+  copyFileSync(executable, lan.path("web1", "/root/pawl"));
+  assert.match(await runOn(lan, "web1", "./pawl cluster init web1=10.0.0.1 && ./pawl cluster deploy"), /Deployed\. 1 of 1 members/);
+  await runOn(lan, "web1", "printf build >> pawl && ./pawl cluster init");
+  assert.match(await runOn(lan, "web1", "./pawl cluster deploy"), /saved .*upgraded and restarted.*resumed/s);
+});
+
+test("a deploy starts a cluster that grew before it was installed", async (t) => {
+  const lan = await startLan(t, { web1: MACHINES.web1, web2: MACHINES.web2 });
+  if (lan === undefined) return;
+  copyFileSync(executable, lan.path(ADMIN, "/usr/local/bin/pawl"));
+  await runOn(lan, ADMIN, "pawl cluster init web1=10.0.0.1 && pawl cluster init --add web2=10.0.0.2");
+  assert.match(await runOn(lan, ADMIN, "pawl cluster deploy"), /web1 {2}updated the member list.*Deployed\. 2 of 2 members/s);
 });
 
 test("systemd removes the containers of a killed worker or member that can't start again", async (t) => {

@@ -4,10 +4,11 @@
 
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { isIPv6 } from "node:net";
-import { join, relative, resolve } from "node:path";
+import { join, resolve } from "node:path";
 import type { Command } from "commander";
 import { formatAddress, isLoopback, isUnspecified } from "../../base/address.ts";
 import { PawlError, messageOf } from "../../base/errors.ts";
+import { joinWithAnd, shellQuote } from "../../base/values.ts";
 import { parseAddress } from "../../config/address.ts";
 import { isName, keys, nameExpected } from "../../config/keys.ts";
 import { pathFrom } from "../../config/paths.ts";
@@ -17,7 +18,7 @@ import type { Context, GlobalOptions } from "../context.ts";
 import { clusterNoteFile, readClusterNotes, writeClusterNote } from "../devfile.ts";
 import { collect } from "../flags/job-fields.ts";
 import { promptHidden } from "../auth/password-prompt.ts";
-import { createFolder, readPlan, updateFolder } from "../install/cluster-folder.ts";
+import { createFolder, defaultFolders, hasOtherProgram, readPlan, shownFolder, updateFolder } from "../install/cluster-folder.ts";
 import { sortByName, serversOf, withAddress, withMachine, withoutMachine } from "../install/cluster-plan.ts";
 import type { ClusterPlan, PlannedMachine } from "../install/cluster-plan.ts";
 import { Machine, ownProgram } from "../install/machine.ts";
@@ -38,6 +39,7 @@ type Options = GlobalOptions &
     readonly peerPort?: string;
     readonly days: string;
     readonly renew?: boolean;
+    readonly replaceCa?: boolean;
     readonly add?: readonly string[];
     readonly move?: readonly string[];
     readonly remove?: readonly string[];
@@ -50,6 +52,7 @@ type InitResult = {
   /** The machines whose files changed. */
   readonly changed: readonly PlannedMachine[];
   readonly isChanged: boolean;
+  readonly hasNewProgram: boolean;
 };
 
 const DEFAULTS = { name: "pawl", apiPort: 7500, peerPort: 7600 } as const;
@@ -66,7 +69,7 @@ Examples:
 export function addInit(cluster: Command, context: Context): void {
   cluster
     .command("init")
-    .description("set up or change a cluster: write one folder per machine, for `pawl install --from`")
+    .description("write or update each machine's folder of settings and certificates; `pawl cluster deploy` installs them")
     .argument("[machines...]", "NAME=ADDRESS for each machine")
     .option("--shell", "allow shell jobs; they run as the user pawl-jobs")
     .option("--shell-user <user>", "allow shell jobs, and run them as this user, who must exist on each machine")
@@ -86,6 +89,7 @@ export function addInit(cluster: Command, context: Context): void {
     .option("--peer-port <port>", `port for the other nodes (default: ${DEFAULTS.peerPort})`)
     .option("--days <n>", "how long the certificates are valid", "825")
     .option("--renew", "write new certificates into the folders")
+    .option("--replace-ca", "create a new CA, and write its certificates into the folders")
     .addHelpText("after", EXAMPLES)
     .action((words: readonly string[], options: Options) => init(words, options, context));
 }
@@ -94,7 +98,9 @@ async function init(words: readonly string[], options: Options, context: Context
   const { io } = context;
   const machines = parseMachines(words);
   if (options.name !== undefined && !isName(options.name)) throw new PawlError("invalid", `--name: expected ${nameExpected}`);
-  const writing = { program: ownProgram(), days: parseDays(options.days), nowMs: io.system.wallMs(), renew: options.renew === true };
+  const replaceCa = options.replaceCa === true;
+  const renew = replaceCa || options.renew === true;
+  const writing = { program: ownProgram(), days: parseDays(options.days), nowMs: io.system.wallMs(), renew, replaceCa };
   const folder = folderOf(options, machines, io);
   const before = readPlan(folder);
   if (before === undefined && writing.renew) throw new PawlError("config", `no cluster to renew in ${folder}; name its folder with --out`);
@@ -105,6 +111,7 @@ async function init(words: readonly string[], options: Options, context: Context
   if (before === undefined) rejectDuplicate(folder, named, io);
   else rejectMismatch(folder, before, named, io);
   const plan = await withSettings({ ...named, machines: changedMachines((before ?? named).machines, options) }, options, io);
+  const hasNewProgram = hasOtherProgram(folder, plan, writing.program);
   if (before === undefined) await createFolder(folder, plan, writing);
   const changed = before === undefined ? plan.machines : await updateFolder(folder, before, plan, writing);
   remember(folder, plan, io);
@@ -112,7 +119,7 @@ async function init(words: readonly string[], options: Options, context: Context
   const status = before === undefined ? "created" : writing.renew ? "renewed" : isChanged ? "updated" : "exists";
   const folders = plan.machines.map(({ id, host }) => ({ id, host, folder: join(folder, id) }));
   if (options.json === true) context.out.json({ status, name: plan.name, folder, servers: serversOf(plan), machines: folders });
-  else printResult({ status, folder, plan, changed, isChanged }, options, context);
+  else printResult({ status, folder, plan, changed, isChanged, hasNewProgram }, options, context);
 }
 
 function parseMachines(words: readonly string[]): readonly PlannedMachine[] {
@@ -131,7 +138,8 @@ function changedMachines(before: readonly PlannedMachine[], { add = [], move = [
   // Don't let one command remove and add the same name. The new machine would inherit the old one's certificate, which may be revoked.
   const both = add.map(parseMachine).find(({ id }) => remove.includes(id));
   if (both !== undefined) throw new PawlError("invalid", `to replace ${both.id}, use --remove and --add in separate commands`);
-  const kept = remove.reduce(withoutMachine, before);
+  const current: readonly PlannedMachine[] = before.map(({ members: _, ...machine }) => machine);
+  const kept = remove.reduce(withoutMachine, current);
   return reachable(add.map(parseMachine).reduce(withMachine, move.map(parseMachine).reduce(withAddress, kept)));
 }
 
@@ -252,46 +260,39 @@ function remember(folder: string, plan: ClusterPlan, { env, stderr }: Io): void 
   }
 }
 
-function printResult({ status, folder, plan, changed, isChanged }: InitResult, options: Options, { out }: Context): void {
-  const { name } = plan;
-  // If nothing changed, list all machines, because the folders from an earlier run may not be installed yet.
-  const machines = changed.length === 0 && options.remove === undefined ? plan.machines : changed;
-  const near = relative(".", folder);
-  const shown = near === "" || near.startsWith("..") ? folder : near;
-  const titles: Readonly<Record<string, string>> = {
-    created: `Created the cluster ${name}`,
-    renewed: `Renewed the certificates of the cluster ${name}`,
-    updated: `Changed the settings of the cluster ${name}`,
-    exists: changed.length === 0 ? `The cluster ${name} already exists` : `Updated the folders of the cluster ${name}`,
-  };
-  const {
-    addresses,
-    program: { isPacked },
-  } = new Machine();
-  const isHere = ({ host }: PlannedMachine): boolean => isLoopback(host) || addresses.includes(host);
-  const commandOf = (machine: PlannedMachine): string => {
-    const from = isHere(machine) ? join(shown, machine.id) : machine.id;
-    return `sudo ${isPacked ? `${from}/` : ""}pawl install --from ${from}${status === "renewed" && !isChanged ? " --certificates" : ""}`;
-  };
-  if (machines.length === 0) return out.line(`Deleted the folder of ${options.remove?.join(", ")} from ${shown}/.`);
-  const isSame = changed.length === 0;
-  if (machines.every(isHere)) {
-    out.line(`${titles[status]} in ${shown}/. ${isSame ? "If it isn't installed yet, run" : "Install it"}:`);
-    for (const machine of machines) out.line(`  ${commandOf(machine)}`);
-  } else {
-    const copy = isSame ? "No settings changed. If you haven't installed a folder yet, copy it" : "Copy each folder";
-    out.line(`${titles[status]} in ${shown}/. ${copy} to its machine and install it there:`);
-    out.table(
-      ["FOLDER", "MACHINE", "COMMAND"],
-      machines.map((each) => [join(shown, each.id), each.host, commandOf(each)]),
-    );
-    if (!isPacked) out.line("Each machine needs Pawl. If you run this with the single executable, the folders contain it.");
+function titleOf({ status, plan, changed, hasNewProgram }: InitResult, { add, move, remove, replaceCa }: Options, shown: string): string {
+  if (status === "created") return `Created the cluster ${plan.name} in ${shown}/.`;
+  const names = joinWithAnd(changed.map(({ id }) => id));
+  const sentences = (remove ?? []).map((id) => `Deleted the folder of ${id}. If it's still a member, run \`pawl cluster remove ${id}\`.`);
+  if (replaceCa === true) sentences.push(`Created a new CA. First give ${shown}/ca.pem, which has both CAs, to your workers and clients.`);
+  else if (status === "renewed") sentences.push(`Renewed the certificates in ${shown}/.`);
+  else if (names !== "" && (add ?? move ?? remove) !== undefined) sentences.push(`Updated the member list in ${shown}/.`);
+  else if (names !== "")
+    sentences.push(`${status === "updated" ? "Changed the settings" : "Updated the folders"} of ${names} in ${shown}/.`);
+  if (hasNewProgram) sentences.push(`Replaced the executable in ${shown}/ with this build of Pawl, which the machines will then run.`);
+  return sentences.join("\n");
+}
+
+function printResult(result: InitResult, options: Options, { io, out }: Context): void {
+  const { status, folder, plan, isChanged, hasNewProgram } = result;
+  const { machines } = plan;
+  const shown = shownFolder(folder);
+  const title = titleOf(result, options, shown);
+  const argument = defaultFolders(io.env).join() === folder ? "" : ` ${shellQuote(shown)}`;
+  if (title === "") {
+    out.line(`The cluster ${plan.name} already exists in ${shown}/, and nothing changed there.`);
+    return out.line(`\`pawl cluster deploy${argument} --dry-run\` shows whether its machines are up to date.`);
   }
-  const added = (options.add ?? []).map(parseMachine);
-  if (added.length > 0) out.line("Before you install a new machine, make it a member:");
-  for (const { id, host } of added) {
-    const [peer, api] = [plan.peerPort, plan.apiPort].map((port) => formatAddress({ host, port }));
-    out.line(`  pawl cluster add ${id} --peer ${peer} --api https://${api} --no-wait`);
+  const { addresses, program } = new Machine();
+  const [local] = machines.filter(({ host }) => machines.length === 1 && (isLoopback(host) || addresses.includes(host)));
+  if (local !== undefined && !hasNewProgram && options.replaceCa !== true) {
+    const from = shellQuote(join(shown, local.id));
+    const flag = status === "renewed" && !isChanged ? " --certificates" : "";
+    out.line(`${title} Install it:\n  sudo ${program.isPacked ? `${from}/` : ""}pawl install --from ${from}${flag}`);
+  } else {
+    out.line(`${title} To install ${status === "created" ? "it" : "the change"}:\n  pawl cluster deploy${argument}`);
+    const needsPawl = !program.isPacked && (status === "created" || options.add !== undefined);
+    if (needsPawl) out.line("Each machine needs Pawl. If you run this with the single executable, the folders contain it.");
   }
   if (status !== "created") return;
   if (machines.length === 2) out.line("warning: two machines stop working when either one fails; three survive the loss of one.");

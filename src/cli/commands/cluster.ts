@@ -12,6 +12,7 @@ import { plain } from "../output.ts";
 import { backlogText, haltText, lateText, memberTable } from "../views.ts";
 import { addCerts } from "./certs.ts";
 import { addGrow, jobsLine } from "./grow.ts";
+import { addDeploy } from "./cluster-deploy.ts";
 import { addInit } from "./cluster-init.ts";
 import { addMembers } from "./members.ts";
 import { addPause } from "./cluster-pause.ts";
@@ -58,6 +59,7 @@ export function addCluster(program: Command, context: Context): void {
     if (ending.length > 0) context.out.line(ending.some(({ file }) => file === "ca.pem") ? REPLACE_CA : RENEW);
   });
   addInit(cluster, context);
+  addDeploy(cluster, context);
   addMembers(cluster, context);
   addPause(cluster, context);
   addGrow(cluster, context);

@@ -4,7 +4,8 @@ import { PawlError } from "../../base/errors.ts";
 import { readAdminToken } from "../../config/admin-token.ts";
 import { pathFrom } from "../../config/paths.ts";
 import type { Context, GlobalOptions } from "../context.ts";
-import { waitForJoin, listedServers, findWitness, type JoinStatus } from "../install/join-check.ts";
+import { hasSameIds } from "../install/file-changes.ts";
+import { currentMembers, waitForJoin, listedServers, findWitness, type JoinStatus } from "../install/join-check.ts";
 import { places } from "../install/service.ts";
 import { formFor, planCertificates, planFrom, readFolder, type FolderPlan, type MachineFolder } from "../install/from-folder.ts";
 import type { Machine } from "../install/machine.ts";
@@ -24,19 +25,30 @@ export async function installFrom(
   if (!machine.isRoot && options.print !== true) throw new PawlError("forbidden", "this needs root; run it again with sudo");
   const folder = readFolder(pathFrom(".", options.from), io.system.wallMs());
   if (options.print === true) return out.line(formFor(kind, folder, machine).text.trimEnd());
-  const plan = await (options.certificates === true ? planCertificates : planFrom)(kind, folder, machine);
+  const planner = options.certificates === true ? planCertificates : planFrom;
+  const plan = await planner(kind, folder, machine, (ids) => isSettled(ids, folder, machine));
   for (const step of plan.steps) step.run();
   if (!machine.has(`${places.data}/identity.json`)) await refuseEmptyStart(kind, folder);
   if (plan.start !== undefined) start(kind, plan.start, machine);
   plan.finish();
   if (options.json !== true) for (const line of [...changesOf(plan, folder), ...plan.left]) out.line(line);
   // With --certificates, prefer the installed token, because the node may not know the folder's token yet.
-  const token = options.certificates === true && machine.has(places.token) ? readAdminToken(machine.at(places.token)) : folder.token;
+  const token = options.certificates === true ? installedToken(folder, machine) : folder.token;
   const arrival = await waitForJoin({ ...folder, token }, context);
   if (arrival.state === "stuck") throw stuck(kind, folder, machine);
   if (options.json !== true) return out.line(sentenceOf(arrival));
   const done = [...plan.steps.map(({ what }) => what), ...(plan.start === undefined ? [] : [`${plan.start} the service`])];
   out.json({ node: folder.config.node.id, done, left: plan.left, cluster: arrival.state, waiting_for: arrival.missing });
+}
+
+function installedToken({ token }: MachineFolder, machine: Machine): string {
+  return machine.has(places.token) ? readAdminToken(machine.at(places.token)) : token;
+}
+
+/** A node whose members differ from its settings has stored them. One that lost its data will get them when it is resynced. */
+async function isSettled(ids: readonly string[], folder: MachineFolder, machine: Machine): Promise<boolean> {
+  if (!machine.has(`${places.data}/identity.json`)) return (await findWitness(folder)) !== undefined;
+  return !hasSameIds(ids, (await currentMembers({ ...folder, token: installedToken(folder, machine) })) ?? ids);
 }
 
 async function refuseEmptyStart(kind: ManagerKind, folder: MachineFolder): Promise<void> {
@@ -55,7 +67,7 @@ async function refuseEmptyStart(kind: ManagerKind, folder: MachineFolder): Promi
   }
   // The cluster may have grown while this node's settings still list it as the only member. If the node then started with no data, it would
   // create a second cluster.
-  if (cluster.members.length > 1 || servers.length <= 1) return;
+  if (cluster.join || folder.founders.length > 1 || servers.length <= 1) return;
   const sentences = [
     `${id} wasn't started: it has no data, and no other machine confirms that it's a member`,
     "If the cluster already exists, run this again when another member is reachable",
@@ -93,13 +105,14 @@ function stuck(kind: ManagerKind, { config: { node, peer } }: MachineFolder, mac
   return new PawlError("unavailable", `${node.id} is installed, but hasn't joined the cluster. ${hint}. To read its log: ${log}`);
 }
 
-function changesOf({ start: how, hasNewCertificates, isFirst }: FolderPlan, { config, jobsUser }: MachineFolder): string[] {
+function changesOf({ start: how, hasNewCertificates, hasNewMembers, isFirst }: FolderPlan, { config, jobsUser }: MachineFolder): string[] {
   const { id } = config.node;
   if (isFirst) {
     const jobs = jobsUser === undefined ? [] : [`Shell jobs run as the user ${jobsUser}.`];
     return [`Installed and started ${id}. Its settings are in ${places.settings}, its data in ${places.data}.`, ...jobs];
   }
   if (how !== undefined) return [how === "start" ? `Started ${id}.` : `Installed the changed files and restarted ${id}.`];
+  if (hasNewMembers === true && !hasNewCertificates) return [`Updated the member list. ${id} needs no restart for that.`];
   return [hasNewCertificates ? `Installed new certificates. ${id} switches to them without a restart.` : `${id} is already installed.`];
 }
 

@@ -1,8 +1,9 @@
 // `pawl install` and `pawl uninstall`: shows the plan for this machine's service, asks for confirmation and applies it.
 // (S1) Nothing changes until the user confirms or passes --yes.
 
-import type { Command } from "commander";
+import { Option, type Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
+import { version } from "../../base/version.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { promptVisible } from "../auth/password-prompt.ts";
 import { places } from "../install/service.ts";
@@ -13,7 +14,7 @@ import { planUninstall } from "../install/uninstall.ts";
 import { installFrom } from "./install-from.ts";
 
 export type InstallOptions = GlobalOptions & ManifestOptions & { readonly for?: string; readonly print?: boolean; readonly yes?: boolean };
-type FolderOptions = { readonly from?: string; readonly certificates?: boolean };
+type FolderOptions = { readonly from?: string; readonly certificates?: boolean; readonly describe?: boolean };
 type UninstallOptions = GlobalOptions & { readonly purge?: boolean; readonly yes?: boolean };
 
 const tools = ["grafana", "prometheus"] as const;
@@ -30,8 +31,10 @@ export function addInstall(program: Command, context: Context): void {
     .option("--namespace <name>", "for kubernetes: the Kubernetes namespace; kubectl's by default")
     .option("--print", "only print the file; for prometheus, the alert rules")
     .option("--yes", "don't ask for confirmation")
+    .addOption(new Option("--describe", "print the version and the state version, for `pawl cluster deploy`").hideHelp())
     .action(async (_: unknown, command: Command) => {
       const { from, ...options } = command.optsWithGlobals<InstallOptions & FolderOptions>();
+      if (options.describe === true) return context.out.line(`${version} ${(await import("../../jobs/versions.ts")).maxStateVersion}`);
       if (from === undefined && options.certificates === true) throw new PawlError("invalid", "--certificates needs --from");
       checkManifestOptions(options, options.for === "kubernetes");
       const machine = new Machine();

@@ -1,11 +1,14 @@
 // Owns: `pawl cluster add`, `remove`, `promote` and `transfer`: they ask for a change and wait until the cluster shows it.
 // (W1) Waiting is bounded. A change that takes longer goes on; the command then ends with "unknown" and says how to look.
 
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import type { Client, Cluster, ClusterMember } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
+import { readClusterNotes } from "../devfile.ts";
 
 type Waits = { readonly wait: boolean };
 type AddOptions = GlobalOptions & Waits & { readonly peer: string; readonly api: string; readonly learner?: boolean };
@@ -75,8 +78,14 @@ async function remove(id: string, options: RemoveOptions, context: Context): Pro
   return change({
     ask: (client) => client.cluster.remove(id, { force: options.force === true, revoke: options.revoke === true }),
     holds: (cluster) => memberOf(cluster, id) === undefined,
-    done: () => `${id} is no longer a member; stop it if it's still running`,
+    done: ({ name }) => `${id} is no longer a member; stop it if it's still running${folderHint(id, name, context)}`,
   }, options, context);
+}
+
+function folderHint(id: string, cluster: string, { io }: Context): string {
+  const notes = readClusterNotes(io.env);
+  if (!notes.some(({ name, folder }) => name === cluster && existsSync(join(folder, id)))) return "";
+  return `\nto delete its folder: pawl cluster init --remove ${id}${notes.length > 1 ? ` --name ${cluster}` : ""}`;
 }
 
 async function transfer(id: string | undefined, options: GlobalOptions & Waits, context: Context): Promise<void> {

@@ -1,20 +1,49 @@
 // Manages the folder that holds a cluster's CA, its admin token and a subfolder for each machine. `pawl cluster init` writes this folder,
-// and `pawl cluster certs --ca` reads it.
-// (F1) The CA and the token are created with the folder and never replaced, so a folder always belongs to the same cluster.
+// and `pawl cluster deploy` and `pawl cluster certs --ca` read it.
+// (F1) The CA and the token are created with the folder and replaced only on request, so a folder always belongs to the same cluster.
 
 import { chmodSync, constants, copyFileSync, existsSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, relative, resolve } from "node:path";
 import { PawlError, messageOf } from "../../base/errors.ts";
 import { makeAdminToken } from "../../config/admin-token.ts";
 import { writeDurably } from "../../config/durable.ts";
 import { makeCertificates, type Certificate, type CertificateMember } from "../../net/certificates.ts";
 import { readCertFolder } from "../../net/certificatefolder.ts";
-import { INSTALLED_FILES, SERVERS_FILE, serversOf, settingsFiles, type ClusterPlan, type MachineAddress } from "./cluster-plan.ts";
+import { readClusterNotes } from "../devfile.ts";
+import type { Io } from "../output.ts";
+import { FOUNDERS_FILE, INSTALLED_FILES, SERVERS_FILE, serversOf, settingsFiles } from "./cluster-plan.ts";
+import type { ClusterPlan, MachineAddress } from "./cluster-plan.ts";
+import { fileChange } from "./file-changes.ts";
 import type { Program } from "./service.ts";
 
-export type FolderOptions = { readonly program: Program; readonly days: number; readonly nowMs: number; readonly renew: boolean };
+export type FolderOptions = {
+  readonly program: Program;
+  readonly days: number;
+  readonly nowMs: number;
+  readonly renew: boolean;
+  readonly replaceCa: boolean;
+};
 
 const PLAN_FILE = "cluster.json";
+/** Exists while the CA is being replaced. Meanwhile, every ca.pem has both CAs. */
+export const NEW_CA_FILE = "new-ca.pem";
+
+/** The folders that a command may mean if it is given none. */
+export function defaultFolders(env: Io["env"]): readonly string[] {
+  const folders = new Set([...readClusterNotes(env).map(({ folder }) => folder), resolve("pawl-cluster")]);
+  return [...folders].filter((folder) => existsSync(join(folder, PLAN_FILE)));
+}
+
+export function shownFolder(folder: string): string {
+  const near = relative(".", folder);
+  return near === "" || near.startsWith("..") ? folder : near;
+}
+
+/** Whether the machines' folders have an executable that differs from this program. */
+export function hasOtherProgram(folder: string, { machines }: ClusterPlan, { isPacked, argv }: Program): boolean {
+  const file = machines.map(({ id }) => join(folder, id, "pawl")).find((each) => existsSync(each));
+  return isPacked && file !== undefined && !readFileSync(file).equals(readFileSync(argv[0] as string));
+}
 
 export function readPlan(folder: string): ClusterPlan | undefined {
   const file = join(folder, PLAN_FILE);
@@ -54,14 +83,16 @@ export async function updateFolder(
   plan: ClusterPlan,
   options: FolderOptions,
 ): Promise<readonly MachineAddress[]> {
-  refuseLostEdits(folder, before, plan);
+  // Refuse conflicting edits before anything is written.
+  mergedFiles(folder, before, plan);
+  if (options.replaceCa) await addNewCa(folder, plan, options);
   const isCertified = ({ id, host }: MachineAddress): boolean =>
     existsSync(join(folder, id, "node.pem")) && before.machines.some((each) => each.id === id && each.host === host);
   const uncertified = plan.machines.filter((each) => options.renew || !isCertified(each)).map(memberOf);
   let nodes: Readonly<Record<string, Certificate>> = {};
   if (uncertified.length > 0) {
     const { authority, expiresAtMs, members } = readCertFolder(folder);
-    if (expiresAtMs <= options.nowMs) throw new PawlError("config", `the CA in ${folder} has expired; see docs/certificates.md`);
+    if (expiresAtMs <= options.nowMs) throw new PawlError("config", `the CA in ${folder} has expired; use --replace-ca`);
     const planned = [...before.machines, ...plan.machines].map(({ id }) => id);
     const added = options.renew ? members.filter(({ id }) => !planned.includes(id)) : [];
     ({ nodes } = await makeCertificates(plan.name, [...uncertified, ...added], { ...options, authority }));
@@ -77,15 +108,39 @@ export async function updateFolder(
   });
 }
 
-function refuseLostEdits(folder: string, before: ClusterPlan, plan: ClusterPlan): void {
-  for (const machine of plan.machines) {
-    const old = previousFiles(before, machine);
-    for (const [name, text] of settingsFiles(plan, machine)) {
+/** Needs nothing from the old CA but its certificate, since its key may be lost. */
+async function addNewCa(folder: string, { name }: ClusterPlan, options: FolderOptions): Promise<void> {
+  const { ca } = await makeCertificates(name, [], options);
+  wrapWriteErrors(folder, () => {
+    const trusted = readFileSync(join(folder, "ca.pem"), "utf8");
+    writeDurably(join(folder, NEW_CA_FILE), ca.cert);
+    writeDurably(join(folder, "ca.pem"), ca.cert + trusted);
+    writeDurably(join(folder, "ca-key.pem"), ca.key);
+  });
+}
+
+/** Call this once no machine trusts the old CA. */
+export function retireOldCa(folder: string, { machines }: ClusterPlan): void {
+  wrapWriteErrors(folder, () => {
+    const text = readFileSync(join(folder, NEW_CA_FILE), "utf8");
+    for (const { id } of machines) writeDurably(join(folder, id, "ca.pem"), text);
+    renameSync(join(folder, NEW_CA_FILE), join(folder, "ca.pem"));
+  });
+}
+
+/** Returns the paths and texts of the settings files that must be written. Throws if that would overwrite an edit. */
+function mergedFiles(folder: string, before: ClusterPlan, plan: ClusterPlan): readonly (readonly [string, string])[] {
+  return plan.machines.flatMap((machine) =>
+    [...settingsFiles(plan, machine)].flatMap(([name, wanted]) => {
       const file = join(folder, machine.id, name);
-      if (text === old.get(name) || !existsSync(file) || [text, old.get(name)].includes(readFileSync(file, "utf8"))) continue;
+      const existing = existsSync(file) ? readFileSync(file, "utf8") : undefined;
+      const isBase = (text: string): boolean => text === previousFiles(before, machine).get(name);
+      const { kind, text } =
+        existing !== undefined && isBase(existing) ? { kind: "restart", text: wanted } : fileChange(wanted, existing, isBase);
+      if (kind !== "conflict") return text === existing ? [] : [[file, text] as const];
       throw new PawlError("conflict", `${file} has been edited; make this change there by hand, or delete the file and run this again`);
-    }
-  }
+    }),
+  );
 }
 
 function previousFiles(before: ClusterPlan, { id }: MachineAddress): ReadonlyMap<string, string> {
@@ -106,13 +161,14 @@ function writeMachines(
     const files = { "ca.pem": shared("ca.pem"), "node-key.pem": key, "node.pem": cert };
     for (const [name, text] of Object.entries(files)) writeDurably(join(folder, id, name), text);
   }
+  for (const [file, text] of mergedFiles(folder, before, plan)) writeDurably(file, text);
+  const founders = plan.machines.filter((each) => each.join !== true).map(({ id }) => id);
   for (const machine of plan.machines) {
     const at = (name: string): string => join(folder, machine.id, name);
-    const old = previousFiles(before, machine);
-    for (const [name, text] of settingsFiles(plan, machine)) {
-      if (text !== old.get(name) || !existsSync(at(name))) writeDurably(at(name), text);
+    if (founders.length < plan.machines.length || existsSync(at(SERVERS_FILE))) {
+      writeDurably(at(SERVERS_FILE), `${serversOf(plan).join("\n")}\n`);
+      writeDurably(at(FOUNDERS_FILE), `${founders.join("\n")}\n`);
     }
-    if (machine.members !== undefined) writeDurably(at(SERVERS_FILE), `${serversOf(plan).join("\n")}\n`);
     writeDurably(at("admin.token"), shared("admin.token"));
     if (!isPacked || argv[0] === at("pawl")) continue;
     copyFileSync(argv[0] as string, at("pawl.new"), constants.COPYFILE_FICLONE);

@@ -1,5 +1,4 @@
 // Edits the cluster plan of `pawl cluster init` and generates settings files from it.
-// (P1) Adding, moving or removing a machine doesn't change the other machines' files, so a reinstall doesn't restart their nodes.
 
 import { isIP } from "node:net";
 import { formatAddress } from "../../base/address.ts";
@@ -14,7 +13,7 @@ export type MachineAddress = { readonly id: string; readonly host: string };
 export type PlannedMachine = MachineAddress & {
   /** The machine joins a running cluster and never bootstraps a new one. */
   readonly join?: true;
-  /** The members listed in this machine's settings, if they differ from the plan's machines (P1). */
+  /** An outdated member list, which earlier versions kept in this machine's settings. The next `init` drops it. */
   readonly members?: readonly MachineAddress[];
   /** Overrides the plan's settings. */
   readonly settings?: PlannedSettings | undefined;
@@ -41,8 +40,14 @@ export type ClusterPlan = {
 /** The files that `pawl install --from` copies from a machine's folder. */
 export const INSTALLED_FILES = ["pawl.toml", "environment", "admin.token", "ca.pem", "node.pem", "node-key.pem"];
 
-/** This file lists every machine's URL. It goes into a machine's folder when membership changes, but is never installed (P1). */
+/** These files list every machine's URL, and the machines that weren't added later. `pawl install --from` only reads them. */
 export const SERVERS_FILE = "servers";
+export const FOUNDERS_FILE = "founders";
+
+/** A machine's addresses, as `pawl cluster add` takes them. */
+export function addressesOf({ peerPort, apiPort }: ClusterPlan, { host }: MachineAddress): { readonly peer: string; readonly api: string } {
+  return { peer: formatAddress({ host, port: peerPort }), api: `https://${formatAddress({ host, port: apiPort })}` };
+}
 
 export function serversOf({ machines, apiPort }: ClusterPlan): readonly string[] {
   return machines.map(({ host }) => new URL(`https://${formatAddress({ host, port: apiPort })}`).origin);
@@ -56,20 +61,20 @@ export function withMachine(machines: readonly PlannedMachine[], added: MachineA
     const hint = "To change its address, use --move. To replace it, use --remove first";
     throw new PawlError("exists", `${existing.id} already has a folder, for ${existing.host}. ${hint}`);
   }
-  const others = pinOthers(added, machines);
+  const others = othersThan(added, machines);
   if (others.length >= limits.nodesMax) throw new PawlError("invalid", `a cluster can have up to ${limits.nodesMax} machines`);
-  return sortByName([...others, { id, host, join: true, members: sortByName([...others, added]).map(addressOf) }]);
+  return sortByName([...others, { id, host, join: true }]);
 }
 
 export function withAddress(machines: readonly PlannedMachine[], moved: MachineAddress): readonly PlannedMachine[] {
   const machine = machineNamed(moved.id, machines);
   if (machine.host === moved.host) return machines;
-  const others = pinOthers(moved, machines);
-  return sortByName([...others, { ...machine, ...moved, members: sortByName([...others, moved]).map(addressOf) }]);
+  const others = othersThan(moved, machines);
+  return sortByName([...others, { ...machine, ...moved }]);
 }
 
 export function withoutMachine(machines: readonly PlannedMachine[], id: string): readonly PlannedMachine[] {
-  const others = pinOthers(machineNamed(id, machines), machines);
+  const others = othersThan(machineNamed(id, machines), machines);
   if (others.length === 0) throw new PawlError("invalid", `${id} is the only machine; to remove the cluster, use \`pawl uninstall\``);
   return others;
 }
@@ -84,16 +89,12 @@ export function machineNamed(id: string, machines: readonly PlannedMachine[]): P
   throw new PawlError("not_found", `there is no machine ${id}; the machines are ${machines.map((each) => each.id).join(", ")}`);
 }
 
-/** Returns the other machines. Each one keeps its current member list, so that its files don't change (P1). */
-function pinOthers({ id, host }: MachineAddress, machines: readonly PlannedMachine[]): readonly PlannedMachine[] {
+/** Throws if one of them has the same address. */
+function othersThan({ id, host }: MachineAddress, machines: readonly PlannedMachine[]): readonly PlannedMachine[] {
   const others = machines.filter((each) => each.id !== id);
   const neighbor = others.find((each) => each.host === host);
   if (neighbor !== undefined) throw new PawlError("exists", `${host} is the address of ${neighbor.id}; first use --remove ${neighbor.id}`);
-  return others.map((each) => ({ ...each, members: each.members ?? machines.map(addressOf) }));
-}
-
-function addressOf({ id, host }: MachineAddress): MachineAddress {
-  return { id, host };
+  return others;
 }
 
 export function settingsFiles(plan: ClusterPlan, machine: PlannedMachine): ReadonlyMap<string, string> {
@@ -136,7 +137,7 @@ function formatToml(plan: ClusterPlan, own: PlannedMachine): string {
   if (emailFrom !== undefined) set("email.from", emailFrom, `# The mail server is in ${places.environment}.\n`);
   for (const [path, value] of extraSettings(plan, own, false)) set(path, value);
   set("cluster.name", name);
-  if (own.join === true) set("cluster.join", true);
+  if (own.join === true && (own.members ?? machines).length > 1) set("cluster.join", true);
   const members = (own.members ?? machines).map(({ id, host }) => {
     const [peer, api] = [peerPort, apiPort].map((port) => formatAddress({ host, port }));
     return `[[cluster.members]]\nid = "${id}"\npeer = "${peer}"\napi = "${api}"\n`;

@@ -2,6 +2,8 @@
 // (R1) All checks run before the first change.
 // (R2) A receipt records the hashes of the installed files. A file is replaced only if its hash still matches, so local edits survive.
 // (R3) The receipt is marked as pending until the service has started. This lets the next run complete an interrupted install.
+// (R4) Until a node has stored a membership, it takes its voters from its settings. So a founder's settings get a different set of members
+//      only once that can no longer change who votes.
 
 import { X509Certificate, createHash } from "node:crypto";
 import { existsSync, readFileSync, rmSync, symlinkSync } from "node:fs";
@@ -10,10 +12,11 @@ import { PawlError } from "../../base/errors.ts";
 import { makeTemporaryFolder } from "../../base/temporary.ts";
 import { readAdminToken } from "../../config/admin-token.ts";
 import { apiUrlsOf, loadConfig, shellUserOf, type Config } from "../../config/config.ts";
-import { checkIdentity } from "../../config/identity.ts";
+import { checkIdentity, hasJoined } from "../../config/identity.ts";
 import { checkCertificates, hangsOn } from "../../net/certificatecheck.ts";
 import { loadTls, type TlsMaterial } from "../../net/certificates.ts";
-import { INSTALLED_FILES, SERVERS_FILE } from "./cluster-plan.ts";
+import { FOUNDERS_FILE, INSTALLED_FILES, SERVERS_FILE } from "./cluster-plan.ts";
+import { fileChange, hasSameIds, memberEntries, withEntries, type FileChange } from "./file-changes.ts";
 import { places, parseEnvFile, type ServiceFile } from "./service.ts";
 import type { Machine } from "./machine.ts";
 import { managers, type ManagerKind } from "./service-managers.ts";
@@ -27,6 +30,8 @@ export type MachineFolder = {
   readonly server: string;
   /** The URLs of the machines that are now in the cluster. Set if the member list in the settings may be out of date. */
   readonly servers: readonly string[];
+  /** The members that start the cluster, as opposed to those that join it later. */
+  readonly founders: readonly string[];
   readonly jobsUser: string | undefined;
 };
 
@@ -36,16 +41,21 @@ export type FolderPlan = {
   /** "restart" if files that the service reads at startup have changed. Undefined if the service is running and up to date. */
   readonly start: "start" | "restart" | undefined;
   readonly hasNewCertificates: boolean;
+  readonly hasNewMembers?: boolean;
   readonly isFirst: boolean;
   /** To be called once the service has started. */
   finish(): void;
 };
+
+/** Asks the cluster whether the node's membership no longer depends on its settings, which list `ids` (R4). */
+export type IsSettled = (ids: readonly string[]) => Promise<boolean>;
 
 export type WantedFile = Pick<ServiceFile, "file" | "text" | "mode">;
 type Receipt = Readonly<Record<string, string>>;
 
 export const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----\n?/g;
 const TLS = `${places.data}/tls`;
+const MEMBERS_KEPT = "Kept the earlier member list. Install this folder again after `pawl cluster add` or `pawl cluster remove`.";
 const PURGE_HINT = "To replace it and delete its data, run `sudo pawl uninstall --purge` first";
 
 export function readFolder(path: string, nowMs: number): MachineFolder {
@@ -59,12 +69,9 @@ export function readFolder(path: string, nowMs: number): MachineFolder {
   const tls = loadTls(path) as TlsMaterial;
   const tokenFile = join(path, "admin.token");
   const sources = { file: join(path, "pawl.toml"), flags: {}, env: parseEnvFile(readFileSync(join(path, "environment"), "utf8")) };
-  const serversFile = join(path, SERVERS_FILE);
-  const servers = existsSync(serversFile)
-    ? readFileSync(serversFile, "utf8")
-        .split("\n")
-        .filter((line) => URL.canParse(line))
-    : [];
+  const linesOf = (name: string): string[] | undefined =>
+    existsSync(join(path, name)) ? (readFileSync(join(path, name), "utf8").match(/\S+/g) ?? undefined) : undefined;
+  const servers = linesOf(SERVERS_FILE)?.filter((line) => URL.canParse(line)) ?? [];
   // Validate the settings as a node would, but override the data directory and disable shell jobs, as neither is set up yet.
   const dataDir = makeTemporaryFolder("pawl-install-");
   try {
@@ -72,7 +79,8 @@ export function readFolder(path: string, nowMs: number): MachineFolder {
     const config = loadConfig({ ...sources, flags: { "data-dir": dataDir, "auth-admin-token-file": tokenFile, "shell-enabled": "false" } });
     checkCertificates(path, tls, { cluster: config.cluster.name, node: config.node.id }, nowMs);
     const token = readAdminToken(tokenFile);
-    return { path, config, tls, token, server: apiUrlsOf(sources, true).own, servers, jobsUser: shellUserOf(sources) };
+    const founders = linesOf(FOUNDERS_FILE) ?? config.cluster.members.map(({ id }) => id);
+    return { path, config, tls, token, server: apiUrlsOf(sources, true).own, servers, founders, jobsUser: shellUserOf(sources) };
   } finally {
     rmSync(dataDir, { recursive: true });
   }
@@ -83,23 +91,25 @@ export function formFor(kind: ManagerKind, { jobsUser }: MachineFolder, { progra
 }
 
 /** Runs all checks and returns the steps, without changing anything (R1). */
-export async function planFrom(kind: ManagerKind, folder: MachineFolder, machine: Machine): Promise<FolderPlan> {
+export async function planFrom(kind: ManagerKind, folder: MachineFolder, machine: Machine, isSettled?: IsSettled): Promise<FolderPlan> {
   refuseWorker(machine);
   const receipt = readReceipt(machine, places.receipt);
   await checkMachineMatches(folder, machine, receipt === undefined);
   const manager = managers[kind];
   const readText = (name: string): string => readFileSync(join(folder.path, name), "utf8");
+  const settings = await withSafeMembers(readText("pawl.toml"), folder, machine, isSettled);
+  const left = settings === readText("pawl.toml") ? [] : [MEMBERS_KEPT];
   const wanted = [
-    { file: places.settings, text: readText("pawl.toml"), mode: 0o644 },
+    { file: places.settings, text: settings, mode: 0o644 },
     { file: places.environment, text: readText("environment"), mode: 0o600 },
     { file: places.token, text: readText("admin.token"), mode: 0o600 },
     formFor(kind, folder, machine),
   ];
-  const left: string[] = [];
   const certificates = certificateSteps(folder, machine, left);
   const files = wanted.flatMap((each) => fileSteps(each, receipt, machine, left));
   const hashes = Object.fromEntries(wanted.map(({ file, text }) => [file, hashOf(text)]));
-  const isChanged = files.length > 0 || receipt?.["pending"] !== undefined || wanted.some(({ file }) => receipt?.[file] !== hashes[file]);
+  const changes = new Set(wanted.map((each) => changeOf(each, receipt, machine).kind));
+  const isChanged = changes.has("restart") || receipt?.["pending"] !== undefined;
   const isRunning = machine.ask(manager.isRunning) !== undefined;
   const start = isRunning ? (isChanged ? "restart" : undefined) : "start";
   const isFirst = receipt === undefined || receipt["pending"] === "install";
@@ -109,7 +119,19 @@ export async function planFrom(kind: ManagerKind, folder: MachineFolder, machine
   const accounts = accountSteps(folder.jobsUser, machine, "shell.user");
   const steps = [...executableSteps(machine, receipt, left), ...accounts, ...certificates, ...files];
   if (start !== undefined) steps.push(recording);
-  return { steps, left, start, hasNewCertificates: certificates.length > 0, isFirst, finish: () => record() };
+  const hasNewMembers = changes.has("members");
+  return { steps, left, start, hasNewCertificates: certificates.length > 0, hasNewMembers, isFirst, finish: () => record() };
+}
+
+/** Returns the settings with the members that the node may list now (R4). Their addresses are always updated. */
+async function withSafeMembers(text: string, folder: MachineFolder, machine: Machine, isSettled?: IsSettled): Promise<string> {
+  if (folder.config.cluster.join || hasJoined(machine.at(places.data))) return text;
+  const wanted = memberEntries(text);
+  const installed = memberEntries(machine.has(`${places.data}/identity.json`) ? (machine.read(places.settings) ?? "") : "");
+  const ids = installed.size > 0 ? [...installed.keys()] : folder.founders;
+  if (hasSameIds(ids, [...wanted.keys()]) || (await isSettled?.(ids)) === true) return text;
+  const entries = ids.flatMap((id) => wanted.get(id) ?? installed.get(id) ?? []);
+  return withEntries(text, entries);
 }
 
 /** Installs only the certificates, so a running node is never restarted. */
@@ -170,22 +192,28 @@ export function writeStep(machine: Machine, { file, text, mode }: WantedFile): I
 
 /** Never overwrites local edits (R2). */
 export function fileSteps(wanted: WantedFile, receipt: Receipt | undefined, machine: Machine, left: string[]): readonly InstallStep[] {
-  const { file, text } = wanted;
-  const existing = machine.read(file);
-  if (existing === text) return [];
-  if (existing === undefined || hashOf(existing) === receipt?.[file]) return [writeStep(machine, wanted)];
-  if (hashOf(text) !== receipt?.[file]) {
-    throw new PawlError("conflict", `${file} has changes that installing would overwrite; move it away and run this again`);
-  }
-  left.push(`Kept your changes to ${file}.`);
-  return [];
+  const { kind, text } = changeOf(wanted, receipt, machine);
+  if (kind === "conflict") throw editConflict(wanted.file);
+  if (text !== wanted.text) left.push(`Kept your changes to ${wanted.file}.`);
+  return text === machine.read(wanted.file) ? [] : [writeStep(machine, { ...wanted, text })];
+}
+
+function changeOf({ file, text }: WantedFile, receipt: Receipt | undefined, machine: Machine): FileChange {
+  return fileChange(text, machine.read(file), (each) => hashOf(each) === receipt?.[file]);
+}
+
+export function editConflict(file: string): PawlError {
+  return new PawlError("conflict", `${file} has changes that installing would overwrite; move it away and run this again`);
+}
+
+export function isNewerCertificate(installed: string | undefined, wanted: string): boolean {
+  const issuedAtMs = (text: string): number => Date.parse(new X509Certificate(text).validFrom);
+  return installed?.includes("-----END CERTIFICATE-----") === true && issuedAtMs(installed) > issuedAtMs(wanted);
 }
 
 /** Returns the steps that install the folder's certificates, or no steps if the machine already has a newer certificate. */
 function certificateSteps({ tls }: MachineFolder, machine: Machine, left: string[]): readonly InstallStep[] {
-  const existing = machine.read(`${TLS}/node.pem`);
-  const issuedAtMs = (text: string): number => Date.parse(new X509Certificate(text).validFrom);
-  if (existing?.includes("-----END CERTIFICATE-----") === true && issuedAtMs(existing) > issuedAtMs(tls.cert)) {
+  if (isNewerCertificate(machine.read(`${TLS}/node.pem`), tls.cert)) {
     left.push(`Kept the certificate in ${TLS}, which is newer than the folder's.`);
     return [];
   }

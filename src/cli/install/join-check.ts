@@ -38,8 +38,11 @@ export async function waitForJoin(folder: MachineFolder, { io, open }: Pick<Cont
       const waitedMs = Math.max(round * limits.memberPollMs, io.system.monotonicMs() - startMs);
       const isTimedOut = waitedMs >= serviceLimits.installWaitMs;
       if (status !== undefined) {
-        const missing = unhealthyMembers(status);
-        if (isTimedOut || missing.every((id) => unreachable.includes(id))) return { state: "up", members: status.members.length, missing };
+        const unhealthy = status.members.filter(({ healthy }) => !healthy);
+        // Use the cluster's addresses, since those in the settings may be out of date.
+        const replies = await Promise.all(unhealthy.map(({ api }) => readiness(transport, api.includes("://") ? api : `https://${api}`)));
+        const missing = unhealthy.map(({ id }) => id);
+        if (isTimedOut || replies.every((reply) => reply === undefined)) return { state: "up", members: status.members.length, missing };
       }
       const isTooFew = !unreachable.includes(node.id) && 2 * unreachable.length >= members.length && status === undefined;
       if (isTooFew && waitedMs >= serviceLimits.installAloneMs) return { state: "waiting", members: members.length, missing: unreachable };
@@ -49,10 +52,6 @@ export async function waitForJoin(folder: MachineFolder, { io, open }: Pick<Cont
   } finally {
     await transport.close();
   }
-}
-
-function unhealthyMembers({ members }: Cluster): readonly string[] {
-  return members.filter(({ healthy }) => !healthy).map(({ id }) => id);
 }
 
 function ignoreUnavailable(error: unknown): undefined {
@@ -80,6 +79,13 @@ export async function findWitness(folder: MachineFolder): Promise<string | undef
   const responses = await Promise.all(requests).finally(() => transport.close());
   const lists = responses.map((reply) => (reply?.status === 200 ? (JSON.parse(reply.text) as readonly NodeSummary[]) : []));
   return others.find((_, at) => lists[at]?.some(({ node_id: id, kind }) => id === node.id && kind === "member"));
+}
+
+/** Returns the members according to the node on this machine, or undefined if it has no majority to confirm them. */
+export async function currentMembers({ server, tls, token }: MachineFolder): Promise<readonly string[] | undefined> {
+  const transport = networkTransport(tls.ca);
+  const reply = await tryGet(transport, server, "/api/v1/cluster", { authorization: `Bearer ${token}` }).finally(() => transport.close());
+  return reply?.status === 200 ? (JSON.parse(reply.text) as Cluster).members.map(({ id }) => id) : undefined;
 }
 
 /** Returns whether the server is ready, or undefined if it doesn't respond. */

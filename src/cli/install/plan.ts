@@ -37,7 +37,11 @@ export function requireManager(machine: Machine): Kind {
 }
 
 export function installedRole(machine: Machine): "node" | "worker" | undefined {
-  const text = machine.read(places.unit) ?? machine.read(places.initScript);
+  return roleIn(machine.read(places.unit) ?? machine.read(places.initScript));
+}
+
+/** `text` is that of the service file, if there is one. */
+export function roleIn(text: string | undefined): "node" | "worker" | undefined {
   if (text === undefined) return undefined;
   return /^[^#\n]*(?:ExecStart|command_args).*[ ="]worker\s/m.test(text) ? "worker" : "node";
 }

@@ -7,7 +7,7 @@ import { commandSections, examples, optionSections } from "./help-sections.ts";
 /** Commands that don't contact a server, so the connection options don't apply. */
 const offlineCommands: ReadonlySet<string> = new Set([
   "dev", "start", "install", "schedule next", "cluster certs", "backup verify", "restore", "recover", "licenses", "completion", "help",
-  "cluster init", "cluster prepare", "uninstall",
+  "cluster init", "cluster deploy", "cluster prepare", "uninstall",
 ]);
 const connectionFlags: ReadonlySet<string | undefined> = new Set(["--server", "--token-file", "--ca-file"]);
 

@@ -19,6 +19,8 @@ const SYSTEMD = "/usr/lib/systemd/systemd";
 const PATH = "/usr/local/bin:/usr/sbin:/usr/bin";
 const BOOT = join(import.meta.dirname, "boot.sh");
 const ENTER = `--all env -i -C /root HOME=/root PATH=${PATH}`;
+/** The stub for ssh ignores its flags, and reports every name as an alias. */
+const SSH_FLAGS = "while :; do case $1 in -G) echo hostname stub; exit;; -o) shift 2;; -*) shift;; *) break;; esac; done";
 /** A stub for scp. `scp [-FLAGS] FILE... MACHINE:` copies to a home folder; `scp MACHINE:PATH FILE` fetches a program. */
 const SCP = `case $1 in -*) shift;; esac
 case $1 in *:*) ssh "\${1%%:*}" cat "\${1#*:}" > "$2" && chmod +x "$2"; exit;; esac
@@ -70,7 +72,7 @@ export class Lan {
     const pidOf = Object.keys(machines)
       .map((name) => `${name}) pid=${this.pids.get(name)};;`)
       .join(" ");
-    this.addCommand(ADMIN, "ssh", `[ "$1" = -t ] && shift\ncase $1 in ${pidOf} esac\nshift\nexec nsenter -t $pid ${ENTER} sh -c "$*"`);
+    this.addCommand(ADMIN, "ssh", `${SSH_FLAGS}\ncase $1 in ${pidOf} esac\nshift\nexec nsenter -t $pid ${ENTER} sh -c "$*"`);
     this.addCommand(ADMIN, "scp", SCP);
     for (const name of this.pids.keys()) this.addCommand(name, "sudo", 'exec "$@"');
     for (const name of Object.keys(machines)) {

@@ -1,0 +1,151 @@
+// Carries out a deploy: observes the machines, asks the planner for the next step, and takes it.
+
+import { existsSync, renameSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { PawlError, assert } from "../../base/errors.ts";
+import type { Client } from "../../client/index.ts";
+import { limits } from "../../limits.ts";
+import { serviceLimits } from "../../limits/services.ts";
+import type { Context } from "../context.ts";
+import { retireOldCa } from "../install/cluster-folder.ts";
+import { addressesOf, machineNamed, type ClusterPlan } from "../install/cluster-plan.ts";
+import { awaitsResync, hasDone, isUp, type Facts, type Goal, type MachineFacts, type MachineStep, type Step, type Wait } from "./facts.ts";
+import { DRAIN_REASON, observe } from "./observe.ts";
+import { nextStep } from "./planner.ts";
+import { folderAccess, type Access, type Remote } from "./remote.ts";
+import { LEADER_TOKEN, scriptOf, uploads } from "./scripts.ts";
+
+export const BACKUP_FILE = "before-upgrade.pawl";
+
+export type DeploymentParts = {
+  readonly folder: string;
+  readonly plan: ClusterPlan;
+  readonly goal: Goal;
+  readonly drainWaitMs: number;
+  readonly remotes: ReadonlyMap<string, Remote>;
+  readonly context: Pick<Context, "io" | "open">;
+  onStep(step: Step, tookMs: number): void;
+  onWait(wait: Wait): void;
+};
+
+export class Deployment {
+  /** Stops the deploy after its current step. */
+  isInterrupted = false;
+  private readonly parts: DeploymentParts;
+  private readonly done: Step[] = [];
+  private readonly voters = new Set<string>();
+
+  constructor(parts: DeploymentParts) {
+    this.parts = parts;
+  }
+
+  /** With `isLenient`, machines that can't be inspected are left out. */
+  async look(isLenient = false): Promise<Facts> {
+    const { remotes, goal } = this.parts;
+    const results = await Promise.allSettled([...remotes.values()].map((remote) => remote.inspect()));
+    const machines = results.flatMap((result): MachineFacts[] => {
+      if (result.status === "fulfilled") return [result.value];
+      if (isLenient && result.reason instanceof PawlError) return [];
+      throw result.reason;
+    });
+    const done = [...this.done];
+    const installed = goal.planned.filter((id) => machines.find((each) => each.id === id)?.hasService !== false);
+    const seen = await observe(new Map(installed.map((id) => [id, this.accessOf(id)])), (id) => !awaitsResync({ done }, goal, id));
+    for (const { id, role } of seen.cluster?.members ?? []) if (role !== "learner") this.voters.add(id);
+    return { machines, ...seen, voters: this.voters, done };
+  }
+
+  /** Returns the final state. */
+  async run(): Promise<Facts> {
+    const { goal, context, drainWaitMs } = this.parts;
+    const { system } = context.io;
+    const patienceMs = { runs: drainWaitMs, "catch-up": serviceLimits.deployStepMs, member: serviceLimits.deployWaitMs };
+    const waitedMs = new Map<string, number>();
+    for (;;) {
+      const startMs = system.monotonicMs();
+      const facts = await this.look();
+      const step = nextStep(facts, goal);
+      if (step === undefined) return facts;
+      if (this.isInterrupted) throw new PawlError("conflict", "the deploy was interrupted. Run it again to continue");
+      if (step.kind !== "wait") {
+        await this.take(step, facts);
+        this.parts.onStep(step, system.monotonicMs() - startMs);
+        waitedMs.clear();
+        continue;
+      }
+      const soFarMs = waitedMs.get(step.what) ?? 0;
+      if (soFarMs >= patienceMs[step.on]) throw new PawlError("not_ready", `gave up waiting for ${step.what}. ${step.hint}`);
+      const isSlow = soFarMs >= serviceLimits.deployQuietMs;
+      if (isSlow) this.parts.onWait(step);
+      await this.pause(isSlow ? serviceLimits.deploySlowPollMs : limits.memberPollMs);
+      waitedMs.set(step.what, soFarMs + system.monotonicMs() - startMs);
+    }
+  }
+
+  /** After a failure, resumes the working nodes that this run drained. Returns the state that it leaves. */
+  async wrapUp(): Promise<Facts> {
+    const facts = await this.look(true);
+    const isOurs = (id: string): boolean => hasDone(facts, "drain", id) && facts.cluster?.nodes.get(id)?.drainedBy === "deploy";
+    const drained = this.parts.goal.chosen.filter((id) => isOurs(id) && isUp(facts, id));
+    await Promise.allSettled(drained.map((id) => this.clientOf(facts.cluster?.leader).nodes.resume(id)));
+    return drained.length === 0 ? facts : this.look(true);
+  }
+
+  private async take(step: Step, facts: Facts): Promise<void> {
+    // Each step is taken once at most, which also bounds the loop.
+    if (hasDone(facts, step.kind, step.machine?.id)) {
+      const what = step.kind === "install" ? "didn't keep running as installed; check its log" : `still needs the step "${step.kind}"`;
+      throw new PawlError("conflict", `${step.machine?.id} ${what}. Run this again to retry`);
+    }
+    if (step.machine !== undefined) await this.takeOnMachine(step, facts);
+    else await this.pause(limits.certificateLookMs + serviceLimits.deploySlowPollMs);
+    if (step.kind === "retire") retireOldCa(this.parts.folder, this.parts.plan);
+    this.done.push(step);
+  }
+
+  private async takeOnMachine(step: MachineStep, facts: Facts): Promise<unknown> {
+    const { plan, remotes } = this.parts;
+    const { id } = step.machine;
+    const leader = facts.cluster?.leader;
+    if (step.kind === "drain") return this.clientOf(leader).nodes.drain(id, DRAIN_REASON);
+    if (step.kind === "resume") return this.clientOf(leader).nodes.resume(id);
+    if (step.kind === "backup") return this.backUp(this.clientOf(isUp(facts, id) ? id : leader));
+    if (step.kind === "add") {
+      this.voters.add(id);
+      return this.clientOf(leader).cluster.add({ id, ...addressesOf(plan, machineNamed(id, plan.machines)), role: "voter" });
+    }
+    const shell = remotes.get(id)?.shell;
+    assert(shell !== undefined, "steps are planned only for connected machines");
+    if (step.resyncFrom !== undefined) {
+      const { token } = this.accessOf(facts.machines.find(({ server }) => server === step.resyncFrom)?.id ?? leader);
+      await shell.upload(`${uploads.folder}/${LEADER_TOKEN}`, Buffer.from(token), "600");
+    }
+    // As one command, so that the machine finishes the step even if this process is killed.
+    return shell.run(scriptOf(step).join(" && "));
+  }
+
+  private async backUp(client: Client): Promise<void> {
+    const { saveBackup } = await import("../../offline.ts");
+    const file = join(this.parts.folder, BACKUP_FILE);
+    // An older node backs up whatever it has applied. This read makes it catch up first.
+    await client.nodes.list();
+    if (existsSync(file)) renameSync(file, file.replace(/(?=\.pawl$)/, `-${statSync(file).mtime.toISOString().replaceAll(/[:.]/g, "-")}`));
+    await saveBackup(file, await client.cluster.backup(), () => undefined);
+  }
+
+  private accessOf(id: string | undefined): Access {
+    assert(id !== undefined, "steps that use the API are planned only with a leader");
+    const { folder, plan, remotes } = this.parts;
+    const machine = machineNamed(id, plan.machines);
+    return remotes.get(id)?.access ?? folderAccess({ folder, machine, server: addressesOf(plan, machine).api });
+  }
+
+  private clientOf(id: string | undefined): Client {
+    const { server, ca, token } = this.accessOf(id);
+    return this.parts.context.open({ servers: [server], ca }, token);
+  }
+
+  private pause(delayMs: number): Promise<void> {
+    return new Promise((resolve) => this.parts.context.io.system.after(delayMs, resolve));
+  }
+}
