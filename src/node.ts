@@ -50,6 +50,7 @@ import type { Handler } from "./worker/plugin.ts";
 import { Runner } from "./worker/runner.ts";
 import { Vault } from "./worker/secrets/vault.ts";
 import { bootId } from "./base/bootid.ts";
+import { withBackupExecutor } from "./threads/backup-executor.ts";
 
 export type NodeOptions = {
   readonly system: System;
@@ -119,8 +120,8 @@ async function startHeld(config: Config, options: NodeOptions, hold: Hold): Prom
   const link = new CoreLink(begun(options.core ?? startThread("core"), core), system, logger);
   const investigate = investigator(link.outputSources(config.node.id), config.alerts, system);
   const runner = new Runner({
-    executors, system, outputs, vault, logger, investigate, slots: config.worker.slots, shard: 0,
-    report: (batch) => link.results(batch), reportProgress: (report) => link.progress(report),
+    executors: withBackupExecutor(executors, { config, system, backup: () => backend.backup() }), system, outputs, vault, logger, shard: 0,
+    investigate, slots: config.worker.slots, report: (batch) => link.results(batch), reportProgress: (report) => link.progress(report),
     saveCheckpoint: (...sent) => link.saveCheckpoint(...sent), storeSteps: (writes) => link.storeSteps(writes),
   });
   link.serve(runner, outputs, vault);
@@ -137,7 +138,7 @@ async function startHeld(config: Config, options: NodeOptions, hold: Hold): Prom
   const exposed = new ExposureWatch(() => exposures(config), system, logger);
   const admin = new AdminTokenWatch(config.auth.adminTokenFile, system, logger);
   const watches = [metrics, certificates, exposed, admin];
-  const backend = backendOf(config, link, executors, metrics, investigate);
+  const backend: Backend = backendOf(config, link, executors, metrics, investigate);
   let api: Api | undefined;
   // Waited for below, when the API listens.
   link.opened.catch(() => undefined);

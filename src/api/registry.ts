@@ -25,6 +25,7 @@ import { bodyValidator, validator } from "./validation.ts";
 import type { Validator } from "./validation.ts";
 import type { Mend } from "./json.ts";
 import { bodyWithoutTrace } from "./job-input/traces.ts";
+import { isObject } from "../base/values.ts";
 
 export const PREFIX = "/api/v1";
 /** The media type of a list. */
@@ -109,6 +110,8 @@ type RouteBase = {
   readonly isLongPoll?: true;
   /** Its body holds what no refusal may show. */
   readonly isSecret?: true;
+  /** With `isSecret`: only this optional field is secret, so refusals can explain the others. */
+  readonly secretField?: string;
   readonly mend?: Mend;
   /** What a body of another form means, if it has one that is taken too. */
   readonly revised?: (body: unknown) => unknown;
@@ -202,6 +205,7 @@ function mountRoute(app: FastifyInstance, row: Route, asker: Asker): void {
     // What has not been read cannot be checked.
     ...(row.isList ? { validatorCompiler: validatorOfQuery } : {}),
     ...(row.isSecret === true ? { validatorCompiler: silentValidator } : {}),
+    ...(row.secretField === undefined ? {} : { validatorCompiler: validatorHiding(row.secretField) }),
     ...(row.revised === undefined ? {} : { validatorCompiler: validatorOfBoth(row.revised) }),
     handler: async (request, reply) => {
       if (row.body === undefined) refuseBody(request.body);
@@ -230,14 +234,28 @@ function validatorOfQuery({ schema, httpPart }: { schema: unknown; httpPart?: st
 }
 
 /** Refuses a body without a word of what is in it. */
-function silentValidator({ schema, httpPart }: { schema: unknown; httpPart?: string | undefined }): Validator {
+function silentValidator({ schema, httpPart }: { schema: unknown; httpPart?: string | undefined }, field?: string): Validator {
   const check = validator(schema as TSchema, httpPart === "body");
   if (httpPart !== "body") return check;
   const fields = Object.keys((schema as TObject).properties).join(" and ");
-  const refusal = new PawlError("invalid", `the body: expected an object with ${fields}, both strings`, { field: "body" });
+  const message = `${field ?? "the body"}: expected an object with ${fields}, both strings`;
+  const refusal = new PawlError("invalid", message, { field: field ?? "body" });
   return (value) => {
     const checked = check(value);
     return "error" in checked ? { error: refusal } : checked;
+  };
+}
+
+function validatorHiding(field: string) {
+  return ({ schema, httpPart }: { schema: unknown; httpPart?: string | undefined }): Validator => {
+    const check = validator(schema as TSchema, httpPart === "body");
+    if (httpPart !== "body") return check;
+    const checkSecret = silentValidator({ schema: (schema as TObject).properties[field], httpPart }, field);
+    return (value) => {
+      if (!isObject(value)) return check(null);
+      const secret = field in value ? checkSecret(value[field]) : undefined;
+      return secret !== undefined && "error" in secret ? secret : check(value);
+    };
   };
 }
 

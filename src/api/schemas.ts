@@ -10,6 +10,7 @@ import { bulkActions } from "../jobs/tables/operations.ts";
 import { limits } from "../limits.ts";
 import { holidayPolicies, weekdayNames } from "../schedule/holidays.ts";
 import { changeableShapes, duration, LABEL_KEY_CHARS, labelsUpTo, newShapes, shapeOf } from "./job-input/field-schemas.ts";
+import { BACKUP_JOB, SYSTEM_NAMESPACE } from "../definition/backup-job.ts";
 
 const JOB_ID_CHARS = "[A-Za-z0-9._:-]{1,128}";
 const JOB_ID = `^(?!\\.{1,2}$)${JOB_ID_CHARS}$`;
@@ -34,8 +35,8 @@ function optional<T extends TSchema>(schema: T) {
 const instant = Type.String({ maxLength: 64, description: "an RFC 3339 timestamp, like 2026-11-21T09:30:00Z" });
 
 export const jobId = Type.String({ pattern: JOB_ID, description: "1 to 128 letters, digits, . _ : or - (hash any other text)" });
-/** Where a job is named that exists: its id may be that of a copy for one node, like logrotate@web1. */
-const ANY_JOB_CHARS = `${JOB_ID_CHARS}(?:@[A-Za-z0-9._-]{0,63})?`;
+/** Where a job is named that exists: its id may be that of a copy for one node, like logrotate@web1, or that of the backup job. */
+const ANY_JOB_CHARS = `(?:${JOB_ID_CHARS}(?:@[A-Za-z0-9._-]{0,63})?|${BACKUP_JOB})`;
 const ANY_JOB = `^(?!\\.{1,2}$)${ANY_JOB_CHARS}$`;
 const anyJobId = Type.String({ pattern: ANY_JOB, description: "1 to 128 letters, digits, . _ : or - (plus @NODE for a copy)" });
 export const isJobId = (value: string): boolean => new RegExp(ANY_JOB).test(value);
@@ -101,7 +102,7 @@ export const dependsOn = Type.Array(
 );
 export type DependsOnBody = Static<typeof dependsOn>;
 
-const JOB_PATTERN = { pattern: "^[A-Za-z0-9._:*@-]{1,192}$", description: "a job id in which * matches anything, like etl-*" };
+const JOB_PATTERN = { pattern: "^[A-Za-z0-9._:*@~-]{1,192}$", description: "a job id in which * matches anything, like etl-*" };
 const eventsOf = Type.Array(Type.Enum([...alertEvents]), { minItems: 1, maxItems: alertEvents.length, description: "What to report" });
 export const alert = Type.Object(
   {
@@ -262,13 +263,16 @@ const page = {
 const SEARCH = "words in the id, description, owner, a label, the URL or the command (any order, case or accents; no control characters)";
 const searchText = { minLength: 1, maxLength: limits.searchMaxChars, pattern: "^[^\\x00-\\x1f]*$" };
 const search = optional(Type.String({ ...searchText, description: SEARCH }));
+/** A filter may name the backup job's namespace and queue, which no change can. */
+const orSystem = (name: "queue" | "namespace", pattern: string): TUnsafe<string> =>
+  Type.Unsafe<string>({ ...shapeOf(name), pattern: `${pattern}|^${SYSTEM_NAMESPACE}$` });
 export const jobsQuery = input({
   ...page,
   status: optional(jobStatus),
   last_status: optional(lastStatus),
   job_type: optional(jobType),
-  queue: optional(queueName),
-  namespace: optional(namespace),
+  queue: optional(orSystem("queue", QUEUE_NAME)),
+  namespace: optional(orSystem("namespace", NAMESPACE)),
   job_ids: optional(Type.String({ pattern: `^${ANY_JOB_CHARS}(,${ANY_JOB_CHARS}){0,${limits.listedIdsMax - 1}}$`, description: IDS })),
   prefix: optional(Type.String({ pattern: `^${ANY_JOB_CHARS}$`, description: "a job id prefix" })),
   label: optional(Type.String({ pattern: `^${LABEL_KEY_CHARS}(=.{0,${limits.labelValueMaxChars}})?$`, description: LABEL })),

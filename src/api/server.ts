@@ -59,6 +59,7 @@ import { takeRoutes } from "./workers/take-route.ts";
 import { workerRoutes } from "./routes/workers.ts";
 import { WorkerSockets } from "./workers/websockets.ts";
 import { resultRoutes } from "./results/routes.ts";
+import { backupScheduleRoutes } from "./backups/routes.ts";
 
 export type ApiOptions = {
   readonly backend: Backend;
@@ -139,6 +140,7 @@ export async function createApi(options: ApiOptions): Promise<Api> {
     ...secretRoutes(backend),
     ...calendarRoutes(backend, system),
     ...clusterKeyRoutes(backend),
+    ...backupScheduleRoutes(backend, system),
     ...workerRoutes(backend),
     ...taking.routes,
     ...clusterRoutes(backend, system, () => access.metrics(), (host) => document.for(routes, `${scheme}://${host}`)),

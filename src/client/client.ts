@@ -36,6 +36,8 @@ import type { JobDiff, JobRevisions } from "./revisions.ts";
 import type { Why, WhyOptions } from "./why.ts";
 import type { SkipOptions, Skipped, TriggerOptions, UnskipOptions } from "./trigger-skip.ts";
 import { resultCalls } from "./results.ts";
+import { backupCalls } from "./backups.ts";
+import { BACKUP_JOB } from "../definition/backup-job.ts";
 
 const API = "/api/v1";
 
@@ -74,6 +76,7 @@ export function createClient(options: ClientOptions) {
     deadLetters: deadLetterCalls(caller, json),
     alerts: alertCalls(json),
     inbox: inboxCalls(json),
+    backups: backupCalls(json, queryOf),
     apply: applyCalls(json),
     queues: queueCalls(caller, json),
     operations: operationCalls(json),
@@ -216,6 +219,8 @@ async function* definitions(
 ): AsyncGenerator<NewJob, void, undefined> {
   const later: (readonly [jobId: string, upstreams: readonly string[]])[] = [];
   for await (const job of jobs) {
+    // The backup schedule belongs to this cluster, and can't be imported.
+    if (job.job_id === BACKUP_JOB) continue;
     const definition = definitionOf(job);
     if (definition?.depends_on === undefined) yield* definition === undefined ? [] : [definition];
     else later.push([job.job_id, definition.depends_on.map((upstream) => upstream.job_id)]);

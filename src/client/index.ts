@@ -9,6 +9,7 @@ export type { CompanyBegun, CompanyFinished, MappedGroup } from "./oidc.ts";
 export { alertForms } from "./alert-channels.ts";
 export type { AlertForm } from "./alert-channels.ts";
 export type { AppliedName, ApplyCommit, ApplyItem, ApplyStepItem, FieldChange, PlannedItem, PlanResult } from "./apply.ts";
+export type { BackupSchedule, NewBackupSchedule } from "./backups.ts";
 export type { Calendar, Holiday, ListedCalendar, NewCalendar, Weekday } from "./calendars.ts";
 export { createClient } from "./client.ts";
 export type { Client, ClientOptions, EventOptions } from "./client.ts";

@@ -126,6 +126,9 @@ admin      cluster    POST   /api/v1/cluster/members/none/promote
 admin      cluster    POST   /api/v1/cluster/members/none/demote
 operator   cluster    POST   /api/v1/cluster/transfer                {"to":"none"}
 admin      cluster    GET    /api/v1/cluster/backup
+viewer     cluster    GET    /api/v1/cluster/backup/schedule
+admin      cluster    PUT    /api/v1/cluster/backup/schedule         {"to":"/none","schedule":{"every":"P1D"}}
+admin      cluster    DELETE /api/v1/cluster/backup/schedule
 viewer     any        GET    /api/v1/openapi.json
 viewer     cluster    GET    /metrics
 public     any        GET    /livez

@@ -35,6 +35,9 @@ const names: Readonly<Record<string, readonly string[]>> = {
   "POST /auth/password": ["auth.change_password"],
   "POST /users/{user}/code": ["users.create_code"],
   "GET /cluster": ["cluster.status"],
+  "GET /cluster/backup/schedule": ["backups.get"],
+  "PUT /cluster/backup/schedule": ["backups.schedule"],
+  "DELETE /cluster/backup/schedule": ["backups.off"],
   "POST /cluster/key": ["cluster.rotate_key"],
   "POST /cluster/clock/confirm": ["cluster.confirm_clock"],
   "POST /cluster/clock/lower": ["cluster.lower_clock"],
@@ -209,7 +212,7 @@ function renderParameter({ name, schema, required }: ApiParameter, typeName: str
 
 function withDatetime(route: string, name: string, type: string): string {
   // In a leadership transfer, `to` is a member id rather than a time.
-  return type === "str" && instants.has(name) && route !== "cluster.transfer" ? "Union[str, datetime]" : type;
+  return type === "str" && instants.has(name) && !["cluster.transfer", "backups.schedule"].includes(route) ? "Union[str, datetime]" : type;
 }
 
 function renderDict(fields: readonly string[]): string {

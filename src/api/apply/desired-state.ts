@@ -42,7 +42,7 @@ const LONG_AGO_MS = Date.UTC(2000, 0, 1);
 const RELATIVE = /^\s*(?:[+-]?P|[+-]\d|\d+\s*[a-z]+\s*$|(?:now|in|today|tonight|tomorrow|next)\b)/i;
 
 export function checkName({ kind, name }: ApplyItem): void {
-  const isValid = kind === "job" ? isJobId(name) && !name.includes("@") : kind === "namespace" ? isNamespace(name) : isQueueName(name);
+  const isValid = kind === "job" ? isJobId(name) && !/[@~]/.test(name) : kind === "namespace" ? isNamespace(name) : isQueueName(name);
   if (isValid) return;
   const form = { job: "1 to 128 letters, digits, . _ : or -", namespace: "1 to 63 lowercase letters, digits or inner -" }[kind as "job"];
   const field = kind === "job" ? "job_id" : kind;

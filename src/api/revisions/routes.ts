@@ -28,6 +28,7 @@ import { checkCondition, parsePrecondition, etagOf, firstAnswer } from "../route
 import { onlyCreator } from "./creators.ts";
 import { diffResponse, diffQuery, revisionsResponse, rollbackBody } from "./schemas.ts";
 import { changesBetween, specOfRevision, revisionHistory } from "./history.ts";
+import { refuseBackupJob } from "../job-input/backup-job.ts";
 
 /** When looking for the record of a job's creation, search at most this many audit records with the same timestamp. */
 const RECORDS_SEARCHED = 128;
@@ -130,6 +131,7 @@ async function rollBack(backend: Backend, system: System, call: Call<{ readonly 
   const { param, header, body, origin, caller } = call;
   const jobId = param("job_id");
   refuseCopy(jobId, "change");
+  refuseBackupJob(jobId);
   const condition = parsePrecondition(header("if-match"), undefined);
   for (let tries = 0; tries < limits.changeMergesMax; tries++) {
     const { job } = (await read(backend, origin, { kind: "job", jobId })).answer;

@@ -13,6 +13,7 @@ import { PawlError } from "../../base/errors.ts";
 import type { ChangeOrigin } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import { refusalOf } from "../responses/change-result.ts";
+import { SYSTEM_NAMESPACE } from "../../definition/backup-job.ts";
 
 export function namespaceRoutes(backend: Backend): readonly Route[] {
   const path = `${PREFIX}/namespaces`;
@@ -25,7 +26,7 @@ export function namespaceRoutes(backend: Backend): readonly Route[] {
       answers: { 200: answers.namespaces },
       handle: async ({ query, origin }) => {
         const { answer, headers } = await read(backend, origin, { kind: "namespaces" }, query.consistency);
-        return { body: answer.namespaces.map(presentNamespace), headers };
+        return { body: answer.namespaces.filter(({ name }) => name !== SYSTEM_NAMESPACE).map(presentNamespace), headers };
       },
     }),
     route({

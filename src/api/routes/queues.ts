@@ -16,6 +16,7 @@ import { nextLink, pageLimit, pagesSummary, read, type Reader } from "../reading
 import { changes, reads } from "../endpoint.ts";
 import { PREFIX, route, type Result, type Route } from "../registry.ts";
 import { halting, queueChange, queuesQuery, readQuery, type QueueChangeBody } from "../schemas.ts";
+import { SYSTEM_NAMESPACE } from "../../definition/backup-job.ts";
 
 const scopeNote = "Callers limited to some namespaces see only the queues of their jobs, and counts of only those jobs";
 
@@ -32,7 +33,8 @@ export function queueRoutes(backend: Backend, system: System): readonly Route[] 
       handle: async ({ query, url, origin }) => {
         const request = { kind: "queues", limit: pageLimit(query.limit), cursor: query.cursor } as const;
         const { answer, headers } = await read(backend, origin, request, query.consistency);
-        return { body: answer.page.items.map(presentQueue), headers: { ...headers, ...nextLink(url, answer.page.cursor) } };
+        const queues = answer.page.items.filter(({ name }) => name !== SYSTEM_NAMESPACE);
+        return { body: queues.map(presentQueue), headers: { ...headers, ...nextLink(url, answer.page.cursor) } };
       },
     }),
     route({

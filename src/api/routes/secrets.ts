@@ -21,6 +21,7 @@ import { changes, reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
 import { refusalOf } from "../responses/change-result.ts";
 import { newSecret, secretQuery, secretsQuery } from "../schemas.ts";
+import { SYSTEM_NAMESPACE } from "../../definition/backup-job.ts";
 
 export function secretRoutes(backend: Backend): readonly Route[] {
   const path = `${PREFIX}/secrets`;
@@ -35,7 +36,7 @@ export function secretRoutes(backend: Backend): readonly Route[] {
         const { namespace, cursor } = query;
         const request = { kind: "secrets", namespace, limit: pageLimit(query.limit), cursor } as const;
         const { answer, headers } = await read(backend, origin, request, query.consistency);
-        const body = answer.page.items.map((each) => presentSecret(backend, each));
+        const body = answer.page.items.filter((each) => each.namespace !== SYSTEM_NAMESPACE).map((each) => presentSecret(backend, each));
         return { body, headers: { ...headers, ...nextLink(url, answer.page.cursor) } };
       },
     }),
@@ -92,12 +93,12 @@ function checkValue(value: string): void {
 }
 
 /** Mixes the cluster key into the body hash, so the hash can't be used to guess the value (S1). */
-function withKeyedHash(backend: Backend, origin: ChangeOrigin): ChangeOrigin {
+export function withKeyedHash(backend: Backend, origin: ChangeOrigin): ChangeOrigin {
   if (origin.bodyHash === undefined) return origin;
   return { ...origin, bodyHash: hash("sha256", `${backend.clusterKeys()[0]} ${origin.bodyHash}`) };
 }
 
-async function findSecret(backend: Backend, reader: Reader, namespace: string, name: string): Promise<SecretView | undefined> {
+export async function findSecret(backend: Backend, reader: Reader, namespace: string, name: string): Promise<SecretView | undefined> {
   return (await read(backend, reader, { kind: "secrets", namespace, name, limit: 1 })).answer.page.items[0];
 }
 

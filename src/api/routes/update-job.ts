@@ -27,6 +27,7 @@ import { checkSecrets } from "./secrets.ts";
 import { isCompletePatch } from "../job-input/complete-patch.ts";
 import { refuseCopy } from "../job-input/every-node.ts";
 import { withoutPayloadDetails } from "../job-input/redacted-errors.ts";
+import { refuseBackupJob } from "../job-input/backup-job.ts";
 
 /** The job versions that the caller accepts, from If-Match or the `revision` field. */
 type Condition = readonly { readonly uid: number | undefined; readonly revision: number }[];
@@ -40,6 +41,7 @@ export async function updateJob(backend: Backend, system: System, call: Call<Job
   const { body, param, header, origin, caller } = call;
   const jobId = param("job_id");
   refuseCopy(jobId, "change");
+  refuseBackupJob(jobId);
   if (body.job_id !== undefined && body.job_id !== jobId) {
     throw new PawlError("invalid", "job_id: differs from the id in the path; a job's id can't be changed", { field: "job_id" });
   }

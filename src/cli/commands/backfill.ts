@@ -14,6 +14,7 @@ import { labelList, numberOf } from "../flags/job-fields.ts";
 import { pairs } from "../flags/payload.ts";
 import { counted, plain } from "../output.ts";
 import { BACKFILL_RESULTS, follow } from "./operation.ts";
+import { BACKUP_JOB } from "../../definition/backup-job.ts";
 
 type Options = GlobalOptions & {
   readonly from: string;
@@ -105,6 +106,7 @@ async function selectedIds(labels: Readonly<Record<string, string>>, { jobs }: C
   const wanted = Object.entries(labels);
   const ids: string[] = [];
   for await (const job of jobs.list(wanted[0] === undefined ? {} : { label: wanted[0].join("=") })) {
+    if (job.job_id === BACKUP_JOB) continue;
     // Select only active jobs, because a paused job's backfill would wait forever.
     const isActive = ["scheduled", "queued", "running"].includes(job.status);
     if (!isBackfillable(job) || !isActive || !wanted.every(([name, value]) => job.labels?.[name] === value)) continue;

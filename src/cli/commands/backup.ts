@@ -10,6 +10,7 @@ import { output, plain } from "../output.ts";
 import type { Sink } from "../output.ts";
 import { warnIfOutputIsPublic } from "../auth/private-file.ts";
 import { inWords, progress } from "../progress.ts";
+import { addBackupSchedule } from "./backup-schedule.ts";
 
 type BackupOptions = GlobalOptions & S3Flags & { readonly stale?: boolean };
 
@@ -27,6 +28,7 @@ export function addBackup(program: Command, context: Context): void {
     .argument("<file>", "a path, an S3 address, or - for standard input; end it with /latest for the newest scheduled backup there")
     .description("check a backup for damage, without a server")
     .action((file: string, _: unknown, command: Command) => verify(file, command.optsWithGlobals<GlobalOptions>(), context));
+  addBackupSchedule(backup, context);
 }
 
 async function save(file: string | undefined, options: BackupOptions, context: Context): Promise<void> {

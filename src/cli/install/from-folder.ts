@@ -21,6 +21,7 @@ import { places, parseEnvFile, type ServiceFile } from "./service.ts";
 import type { Machine } from "./machine.ts";
 import { managers, type ManagerKind } from "./service-managers.ts";
 import { commandStep, serviceFileFor, programSteps, refuseWorker, userSteps, type InstallStep } from "./plan.ts";
+import { backupFolderSteps } from "./backup-folders.ts";
 
 export type MachineFolder = {
   readonly path: string;
@@ -86,8 +87,13 @@ export function readFolder(path: string, nowMs: number): MachineFolder {
   }
 }
 
-export function formFor(kind: ManagerKind, { jobsUser }: MachineFolder, { program }: Machine): ServiceFile {
-  return serviceFileFor(kind, { ...program, ...(program.isPacked && { argv: [places.program] }), jobsUser });
+export function formFor(kind: ManagerKind, { jobsUser, config }: MachineFolder, { program }: Machine): ServiceFile {
+  return serviceFileFor(kind, {
+    ...program,
+    ...(program.isPacked && { argv: [places.program] }),
+    jobsUser,
+    backupFolders: config.backup?.folders,
+  });
 }
 
 /** Runs all checks and returns the steps, without changing anything (R1). */
@@ -116,7 +122,10 @@ export async function planFrom(kind: ManagerKind, folder: MachineFolder, machine
   const record = (pending?: string): void =>
     machine.replace(places.receipt, `${JSON.stringify({ ...hashes, pending }, undefined, 2)}\n`, 0o600);
   const recording = { what: `write ${places.receipt}`, run: () => record(isFirst ? "install" : "restart") };
-  const accounts = accountSteps(folder.jobsUser, machine, "shell.user");
+  const accounts = [
+    ...accountSteps(folder.jobsUser, machine, "shell.user"),
+    ...backupFolderSteps(folder.config.backup?.folders ?? [], machine),
+  ];
   const steps = [...executableSteps(machine, receipt, left), ...accounts, ...certificates, ...files];
   if (start !== undefined) steps.push(recording);
   const hasNewMembers = changes.has("members");

@@ -4,7 +4,11 @@
 export type Program = { readonly argv: readonly string[]; readonly isPacked: boolean };
 
 /** `jobsUser` is the dedicated user for shell jobs, if there is one. */
-export type ServiceSetup = Program & { readonly jobsUser?: string | undefined; readonly worker?: WorkerSetup | undefined };
+export type ServiceSetup = Program & {
+  readonly jobsUser?: string | undefined;
+  readonly worker?: WorkerSetup | undefined;
+  readonly backupFolders?: readonly string[] | undefined;
+};
 
 /** Options for a worker service. `socketGroup` is the id of the group with access to Docker or Podman. */
 export type WorkerSetup = { readonly stopSeconds: number; readonly socketGroup: number | undefined };

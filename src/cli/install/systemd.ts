@@ -60,6 +60,12 @@ UMask=0022
 `;
 }
 
+/** With the "-", the node starts even if a folder is missing. */
+function backupLines({ backupFolders = [] }: ServiceSetup): string {
+  if (backupFolders.length === 0) return "";
+  return `# The folders in backup.folders.\nReadWritePaths=${backupFolders.map((folder) => `-${folder}`).join(" ")}\n\n`;
+}
+
 function nodeLines({ argv, isPacked }: ServiceSetup): string {
   return `# Pawl reports when it's ready, and pings the watchdog while its core responds. It does so through systemd-notify, hence "all".
 Type=notify
@@ -130,7 +136,7 @@ OOMPolicy=continue
 # Commands get their own cgroups, so they can't leave processes behind.
 Delegate=yes
 
-${jobsUser === undefined ? HARDENED : shellJobLines(jobsUser, role)}
+${jobsUser === undefined ? backupLines(setup) + HARDENED : shellJobLines(jobsUser, role)}
 [Install]
 WantedBy=multi-user.target
 `;

@@ -6,6 +6,7 @@ import { isObject } from "../../base/values.ts";
 import { PawlError, messageOf } from "../../base/errors.ts";
 import type { Client, Execution, ListedJob } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
+import { BACKUP_JOB } from "../../definition/backup-job.ts";
 
 export type WaitingRun = Pick<Execution, "job_id" | "scheduled_at" | "kind"> & { readonly execution_id: string; readonly has_steps?: true };
 /** An active job. If it has several upstream jobs, `met` lists the ones that had finished. */
@@ -48,9 +49,10 @@ export async function backlogSince(since: string, client: Client): Promise<Backl
   return { jobs, waiting: (await waitingRuns(client)).filter((run) => run.has_steps) };
 }
 
+/** Leaves out the backup job: a missed backup can't be taken later, and an older release rejects its id. */
 export async function jobsWhere(isWanted: (job: ListedJob) => boolean, { jobs }: Client): Promise<ListedJob[]> {
   const found: ListedJob[] = [];
-  for await (const job of jobs.list()) if (isWanted(job)) checkCount(found.push(job), "jobs");
+  for await (const job of jobs.list()) if (job.job_id !== BACKUP_JOB && isWanted(job)) checkCount(found.push(job), "jobs");
   return found;
 }
 
@@ -65,7 +67,7 @@ export async function metUpstreams({ job_id: id, depends_on: wanted = [] }: List
 export async function waitingRuns({ executions }: Client): Promise<WaitingRun[]> {
   const found: WaitingRun[] = [];
   for await (const { execution_id, job_id, scheduled_at, kind, attempt, detail } of executions.list({ status: "queued" })) {
-    if (execution_id === null) continue;
+    if (execution_id === null || job_id === BACKUP_JOB) continue;
     const mayHaveSteps = attempt > 0 || kind === "redrive";
     const hasSteps = detail === "sleeping" || (mayHaveSteps && (await executions.get(execution_id)).steps !== undefined);
     checkCount(

@@ -2,6 +2,7 @@
 
 import { joinWithAnd } from "../../base/values.ts";
 import { Rights, parseGrant, permissions, type Permission } from "../../jobs/access.ts";
+import { SYSTEM_NAMESPACE } from "../../definition/backup-job.ts";
 
 export type { Permission };
 /** The namespaces that an action affects: `ALL_NAMESPACES` for all of them, or undefined if unknown. */
@@ -19,6 +20,7 @@ export function rightsOf(me: { readonly grants?: readonly string[] } | undefined
 export function missingPermission(rights: Rights, permission: Permission, spaces?: Spaces): string | undefined {
   const known = [...new Set([spaces ?? []].flat())];
   if (known.length === 0) return rights.mayAnywhere(permission) ? undefined : `Needs ${permission}`;
+  if (known.includes(SYSTEM_NAMESPACE) && !rights.may("cluster:admin", ALL_NAMESPACES)) return "Needs cluster:admin in all namespaces";
   const missing = known.filter((space) => !rights.may(permission, space));
   if (missing.length === 0) return undefined;
   return `Needs ${permission} in ${missing.includes(ALL_NAMESPACES) ? "all namespaces" : joinWithAnd(missing)}`;

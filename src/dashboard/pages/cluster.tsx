@@ -15,6 +15,7 @@ import { to } from "../app/router.ts";
 import { byName } from "../ui/row-order.ts";
 import type { Cluster as Members, WorkerNode } from "../app/types.ts";
 import { count, duration } from "../format/humanize.ts";
+import { BackupPanel } from "../cluster/backup-panel.tsx";
 
 const SKEW_MS = 500;
 /** Mirrors `limits.jobsGrownMax`, which the dashboard can't import. */
@@ -48,6 +49,7 @@ export function Cluster() {
       {nodes.body?.map((node) => (node.draining === null ? null : <Draining key={node.node_id} node={node} />))}
       <ExpiringCertificates cluster={body} />
       {body?.members.some(({ state }) => state === "unreachable") === true ? <UnreachableHelp /> : null}
+      {body === undefined ? null : <BackupPanel />}
       {body === undefined ? null : <JobCapacity cluster={body} />}
       {body === undefined ? null : <AddMemberHelp />}
     </>

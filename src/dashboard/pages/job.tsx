@@ -25,6 +25,7 @@ import { NextAfterEnd, OneRunButtons, SkipMark, SkippedRuns } from "../jobs/upco
 import { noNextRunText } from "../actions/trigger-skip.ts";
 import { CopyList, CopyOf } from "../jobs/node-copies.tsx";
 import { onlySleep } from "../jobs/last-run.ts";
+import { BACKUP_JOB } from "../../definition/backup-job.ts";
 
 const RUNS = 24;
 
@@ -123,14 +124,16 @@ function Buttons({ job, again }: { readonly job: Definition; readonly again: () 
         <ActionButton key={action.name} action={action} ids={[id]} spaces={job.namespace} after={again} look={i === 0 ? "first" : ""} />
       ))}
       {actions.length === 0 ? null : <OneRunButtons job={job} again={again} />}
-      {actions.length === 0 || job.copy_of !== undefined ? null : (
+      {actions.length === 0 || job.copy_of !== undefined || id === BACKUP_JOB ? null : (
         <a class="button" href={to(["jobs", id, "edit"])} data-key="e">
           Edit <kbd>e</kbd>
         </a>
       )}
-      <a class="button" href={to(["new"], { like: id })}>
-        Copy to a new job
-      </a>
+      {id === BACKUP_JOB ? null : (
+        <a class="button" href={to(["new"], { like: id })}>
+          Copy to a new job
+        </a>
+      )}
       {actions.slice(2).map((action) => (
         <ActionButton key={action.name} action={action} ids={[id]} spaces={job.namespace} after={again} look="plain" />
       ))}
