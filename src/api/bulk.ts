@@ -25,6 +25,7 @@ import type { BodyStream } from "./bodystream.ts";
 import { BulkWindow } from "./bulkwindow.ts";
 import { chunkHash, readChunk, resultsOf } from "./bulkchunk.ts";
 import type { ReadChunk } from "./bulkchunk.ts";
+import { FORWARDED_FOR } from "./http/proxies.ts";
 import { lineIds, timeOrderedIds } from "./jobid.ts";
 import { withoutNewest } from "./job-input/version-check.ts";
 import { NDJSON, PREFIX, listRoute } from "./registry.ts";
@@ -45,14 +46,18 @@ export function bulkRoutes(backend: Backend, system: System): readonly Route[] {
       method: "POST", path: `${PREFIX}/jobs/batch`, permission: "jobs:write", reach: "body", change: true, audit: "command",
       summary: "Submits jobs in bulk, and streams a result for each line",
       body: newJob, query: bulkQuery, answers: { 200: answers.bulk }, contentType: NDJSON,
-      handle: ({ body, query, origin, caller, header }) => {
+      handle: async ({ body, query, origin, caller, header }) => {
         const mode = modeOf(query);
         const request = { backend, system, body, query, mode, origin, caller };
         if (mode !== undefined && Number(header("content-length")) <= limits.bulkSmallMaxBytes) return answerAtOnce(request);
         if (open >= limits.bulkRequestsMax) throw new PawlError("overloaded", `${limits.bulkRequestsMax} bulk requests are already open`);
         open++;
         const answer = new BatchStream(system, () => body.leave()).once("close", () => open--);
-        void new ListOfJobs(request, answer, window).run().then(() => answer.finish(), (error: unknown) => breakOff(answer, error));
+        const list = new ListOfJobs(request, answer, window);
+        const running = list.run();
+        // Proxies such as nginx stop sending the body once the response begins. Until then, the results wait (B4).
+        if (header(FORWARDED_FOR) !== undefined) await list.bodyRead.promise;
+        void running.then(() => answer.finish(), (error: unknown) => breakOff(answer, error));
         return { body: answer, contentType: NDJSON, headers: { "x-accel-buffering": "no" } };
       },
     }),
@@ -93,6 +98,7 @@ type Sent = { readonly read: ReadChunk; readonly reply: BulkReply } | { readonly
 const nothingRefused: BulkReply = { index: 0, refused: [] };
 
 class ListOfJobs {
+  readonly bodyRead = Promise.withResolvers<void>();
   private readonly answer: Output;
   private readonly window: BulkWindow | undefined;
   private readonly parts: Parts;
@@ -127,6 +133,7 @@ class ListOfJobs {
     let isWhole = true;
     const cutter = new ChunkCutter(this.cursor, this.chunkLinesMax);
     const broken = await this.takeAll(cutter).then((whole) => void (isWhole = whole), (error: unknown) => error);
+    this.bodyRead.resolve();
     cutter.release();
     await Promise.all(this.untold);
     const failure = this.failure ?? broken;

@@ -80,7 +80,8 @@ async function checkDashboard(proxy: RealProxy, client: Client): Promise<void> {
 
 /** The batch is larger than the sockets' buffers, so its first results are ready while the proxy is still sending. */
 async function checkLargeBodies(proxy: RealProxy, client: Client, folder: string): Promise<void> {
-  const body = `${JSON.stringify({ ...LATER, payload: "x".repeat(8_000) })}\n`.repeat(2_000);
+  const payload = { url: proxy.url, method: "POST", body: "x".repeat(8_000) };
+  const body = `${JSON.stringify({ ...LATER, job_type: "http", payload })}\n`.repeat(2_000);
   const headers = { authorization, "content-type": "application/x-ndjson" };
   const { text } = await proxy.send("/api/v1/jobs/batch", { method: "POST", headers, body });
   assert.equal(text.trim().split("\n").at(-1), '{"done":true,"cursor":"2000","submitted":2000,"refused":0}');
