@@ -30,6 +30,10 @@ if (process.platform !== "linux") {
   process.exit(1);
 }
 
+// postject warns that it can't name the note sections. Node.js finds its note through the program headers, and needs no names.
+const { warn } = console;
+console.warn = (...words) => (String(words[0]).includes("string offset for section name '.note") ? undefined : warn(...words));
+
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 const at = (...parts) => join(root, ...parts);
 const node = at("node_modules", "node", "bin", "node");
