@@ -5,7 +5,7 @@ import { parentPort } from "node:worker_threads";
 import { assert, PawlError } from "./base/errors.ts";
 import { Host } from "./cluster/host.ts";
 import { CertificateTerms } from "./cluster/members/certificateexpiry.ts";
-import { ClusterKey } from "./cluster/members/clusterkey.ts";
+import { ClusterKey, fingerprintOf } from "./cluster/members/clusterkey.ts";
 import { sendable } from "./cluster/port.ts";
 import type { CoreOptions, CoreToFace, FaceToCore } from "./cluster/port.ts";
 import type { PeerTransport } from "./cluster/transport.ts";
@@ -115,7 +115,10 @@ async function run(options: CoreOptions, port: NonNullable<typeof parentPort>): 
     file: clusterKeyFile(options.dataDir),
     keeper: () => host.assembled?.replica,
     send: (to, message) => send(to, "control", message),
-    changed: (keys) => post({ kind: "cluster_keys", keys }),
+    changed: (keys) => {
+      host.health.fingerprints = keys.map(fingerprintOf);
+      post({ kind: "cluster_keys", keys });
+    },
   });
   links = new Links({
     identity: identityOf(options),

@@ -17,6 +17,7 @@ import { settingNames } from "../jobs/tables/settings.ts";
 import type { ChangeOrigin, ClusterView, MemberView } from "../jobs/views.ts";
 import type { System } from "../system.ts";
 import Type from "typebox";
+import { clusterHealthRoutes } from "./routes/health.ts";
 
 const BACKUP_TYPE = "application/octet-stream";
 const METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8";
@@ -82,6 +83,7 @@ export function clusterRoutes(
       query: noQuery, answers: { 200: Type.String() }, contentType: "text/plain",
       handle: async () => ({ body: (await backend.metrics()) + metrics(), contentType: METRICS_TYPE }),
     }),
+    ...clusterHealthRoutes(backend),
     ...healthRoutes(backend),
   ];
 }

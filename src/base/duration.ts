@@ -1,4 +1,4 @@
-// Units of time, and the parser for durations as people type them. Shared by the CLI, the API and the dashboard.
+// Units of time, and durations as people type and read them. Shared by the CLI, the API and the dashboard.
 
 export const SECOND_MS = 1000;
 export const MINUTE_MS = 60_000;
@@ -27,4 +27,32 @@ export function durationAmounts(text: string): Partial<Record<Unit, number>> | u
 export function typedDurationMs(text: string): number | undefined {
   const amounts = durationAmounts(text);
   return amounts && Math.round(Object.entries(amounts).reduce((sum, [unit, amount]) => sum + amount * UNITS_MS[unit as Unit], 0));
+}
+
+const SHOWN = ["d", "h", "min", "s", "ms"] as const;
+
+/** "1 h 30 min", exactly. */
+export function durationText(ms: number): string {
+  return ms === 0 ? "0 s" : partsOf(ms).join(" ");
+}
+
+/** What was measured, as closely as it matters: "4 ms", "2.3 s", "2 min 3 s", "3 d 4 h". */
+export function roughDuration(ms: number): string {
+  const size = Math.abs(Math.round(ms));
+  const sign = ms < 0 && size > 0 ? "-" : "";
+  if (size < 1000) return `${sign}${size} ms`;
+  if (size < MINUTE_MS) return `${sign}${Math.floor(size / 100) / 10} s`;
+  const [first = "", second = ""] = partsOf(size);
+  const next = SHOWN[SHOWN.findIndex((unit) => first.endsWith(` ${unit}`)) + 1];
+  return sign + (second.endsWith(` ${next}`) ? `${first} ${second}` : first);
+}
+
+function partsOf(ms: number): string[] {
+  let left = ms;
+  return SHOWN.flatMap((unit) => {
+    const size = UNITS_MS[unit];
+    const count = Math.floor(left / size);
+    left -= count * size;
+    return count === 0 ? [] : [`${count} ${unit}`];
+  });
 }

@@ -150,13 +150,20 @@ export function haltText({ by, reason }: Halt): string {
   return plain(`by ${by}${reason === "" ? "" : `: ${reason}`}`);
 }
 
-export function memberTable(cluster: Cluster, paint: Paint): TableView {
+type ShownMember = Cluster["members"][number] & { readonly disk_free_bytes?: number | null };
+
+export function memberTable(cluster: { readonly members: readonly ShownMember[] }, paint: Paint): TableView {
   const rows = cluster.members.map((member) => [
     plain(member.id), statusText(paint, member.role), statusText(paint, member.state), plain(member.applied_index),
     plain(member.lag), skewText(member.clock_skew_ms), plain(member.version), member.healthy ? "yes" : paint("red", "no"),
-    plain(member.api), plain(member.peer),
+    plain(member.api), plain(member.peer), diskText(member.disk_free_bytes),
   ]);
-  return { head: ["MEMBER", "ROLE", "STATE", "APPLIED", "LAG", "CLOCK", "VERSION", "HEALTHY", "API", "PEER"], rows };
+  return { head: ["MEMBER", "ROLE", "STATE", "APPLIED", "LAG", "CLOCK", "VERSION", "HEALTHY", "API", "PEER", "DISK FREE"], rows };
+}
+
+function diskText(bytes: number | null | undefined): string {
+  if (bytes === null || bytes === undefined) return "";
+  return bytes < 2 ** 30 ? `${Math.floor(bytes / 2 ** 20)} MiB` : `${(bytes / 2 ** 30).toFixed(1)} GiB`;
 }
 
 function skewText(skewMs: number | null | undefined): string {

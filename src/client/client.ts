@@ -27,7 +27,7 @@ import type { Transport } from "./transport.ts";
 import type { FollowedOutput, Output } from "./outputs.ts";
 import type {
   Activity, AlertState, AllRedriven, CancelledExecution, ChangeOptions, Changed, Cluster, DeadLetter, DeadLetterErrors, DeadLetterFilter,
-  Execution, ExecutionFilter, ExecutionStatus, Forecast, ImportOptions, ImportProgress, Job, JobFilter, JobGraph,
+  ClusterHealth, Execution, ExecutionFilter, ExecutionStatus, Forecast, ImportOptions, ImportProgress, Job, JobFilter, JobGraph,
   JobUpdate, ListedJob, Live, Namespace, NewJob, NewMember, Occurrence, OfNamespace, Page, PageOptions, PawlEvent, Preview,
   Dated, PreviewedSchedule, Queue, QueueChange, ReadOptions, Redriven, Secret, SpanOptions, Submitted, Triggered, UpdateOptions,
   Upserted, UpsertOptions, NamespaceChange, RedriveOptions, WokenExecution,
@@ -253,6 +253,8 @@ function clusterCalls(caller: Caller, json: Json) {
   const member = (id: string, rest = ""): string => path(`/members/${encodeURIComponent(id)}${rest}`);
   return {
     status: (read: ReadOptions = {}) => json<Cluster>({ method: "GET", path: path(queryOf(read)) }),
+    /** The cluster's problems, as the leader judges them. Works without a majority. */
+    health: () => json<ClusterHealth>({ method: "GET", path: path("/health") }),
     /** Says that the leader's clock is right, after a gap so long that it waits for that. */
     confirmClock: () => json<{ status: "confirmed" }>({ method: "POST", path: path("/clock/confirm"), change: true }),
     /** Sets the cluster's clock back to the wall clocks, after a wrong one had moved it ahead. */

@@ -5,7 +5,7 @@ import type * as answers from "../api/answers.ts";
 import { parseDuration } from "../base/time.ts";
 import type { ClientCall } from "./caller.ts";
 import type { TakeAnswer, TakeRequest } from "./take.ts";
-import type { ReadOptions } from "./types.ts";
+import type { NodeSetting, ReadOptions } from "./types.ts";
 import type { AddedLater } from "./derive.ts";
 
 type Deps = {
@@ -36,6 +36,8 @@ const API = "/api/v1";
 
 export type NodeCalls = {
   readonly list: (read?: ReadOptions) => Promise<Node[]>;
+  /** The settings that a member was started with. */
+  readonly settings: (id: string) => Promise<NodeSetting[]>;
   /** Stops new runs from starting on the node until it is resumed. Runs in progress continue. */
   readonly drain: (id: string, reason?: string) => Promise<NodeResult<"draining">>;
   readonly resume: (id: string) => Promise<NodeResult<"resumed">>;
@@ -50,6 +52,7 @@ export function nodeCalls({ json, queryOf }: Deps): NodeCalls {
   const joinNames = (names: readonly string[] | undefined): string | undefined => (names?.length ? names.join(",") : undefined);
   return {
     list: async (read = {}) => json({ method: "GET", path: `${API}/nodes${queryOf(read)}` }),
+    settings: async (id) => json({ method: "GET", path: path(id, "/settings") }),
     drain: async (id, reason) =>
       json({ method: "POST", path: path(id, "/drain"), body: reason === undefined ? {} : { reason }, change: true }),
     resume: async (id) => json({ method: "POST", path: path(id, "/resume"), change: true }),

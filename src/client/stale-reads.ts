@@ -22,9 +22,11 @@ const TAKES_CONSISTENCY = new RegExp(`^/api/v1/(?:(?:${COLLECTIONS})(?:[/?]|$)|c
 /** A job's result is never read stale, because a lagging node could return the result of an earlier run. */
 const RESULT = /^\/api\/v1\/jobs\/[^/?]+\/result(?:\?|$)/;
 
+const NODE_SETTINGS = /^\/api\/v1\/nodes\/[^/?]+\/settings$/;
+
 /** Returns undefined if the route doesn't support stale reads, or the path already sets `consistency`. */
 export function stalePathOf(path: string): string | undefined {
-  if (!TAKES_CONSISTENCY.test(path) || RESULT.test(path) || /[?&]consistency=/.test(path)) return undefined;
+  if (!TAKES_CONSISTENCY.test(path) || RESULT.test(path) || NODE_SETTINGS.test(path) || /[?&]consistency=/.test(path)) return undefined;
   return `${path}${path.includes("?") ? "&" : "?"}consistency=stale`;
 }
 

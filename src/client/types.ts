@@ -10,6 +10,7 @@ import type { Schedule } from "./times.ts";
 import type { Skip } from "./trigger-skip.ts";
 import type { JobCopies } from "./copies.ts";
 import type { AddedLater, Input, Override, Shape } from "./derive.ts";
+import type { clusterHealth, nodeSettings } from "../api/responses/health-schemas.ts";
 
 export type { Alert, AlertEvent, AlertNews, AlertState, NewsEvent } from "./alerts.ts";
 export type { JobCopies, JobCopy } from "./copies.ts";
@@ -191,6 +192,8 @@ export type ClusterMember = AddedLater<Shape<typeof answers.cluster>["members"][
 /** `peer` is "host:port"; a voter, which is the default, begins as a learner and is promoted when it has caught up. */
 export type NewMember = Shape<typeof schemas.newMember>;
 export type Cluster = Override<AddedLater<Shape<typeof answers.cluster>, "jobs" | "jobs_max" | "paused">, { members: ClusterMember[] }>;
+export type ClusterHealth = Static<typeof clusterHealth>;
+export type NodeSetting = Static<typeof nodeSettings>[number];
 
 export type PawlEvent = {
   /** Resume after it. */
@@ -257,6 +260,8 @@ export type Live = {
   readonly dead_letters?: number;
   readonly members: { readonly healthy: number; readonly all: number };
   readonly leader_id: string | null;
+  /** Older servers don't send this. */
+  readonly health?: Pick<ClusterHealth, "class" | "problems">;
   /** Nothing starts anywhere; absent in answers of a server that is older. */
   readonly paused?: Halt | null;
 };

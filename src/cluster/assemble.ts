@@ -39,6 +39,7 @@ import { findStored } from "./recovery/stored.ts";
 import type { FoundStored, Stored } from "./recovery/stored.ts";
 import { Timings } from "./figures/timings.ts";
 import { Voter } from "./voter.ts";
+import { HealthMonitor, type HealthSources } from "./health/monitor.ts";
 
 export type AssembleOptions = {
   readonly id: string;
@@ -66,6 +67,7 @@ export type AssembleOptions = {
   capabilitiesOf(id: string): Capabilities | undefined;
   /** Which of its certificates ends first. */
   readonly certificateOf?: ((id: string) => CertificateEnd | undefined) | undefined;
+  readonly healthSources?: HealthSources;
   /** Where a member is reached, as this node found it. */
   placeOf?(id: string, isAlone: boolean): Reached | undefined;
 };
@@ -79,6 +81,7 @@ export type Assembled = {
   readonly store: StateStore;
   readonly cold: ColdRows;
   readonly space: DiskSpace;
+  readonly health: HealthMonitor;
   readonly scrubber: Scrubber;
   readonly wheel: Wheel;
   readonly timings: Timings;
@@ -109,15 +112,18 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
     freeSpace: () => disk.freeSpace(),
     membership: () => raft.membership().membership,
     alarm: (message) => events.alarm(message),
+    measured: (free) => options.healthSources?.measured(free),
   });
   await space.watch();
   const { retentionDays, capabilitiesOf, certificateOf } = options;
-  const housekeeping = { self: id, pace, state, raft, history, cold, retentionDays, capabilitiesOf, certificateOf, space };
+  const housekeeping = { self: id, pace, state, raft, history, cold, retentionDays, capabilitiesOf, health: () => health.completeReport() };
   const versionCheck = new VersionCheck(state, capabilitiesOf);
   const placeOf = (of: string, isAlone: boolean): Reached | undefined => options.placeOf?.(of, isAlone);
   const own = { id, birth, system, raft, writer, voter, state, wheel, transport };
   const parts = { ...own, checkpointer, snapshots, space, versionCheck, housekeeping, placeOf, timings };
   const replica = new Replica(parts, events);
+  const { healthSources: sources } = options;
+  const health: HealthMonitor = new HealthMonitor({ replica, system, space, cold, capabilitiesOf, certificateOf, sources });
   const scrubs = [new StateScrub(store), new LogScrub(log), new HistoryScrub(history)];
   // A node that started empty has nothing on disk that it didn't write itself, so its first round needn't hurry.
   const scrubPace = store.restored === undefined ? { ...pace, scrubFirstStepMs: pace.scrubStepMs } : pace;
@@ -138,10 +144,11 @@ export async function assemble(options: AssembleOptions): Promise<Assembled> {
     firstSpaces.stop();
     await endedReader.stop();
     await scrubber.stop();
+    await health.secrets.stop();
     await checkpointer.idle();
     await closeStored();
   };
-  return { replica, queries, checkpointer, history, log, store, cold, space, scrubber, wheel, timings, close };
+  return { replica, queries, checkpointer, history, log, store, cold, space, health, scrubber, wheel, timings, close };
 }
 
 /** The rows are loaded while the node takes part already as far as it can. */

@@ -37,6 +37,7 @@ import { timed } from "./figures/timings.ts";
 import type { Timings } from "./figures/timings.ts";
 import type { FoundStored } from "./recovery/stored.ts";
 import type { Voter } from "./voter.ts";
+import { HealthExchange } from "./health/exchange.ts";
 
 export type HostParts = Pick<AssembleOptions, "system" | "disk" | "transport"> & {
   readonly options: CoreOptions;
@@ -69,6 +70,7 @@ export class Host {
   private readonly attached: AttachedWorkers;
   private outcomes: ChangeOutcome[] = [];
   readonly peers: Whereabouts;
+  readonly health: HealthExchange;
   private readonly waits: LeaderWaits;
   private readonly logs: RemoteLogs;
   private clusterId = "";
@@ -92,6 +94,7 @@ export class Host {
     const send = (to: string, message: readonly unknown[]): boolean => parts.transport.send(to, "control", message);
     const own = (): Waits | undefined => this.assembled?.replica.leadership?.waits();
     this.waits = new LeaderWaits({ system: parts.system, leader: () => this.leader, own, send });
+    this.health = new HealthExchange({ options: parts.options, system: parts.system, core: () => this.assembled, send });
     this.logs = new RemoteLogs({ post: parts.post, send });
     this.attached = new AttachedWorkers(parts.system, () => this.assembled, (messages) => parts.post({ kind: "workers", messages }));
   }
@@ -134,6 +137,7 @@ export class Host {
       timings: this.parts.timings,
       votes: (voter, found) => this.votes(voter, found),
       certificateOf: this.parts.certificateOf,
+      healthSources: this.health,
       capabilitiesOf: (id) => this.peers.identityOf(id)?.capabilities,
       placeOf: (id, isAlone) => this.peers.placeOf(id, isAlone),
       events: {
@@ -260,7 +264,7 @@ export class Host {
 
   frame(from: string, message: readonly unknown[]): void {
     if (this.logs.take(from, message) || this.waits.take(from, message) || takeBeat(message, this.parts.post)) return;
-    if (this.assembled?.queries.progress.take(message)) return;
+    if (this.assembled?.queries.progress.take(message) || this.health.take(from, message)) return;
     if (this.assembled) this.assembled.replica.receive(from, message);
     else this.voter?.receive(from, message);
   }
@@ -288,12 +292,14 @@ export class Host {
 
   linkUp(peer: string, identity: LinkIdentity, address: Address): void {
     this.peers.found(peer, identity, address);
+    this.health.up(peer, identity);
     this.assembled?.queries.progress.shareAgain();
     this.log("info", `linked with ${peer}`);
   }
 
   linkDown(peer: string): void {
     this.peers.lost(peer);
+    this.health.down(peer);
     this.logs.lost(peer);
     if (this.assembled) this.assembled.replica.linkLost(peer);
     else this.voter?.linkLost(peer);
@@ -478,7 +484,9 @@ export class Host {
     const versionOf = (id: string): string | undefined => (id === options.node ? options.version : this.peers.identityOf(id)?.version);
     const isMember = (id: string): boolean => core.replica.raft.membership().membership.places.has(id);
     if (query.kind !== "cluster") return answerFor(query, core, this.waits, versionOf, isMember);
-    const known = { clusterId: this.clusterId, versionOf, certificateOf, figures: await figuresFor(query, core, this.waits) };
+    const [figures, health] = await Promise.all([figuresFor(query, core, this.waits), query.withHealth && this.health.report(core)]);
+    const settings = this.health.settingsOf(query.settingsOf ?? "")?.given;
+    const known = { clusterId: this.clusterId, versionOf, certificateOf, figures, health, settings };
     const { isRemoved } = this.peers;
     const roomOf = (id: string): number | undefined => this.peers.identityOf(id)?.capabilities.jobRoom;
     return { kind: "cluster", cluster: clusterView(core.replica, options, { ...known, isRemoved, roomOf }) };

@@ -14,6 +14,7 @@ import type { CallReply } from "../worker/remote/calls.ts";
 import type { FromWorker, ToWorker } from "../worker/remote/messages.ts";
 import type { ResultBatch, StartBatch, StopBatch } from "../worker/types.ts";
 import type { ProgressReport } from "../jobs/results.ts";
+import type { NodeSettings } from "../jobs/health/facts.ts";
 
 export type SentError = {
   readonly code: ErrorCode;
@@ -155,6 +156,7 @@ export type CoreOptions = {
   readonly tokenFile?: string | undefined;
   /** How long ended executions are kept. */
   readonly retentionDays: number;
+  readonly settings?: NodeSettings | undefined;
   readonly slots: number;
   readonly tags: readonly string[];
   /** What this node has for jobs that say what they need. */

@@ -469,6 +469,10 @@ export class Replica {
     return this.leadership !== undefined;
   }
 
+  get hasMajority(): boolean {
+    return this.raft.status().leader !== undefined && !this.contact.isLost(this.raft, this.parts.system.monotonicMs());
+  }
+
   get hasCaughtUp(): boolean {
     return this.leadership !== undefined || this.freshness.hasCaughtUp;
   }

@@ -23,6 +23,7 @@ import { dashboardUrlIn, memberUrl } from "./alerts.ts";
 import { readAuthorities } from "./authorities.ts";
 import { checkIdentity, hasJoined } from "./identity.ts";
 import { isName, keys, nameExpected } from "./keys.ts";
+import { listSettings, type SettingsListing } from "./listing.ts";
 import { loginOf } from "./login.ts";
 import { withOAuth } from "./mailoauth.ts";
 import { parseMailServer } from "./mailserver.ts";
@@ -109,6 +110,7 @@ export type Config = {
   readonly plugins: readonly { readonly type: string; readonly module: string }[];
   /** Present when the data directory has them; then API and links use TLS, on loopback too. */
   readonly tls?: TlsFiles | undefined;
+  readonly listing?: SettingsListing;
 };
 
 export type ConfigSources = {
@@ -223,8 +225,7 @@ export function loadConfig(given: ConfigSources): Config {
       jobCapacity: settingOf<number>(sources, keys.jobCapacity)?.value ?? limits.jobsMax,
     },
     log: { level: settingOf<LogLevel>(sources, keys.logLevel)?.value ?? "info" },
-    plugins,
-    tls,
+    plugins, tls, listing: listSettings(sources),
   };
   checkDataDir(dataDirSetting, config);
   return config;

@@ -52,6 +52,11 @@ function key(path: string, kind: KeyKind, expected: string, example: string, des
 export const keys = {
   nodeId: key("node.id", "text", nameExpected, "node-a", "name of this node; must be one of the members", isName),
   dataDir: key("node.data_dir", "text", "a path", "./data/node-a", "this node's data directory", filled),
+  ownSettings: key(
+    "node.own_settings", "list", "names of settings", "http.allow_addresses",
+    "settings that differ from the other members' on purpose, and so cause no warning",
+    (value): boolean => allKeys.some(({ path }) => path === value),
+  ),
   apiListen: key("api.listen", "text", "host:port", "127.0.0.1:7500", "address that the HTTP API listens on", listens),
   peerListen: key("peer.listen", "text", "host:port", "127.0.0.1:7600", "address to listen on for other nodes", dials),
   clusterName: key("cluster.name", "text", nameExpected, "production", "name of the cluster", isName),

@@ -28,7 +28,7 @@ type Table = Readonly<Record<string, unknown>>;
 export function settingOf<T extends string | number | boolean | readonly string[]>(
   sources: Sources, key: KeySpec,
 ): Setting<T> | undefined {
-  const found = find(sources, key);
+  const found = findSetting(sources, key);
   if (!found) return undefined;
   const value = found.place.kind === "file" ? found.value : fromText(found.value as string, key);
   const elements: readonly unknown[] = key.kind === "list" && Array.isArray(value) ? value : [value];
@@ -63,7 +63,7 @@ export function requiredSetting(sources: Sources, key: KeySpec): Setting<string>
 
 /** Names all missing keys at once. A single one is left to requiredSetting. */
 export function requireAll(sources: Sources, required: readonly KeySpec[]): void {
-  const missing = required.filter((key) => find(sources, key) === undefined);
+  const missing = required.filter((key) => findSetting(sources, key) === undefined);
   const [first] = missing;
   if (first === undefined || missing.length === 1) return;
   const flags = missing.map((key) => `${flagOf(key.path)} ${key.example}`).join(" ");
@@ -78,7 +78,7 @@ export function placeIn(toml: TomlFile | undefined, path: string): Place {
   return toml ? { kind: "file", file: toml.file, line: toml.lineOf(path) } : { kind: "flag" };
 }
 
-function find(sources: Sources, key: KeySpec): Setting<unknown> | undefined {
+export function findSetting(sources: Sources, key: KeySpec): Setting<unknown> | undefined {
   const flag = sources.flags[flagOf(key.path).slice(2)];
   if (flag !== undefined) return { value: flag, place: { kind: "flag" } };
   const variable = sources.env[variableOf(key.path)];
@@ -114,7 +114,7 @@ export function pluginRows(sources: Sources, key: KeySpec): Row<"type" | "module
 function rowsOf<Field extends string>(
   sources: Sources, key: KeySpec, fields: readonly Field[], parse: (part: string) => Table | undefined,
 ): Row<Field>[] {
-  const found = find(sources, key);
+  const found = findSetting(sources, key);
   if (!found) return [];
   if (found.place.kind === "file") return rowsOfFile(found.value, sources.toml as TomlFile, key, fields);
   const parts = String(found.value).split(",").map((part) => part.trim()).filter((part) => part !== "");

@@ -26,6 +26,7 @@ import type { CopiesView } from "./views/copyviews.ts";
 import type { ResultAnswer, ResultQuestion } from "./results.ts";
 import type { AttemptView, StepView, Usage } from "./views/attemptviews.ts";
 import type { BackupStatus } from "./backups.ts";
+import type { HealthReport, NodeSettings } from "./health/facts.ts";
 
 export type { AlertView, DeadLetterQuery, DeadLetterView, DueTimesView, FailureView, NodeView, OperationView, SecretView };
 export type { AttemptView, ExecutionViewStatus, JobViewStatus, Usage };
@@ -185,7 +186,7 @@ type Question =
   /** All in the order of their names, or the one that is named. */
   | ({ readonly kind: "queues"; readonly name?: string | undefined; readonly limit: number; readonly cursor?: string | undefined } & Within)
   | { readonly kind: "calendars"; readonly name?: string | undefined }
-  | ({ readonly kind: "cluster"; readonly withHeldBack?: true } & Within)
+  | ({ readonly kind: "cluster"; readonly withHeldBack?: true; readonly withHealth?: true; readonly settingsOf?: string } & Within)
   | ({ readonly kind: "activity"; readonly fromMs: number; readonly toMs: number; readonly stepMs: number } & Within)
   | ({ readonly kind: "forecast"; readonly fromMs: number; readonly toMs: number; readonly queue?: string | undefined } & Within)
   | ({ readonly kind: "demand"; readonly aheadMs: number } & Wanted)
@@ -409,6 +410,8 @@ export type ClusterView = {
   readonly halt?: StoredHalt | undefined;
   readonly members: readonly MemberView[];
   readonly figures: FiguresView;
+  readonly health?: HealthReport | undefined;
+  readonly settings?: NodeSettings["given"] | undefined;
 };
 
 /** Events of one log entry are numbered from 0; a resumed stream continues strictly after a position. */

@@ -144,8 +144,8 @@ export class Planner {
     return this.finish();
   }
 
-  waits(nowMs: number): Waits {
-    return waitsIn(this.state, this.lines, nowMs);
+  waits(nowMs: number, onNoNode?: (job: number) => void): Waits {
+    return waitsIn(this.state, this.lines, nowMs, onNoNode);
   }
 
   /** An entry's items are applied or will never be: what is still due of them is found again (P1). */

@@ -18,7 +18,8 @@ type Waiting = { readonly count: number; readonly reason: WaitReason; readonly d
 type Queues = Map<QueueRow, QueueTally>;
 type Sums = { readonly queues: Queues; readonly spaces: Map<Space, Queues> };
 
-export function waitsIn(state: State, lines: Lines, nowMs: number): Waits {
+/** `onNoNode` is called with some of the jobs that no node can run. */
+export function waitsIn(state: State, lines: Lines, nowMs: number, onNoNode?: (job: number) => void): Waits {
   const sums: Sums = { queues: new Map(), spaces: new Map() };
   const reasons: Record<WaitReason, number> = { slot: 0, self: 0, key: 0, queue: 0, rate: 0, paused: 0, placement: 0, steps: 0 };
   const hasNode = new Map<Flow, boolean>();
@@ -32,6 +33,7 @@ export function waitsIn(state: State, lines: Lines, nowMs: number): Waits {
     const usual = obstacle === undefined ? (hasNode.get(flow) === true ? "slot" : "placement") : obstacleReason[obstacle];
     const reason = lines.lacksRoom(line) ? "steps" : usual;
     reasons[reason] += line.count;
+    if (reason === "placement" && onNoNode) for (const item of lines.firstOf(line, 1)) onNoNode(jobOf(state, item));
     if (reason === "slot" || reason === "placement") addNeed(needs, line.needs, line.count);
     const waiting = { count: line.count, reason, dueAtMs: line.headDueAtMs };
     count(sums.queues, shared.queue, waiting);
@@ -40,7 +42,8 @@ export function waitsIn(state: State, lines: Lines, nowMs: number): Waits {
   }
   if (full !== undefined && full.count > 0) {
     reasons.self += full.count;
-    countBySample(state, lines, full, "self", (space, queue, one) => {
+    countBySample(state, lines, full, "self", (space, queue, one, job) => {
+      if (one.reason === "placement") onNoNode?.(job);
       if (one.reason !== "self") Object.assign(reasons, { self: reasons.self - one.count, [one.reason]: reasons[one.reason] + one.count });
       for (const queues of [sums.queues, queuesOf(sums, space)]) count(queues, queue, one);
     });
@@ -62,19 +65,24 @@ function byName(queues: Queues): Record<string, QueueWaits> {
   return Object.fromEntries([...queues].map(([{ name }, counted]) => [name, counted]));
 }
 
-type Add = (space: Space, queue: QueueRow, one: Waiting) => void;
+type Add = (space: Space, queue: QueueRow, one: Waiting, job: number) => void;
+
+function jobOf(state: State, item: number): number {
+  const slot = state.liveOfItem(item);
+  return slot === 0 ? item : (state.live.job[slot] as number);
+}
 
 /** Estimates each namespace's count by sampling a line. A line can mix namespaces if it holds parked runs or state version 1 jobs. */
 function countBySample(state: State, lines: Lines, line: WaitList, reason: WaitReason, add: Add): void {
   const times = Math.max(1, line.count / limits.parkedCountedMax);
   for (const item of lines.firstOf(line, limits.parkedCountedMax)) {
     const slot = state.liveOfItem(item);
-    const job = slot === 0 ? item : (state.live.job[slot] as number);
+    const job = jobOf(state, item);
     const isAway = reason === "self" && state.everyNode.copies.has(job) && readyNodeOf(state, job) === undefined;
     const isApart = reason === "self" && slot !== 0 && isSuspect(state, slot) && !runsMost(state, slot, state.classOf(job));
     const own = isApart ? "slot" : reason;
     const one = { count: times, reason: isAway ? "placement" : own, dueAtMs: state.memory.dueAtMs[item] as number };
-    add(state.spaceOf(job), state.classOf(job).queue, one);
+    add(state.spaceOf(job), state.classOf(job).queue, one, job);
   }
 }
 

@@ -218,7 +218,6 @@ export class SimulatedCluster {
         cold,
         retentionDays: limits.historyRetentionMaxDays,
         raft: { membership: () => ({ index: 0, membership }) },
-        space: { isShort: () => false },
         capabilitiesOf: () => ({ stateVersion: maxStateVersion, entryKinds }),
       },
       timings: new Timings(),

@@ -25,7 +25,7 @@ export function invoke(options: Options, executor: Executor, context: RunContext
   const { news, everyMs = 0, heartbeatMs = context.timeoutMs } = details;
   if (news === undefined || details.takeover !== undefined) return call(options, executor, context, details);
   const { executionId, scheduledAtMs: dueAtMs, attempt, timeoutMs, signal } = context;
-  const briefing = { ...news, late: latenessOf(news, { nowMs: system.wallMs(), dueAtMs, everyMs, attempt }) };
+  const briefing = { ...news, late: latenessOf(news, { nowMs: details.clockMs ?? system.wallMs(), dueAtMs, everyMs, attempt }) };
   if (investigate === undefined) return call(options, executor, { ...context, news: briefing }, details);
   return investigate(executionId, Math.min(limits.alertFetchMs, timeoutMs / 4, heartbeatMs / 4)).then((found) => {
     if (signal.aborted) return failedWith(messageOf(signal.reason));

@@ -38,6 +38,8 @@ export type StartDetails = {
   readonly inputs?: InputValues;
   /** Of an alert: what it tells. */
   readonly news?: News;
+  /** Of an alert: the cluster's time at the start. The sender's own clock may be the very problem that it reports. */
+  readonly clockMs?: number;
   /** Of an alert: the least time between two messages. */
   readonly everyMs?: number;
   /** What the attempts before it have saved last, as JSON. */
@@ -117,7 +119,7 @@ export function withOpenSecrets(
 }
 
 type PodFields = "isPod" | "takeover" | "alternative";
-type Besides = Pick<StartDetails, "upstream" | "news" | "secrets" | "checkpoint" | "inputs" | "steps" | PodFields>;
+type Besides = Pick<StartDetails, "upstream" | "news" | "clockMs" | "secrets" | "checkpoint" | "inputs" | "steps" | PodFields>;
 
 /** Undefined where there are none. */
 export function detailsOf(columns: DetailColumns, i: number, sequence: number): StartDetails | undefined {

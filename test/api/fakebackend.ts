@@ -400,7 +400,7 @@ export class FakeBackend implements Backend {
 export const fakeCluster: ClusterView = {
   clusterId: "c-1", name: "test", term: 4, leaderId: "n1",
   figures: { running: 2, slots: 8, queued: 1, retrying: 0, dueWaiting: 3, jobs: 4, failing: 1, deadLetters: 3, started: 100, lateMs: 12 },
-  commitIndex: 42, jobsMax: 10_000_000,
+  commitIndex: 42, jobsMax: 10_000_000, health: { judgedBy: "n1", members: [], findings: [] }, settings: [],
   members: [
     {
       id: "n1", role: "leader", state: "up", api: "127.0.0.1:7500", peer: "127.0.0.1:7501", healthy: true,

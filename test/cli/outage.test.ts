@@ -128,7 +128,9 @@ test("--check prints one line and exits with the class of the worst problem", as
 test("without --check, an unreachable member keeps exit code 0", async (t) => {
   const { env } = await fakeServer(t, { "GET /api/v1/cluster": { body: cluster([member("a"), member("b", "unreachable")]) } });
   const { code, stdout } = await ranWith(["cluster", "status", "--json"], { env });
-  const problems = [{ class: "warning", code: "member_unreachable", text: "b is unreachable" }];
+  const problems = [
+    { class: "warning", code: "member_unreachable", text: "b is unreachable", command: "journalctl -u pawl", node_id: "b" },
+  ];
   assert.deepEqual([code, JSON.parse(stdout).health, JSON.parse(stdout).stale], [0, { class: "warning", problems }, null]);
 });
 

@@ -116,12 +116,14 @@ test("an empty list, one thing, nodes and the cluster", async (t) => {
   ].join("\n"));
   assert.deepEqual(await told("cluster", "status"), [
     "cluster dev (c1): leader none, term 4",
-    "MEMBER  ROLE    STATE  APPLIED  LAG  CLOCK   VERSION  HEALTHY  API          PEER",
+    "MEMBER  ROLE    STATE  APPLIED  LAG  CLOCK   VERSION  HEALTHY  API          PEER         DISK FREE",
     "node-a  leader  up     9        0    -12 ms  0.1.0    yes      127.0.0.1:1  127.0.0.1:2",
+    "health: critical",
+    "no leader has been elected; 1 of 1 voters must be up for jobs to start",
   ]);
 });
 
-test("the status from a follower explains its blank fields", async (t) => {
+test("the status from an older follower explains its blank fields", async (t) => {
   const stderrWith = async (lag: number | null): Promise<string> => {
     const members = [{ id: "a", role: "leader", state: "up", healthy: true, api: "10.0.0.1:7500", lag }];
     const { env } = await fakeServer(t, { "GET /api/v1/cluster": { body: { leader_id: "a", members } } });

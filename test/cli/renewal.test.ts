@@ -31,7 +31,7 @@ test("the advice fits the file, however the cluster was set up", async (t) => {
   ] as const;
   for (const [file, advice] of cases) {
     const { code, stdout } = await statusOf(t, file, folder(t));
-    const lines = stdout.trimEnd().split("\n").slice(4);
+    const lines = stdout.trimEnd().split("\n").slice(6, -1);
     assert.deepEqual([code, lines.length, lines[0]], [1, 2, `${file} on web1 expires at 2026-12-01 00:00:00Z`]);
     assert.match(lines[1] ?? "", advice);
   }

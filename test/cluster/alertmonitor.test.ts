@@ -6,6 +6,7 @@ import { Lookout } from "../../src/cluster/leading/alertmonitor.ts";
 import { usualPace } from "../../src/cluster/time/pace.ts";
 import type { HousekeepingParts } from "../../src/cluster/upkeep/housekeeping.ts";
 import type { Command } from "../../src/jobs/command.ts";
+import { judgeHealth } from "../../src/jobs/health/conditions.ts";
 import type { CertificateEnd } from "../../src/jobs/views.ts";
 import { Machine } from "../jobs/machine.ts";
 
@@ -18,6 +19,8 @@ test("any node's certificate that expires within 30 days is reported after a del
     ["b", { file: "node.pem", expiresAtMs: NOW_MS + 31 * DAY_MS }],
     ["c", { file: "node.pem", expiresAtMs: NOW_MS - DAY_MS }],
   ]);
+  const members = [...ends].map(([id, certificate]) => ({ id, role: "voter", state: "up", version: "", certificate }) as const);
+  const facts = { nowMs: NOW_MS, hasMajority: true, isPaused: false, members, undeliveredAlerts: [], withdrawn: [] };
   const { state, cold } = new Machine();
   Object.assign(state.alerts, { hears: (event: string) => event === "cluster" });
   const parts: HousekeepingParts = {
@@ -29,11 +32,10 @@ test("any node's certificate that expires within 30 days is reported after a del
     cold: { page: async () => [...cold.rows] },
     retentionDays: 30,
     capabilitiesOf: () => ({ stateVersion: 2, entryKinds: 2 }),
-    space: { isShort: () => false },
-    certificateOf: (id) => ends.get(id),
+    health: () => ({ judgedBy: "a", members, findings: judgeHealth(facts) }),
   };
   const proposed: Command[] = [];
-  const clock = { read: () => ({ nowMs: NOW_MS, trusted: true }), skewMs: () => 0 };
+  const clock = { read: () => ({ nowMs: NOW_MS, trusted: true }) };
   const lookout = new Lookout(parts, clock, { monotonicMs: () => 0 }, (command) => void proposed.push(command));
   for (let nowMs = 0; nowMs <= 5_000; nowMs += 1_000) lookout.tick(nowMs);
   assert.equal(proposed.length, 0);
@@ -42,8 +44,8 @@ test("any node's certificate that expires within 30 days is reported after a del
     proposed.map((command) => command.kind === "put" && JSON.parse(command.text)),
     [
       [
-        { name: "certificate/a", text: "ca.pem of node a expires at 2026-12-20T00:00:00.000Z" },
         { name: "certificate/c", text: "node.pem of node c expires at 2026-11-20T00:00:00.000Z" },
+        { name: "certificate/a", text: "ca.pem of node a expires at 2026-12-20T00:00:00.000Z" },
       ],
     ],
   );

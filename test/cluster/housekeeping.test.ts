@@ -46,7 +46,7 @@ class Leading {
       },
       cold: { page: page ?? rowsAfter },
       retentionDays: 30,
-      space: { isShort: () => false }, capabilitiesOf: (id) => {
+      capabilitiesOf: (id) => {
         const stateVersion = this.versions.get(id);
         return stateVersion === undefined ? undefined : { stateVersion, entryKinds: 2 };
       },

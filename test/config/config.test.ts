@@ -49,6 +49,7 @@ test("defaults of a node alone", (t) => {
     log: { level: "info" },
     plugins: [],
     tls: undefined,
+    listing: config.listing,
   });
 });
 

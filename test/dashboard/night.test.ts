@@ -150,7 +150,8 @@ async function wallAndElection({ page, nodes, client, home }: Scene): Promise<Re
   await leader.kill("SIGKILL");
   await until("a new leader", WITHIN_MS, async () => ![null, leader.id].includes(await leaderId()));
   await heard;
-  await page.sees(/1 job needs you/);
+  await page.sees(new RegExp(`${leader.id} is unreachable\\. 1 job needs you\\.`));
+  assert.equal(await page.count('.pages a[href$="cluster"] b'), 1);
   assert.deepEqual(await page.tab.evaluate("said.filter((text) => /no majority|no leader/i.test(text))"), []);
   return leader;
 }

@@ -68,6 +68,9 @@ const cases: readonly Case[] = [
   { name: "few inodes", series: { pawl_disk_free_inodes: [PLENTY, flat(5_000)] }, fires: ["PawlDiskLow"] },
   { name: "a full disk", series: { pawl_disk_free_bytes: [flat(1e8)], pawl_disk_full: [YES] }, fires: ["PawlDiskFull"] },
   { name: "20 days left", series: { pawl_certificate_expiry_seconds: [flat(20 * 86_400)] }, fires: ["PawlCertificateExpiring"] },
+  { name: "a wrong clock", series: { 'pawl_health_problem{code="clock_wrong"}': [YES] }, fires: ["PawlHealthWarning"] },
+  { name: "the job limit", series: { 'pawl_health_problem{code="limit_reached"}': [flat(2)] }, fires: ["PawlHealthCritical"] },
+  { name: "a problem with its own rule", series: { 'pawl_health_problem{code="disk_full"}': [flat(2)] }, fires: [] },
   { name: "expired", series: { pawl_certificate_expiry_seconds: [flat(-5)] }, fires: ["PawlCertificateAboutToExpire"] },
 ];
 

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import { createServer } from "node:http";
 import { test } from "node:test";
 import { freePorts, until, type RealNode } from "../support/processes.ts";
@@ -138,6 +138,13 @@ async function mistakes(rig: Rig): Promise<void> {
   await fires(rig, { PawlPaused: /^pawl is paused/ });
   await rig.pawl("cluster", "resume");
   await resolves(rig, "PawlPaused", "PawlMemberOutOfSync");
+  await rig.pawl("token", "add", "gpu", "--grant", "worker:run@*", "--expires", "1h");
+  await fires(rig, { PawlHealthWarning: /problem: token_expires/ });
+  await rig.client.secrets.set("db", "correct horse");
+  await Promise.all(rig.nodes.map((node) => node.kill("SIGTERM")));
+  for (const node of rig.nodes) rmSync(`${node.dataDir}/cluster.key`);
+  for (const node of rig.nodes) node.start();
+  await fires(rig, { PawlHealthCritical: /problem: secrets_unreadable/ });
   rig.reconfigure((text) => text.replace(/static_configs:.*/s, "static_configs: []\n"));
   await fires(rig, { PawlNotScraped: /no Pawl targets/ });
 }

@@ -71,6 +71,7 @@ test("a pod's attempt survives its worker and a restart of the cluster, and its 
   await soon(/It is waiting for a worker to take over its pod/, why);
   await soon(/waits for a worker to take over.*jobs\/pawl-1/, () => pawl("execution", "get", executionId));
   await soon(/^1$/, () => gauge(n1, "pawl_pods_without_worker"));
+  await soon(/WARNING.*the pool k has pods, but no worker/, () => pawl("cluster", "status", "--check"));
   await soon(/"one\\n"/, () => client.executions.logs(executionId));
 
   const second = await poolWorker(t, "second", n2.api);
@@ -79,6 +80,7 @@ test("a pod's attempt survives its worker and a restart of the cluster, and its 
   const adopted = await second.started;
   assert.deepEqual([adopted.token, adopted.attempt, adopted.pod?.adopted], [token, 1, pod]);
   await soon(/"node_id":"second".*"uid":"u1","pool":"k"/, () => client.executions.get(executionId));
+  await soon(/PAWL OK/, () => pawl("cluster", "status", "--check"));
   adopted.output.write("stdout", "one\ntwo\n");
 
   const third = await poolWorker(t, "third", n1.api);

@@ -122,3 +122,19 @@ groups:
         annotations:
           summary: A certificate on {{ $labels.instance }} of {{ $labels.job }} expires in {{ $value | humanizeDuration }}.
           description: "Run `pawl cluster status`: it shows how to renew the certificates."
+      - alert: PawlHealthWarning
+        expr: max by (job, code) (pawl_health_problem{code!~"no_majority|member_unreachable|member_behind|paused|no_node|alert_undelivered|disk_low|disk_full|certificate_expires"}) == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.job }} has a problem: {{ $labels.code }}."
+          description: "Run `pawl cluster status`: it shows the reason and the command that helps."
+      - alert: PawlHealthCritical
+        expr: max by (job, code) (pawl_health_problem{code!~"no_majority|member_unreachable|member_behind|paused|no_node|alert_undelivered|disk_low|disk_full|certificate_expires"}) == 2
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.job }} has a critical problem: {{ $labels.code }}."
+          description: "Run `pawl cluster status`: it shows the reason and the command that helps."

@@ -5,6 +5,9 @@ import { Readable } from "node:stream";
 import Type from "typebox";
 import { PawlError, messageOf } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
+import { Rights } from "../../jobs/access.ts";
+import type { HealthReport } from "../../jobs/health/facts.ts";
+import { summarize } from "../../jobs/health/summary.ts";
 import type { ActivityView, ClusterView } from "../../jobs/views.ts";
 import type { HeldBackView } from "../../jobs/views/heldbackview.ts";
 import { limits } from "../../limits.ts";
@@ -99,6 +102,12 @@ function presentHeldBack({ reasons, lateMs, stranded: { count, jobs } }: HeldBac
   return { waiting_by_reason: reasons ?? null, unheld_late_p99_ms: lateMs ?? null, ...(count > 0 && { no_node: { count, jobs: named } }) };
 }
 
+/** Readers share a stream, so it has only what `cluster:read` reveals. */
+function presentHealth({ findings }: HealthReport, namespaces: readonly string[] = ["*"]): object {
+  const summary = summarize(findings, new Rights(namespaces.map((name) => `cluster:read@${name}`)));
+  return { class: summary.class, problems: summary.problems };
+}
+
 class Streams {
   private readonly backend: Backend;
   private readonly system: System;
@@ -161,7 +170,7 @@ class StatsPoller {
 
   private look(): void {
     this.timer = this.system.after(limits.liveStepMs, () => this.look());
-    read(this.backend, "itself", { kind: "cluster", namespaces: this.namespaces, withHeldBack: true }, "stale").then(
+    read(this.backend, "itself", { kind: "cluster", namespaces: this.namespaces, withHeldBack: true, withHealth: true }, "stale").then(
       ({ answer }) => this.tell(`event: live\ndata: ${JSON.stringify(this.frame(answer.cluster))}\n\n`),
       // On error, send an SSE comment instead of data, and stay connected. The dashboard then shows that its data is stale.
       (error: unknown) => this.tell(`: ${messageOf(error).replaceAll("\n", " ")}\n\n`),
@@ -174,7 +183,7 @@ class StatsPoller {
     for (const reader of this.readers) if (reader.readableLength < limits.streamBufferMaxBytes / 2) reader.push(text);
   }
 
-  private frame({ figures, members, leaderId, halt }: ClusterView): object {
+  private frame({ figures, members, leaderId, halt, health }: ClusterView): object {
     const atMs = this.system.wallMs();
     const { last } = this;
     const passedS = last === undefined ? 0 : (atMs - last.atMs) / 1000;
@@ -195,6 +204,7 @@ class StatsPoller {
       ...(figures.deadLetters !== undefined && { dead_letters: figures.deadLetters }),
       members: { healthy: members.filter(({ healthy }) => healthy).length, all: members.length },
       leader_id: leaderId ?? null,
+      ...(health && { health: presentHealth(health, this.namespaces) }),
       paused: presentHalt(halt && { ...halt, reason: halt.reason.slice(0, REASON_CHARS) }),
     };
   }

@@ -186,7 +186,8 @@ function attemptFrom(starts: StartBatch, i: number, nowMs: number): SentAttempt 
     traceparent,
   } = details;
   const [attempt, dueAtMs] = [starts.attempts[i] as number, starts.scheduledAtMs[i] as number];
-  const briefing = news && { ...withoutFindings(news), ...news, late: latenessOf(news, { nowMs, dueAtMs, everyMs, attempt }) };
+  const timing = { nowMs: details.clockMs ?? nowMs, dueAtMs, everyMs, attempt };
+  const briefing = news && { ...withoutFindings(news), ...news, late: latenessOf(news, timing) };
   const template = briefing && new Template(wordsOf(briefing, executionId));
   const payload = hasFields(details.payload) ? payloadWith(details.payload, inputs) : details.payload;
   const sent: SentAttempt = {

@@ -16,7 +16,7 @@ type Result = { readonly server: string; readonly trouble: string | undefined };
 export function addHealth(program: Command, context: Context): void {
   program
     .command("health")
-    .description("check whether each server is ready; exits with 5 if not")
+    .description("check that each server is ready (exits with 5 if not); for problems, use `pawl cluster status`")
     .option("--live", "check liveness instead; a node without a majority is still alive")
     .option("--worker", "check the worker in this container")
     .option("--local", "check the worker in this container if there is one, and otherwise the servers")

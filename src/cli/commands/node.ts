@@ -7,7 +7,7 @@ import { formatDuration } from "../../base/time.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { typedDuration } from "../durations.ts";
 import { inProgressText, runsLeft } from "../operations/wait-for-runs.ts";
-import { counted } from "../output.ts";
+import { counted, plain } from "../output.ts";
 import { nodeTable } from "../views.ts";
 import { showDone } from "../format/results.ts";
 
@@ -43,6 +43,14 @@ export function addNode(program: Command, context: Context): void {
     .option("--ahead <duration>", "how far to look ahead, up to 1h", "5m")
     .option("--per <slots>", "print only the number of machines needed, at this many slots each")
     .action((_: unknown, command: Command) => demand(command.optsWithGlobals<DemandOptions>(), context));
+  const settings = node.command("settings").argument("<id>").description("show the settings that a member was started with");
+  settings.action(async (id: string, _: unknown, command: Command) => {
+    const options = command.optsWithGlobals<GlobalOptions>();
+    const given = await context.connect(options).nodes.settings(id);
+    if (options.json) return context.out.json(given);
+    const rows = given.map(({ name, source, value }) => [plain(name), plain(source), plain(value ?? "(secret)")]);
+    context.out.table(["SETTING", "FROM", "VALUE"], rows);
+  });
   const resume = node.command("resume").argument("<id>").description("let a drained node take new runs again");
   resume.action(async (id: string, _: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();

@@ -134,7 +134,9 @@ function mergedFiles(folder: string, before: ClusterPlan, plan: ClusterPlan): re
     [...settingsFiles(plan, machine)].flatMap(([name, wanted]) => {
       const file = join(folder, machine.id, name);
       const existing = existsSync(file) ? readFileSync(file, "utf8") : undefined;
-      const isBase = (text: string): boolean => text === previousFiles(before, machine).get(name);
+      const base = previousFiles(before, machine).get(name);
+      // Older versions didn't write this line.
+      const isBase = (text: string): boolean => text === base || text === base?.replace(/^PAWL_NODE_OWN_SETTINGS=.*\n/m, "");
       const { kind, text } =
         existing !== undefined && isBase(existing) ? { kind: "restart", text: wanted } : fileChange(wanted, existing, isBase);
       if (kind !== "conflict") return text === existing ? [] : [[file, text] as const];

@@ -3,7 +3,8 @@
 import { isIP } from "node:net";
 import { formatAddress } from "../../base/address.ts";
 import { PawlError } from "../../base/errors.ts";
-import { allKeys } from "../../config/keys.ts";
+import { allKeys, keys } from "../../config/keys.ts";
+import { isSharedSetting } from "../../config/listing.ts";
 import { variableOf } from "../../config/place.ts";
 import { limits } from "../../limits.ts";
 import { places } from "./service.ts";
@@ -103,8 +104,16 @@ export function settingsFiles(plan: ClusterPlan, machine: PlannedMachine): Reado
   const environment = `# Settings that contain passwords. Only root can read this file.\n${url}${secrets.join("")}`;
   return new Map([
     ["pawl.toml", formatToml(plan, machine)],
-    ["environment", environment],
+    ["environment", environment + ownSettingsLine(plan, machine)],
   ]);
+}
+
+/** Marks the differences that `--only` made as intended. It isn't in pawl.toml, where an older node would refuse the unknown key. */
+function ownSettingsLine(plan: ClusterPlan, { settings = {} }: PlannedMachine): string {
+  const { path } = keys.ownSettings;
+  const own = Object.keys(settings).filter(isSharedSetting);
+  const listed = settings[path] ?? plan.settings?.[path] ?? [];
+  return own.length === 0 ? "" : `${variableOf(path)}='${[listed, own].flat().join()}'\n`;
 }
 
 function extraSettings(plan: ClusterPlan, own: PlannedMachine, areSecret: boolean): readonly (readonly [string, SettingValue])[] {

@@ -11,7 +11,7 @@ type Panel = {
   readonly series: readonly Series[];
   /** Color thresholds. A panel that has them shows a single current value instead of a graph. */
   readonly colors?: readonly Step[];
-  readonly words?: readonly [zero: string, one: string];
+  readonly words?: readonly string[];
   readonly noValue?: string;
 };
 
@@ -32,14 +32,11 @@ const zeroIsGood = (color: string): readonly Step[] => [
 const rows: Readonly<Record<string, readonly Panel[]>> = {
   Health: [
     {
-      title: "Leader",
-      description: "Jobs start only while the cluster has a leader.",
-      series: [[`max(${selector("pawl_leader")}) or vector(0)`, "leader"]],
-      colors: [
-        [null, "red"],
-        [1, "green"],
-      ],
-      words: ["None", "Elected"],
+      title: "Health",
+      description: "`pawl cluster status` shows the reasons. Jobs start only while the cluster has a leader.",
+      series: [[`max(${selector("pawl_health")}) or vector(3)`, "health"]],
+      colors: [...zeroIsGood("orange"), [2, "red"]],
+      words: ["OK", "Warning", "Critical", "No leader"],
     },
     {
       title: "Members out of sync",
@@ -170,7 +167,8 @@ function panelStyle({ unit = "short", colors, words, noValue }: Panel): object {
     };
   }
   const thresholds = { mode: "absolute", steps: colors.map(([value, color]) => ({ value, color })) };
-  const mappings = words === undefined ? [] : [{ type: "value", options: { 0: { text: words[0] }, 1: { text: words[1] } } }];
+  const options = Object.fromEntries((words ?? []).map((text, value) => [value, { text }]));
+  const mappings = words === undefined ? [] : [{ type: "value", options }];
   return {
     type: "stat",
     fieldConfig: { defaults: { unit, noValue, color: { mode: "thresholds" }, thresholds, mappings }, overrides: [] },

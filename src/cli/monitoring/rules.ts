@@ -19,6 +19,11 @@ const NODE = `{{ $labels.instance }} of ${CLUSTER}`;
 const EXPIRES = `A certificate on ${NODE} expires in {{ $value | humanizeDuration }}.`;
 const RENEW = "Run `pawl cluster status`: it shows how to renew the certificates.";
 
+/** These health conditions have rules of their own, so the general rules skip them. */
+const COVERED = "no_majority|member_unreachable|member_behind|paused|no_node|alert_undelivered|disk_low|disk_full|certificate_expires";
+const PROBLEM = `max by (job, code) (pawl_health_problem{code!~"${COVERED}"})`;
+const EXPLAIN = "Run `pawl cluster status`: it shows the reason and the command that helps.";
+
 const ended = (statuses: string): string =>
   acrossReplicas(`sum by (job, instance) (rate(pawl_executions_total{status=~"${statuses}"}[5m]))`);
 
@@ -143,6 +148,22 @@ export const prometheusRules: readonly PrometheusRule[] = [
     expr: "pawl_certificate_expiry_seconds < 7 * 86400",
     summary: EXPIRES,
     description: RENEW,
+  },
+  {
+    alert: "PawlHealthWarning",
+    severity: "warning",
+    for: "15m",
+    expr: `${PROBLEM} == 1`,
+    summary: `${CLUSTER} has a problem: {{ $labels.code }}.`,
+    description: EXPLAIN,
+  },
+  {
+    alert: "PawlHealthCritical",
+    severity: "critical",
+    for: "1m",
+    expr: `${PROBLEM} == 2`,
+    summary: `${CLUSTER} has a critical problem: {{ $labels.code }}.`,
+    description: EXPLAIN,
   },
 ];
 

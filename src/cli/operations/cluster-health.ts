@@ -1,67 +1,88 @@
-// Classifies a cluster's problems for `pawl cluster status`. Severities and --check exit codes follow the Nagios plugin convention.
+// Gets the cluster's health for `pawl cluster status`. Severities and --check exit codes follow the Nagios plugin convention.
 
-import type { PawlError } from "../../base/errors.ts";
-import type { AlertState, Cluster, ClusterMember, Node } from "../../client/index.ts";
-import { roughDuration } from "../durations.ts";
+import { PawlError } from "../../base/errors.ts";
+import type { AlertState, Client, Cluster, ClusterHealth } from "../../client/index.ts";
+import { everything } from "../../jobs/access.ts";
+import { judgeHealth } from "../../jobs/health/conditions.ts";
+import { summarize, type HealthSummary } from "../../jobs/health/summary.ts";
+import type { Context } from "../context.ts";
 import { counted, plain } from "../output.ts";
 
 export const checkCodes = { ok: 0, warning: 1, critical: 2, unknown: 3 } as const;
 
-type Problem = { readonly class: Exclude<keyof typeof checkCodes, "ok">; readonly code: string; readonly text: string };
-export type ClusterHealth = { readonly class: keyof typeof checkCodes; readonly problems: readonly Problem[] };
+type CheckClass = keyof typeof checkCodes;
+type Verdict = { readonly class: CheckClass; readonly problems: readonly { class: CheckClass; code: string; text: string }[] };
 
-export type HealthInput = {
-  readonly cluster: Cluster;
-  readonly alerts: readonly Pick<AlertState, "job_id" | "error">[];
-  readonly nodes: readonly Pick<Node, "node_id" | "withdrawn_types">[];
-  readonly hasNoMajority: boolean;
-  readonly nowMs: number;
+export type Observation = {
+  /** The members' figures are the leader's, if the server could ask it. */
+  readonly status: Cluster;
+  readonly alerts: readonly AlertState[];
+  readonly health: Pick<ClusterHealth, "class" | "problems">;
+  readonly notes: ClusterHealth["notes"];
 };
 
-const CERTIFICATE_CRITICAL_MS = 7 * 86_400_000;
+export async function observe(client: Client, context: Context): Promise<Observation> {
+  const cluster = await client.cluster.status();
+  const alerts = await orNone(client.alerts.list({ consistency: "stale" }));
+  const judged = await client.cluster.health().catch((error: unknown) => {
+    if (error instanceof PawlError && error.code === "not_found") return undefined;
+    throw error;
+  });
+  const members = cluster.members.map((member) => ({ ...member, ...judged?.members.find(({ id }) => id === member.id) }));
+  const status = { ...cluster, members };
+  // Our own read has just failed for lack of a majority, which counts even if the node hasn't noticed yet.
+  const isOutdated = context.stale?.hasNoMajority === true && judged?.problems[0]?.code !== "no_majority";
+  const summary = judged === undefined || isOutdated ? await judgeHere(status, alerts, client, context) : judged;
+  return { status, alerts, health: { class: summary.class, problems: summary.problems }, notes: summary.notes };
+}
 
-export function healthOf({ cluster, alerts, nodes, hasNoMajority, nowMs }: HealthInput): ClusterHealth {
-  const problems: Problem[] = [];
-  if (hasNoMajority || cluster.leader_id === null) problems.push({ class: "critical", code: "no_majority", text: "no majority" });
-  for (const member of cluster.members) problems.push(...stateProblems(member), ...certificateProblems(member, nowMs));
-  for (const { job_id: id, error } of alerts) {
-    if (error !== null) problems.push({ class: "warning", code: "alert_undelivered", text: `the alert ${id} can't be delivered` });
+/** Judges from the facts that even an older server reports. */
+async function judgeHere(cluster: Cluster, alerts: readonly AlertState[], client: Client, { stale, io }: Context): Promise<HealthSummary> {
+  const nodes = await orNone(client.nodes.list({ consistency: "stale" }));
+  const { jobs = 0, jobs_max: jobsMax = Infinity } = cluster;
+  const findings = judgeHealth({
+    nowMs: io.system.wallMs(),
+    hasMajority: stale?.hasNoMajority !== true && cluster.leader_id !== null,
+    isPaused: Boolean(cluster.paused),
+    members: cluster.members.map(({ id, role, state, version, clock_skew_ms: skewMs, certificate }) => ({
+      id,
+      role,
+      state,
+      version,
+      clockSkewMs: skewMs ?? undefined,
+      certificate: certificate?.expires_soon ? { file: certificate.file, expiresAtMs: Date.parse(certificate.expires_at) } : undefined,
+    })),
+    undeliveredAlerts: alerts.filter(({ error }) => error !== null).map(({ job_id: id }) => ({ id, namespace: "*" })),
+    withdrawn: nodes.flatMap(({ node_id: id, withdrawn_types: types }) => (types ? [{ id, types }] : [])),
+    limits: [{ what: "jobs", used: jobs, max: jobsMax, command: "pawl cluster grow --help", isVital: true }],
+    tokens: (await orNone(client.tokens.list())).flatMap(({ name, owner, grants, made_at: from, expires_at: until }) =>
+      owner !== null || until === null ? [] : [{ name, grants, madeAtMs: Date.parse(from), expiresAtMs: Date.parse(until) }],
+    ),
+  });
+  return summarize(findings, everything);
+}
+
+/** The status is still shown if the server is too old for a list, or the caller may not read it. */
+async function orNone<T>(list: Promise<readonly T[]>): Promise<readonly T[]> {
+  try {
+    return await list;
+  } catch (error) {
+    if (error instanceof PawlError) return [];
+    throw error;
   }
-  for (const { node_id: id, withdrawn_types: types } of nodes) {
-    if (types)
-      problems.push({ class: "warning", code: "type_withdrawn", text: `${id} isn't taking ${types.join(", ")} jobs (its log says why)` });
-  }
-  if (cluster.paused) problems.push({ class: "warning", code: "paused", text: "the cluster is paused" });
-  const critical = problems.filter((problem) => problem.class === "critical");
-  const sorted = [...critical, ...problems.filter((problem) => problem.class !== "critical")];
-  return { class: sorted[0]?.class ?? "ok", problems: sorted };
 }
 
 /** Returns the health to report when the status request fails: critical for an outage, and unknown for any other error. */
-export function healthWithout(error: PawlError): ClusterHealth {
+export function healthWithout(error: PawlError): Verdict {
   const isOutage = error.code === "unavailable" || error.code === "no_quorum" || error.code === "timeout";
   const problem = isOutage ? ({ class: "critical", code: "no_answer" } as const) : ({ class: "unknown", code: "check_failed" } as const);
   return { class: problem.class, problems: [{ ...problem, text: error.message }] };
 }
 
 /** Formats the --check output. `|` is replaced because Nagios treats the text after it as performance data. */
-export function checkLine(health: ClusterHealth, cluster: Cluster | undefined): string {
+export function checkLine(health: Verdict, cluster: Cluster | undefined): string {
   const count = cluster?.members.length ?? 0;
   const okText = `${counted(count, "member")} up, leader ${cluster?.leader_id ?? "none"}`;
   const text = health.problems.length === 0 ? okText : health.problems.map((problem) => problem.text).join("; ");
   return `PAWL ${health.class.toUpperCase()} - ${plain(text).replaceAll("|", "/")}`;
-}
-
-function stateProblems({ id, state }: ClusterMember): Problem[] {
-  if (state === "up" || state === "no_leader") return [];
-  if (state === "unreachable") return [{ class: "warning", code: "member_unreachable", text: `${id} is unreachable` }];
-  const text = state === "regressed" ? `${id} has lost data and needs a resync` : `${id} is catching up`;
-  return [{ class: "warning", code: "member_behind", text }];
-}
-
-function certificateProblems({ id, certificate }: ClusterMember, nowMs: number): Problem[] {
-  if (certificate?.expires_soon !== true) return [];
-  const leftMs = Date.parse(certificate.expires_at) - nowMs;
-  const text = `${certificate.file} of ${id} ${leftMs > 0 ? `expires in ${roughDuration(leftMs)}` : "has expired"}`;
-  return [{ class: leftMs < CERTIFICATE_CRITICAL_MS ? "critical" : "warning", code: "certificate_expires", text }];
 }

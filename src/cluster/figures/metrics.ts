@@ -19,6 +19,7 @@ import type { Timings } from "./timings.ts";
 import { durableMax } from "../../jobs/capacity.ts";
 import { liveRowsUsed } from "../../jobs/steps.ts";
 import { backupStatus } from "../../planner/backup-status.ts";
+import { levels, problemCodes } from "../../jobs/health/conditions.ts";
 
 export function coreMetrics(core: Assembled): string {
   const out = new Exposition();
@@ -49,7 +50,7 @@ function consensus(out: Exposition, { replica }: Assembled): void {
     .gauge("pawl_entries_in_flight", "Entries that this leader has proposed but not yet applied.", replica.proposals.entriesInFlight);
 }
 
-function health(out: Exposition, { replica: { raft, state }, space }: Assembled): void {
+function health(out: Exposition, { replica: { raft, state }, space, health: monitor }: Assembled): void {
   out
     .gauge("pawl_paused", "1 while the cluster is paused.", Number(state.settings.halt !== undefined))
     .gauge("pawl_disk_full", "1 while this node refuses new jobs because its disk is nearly full.", Number(space.isLow));
@@ -58,6 +59,12 @@ function health(out: Exposition, { replica: { raft, state }, space }: Assembled)
   const others = status.peers.map((peer) => [peer.id, Number(isKeepingUp(peer, status.commit))] as const);
   const help = "1 if the member is reachable and has caught up. Reported by the leader.";
   out.labelled("pawl_member_up", "gauge", help, "member", [[status.id, 1], ...others]);
+  const { findings } = monitor.report();
+  const byCode = problemCodes.map((code) => [code, levels[findings.find((each) => each.code === code)?.class ?? "note"]] as const);
+  const scale = "0 for ok, 1 for warning, 2 for critical. Reported by the leader.";
+  out
+    .gauge("pawl_health", `The cluster's health: ${scale}`, levels[findings[0]?.class ?? "note"])
+    .labelled("pawl_health_problem", "gauge", `Each health condition: ${scale}`, "code", byCode);
 }
 
 /** What `pawl cluster status` shows as "up". */

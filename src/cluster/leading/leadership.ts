@@ -264,8 +264,8 @@ export class Leadership {
   }
 
   /** What is due and does not start, and why. */
-  waits(): Waits {
-    return { ...this.planner.waits(this.clock.read().nowMs), leaving: this.desk.leaving };
+  waits(onNoNode?: (job: number) => void): Waits {
+    return { ...this.planner.waits(this.clock.read().nowMs, onNoNode), leaving: this.desk.leaving };
   }
 
   private get waiting(): number {

@@ -25,7 +25,8 @@ export type ViewParts = {
   readonly certificateOf?: ((id: string) => CertificateEnd | undefined) | undefined;
 };
 
-type KnownBeside = Pick<ViewParts, "versionOf" | "certificateOf" | "isRemoved" | "roomOf"> & Pick<ClusterView, "clusterId" | "figures">;
+type KnownBeside = Pick<ViewParts, "versionOf" | "certificateOf" | "isRemoved" | "roomOf"> &
+  Pick<ClusterView, "clusterId" | "figures" | "health" | "settings">;
 
 export function clusterView(
   { raft, clock, state }: Replica, { node, version, cluster }: CoreOptions,

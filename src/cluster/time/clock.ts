@@ -15,6 +15,7 @@ import type { System } from "../../system.ts";
 import { limits } from "../../limits.ts";
 import { clockDoubt, timeAlone } from "./singlenode.ts";
 import { offsetsOf, SkewAlarm } from "./skew.ts";
+import { healthLimits } from "../../limits/health.ts";
 
 export type Reading = { readonly nowMs: number; readonly trusted: boolean };
 
@@ -49,6 +50,7 @@ export class TrustedClock {
   private baseMonotonicMs = 0;
   private confirmed = false;
   private readonly samples = new Map<string, Sample>();
+  private readonly recentSkews = new Map<string, readonly number[]>();
 
   private readonly skew: SkewAlarm;
   /** By the entries that were applied; with this leader's that are on their way; with the one that it is planning. */
@@ -124,6 +126,8 @@ export class TrustedClock {
 
   heard(node: string, wallMs: number): void {
     const nowMs = this.system.monotonicMs();
+    const earlier = this.wallOf(node, nowMs) === undefined ? [] : (this.recentSkews.get(node) ?? []);
+    this.recentSkews.set(node, [...earlier, Math.round(wallMs - this.system.wallMs())].slice(-healthLimits.skewSamples));
     this.samples.set(node, { wallMs, atMs: nowMs });
     const offsets = offsetsOf(this.walls(nowMs).set(this.self, this.system.wallMs()));
     this.skew.look(offsets, nowMs);
@@ -185,6 +189,12 @@ export class TrustedClock {
   skewMs(id: string): number | undefined {
     const wallMs = this.wallOf(id, this.system.monotonicMs());
     return wallMs === undefined ? undefined : Math.round(wallMs - this.system.wallMs());
+  }
+
+  /** The smallest skew of the last few beats, because a delayed beat makes a good clock look slow. */
+  steadySkewMs(id: string): number | undefined {
+    if (this.skewMs(id) === undefined) return undefined;
+    return this.recentSkews.get(id)?.reduce((least, each) => (Math.abs(each) < Math.abs(least) ? each : least));
   }
 
   /** The wall clocks of the other nodes that were heard of late. */

@@ -28,6 +28,7 @@ export type DiskSpaceParts = {
   readonly freeSpace: () => Promise<FreeSpace>;
   readonly membership: () => Pick<Membership, "voters">;
   readonly alarm: (message: string) => void;
+  readonly measured?: (free: FreeSpace) => void;
 };
 
 export class DiskSpace {
@@ -60,6 +61,7 @@ export class DiskSpace {
 
   private seen(free: FreeSpace): void {
     this.free = free;
+    this.parts.measured?.(free);
     const wasLow = this.isLow;
     this.shortage = shortageOf(free, wasLow ? diskReserveEnd : diskReserve);
     if (this.isLow === wasLow) return;

@@ -12,12 +12,11 @@
 
 import type { Command } from "../../jobs/command.ts";
 import type { State } from "../../jobs/state.ts";
-import type { CertificateEnd } from "../../jobs/views.ts";
+import type { HealthReport } from "../../jobs/health/facts.ts";
 import { limits } from "../../limits.ts";
 import type { Capabilities } from "../../net/identity.ts";
 import { agedRows, agingRanges, historyDrop, lookFrom } from "../../planner/retention.ts";
 import type { Raft } from "../../raft/raft.ts";
-import type { DiskSpace } from "./diskspace.ts";
 import type { Pace } from "../time/pace.ts";
 import type { ColdPages } from "../answers/stores.ts";
 
@@ -29,10 +28,10 @@ export type HousekeepingParts = {
   readonly history: { readonly oldestDay: number | undefined };
   readonly cold: ColdPages;
   readonly retentionDays: number;
-  readonly space: Pick<DiskSpace, "isShort">;
   /** What a member says of itself; undefined while it is not linked. */
   capabilitiesOf(id: string): Capabilities | undefined;
-  readonly certificateOf?: ((id: string) => CertificateEnd | undefined) | undefined;
+  /** Returns undefined while facts are missing. */
+  health?(): HealthReport | undefined;
 };
 
 export type HousekeepingIo = {

@@ -5,7 +5,7 @@ import { failureCount } from "./failing-jobs.ts";
 import { ELECTING } from "../app/live-stats.ts";
 import { to } from "../app/router.ts";
 import type { ListedJob, Live } from "../app/types.ts";
-import { heldBack, isLate, isMajority } from "./health.ts";
+import { heldBack, isLate, isMajority, worstProblem } from "./health.ts";
 import { waitText } from "../format/wait-reason.ts";
 import { count } from "../format/humanize.ts";
 
@@ -36,15 +36,21 @@ export function healthHeadline(now: Live, failing: readonly ListedJob[] | undefi
     return headline(alarm(to(["cluster"]), why), "No runs can start until it has one.");
   }
   const problems = attentionCount(now, failing);
-  const down = members.all - members.healthy;
+  const needYou = alarm(attentionUrl, `${count(problems, "job needs", "jobs need")} you`);
+  const worst = worstProblem(now);
   const held = heldBack(now);
   const limited = held === 0 ? "" : ` A limit or a pause is holding back ${count(held, "run")}.`;
   const pace = isLate(now) ? ", but late" : " on time";
   const rest = (text: string): string => (now.paused ? "The cluster is paused." : `${text}${limited}`);
+  if (worst !== undefined) {
+    const others = (now.health?.problems.length ?? 1) - 1;
+    const more = others === 0 ? "" : `The cluster has ${count(others, "more problem")}.`;
+    return headline(alarm(to(["cluster"]), worst), problems > 0 ? [needYou, "."] : rest(more));
+  }
   if (problems > 0) {
     const others = jobs - now.failing - (problems - failureCount(now));
     const text = others <= 0 ? "" : `The other ${count(others, "runs", "run")}${pace}.`;
-    return headline(alarm(attentionUrl, `${count(problems, "job needs", "jobs need")} you`), rest(text));
+    return headline(needYou, rest(text));
   }
   if (jobs === 0)
     return headline("Nothing is scheduled yet", [
@@ -53,8 +59,6 @@ export function healthHeadline(now: Live, failing: readonly ListedJob[] | undefi
       </a>,
       ".",
     ]);
-  const absent = `${count(down, "member is", "members are")} down`;
-  if (down > 0) return headline(alarm(to(["cluster"]), absent), rest(`The others are running the jobs${pace}.`));
   if (now.paused) return headline("The cluster is paused", "Runs wait until somebody resumes it.");
   if (isLate(now)) return headline("Jobs are starting late", rest("Nothing else needs you."));
   return headline("All is well", rest(`${count(jobs, "job runs", "jobs run")} on time.`));

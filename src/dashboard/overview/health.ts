@@ -1,5 +1,6 @@
 // Interprets live statistics: whether runs are late or just held back by a limit, and whether the cluster has a majority.
 
+import { capitalize } from "../../base/values.ts";
 import type { Live } from "../app/types.ts";
 
 const LATE_MS = 1_000;
@@ -21,4 +22,18 @@ export function isLate(now: Waiting): boolean {
 
 export function isMajority({ healthy, all }: Live["members"]): boolean {
   return 2 * healthy > all;
+}
+
+type Problem = NonNullable<Live["health"]>["problems"][number];
+
+/** A node's name keeps its case. */
+export function problemSentence({ text, node_id: id }: Problem): string {
+  return text.startsWith(`${id} `) || /^\w+\.pem /.test(text) ? text : capitalize(text);
+}
+
+/** The worst problem in a few words. It skips those that the headline words differently: elections, pauses and jobs without a node. */
+export function worstProblem({ health, members, no_node: noNode }: Pick<Live, "health" | "members" | "no_node">): string | undefined {
+  const skipped = ["paused", noNode && "no_node", isMajority(members) && "no_majority"];
+  const worst = health?.problems.find(({ code }) => !skipped.includes(code));
+  return worst && problemSentence(worst).replace(/(?: \(|: |, so |, and ).*/, "");
 }

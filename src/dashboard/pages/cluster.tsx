@@ -8,6 +8,8 @@ import { Command } from "../ui/copy-command.tsx";
 import { ExpiringCertificates } from "../cluster/certificates.tsx";
 import { Head, Section, QueryStatus } from "../ui/page-layout.tsx";
 import { PauseDetails } from "../cluster/pause-banner.tsx";
+import { Problems } from "../cluster/problems.tsx";
+import type { ClusterHealth } from "../../client/types.ts";
 import { Slots } from "../cluster/slots.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Workers, capacity } from "../cluster/workers.tsx";
@@ -32,7 +34,10 @@ const stateLabels: Readonly<Record<string, string>> = {
 export function Cluster() {
   const result = useQuery<Members>("/cluster", 2_000);
   const nodes = useQuery<WorkerNode[]>("/nodes", 2_000);
-  const { body } = result;
+  const { body: health } = useQuery<ClusterHealth>("/cluster/health", 2_000);
+  // Only the leader knows each member's lag and clock.
+  const members = result.body?.members.map((member) => ({ ...member, ...health?.members.find(({ id }) => id === member.id) })) ?? [];
+  const body = result.body && { ...result.body, members };
   const refresh = (): void => {
     result.again();
     nodes.again();
@@ -44,6 +49,7 @@ export function Cluster() {
       </Head>
       {nodes.body === undefined ? null : <p class="night">{capacity(nodes.body)}</p>}
       <QueryStatus asked={result} what="The cluster" />
+      <Problems health={health} />
       {body === undefined ? null : <MemberTable cluster={body} nodes={nodes.body ?? []} again={refresh} />}
       {nodes.body === undefined ? null : <Workers nodes={nodes.body} again={nodes.again} />}
       {nodes.body?.map((node) => (node.draining === null ? null : <Draining key={node.node_id} node={node} />))}

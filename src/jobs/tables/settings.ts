@@ -66,6 +66,11 @@ export class Settings {
     return oldest !== undefined;
   }
 
+  /** How many settings count toward the limit. Resume times don't, since they make way (O2). */
+  get used(): number {
+    return this.texts.size - this.resumed.size;
+  }
+
   get(name: string): string {
     return this.texts.get(name) ?? "";
   }

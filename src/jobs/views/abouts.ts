@@ -42,7 +42,8 @@ export function startAbout(state: State, slot: number, definition: Definition | 
   const upstream = after && upstreamRuns(state, definition, after, recordOf);
   const takeover = isPod && takeoverOf(state, slot, Object.keys(secrets ?? {}).length);
   const alternative = isPod && alternativeFor(state, slot);
-  return JSON.stringify({ news, upstream, secrets, checkpoint, inputs, steps, isPod, takeover, alternative });
+  const clockMs = news !== undefined && state.version > 3 ? state.clockMs : undefined;
+  return JSON.stringify({ news, clockMs, upstream, secrets, checkpoint, inputs, steps, isPod, takeover, alternative });
 }
 
 /**

@@ -833,6 +833,14 @@ class NodesRoutes:
         call = Call("GET", "/api/v1/nodes", query={"consistency": consistency}, headers={"Cache-Control": cache_control})
         return self._caller.json(call)
 
+    def settings(self, node_id: str) -> builtins.list[types.NodesSettingsResponseItem]:
+        """GET /api/v1/nodes/{node_id}/settings
+
+        Lists the settings that a member was started with, without the values of secrets
+        """
+        call = Call("GET", f"/api/v1/nodes/{segment(node_id)}/settings")
+        return self._caller.json(call)
+
 
 class ClusterRoutes:
     def __init__(self, caller: Caller) -> None:
@@ -937,13 +945,21 @@ class ClusterRoutes:
         call = Call("POST", "/api/v1/cluster/transfer", body=fields_body({}, {"to": to}), key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
-    def backup(self) -> Iterator[bytes]:
+    def backup(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None) -> Iterator[bytes]:
         """GET /api/v1/cluster/backup
 
-        Downloads a backup of this node's applied state, without history
+        Downloads a backup of the cluster, without history
         """
-        call = Call("GET", "/api/v1/cluster/backup")
+        call = Call("GET", "/api/v1/cluster/backup", query={"consistency": consistency})
         return _streams.download(self._caller, call)
+
+    def health(self, *, cache_control: Optional[str] = None) -> types.ClusterHealthResponse:
+        """GET /api/v1/cluster/health
+
+        Returns the cluster's problems as the leader judges them, or as this node does if it has no leader
+        """
+        call = Call("GET", "/api/v1/cluster/health", headers={"Cache-Control": cache_control})
+        return self._caller.json(call)
 
 
 class SecretsRoutes:

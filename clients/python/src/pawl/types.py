@@ -1984,6 +1984,12 @@ class NodesResumeResponse(TypedDict):
     node_id: str
 
 
+class NodesSettingsResponseItem(TypedDict):
+    name: str
+    value: Optional[str]
+    source: Literal["file", "env", "flag"]
+
+
 class ClusterPauseResponse(TypedDict):
     status: Literal["paused"]
 
@@ -2008,6 +2014,55 @@ class ClusterLowerClockResponse(TypedDict):
 class ClusterGrowResponse(TypedDict):
     status: Literal["grown"]
     jobs_max: int
+
+
+_ClusterHealthResponseProblemsItemRequired = TypedDict("_ClusterHealthResponseProblemsItemRequired", {
+    "class": Literal["warning", "critical"],
+    "code": str,
+    "text": str,
+    "command": str,
+})
+
+
+class _ClusterHealthResponseProblemsItemOptional(TypedDict, total=False):
+    node_id: str
+
+
+class ClusterHealthResponseProblemsItem(_ClusterHealthResponseProblemsItemRequired, _ClusterHealthResponseProblemsItemOptional):
+    pass
+
+
+class _ClusterHealthResponseNotesItemRequired(TypedDict):
+    code: str
+    text: str
+    command: str
+
+
+class _ClusterHealthResponseNotesItemOptional(TypedDict, total=False):
+    node_id: str
+
+
+class ClusterHealthResponseNotesItem(_ClusterHealthResponseNotesItemRequired, _ClusterHealthResponseNotesItemOptional):
+    pass
+
+
+class ClusterHealthResponseMembersItem(TypedDict):
+    id: str
+    state: Literal["up", "catching_up", "snapshot", "regressed", "unreachable", "no_leader"]
+    applied_index: Optional[int]
+    match_index: Optional[int]
+    lag: Optional[int]
+    clock_skew_ms: Optional[int]
+    disk_free_bytes: Optional[int]
+
+
+ClusterHealthResponse = TypedDict("ClusterHealthResponse", {
+    "class": Literal["ok", "warning", "critical"],
+    "problems": list[ClusterHealthResponseProblemsItem],
+    "notes": list[ClusterHealthResponseNotesItem],
+    "judged_by": str,
+    "members": list[ClusterHealthResponseMembersItem],
+})
 
 
 class SecretsListItem(TypedDict):

@@ -1,0 +1,53 @@
+// Routes for the cluster's health and a member's settings. Both work without a majority, since they help to explain an outage.
+
+import { PawlError, assert } from "../../base/errors.ts";
+import type { MemberFacts } from "../../jobs/health/facts.ts";
+import { summarize } from "../../jobs/health/summary.ts";
+import type { Backend } from "../backend.ts";
+import { reads } from "../endpoint.ts";
+import { read } from "../reading.ts";
+import { PREFIX, route, type Route } from "../registry.ts";
+import { clusterHealth, nodeSettings } from "../responses/health-schemas.ts";
+
+export function clusterHealthRoutes(backend: Backend): readonly Route[] {
+  return [
+    route({
+      ...reads("GET", `${PREFIX}/cluster/health`, "cluster:read", "any"),
+      isShared: true,
+      summary: "Returns the cluster's problems as the leader judges them, or as this node does if it has no leader",
+      answers: { 200: clusterHealth },
+      handle: async ({ caller }) => {
+        const { health } = (await read(backend, "itself", { kind: "cluster", withHealth: true }, "stale")).answer.cluster;
+        assert(health !== undefined, "the core reports its health when asked");
+        const { findings, judgedBy, members } = health;
+        return { body: { ...summarize(findings, caller.rights), judged_by: judgedBy, members: members.map(presentMember) } };
+      },
+    }),
+    route({
+      ...reads("GET", `${PREFIX}/nodes/{node_id}/settings`, "cluster:admin", "cluster"),
+      summary: "Lists the settings that a member was started with, without the values of secrets",
+      answers: { 200: nodeSettings },
+      handle: async ({ param }) => {
+        const id = param("node_id");
+        const { members, settings } = (await read(backend, "itself", { kind: "cluster", settingsOf: id }, "stale")).answer.cluster;
+        const member = members.find((each) => each.id === id);
+        if (member === undefined) throw new PawlError("unknown_member", `${id} is not a member, and only members report their settings`);
+        if (settings !== undefined) return { body: settings };
+        if (member.healthy) throw new PawlError("upgrade_pending", `${id} hasn't reported its settings; it may need a newer Pawl`);
+        throw new PawlError("unavailable", `${id} is unreachable, so its settings are unknown`);
+      },
+    }),
+  ];
+}
+
+function presentMember({ id, state, appliedIndex, matchIndex, lag, clockSkewMs, disk }: MemberFacts): object {
+  return {
+    id,
+    state,
+    applied_index: appliedIndex ?? null,
+    match_index: matchIndex ?? null,
+    lag: lag ?? null,
+    clock_skew_ms: clockSkewMs ?? null,
+    disk_free_bytes: disk?.bytes ?? null,
+  };
+}

@@ -1,0 +1,141 @@
+// The health messages between members. Each member sends its settings and free disk space to all others, so a new leader already has them.
+// Followers ask the leader for its judgement, so every member gives the same answer. Nothing is sent to builds that predate these messages.
+
+import type { FreeSpace } from "../../base/freespace.ts";
+import { isObject, orElse } from "../../base/values.ts";
+import type { HealthReport, NodeSettings } from "../../jobs/health/facts.ts";
+import { HEALTH_VERSION } from "../../jobs/health/troubles.ts";
+import { limits } from "../../limits.ts";
+import type { LinkIdentity } from "../../net/identity.ts";
+import type { System } from "../../system.ts";
+import type { Assembled } from "../assemble.ts";
+import type { CoreOptions } from "../port.ts";
+import type { HealthSources } from "./monitor.ts";
+
+const VITALS = "vitals";
+const VITALS_REQUEST = "vitals?";
+const REQUEST = "health?";
+const RESPONSE = "health!";
+
+type ExchangeParts = {
+  readonly options: Pick<CoreOptions, "node" | "version" | "settings">;
+  readonly system: System;
+  /** Undefined while the state is loading. */
+  core(): Assembled | undefined;
+  send(to: string, message: readonly unknown[]): boolean;
+};
+
+type Vitals = { readonly settings?: NodeSettings | undefined; readonly disk?: FreeSpace | undefined };
+type Peer = { readonly version: string; readonly isCapable: boolean; vitals?: Vitals; sentDisk?: string | undefined };
+/** "declined" means that the member answered, but isn't ready to lead. */
+type Reply = HealthReport | "declined" | "silent";
+type Request = { readonly to: string; readonly number: number; readonly reply: Promise<Reply>; readonly settle: (reply: Reply) => void };
+
+export class HealthExchange implements HealthSources {
+  fingerprints: readonly string[] = [];
+  private readonly parts: ExchangeParts;
+  private readonly peers = new Map<string, Peer>();
+  private disk: FreeSpace | undefined;
+  private request: Request | undefined;
+  private requests = 0;
+
+  constructor(parts: ExchangeParts) {
+    this.parts = parts;
+  }
+
+  versionOf(id: string): string | undefined {
+    return id === this.parts.options.node ? this.parts.options.version : this.peers.get(id)?.version;
+  }
+
+  diskOf(id: string): FreeSpace | undefined {
+    return id === this.parts.options.node ? this.disk : this.peers.get(id)?.vitals?.disk;
+  }
+
+  settingsOf(id: string): NodeSettings | undefined {
+    return id === this.parts.options.node ? this.parts.options.settings : this.peers.get(id)?.vitals?.settings;
+  }
+
+  up(id: string, { version, capabilities }: LinkIdentity): void {
+    this.peers.set(id, { version, isCapable: capabilities.stateVersion >= HEALTH_VERSION });
+    this.share();
+  }
+
+  down(id: string): void {
+    this.peers.delete(id);
+    if (this.request?.to === id) this.request.settle("silent");
+  }
+
+  measured({ bytes, inodes }: FreeSpace): void {
+    // JSON has no Infinity.
+    this.disk = { bytes: Math.min(bytes, Number.MAX_SAFE_INTEGER), inodes: Math.min(inodes, Number.MAX_SAFE_INTEGER) };
+    this.share();
+  }
+
+  /** Also asks for missing vitals, since the two directions of a link don't come up together. */
+  private share(): void {
+    const { disk, parts } = this;
+    // Ignore small changes, so that idle members don't wake each other.
+    const roughDisk = `${disk?.bytes.toPrecision(3)} ${disk?.inodes.toPrecision(3)}`;
+    for (const [id, peer] of this.peers) {
+      if (!peer.isCapable) continue;
+      if (peer.vitals === undefined) parts.send(id, [VITALS_REQUEST]);
+      if (peer.sentDisk !== roughDisk && this.sendVitals(id)) peer.sentDisk = roughDisk;
+    }
+  }
+
+  private sendVitals(to: string): boolean {
+    return this.parts.send(to, [VITALS, JSON.stringify({ disk: this.disk, settings: this.parts.options.settings } satisfies Vitals)]);
+  }
+
+  /** Returns the leader's report, or this node's own if the leader gives none. */
+  async report({ replica, health }: Assembled): Promise<HealthReport> {
+    const { leader = "" } = replica.raft.status();
+    const reply = replica.hasMajority && this.peers.get(leader)?.isCapable === true ? await this.ask(leader) : "declined";
+    if (typeof reply === "object") return reply;
+    await health.secrets.refresh();
+    return health.report(reply === "silent" ? leader : undefined);
+  }
+
+  /** Concurrent callers share one request. */
+  private ask(to: string): Promise<Reply> {
+    if (this.request?.to === to) return this.request.reply;
+    const number = ++this.requests;
+    const { promise: reply, resolve } = Promise.withResolvers<Reply>();
+    const timer = this.parts.system.after(limits.noQuorumPatienceMs, () => settle("silent"));
+    const settle = (result: Reply): void => {
+      timer.cancel();
+      if (this.request?.number === number) this.request = undefined;
+      resolve(result);
+    };
+    this.request?.settle("declined");
+    this.request = { to, number, reply, settle };
+    if (!this.parts.send(to, [REQUEST, "", number])) settle("silent");
+    return reply;
+  }
+
+  private async answer(to: string, number: unknown): Promise<void> {
+    await this.parts.core()?.health.secrets.refresh();
+    const core = this.parts.core();
+    try {
+      const report = core?.replica.raft.status().role === "leader" ? core.health.report() : null;
+      this.parts.send(to, [RESPONSE, JSON.stringify(report), number]);
+    } catch (error) {
+      core?.replica.fail(error);
+    }
+  }
+
+  /** Handles a peer's message, or returns false if it isn't about health. */
+  take(from: string, [kind, text, number]: readonly unknown[]): boolean {
+    if (kind !== VITALS && kind !== VITALS_REQUEST && kind !== REQUEST && kind !== RESPONSE) return false;
+    const peer = this.peers.get(from);
+    if (peer === undefined) return true;
+    const body: unknown = typeof text === "string" && text !== "" ? orElse(() => JSON.parse(text), undefined) : undefined;
+    if (kind === VITALS_REQUEST) this.sendVitals(from);
+    if (kind === VITALS && isObject(body)) peer.vitals = body as Vitals;
+    if (kind === REQUEST) void this.answer(from, number);
+    if (kind === RESPONSE && this.request?.to === from && this.request.number === number) {
+      this.request.settle(isObject(body) ? (body as HealthReport) : "declined");
+    }
+    return true;
+  }
+}

@@ -1,0 +1,118 @@
+// Gathers the facts that one replica has about the cluster's health, and has them judged. Only the leader has them all.
+
+import type { FreeSpace } from "../../base/freespace.ts";
+import { judgeHealth } from "../../jobs/health/conditions.ts";
+import type { HealthFacts, HealthReport, MemberFacts, NodeSettings } from "../../jobs/health/facts.ts";
+import { stateFacts, waitFacts, type WaitFacts } from "../../jobs/health/state-facts.ts";
+import { limits } from "../../limits.ts";
+import { healthLimits } from "../../limits/health.ts";
+import { backupStatus } from "../../planner/backup-status.ts";
+import type { System } from "../../system.ts";
+import { memberViews, type ViewParts } from "../members/clusterview.ts";
+import type { Replica } from "../replica.ts";
+import type { DiskSpace } from "../upkeep/diskspace.ts";
+import type { HousekeepingParts } from "../upkeep/housekeeping.ts";
+import { SecretCheck } from "./secret-check.ts";
+
+/** What a node knows from outside its replica. */
+export type HealthSources = {
+  versionOf(id: string): string | undefined;
+  diskOf(id: string): FreeSpace | undefined;
+  settingsOf(id: string): NodeSettings | undefined;
+  /** Called after each check of this node's disk. */
+  measured(free: FreeSpace): void;
+  /** The fingerprints of this node's cluster keys. The array is replaced when they change. */
+  readonly fingerprints: readonly string[];
+};
+
+type MonitorParts = Pick<HousekeepingParts, "cold" | "capabilitiesOf"> & {
+  readonly certificateOf: ViewParts["certificateOf"];
+  readonly replica: Replica;
+  readonly system: System;
+  readonly space: DiskSpace;
+  readonly sources: HealthSources | undefined;
+};
+
+export class HealthMonitor {
+  readonly secrets: SecretCheck;
+  private readonly parts: MonitorParts;
+  private cached: { readonly facts: WaitFacts; readonly untilMs: number } | undefined;
+
+  constructor(parts: MonitorParts) {
+    const { cold, system, sources, replica } = parts;
+    this.parts = parts;
+    this.secrets = new SecretCheck({ cold, system, keys: () => sources?.fingerprints ?? [], failed: (error) => replica.fail(error) });
+  }
+
+  /** `silent` names a member that has just failed to answer. */
+  report(silent?: string): HealthReport {
+    const { replica, system, sources } = this.parts;
+    const members = this.members().map((each): MemberFacts => (each.id === silent ? { ...each, state: "unreachable" } : each));
+    const nowMs = system.wallMs();
+    void this.secrets.refresh();
+    const findings = judgeHealth({
+      ...stateFacts(replica.state),
+      ...this.waits(),
+      nowMs,
+      members,
+      hasMajority: replica.hasMajority,
+      time: this.time(members),
+      settings: new Map(members.map(({ id }) => [id, sources?.settingsOf(id)?.shared ?? {}])),
+      unreadableSecrets: this.secrets.unreadable,
+      backup: backupStatus(replica.state, nowMs) ?? { state: "off" },
+    });
+    return { judgedBy: replica.id, members, findings };
+  }
+
+  /** Undefined until the secrets have been checked. Otherwise, a new leader would announce that a problem with them was resolved. */
+  completeReport(): HealthReport | undefined {
+    const report = this.report();
+    return this.secrets.isPending ? undefined : report;
+  }
+
+  private members(): MemberFacts[] {
+    const { replica, space, sources, capabilitiesOf, certificateOf } = this.parts;
+    const { id: self, raft, clock, state } = replica;
+    const views = memberViews({
+      self,
+      version: sources?.versionOf(self) ?? "",
+      status: raft.status(),
+      membership: raft.membership().membership,
+      versionOf: (id) => capabilitiesOf(id) && (sources?.versionOf(id) ?? ""),
+      skewMs: (id) => clock.steadySkewMs(id),
+      certificateOf,
+    });
+    return views.map((view) => ({
+      ...view,
+      stateVersion: view.id === self ? state.versions.max : capabilitiesOf(view.id)?.stateVersion,
+      disk: sources?.diskOf(view.id),
+      isDiskFull: space.isShort(view.id),
+      isDrained: state.nodes.find(view.id)?.halt !== undefined,
+    }));
+  }
+
+  /** Unknown until the leader has heard a majority of the clocks, which takes a moment after an election. */
+  private time(members: readonly MemberFacts[]): HealthFacts["time"] {
+    const { replica, system } = this.parts;
+    const voters = members.filter(({ role }) => role !== "learner");
+    if (!replica.leads || 2 * voters.filter(({ clockSkewMs }) => clockSkewMs !== undefined).length <= voters.length) return undefined;
+    const { nowMs, trusted } = replica.clock.read();
+    return { aheadMs: nowMs - system.wallMs(), isTrusted: trusted, isAgreed: replica.clock.agreedWallMs() !== undefined };
+  }
+
+  /** Counting is slow only if many different kinds of job are waiting. The result is then cached in proportion to its cost. */
+  private waits(): WaitFacts {
+    const { system, replica } = this.parts;
+    const { state, leadership } = replica;
+    if (leadership === undefined) return {};
+    const beganMs = system.monotonicMs();
+    if (this.cached !== undefined && beganMs < this.cached.untilMs) return this.cached.facts;
+    const examples = new Map<string, number>();
+    const waits = leadership.waits((job) => {
+      if (examples.size < healthLimits.examplesMax && state.jobs.pool.has(job)) examples.set(state.spaceOf(job).name, job);
+    });
+    const facts = waitFacts(state, waits, examples);
+    this.cached = { facts, untilMs: beganMs + limits.countsRest * (system.monotonicMs() - beganMs - healthLimits.cheapCountMs) };
+    return facts;
+  }
+}

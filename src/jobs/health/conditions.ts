@@ -1,0 +1,291 @@
+// Decides whether the cluster is healthy. The API, `pawl cluster status`, the `cluster` alert, the metrics and the dashboard all show the
+// result of judgeHealth(). To add a condition, add a row here and one in docs/monitoring.md.
+
+import { DAY_MS, roughDuration } from "../../base/duration.ts";
+import { shortageOf } from "../../base/freespace.ts";
+import { formatInstant } from "../../base/time.ts";
+import { formatCount, joinWithAnd, shellQuote } from "../../base/values.ts";
+import { limits } from "../../limits.ts";
+import { healthLimits } from "../../limits/health.ts";
+import type { Finding, HealthFacts, MemberFacts, Severity, TokenFacts } from "./facts.ts";
+
+/** A match can override its condition's class and command. */
+type Match = Omit<Finding, "code" | "class" | "command"> & Partial<Pick<Finding, "class" | "command">>;
+type Condition = Pick<Finding, "class" | "command"> & { readonly find: (facts: HealthFacts) => readonly Match[] };
+
+const READ_LOG = "journalctl -u pawl";
+const DEPLOY = "pawl cluster deploy";
+const EXPIRY_WARNING_MS = limits.certificateWarningDays * DAY_MS;
+
+export const conditions = {
+  no_majority: { class: "critical", command: "systemctl start pawl", find: ({ hasMajority }) => when(!hasMajority, "no majority") },
+  member_unreachable: {
+    class: "warning",
+    command: READ_LOG,
+    find: eachMember(({ id, state }) => when(state === "unreachable", `${id} is unreachable`)),
+  },
+  member_behind: { class: "warning", command: READ_LOG, find: eachMember(memberBehind) },
+  disk_full: { class: "critical", command: "df -h", find: eachMember(diskFull) },
+  disk_low: { class: "warning", command: "df -h", find: eachMember(diskLow) },
+  clock_unconfirmed: {
+    class: "critical",
+    command: "pawl cluster confirm-clock",
+    find: ({ time }) => when(hasJumped(time), `the clock has jumped ${skewText(-(time?.aheadMs ?? 0))}, and needs your confirmation`),
+  },
+  clocks_disagree: {
+    class: "critical",
+    command: "timedatectl",
+    find: ({ time }) => when(time?.isTrusted === false && !hasJumped(time), "the members' clocks disagree, so nothing starts or changes"),
+  },
+  time_ahead: { class: "critical", command: "pawl cluster lower-clock", find: timeAhead },
+  clock_wrong: { class: "warning", command: "timedatectl", find: wrongClocks },
+  limit_reached: { class: "critical", command: "pawl cluster status", find: reachedLimits },
+  limit_near: { class: "warning", command: "pawl cluster status", find: nearLimits },
+  quota_reached: { class: "warning", command: "pawl namespace ls", find: fullQuotas },
+  secrets_unreadable: { class: "critical", command: "pawl secret ls", find: unreadableSecrets },
+  certificate_expires: { class: "warning", command: `pawl cluster init --renew && ${DEPLOY}`, find: eachMember(expiringCertificate) },
+  token_expires: { class: "warning", command: "pawl token ls", find: (facts) => expiringTokens(facts, true) },
+  alert_undelivered: { class: "warning", command: "pawl alert ls", find: undeliveredAlerts },
+  type_withdrawn: {
+    class: "warning",
+    command: "pawl node ls",
+    find: ({ withdrawn }) =>
+      withdrawn.map(({ id, types }) => ({ nodeId: id, text: `${id} isn't taking ${types.join(", ")} jobs (its log says why)` })),
+  },
+  no_node: { class: "warning", command: "pawl node ls", find: runsWithoutNode },
+  pool_gone: {
+    class: "warning",
+    command: "pawl node ls",
+    find: ({ emptyPools = [] }) => emptyPools.map((pool) => ({ subject: pool, text: `the pool ${pool} has pods, but no worker` })),
+  },
+  backup_failing: { class: "warning", command: "pawl backup schedule", find: ({ backup }) => (backup?.problem ? [backup.problem] : []) },
+  versions_differ: { class: "warning", command: DEPLOY, find: differentVersions },
+  settings_differ: { class: "warning", command: DEPLOY, find: differentSettings },
+  queue_paused: { class: "warning", command: "pawl queue ls", find: pausedQueues },
+  paused: { class: "warning", command: "pawl cluster resume", find: ({ isPaused }) => when(isPaused, "the cluster is paused") },
+
+  no_backups: {
+    class: "note",
+    command: "pawl backup schedule --help",
+    find: ({ backup }) => when(backup?.state === "off", "no backups are scheduled"),
+  },
+  no_cluster_alert: {
+    class: "note",
+    command: "pawl alert add --on cluster --email ADDRESS",
+    find: ({ hasClusterAlert }) => when(hasClusterAlert === false, "no alert reports cluster problems"),
+  },
+  even_voters: { class: "note", command: "pawl cluster add --help", find: evenVoters },
+  member_drained: {
+    class: "note",
+    command: "pawl node ls",
+    find: eachMember(({ id, isDrained }) => (isDrained === true ? [{ text: `${id} is drained`, command: `pawl node resume ${id}` }] : [])),
+  },
+  token_lapses: { class: "note", command: "pawl token ls", find: (facts) => expiringTokens(facts, false) },
+} as const satisfies Readonly<Record<string, Condition>>;
+
+export type HealthCode = keyof typeof conditions;
+
+const codes = Object.keys(conditions) as HealthCode[];
+export const problemCodes: readonly HealthCode[] = codes.filter((code) => conditions[code].class !== "note");
+
+/** These numbers are also the exit codes of `--check` and the values of the metrics. */
+export const levels = { note: 0, warning: 1, critical: 2 } as const;
+
+/** Returns all problems and notes, worst first. */
+export function judgeHealth(facts: HealthFacts): Finding<HealthCode>[] {
+  const worstFirst = (a: Finding, b: Finding): number => levels[b.class] - levels[a.class];
+  const findings = codes.flatMap((code) => {
+    const { find, ...defaults }: Condition = conditions[code];
+    const found = find(facts).map((match) => ({ code, ...defaults, ...match }));
+    return found.sort(worstFirst).slice(0, healthLimits.findingsMax);
+  });
+  return findings.sort(worstFirst);
+}
+
+function when(isTrue: boolean, text: string): Match[] {
+  return isTrue ? [{ text }] : [];
+}
+
+function eachMember(find: (member: MemberFacts, facts: HealthFacts) => readonly Match[]): Condition["find"] {
+  return (facts) => facts.members.flatMap((member) => find(member, facts).map((match) => ({ nodeId: member.id, ...match })));
+}
+
+function counted(count: number, noun: string): string {
+  return `${formatCount(count)} ${noun}${count === 1 ? "" : "s"}`;
+}
+
+function memberBehind({ id, state }: MemberFacts): Match[] {
+  if (state === "regressed") return [{ text: `${id} has lost data and needs a resync`, command: `${DEPLOY} --resync ${id}` }];
+  return when(state === "catching_up" || state === "snapshot", `${id} is catching up`);
+}
+
+function diskFull({ id, isDiskFull, disk }: MemberFacts, { members }: HealthFacts): Match[] {
+  if (isDiskFull !== true) return [];
+  const voters = members.filter(({ role }) => role !== "learner");
+  const full = voters.filter((voter) => voter.isDiskFull === true);
+  const who = 2 * full.length >= voters.length || full.some(({ role }) => role === "leader") ? "the cluster" : id;
+  const left = disk && shortageOf(disk, healthLimits.diskLow);
+  return [{ text: `the disk of ${id} is nearly full${left ? ` (${left})` : ""}, so ${who} refuses new jobs, updates and triggers` }];
+}
+
+function diskLow({ id, isDiskFull, disk }: MemberFacts): Match[] {
+  const left = disk && shortageOf(disk, healthLimits.diskLow);
+  return when(left !== undefined && isDiskFull !== true, `${id} is low on disk space (${left})`);
+}
+
+function hasJumped(time: HealthFacts["time"]): boolean {
+  return time !== undefined && time.isAgreed && -time.aheadMs > limits.clockMaxGapMs;
+}
+
+function skewText(aheadMs: number): string {
+  const sizeMs = Math.abs(aheadMs);
+  // Round, or a clock that is an hour ahead shows as "59 min 59 s" because its beat took a moment to arrive.
+  return `${roughDuration(sizeMs < 10_000 ? sizeMs : 1_000 * Math.round(sizeMs / 1_000))} ${aheadMs > 0 ? "ahead" : "behind"}`;
+}
+
+/** A single voter keeps scheduling by its own count. Several voters wait until their clocks catch up. */
+function timeAhead({ time, members }: HealthFacts): Match[] {
+  if (time === undefined || !time.isAgreed || time.aheadMs <= limits.clockBehindToldMs) return [];
+  const text = `the cluster's time is ${skewText(time.aheadMs)} of the system clock`;
+  const isAlone = members.filter(({ role }) => role !== "learner").length === 1;
+  return [isAlone ? { text, class: "warning", command: "timedatectl" } : { text: `${text}, so no runs fall due` }];
+}
+
+/** Compares with the median, since the leader's clock may be the wrong one. Of two middle clocks, the one nearer the leader's counts. */
+function wrongClocks({ members }: HealthFacts): Match[] {
+  const skews = members.flatMap(({ clockSkewMs }) => clockSkewMs ?? []).sort((a, b) => a - b);
+  const [low = 0, high = 0] = [skews[(skews.length - 1) >> 1], skews[skews.length >> 1]];
+  const medianMs = Math.abs(low) < Math.abs(high) ? low : high;
+  return members.flatMap(({ id, clockSkewMs = medianMs }) => {
+    const offMs = clockSkewMs - medianMs;
+    return Math.abs(offMs) < limits.clockSkewAlarmMs ? [] : [{ nodeId: id, text: `the clock of ${id} is ${skewText(offMs)}` }];
+  });
+}
+
+function reachedLimits({ limits: uses = [] }: HealthFacts): Match[] {
+  return uses
+    .filter(({ used, max }) => used >= max)
+    .map(({ what, max, command, isVital }) => ({
+      class: isVital ? "critical" : "warning",
+      subject: what,
+      text: `the cluster has reached its limit of ${formatCount(max)} ${what}, so it takes no more`,
+      command,
+    }));
+}
+
+function nearLimits({ limits: uses = [] }: HealthFacts): Match[] {
+  return uses
+    .filter(({ used, max, isVital }) => isVital && used < max && used >= healthLimits.nearShare * max)
+    .map(({ what, used, max, command }) => ({
+      subject: what,
+      text: `the cluster is near its limit of ${formatCount(max)} ${what} (${formatCount(used)} in use)`,
+      command,
+    }));
+}
+
+function fullQuotas({ fullQuotas: quotas = [] }: HealthFacts): Match[] {
+  return quotas.map(({ namespace, what }) => ({
+    text: `the namespace ${namespace} has reached its quota of ${what}`,
+    privacy: { namespace, permission: "jobs:read", redacted: `a namespace has reached its quota of ${what}` },
+  }));
+}
+
+function unreadableSecrets({ unreadableSecrets: counts }: HealthFacts): Match[] {
+  return [...(counts ?? [])].map(([namespace, count]) => ({
+    text: `the cluster key can't decrypt ${counted(count, "secret")} in ${namespace}`,
+    privacy: { namespace, permission: "secrets:write", redacted: "the cluster key can't decrypt some secrets" },
+  }));
+}
+
+function expiryText(leftMs: number): string {
+  return leftMs > 0 ? `expires in ${roughDuration(leftMs)}` : "has expired";
+}
+
+function expiringCertificate({ id, certificate }: MemberFacts, { nowMs }: HealthFacts): Match[] {
+  if (certificate === undefined) return [];
+  const leftMs = certificate.expiresAtMs - nowMs;
+  if (leftMs >= EXPIRY_WARNING_MS) return [];
+  const severity = leftMs < healthLimits.expiryCriticalMs ? "critical" : "warning";
+  const advice = certificate.file === "ca.pem" ? { command: "pawl cluster init --replace-ca" } : {};
+  return [{ class: severity, text: `${certificate.file} of ${id} ${expiryText(leftMs)}`, ...advice }];
+}
+
+/**
+ * Tokens warn like certificates, but only in the last third of their life, so that renewing one always ends the warning. A short-lived
+ * token was meant to expire, and one that expired long ago isn't missed. Workers stop with their token, so theirs always get a warning.
+ */
+function tokenClass({ madeAtMs, expiresAtMs, grants }: TokenFacts, nowMs: number): Severity | "note" | undefined {
+  const [leftMs, lifeMs] = [expiresAtMs - nowMs, expiresAtMs - madeAtMs];
+  // The two ends of the lifetime come from different nodes' clocks.
+  if (lifeMs <= healthLimits.shortLivedMs + limits.clockSkewMaxMs) {
+    if (leftMs <= 0) return undefined;
+    const isForWorkers = grants.some((grant) => grant.startsWith("worker:run@"));
+    return isForWorkers && leftMs <= Math.max(lifeMs / 3, healthLimits.workerTokenNoticeMs) ? "warning" : "note";
+  }
+  if (leftMs < -healthLimits.expiryCriticalMs) return "note";
+  const scale = Math.min(1, lifeMs / 3 / EXPIRY_WARNING_MS);
+  if (leftMs >= scale * EXPIRY_WARNING_MS) return undefined;
+  return leftMs < scale * healthLimits.expiryCriticalMs ? "critical" : "warning";
+}
+
+function expiringTokens({ tokens = [], nowMs }: HealthFacts, areProblems: boolean): Match[] {
+  const matches: Match[] = [];
+  for (const token of tokens) {
+    const severity = tokenClass(token, nowMs);
+    if (severity === undefined || (severity !== "note") !== areProblems) continue;
+    const redacted = `a token is valid only until ${formatInstant(token.expiresAtMs).slice(0, "2026-01-01".length)}`;
+    const text = `the token ${token.name} ${expiryText(token.expiresAtMs - nowMs)}`;
+    matches.push({ class: severity, text, privacy: { namespace: "*", permission: "access:admin", redacted } });
+    if (!areProblems && matches.length === healthLimits.findingsMax) break;
+  }
+  return matches;
+}
+
+function undeliveredAlerts({ undeliveredAlerts: alerts }: HealthFacts): Match[] {
+  return alerts.map(({ id, namespace }) => ({
+    text: `the alert ${id} can't be delivered`,
+    privacy: { namespace, permission: "jobs:read", redacted: "an alert can't be delivered" },
+  }));
+}
+
+function runsWithoutNode({ withoutNode = [] }: HealthFacts): Match[] {
+  return withoutNode.map(({ namespace, count, example }) => ({
+    text: `no node can take ${counted(count, "due run")} in ${namespace}${example ? ` (${example.jobId}: ${example.reason})` : ""}`,
+    ...(example && { command: `pawl job why ${shellQuote(example.jobId)}` }),
+    privacy: { namespace, permission: "jobs:read", redacted: "runs are due that no node can take" },
+  }));
+}
+
+function pausedQueues({ inPausedQueues = [] }: HealthFacts): Match[] {
+  return inPausedQueues.map(({ namespace, queue, count }) => ({
+    text: `the queue ${queue} is paused (${counted(count, "run")} due in ${namespace})`,
+    command: `pawl queue resume ${shellQuote(queue)}`,
+    privacy: { namespace, permission: "cluster:read", redacted: "runs are due in a paused queue" },
+  }));
+}
+
+function differentVersions({ members }: HealthFacts): Match[] {
+  const known = members.filter(({ version }) => version);
+  const hasOneNumber = new Set(known.map(({ version }) => version)).size === 1;
+  const builds = Map.groupBy(known, ({ version, stateVersion }) => (hasOneNumber ? `state version ${stateVersion}` : version));
+  const lists = [...builds].map(([build, group]) => `${build} on ${joinWithAnd(group.map(({ id }) => id))}`);
+  return when(builds.size > 1, `members run different versions (${lists.join(", ")})`);
+}
+
+function differentSettings({ settings }: HealthFacts): Match[] {
+  const members = [...(settings ?? [])];
+  return [...new Set(members.flatMap(([, shared]) => Object.keys(shared)))].flatMap((name) => {
+    const compared = members.filter(([, shared]) => name in shared);
+    const groups = [...Map.groupBy(compared, ([, shared]) => shared[name]).values()].map((group) => group.map(([id]) => id));
+    const [usual = [], ...others] = groups.sort((a, b) => b.length - a.length);
+    const odd = others.flat();
+    if (odd.length === 0) return [];
+    const text = `the setting ${name} on ${joinWithAnd(odd)} differs from ${joinWithAnd(usual)}`;
+    return [{ subject: name, text, command: `pawl node settings ${odd[0]}` }];
+  });
+}
+
+function evenVoters({ members }: HealthFacts): Match[] {
+  const voters = members.filter(({ role }) => role !== "learner").length;
+  return when(voters > 0 && voters % 2 === 0, `${voters} voters survive no more failures than ${voters - 1}`);
+}

@@ -1,0 +1,92 @@
+// The input and output of the health check (conditions.ts). An optional fact is unknown when absent, and then raises no problem.
+
+import type { Permission } from "../access.ts";
+
+export type Severity = "warning" | "critical";
+
+export type MemberFacts = {
+  readonly id: string;
+  readonly role: "leader" | "voter" | "learner";
+  readonly state: "up" | "catching_up" | "snapshot" | "regressed" | "unreachable" | "no_leader";
+  /** "" if unknown. */
+  readonly version: string;
+  /** The newest state version that its build supports. */
+  readonly stateVersion?: number | undefined;
+  readonly appliedIndex?: number | undefined;
+  readonly matchIndex?: number | undefined;
+  readonly lag?: number | undefined;
+  /** How far its clock is ahead of the judging node's. */
+  readonly clockSkewMs?: number | undefined;
+  readonly certificate?: { readonly file: "ca.pem" | "node.pem"; readonly expiresAtMs: number } | undefined;
+  readonly disk?: { readonly bytes: number; readonly inodes: number } | undefined;
+  readonly isDiskFull?: boolean | undefined;
+  readonly isDrained?: boolean | undefined;
+};
+
+/** A node's settings. `given` is null for a secret. `shared` has a digest of each value that all members should agree on. */
+export type NodeSettings = {
+  readonly given: readonly { readonly name: string; readonly value: string | null; readonly source: "file" | "env" | "flag" }[];
+  readonly shared: Readonly<Record<string, string>>;
+};
+
+/** `isVital` marks a limit that stops ordinary jobs, rather than one feature. */
+export type LimitUse = {
+  readonly what: string;
+  readonly used: number;
+  readonly max: number;
+  readonly command: string;
+  readonly isVital?: true;
+};
+
+export type TokenFacts = {
+  readonly name: string;
+  readonly madeAtMs: number;
+  readonly expiresAtMs: number;
+  readonly grants: readonly string[];
+};
+
+/** Due runs in one namespace that wait for an operator. */
+export type Stuck = { readonly namespace: string; readonly count: number };
+
+export type HealthFacts = {
+  readonly nowMs: number;
+  readonly hasMajority: boolean;
+  readonly isPaused: boolean;
+  readonly members: readonly MemberFacts[];
+  readonly undeliveredAlerts: readonly { readonly id: string; readonly namespace: string }[];
+  readonly withdrawn: readonly { readonly id: string; readonly types: readonly string[] }[];
+  /** `aheadMs` compares scheduling time with the leader's clock. `isAgreed` is true if a majority of clocks agree with the leader's. */
+  readonly time?: { readonly aheadMs: number; readonly isTrusted: boolean; readonly isAgreed: boolean } | undefined;
+  readonly settings?: ReadonlyMap<string, NodeSettings["shared"]>;
+  readonly limits?: readonly LimitUse[];
+  readonly fullQuotas?: readonly { readonly namespace: string; readonly what: string }[];
+  readonly withoutNode?: readonly (Stuck & { readonly example?: { readonly jobId: string; readonly reason: string } | undefined })[];
+  readonly inPausedQueues?: readonly (Stuck & { readonly queue: string })[];
+  /** Kubernetes worker pools that have pods, but no worker. */
+  readonly emptyPools?: readonly string[];
+  readonly unreadableSecrets?: ReadonlyMap<string, number> | undefined;
+  readonly tokens?: readonly TokenFacts[];
+  readonly backup?: { readonly state: string; readonly problem?: { readonly text: string; readonly command: string } | undefined };
+  readonly hasClusterAlert?: boolean;
+};
+
+/**
+ * Marks a finding as private. Callers see it only if they have `cluster:read` in `namespace` ("*" for all). Unless they also have
+ * `permission` there, they get `redacted`, as alerts do. That text has no names, and doesn't change while the problem lasts.
+ */
+export type Privacy = { readonly namespace: string; readonly permission: Permission; readonly redacted: string };
+
+export type Finding<Code extends string = string> = {
+  readonly code: Code;
+  /** A note is advice, and doesn't affect health. */
+  readonly class: Severity | "note";
+  readonly text: string;
+  readonly command: string;
+  /** The member or worker that has the problem. */
+  readonly nodeId?: string;
+  /** Tells apart findings with the same code that aren't about a node. */
+  readonly subject?: string;
+  readonly privacy?: Privacy;
+};
+
+export type HealthReport = { readonly judgedBy: string; readonly members: readonly MemberFacts[]; readonly findings: readonly Finding[] };

@@ -1,0 +1,105 @@
+// Reads health facts from the replicated state. It uses counters and small tables only, so its cost doesn't depend on the number of jobs.
+
+import { limits } from "../../limits.ts";
+import { durableMax } from "../capacity.ts";
+import type { State } from "../state.ts";
+import { liveRowsUsed, stepsObstacle } from "../steps.ts";
+import { definitionOf } from "../tables/definitionrows.ts";
+import { setCount } from "../tables/managedrows.ts";
+import type { Waits } from "../views.ts";
+import { deliveryOf } from "../views/delivery.ts";
+import { blockersOf, jobWaitsFor } from "../views/waiting.ts";
+import type { HealthFacts, LimitUse, TokenFacts } from "./facts.ts";
+
+export type WaitFacts = Pick<HealthFacts, "withoutNode" | "inPausedQueues">;
+
+export function stateFacts(state: State): Omit<HealthFacts, "nowMs" | "hasMajority" | "members"> {
+  const up = state.nodes.rows.filter(({ session }) => session !== 0);
+  const pools = new Set([...state.pods.rows.values()].map(({ pool }) => pool));
+  for (const { worker } of up) pools.delete(worker?.offer.pool ?? "");
+  return {
+    isPaused: state.settings.halt !== undefined,
+    undeliveredAlerts: [...state.alerts.rows]
+      .filter(([job, alert]) => deliveryOf(state, job, alert).error !== undefined)
+      .map(([job]) => ({ id: definitionOf(state, job).jobId, namespace: state.spaceOf(job).name })),
+    withdrawn: up.flatMap(({ id, offer }) => (offer?.withdrawn ? [{ id, types: offer.withdrawn }] : [])),
+    emptyPools: [...pools],
+    limits: limitUses(state),
+    fullQuotas: fullQuotas(state),
+    tokens: programTokens(state),
+    hasClusterAlert: state.alerts.hears("cluster"),
+  };
+}
+
+/** The cluster-wide limits at which the state machine refuses a change. */
+function limitUses(state: State): LimitUse[] {
+  const { jobs, jobsMax, capacity, classes, schedules, everyNode } = state;
+  const classesMax = classes.most - (state.version > 3 ? limits.classesWithoutKeysReserve : 0);
+  const use = (what: string, used: number, max: number, command: string): LimitUse => ({ what, used, max, command });
+  const vital = [
+    use("jobs", jobs.pool.count, jobsMax, "pawl cluster grow --help"),
+    use("unfinished runs", liveRowsUsed(state), capacity.liveMax, "pawl queue ls"),
+    use("unfinished runs with steps", state.steps.total.runs, durableMax(capacity), "pawl namespace ls"),
+    use("combinations of concurrency key and policies", classes.size, classesMax, "pawl job ls"),
+    use("different schedules", schedules.size, schedules.most, "pawl job ls"),
+    use("idempotency keys per hour", state.keysInGeneration, limits.keysPerGenerationMax, "pawl audit ls"),
+  ];
+  return [
+    ...vital.map((each): LimitUse => ({ ...each, isVital: true })),
+    use("dependencies", state.links.count, limits.dependenciesMax, "pawl job ls"),
+    use("every-node jobs", everyNode.parents.size, limits.everyNodeJobsMax, "pawl job ls"),
+    use("copies of every-node jobs", everyNode.copies.size, limits.copiesMax, "pawl job ls"),
+    use("jobs with skipped runs", state.skips.rows.size, limits.jobsWithSkipsMax, "pawl job ls"),
+    use("alerts", state.alerts.rows.size, limits.alertsMax, "pawl alert ls"),
+    use("calendars", state.calendars.rows.size, limits.calendarsMax, "pawl calendar ls"),
+    use("secrets", state.secrets, limits.secretsMax, "pawl secret ls"),
+    use("users and tokens", state.principals.rows.size, limits.principalsMax, "pawl token ls"),
+    use("queue and node settings", state.settings.used, limits.settingsMax, "pawl queue ls"),
+    use("apply names", setCount(state), limits.applyNamesMax, "pawl apply --help"),
+  ];
+}
+
+function fullQuotas(state: State): NonNullable<HealthFacts["fullQuotas"]> {
+  const full: { namespace: string; what: string }[] = [];
+  for (const space of state.groups.spaces.values()) {
+    const { name: namespace, jobs, most, stepQuota } = space;
+    // A quota of 0 turns something off on purpose.
+    if (most > 0 && jobs >= most) full.push({ namespace, what: "jobs" });
+    const obstacle = stepQuota && stepsObstacle(state, space);
+    if (obstacle !== "runs" && obstacle !== "bytes") continue;
+    const usage = state.steps.usageOf(namespace);
+    if (usage[obstacle] + usage.waiting > 0) full.push({ namespace, what: obstacle === "runs" ? "runs with steps" : "step values" });
+  }
+  return full;
+}
+
+/** Personal tokens are left out, because only their owners can renew them. */
+function programTokens({ principals }: State): TokenFacts[] {
+  const tokens: TokenFacts[] = [];
+  for (const { kind, name, owner, grants, madeAtMs, expiresAtMs } of principals.rows.values()) {
+    if (kind !== "token" || owner !== undefined || expiresAtMs === undefined) continue;
+    tokens.push({ name, madeAtMs, expiresAtMs, grants });
+  }
+  return tokens;
+}
+
+/** `examples` has a job without a node for some namespaces. */
+export function waitFacts(state: State, { spaces = {} }: Waits, examples: ReadonlyMap<string, number>): WaitFacts {
+  const entries = Object.entries(spaces);
+  const withoutNode = entries.flatMap(([namespace, queues]) => {
+    const count = Math.round(Object.values(queues).reduce((sum, { reasons }) => sum + (reasons?.placement ?? 0), 0));
+    return count === 0 ? [] : [{ namespace, count, example: exampleOf(state, examples.get(namespace)) }];
+  });
+  const inPausedQueues = entries.flatMap(([namespace, queues]) =>
+    Object.entries(queues)
+      .filter(([queue]) => state.groups.queues.get(queue)?.halt !== undefined)
+      .map(([queue, { count }]) => ({ namespace, queue, count: Math.round(count) })),
+  );
+  return { withoutNode, inPausedQueues };
+}
+
+function exampleOf(state: State, job: number | undefined): { jobId: string; reason: string } | undefined {
+  if (job === undefined || !state.jobs.pool.has(job)) return undefined;
+  const reason = (blockersOf(state, job).find(({ kind }) => kind === "placement") ?? jobWaitsFor(state, job))?.text;
+  return reason === undefined ? undefined : { jobId: definitionOf(state, job).jobId, reason };
+}

@@ -1,0 +1,55 @@
+// Turns health findings into the problems that the `cluster` alert reports. An alert in any namespace receives them, so they never have
+// private names.
+
+import { formatInstant } from "../../base/time.ts";
+import { healthLimits } from "../../limits/health.ts";
+import type { Trouble } from "../tables/settings.ts";
+import type { Finding, HealthReport } from "./facts.ts";
+
+/** The state version from which alerts report every condition, and members exchange health messages. */
+export const HEALTH_VERSION = 4;
+
+/** Nothing can be sent without a majority, and a pause is somebody's decision. */
+const SILENT: ReadonlySet<string> = new Set(["no_majority", "paused", "queue_paused"]);
+
+/** `known` lists the problems that were already reported. They keep their text, because PagerDuty finds an incident by it. */
+export function troublesOf(report: HealthReport, known: readonly Trouble[], version: number): Trouble[] {
+  if (version < HEALTH_VERSION) return report.findings.flatMap((finding) => original(finding, report) ?? []);
+  const problems = report.findings.filter((finding) => finding.class !== "note" && !SILENT.has(finding.code));
+  const knownTexts = new Map(known.map(({ name, text }) => [name, text]));
+  const texts = new Map<string, string>();
+  for (const group of Map.groupBy(problems, ({ code }) => code).values()) {
+    const fullSize = texts.size + healthLimits.shownMax;
+    for (const { name, text } of group.map((finding) => troubleOf(finding, report))) {
+      if (texts.size < fullSize || knownTexts.has(name)) texts.set(name, knownTexts.get(name) ?? text);
+    }
+  }
+  for (const name of problems.flatMap((finding) => hiddenBy(finding, known))) {
+    const text = knownTexts.get(name);
+    if (text !== undefined) texts.set(name, text);
+  }
+  return [...texts].map(([name, text]) => ({ name, text }));
+}
+
+function troubleOf(finding: Finding, report: HealthReport): Trouble {
+  const { code, text, nodeId, subject, privacy } = finding;
+  if (code === "clock_wrong") return { name: `clock/${nodeId}`, text };
+  return original(finding, report) ?? { name: `${code}/${privacy?.redacted ?? nodeId ?? subject ?? ""}`, text: privacy?.redacted ?? text };
+}
+
+/** The four problems that earlier state versions report. Their names are stored, and receivers may match their texts. */
+function original({ code, nodeId: id }: Finding, { members }: HealthReport): Trouble | undefined {
+  if (code === "member_unreachable") return { name: `away/${id}`, text: `node ${id} is unreachable` };
+  if (code === "clock_wrong") return { name: `clock/${id}`, text: `the clock of node ${id} is off` };
+  if (code === "disk_full") return { name: `disk/${id}`, text: `the disk of node ${id} is nearly full` };
+  const end = code === "certificate_expires" ? members.find((member) => member.id === id)?.certificate : undefined;
+  return end && { name: `certificate/${id}`, text: `${end.file} of node ${id} expires at ${formatInstant(end.expiresAtMs)}` };
+}
+
+/** A problem isn't resolved just because a worse one replaced it, or because its member can no longer report it. */
+function hiddenBy({ code, nodeId, subject }: Finding, known: readonly Trouble[]): string[] {
+  if (code === "disk_full") return [`disk_low/${nodeId}`];
+  if (code === "limit_reached") return [`limit_near/${subject}`];
+  if (code !== "member_unreachable") return [];
+  return known.map(({ name }) => name).filter((name) => name.endsWith(`/${nodeId}`) || /^(?:settings|versions)_differ\//.test(name));
+}

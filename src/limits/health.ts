@@ -1,0 +1,26 @@
+// Thresholds and bounds of the cluster's health check.
+
+import { DAY_MS, HOUR_MS } from "../base/duration.ts";
+
+export const healthLimits = {
+  diskLow: { minBytes: 2 ** 30, minInodes: 10_000 },
+  /** The share of a limit at which the warning begins. */
+  nearShare: 0.9,
+  /** A certificate or token is critical this long before it expires. A token stays critical for as long afterward. */
+  expiryCriticalMs: 7 * DAY_MS,
+  /** A token with a lifetime of up to this long was meant to expire. */
+  shortLivedMs: 7 * DAY_MS,
+  workerTokenNoticeMs: HOUR_MS,
+  /** A clock counts as wrong only if this many beats in a row say so. */
+  skewSamples: 4,
+  /** How many findings of one condition the leader reports, and how many of those a caller is shown. */
+  findingsMax: 1_000,
+  shownMax: 10,
+  /** For this many namespaces, the check explains why a job has no node. */
+  examplesMax: 20,
+  /** Counts of waiting runs are cached if counting took longer than this. */
+  cheapCountMs: 5,
+  secretsPerPage: 100,
+  /** How often secrets are checked again while some are unreadable. */
+  secretsRescanMs: 2_000,
+} as const;

@@ -1,0 +1,36 @@
+// `pawl cluster status` names the machines whose folder hasn't been installed, and accepts the differences that `--only` makes.
+
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { parseEnv } from "node:util";
+import { listSettings, type SettingsListing } from "../../src/config/listing.ts";
+import { readToml } from "../../src/config/toml.ts";
+import { fakeServer, folder, ranWith } from "./helpers.ts";
+
+test("a machine is named until it runs with its folder's settings", async (t) => {
+  const HOME = folder(t);
+  const out = join(HOME, "pawl-cluster");
+  const init = (...args: string[]): Promise<unknown> => ranWith(["cluster", "init", "--out", out, ...args], { env: { HOME } });
+  const install = (id: string): SettingsListing => {
+    const env = parseEnv(readFileSync(join(out, id, "environment"), "utf8"));
+    return listSettings({ toml: readToml(join(out, id, "pawl.toml")), env, flags: {} });
+  };
+  await init("web1=127.0.0.11", "web2=127.0.0.12", "web3=127.0.0.13");
+  let running = install("web1");
+  const members = [{ id: "web1", role: "leader", state: "up", healthy: true, api: "127.0.0.11:7500" }];
+  const { env } = await fakeServer(t, {
+    "GET /api/v1/cluster": { body: { name: "pawl", leader_id: "web1", members } },
+    "GET /api/v1/nodes/web1/settings": () => ({ body: running.given }),
+  });
+  const status = async (): Promise<string> => (await ranWith(["cluster", "status"], { env: { ...env, HOME } })).stdout;
+  await init("--set", "history.retention_days=90", "--only", "web1");
+  assert.match(await status(), /^note: web1 doesn't have the settings in .*web1 \(history.retention_days\); run `pawl cluster deploy /m);
+  running = install("web1");
+  assert.doesNotMatch(await status(), /note:/);
+  assert.deepEqual(
+    [running, install("web2")].map(({ shared }) => "history.retention_days" in shared),
+    [false, true],
+  );
+});

@@ -1,0 +1,106 @@
+// The edges of the health check: thresholds, who sees which names, and what alerts report. test/process/health.test.ts uses real faults.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DAY_MS } from "../../src/base/duration.ts";
+import { Rights } from "../../src/jobs/access.ts";
+import { judgeHealth, problemCodes } from "../../src/jobs/health/conditions.ts";
+import type { HealthFacts, MemberFacts } from "../../src/jobs/health/facts.ts";
+import { stateFacts } from "../../src/jobs/health/state-facts.ts";
+import { summarize } from "../../src/jobs/health/summary.ts";
+import { troublesOf } from "../../src/jobs/health/troubles.ts";
+import type { Trouble } from "../../src/jobs/tables/settings.ts";
+import { pageAt } from "../docs/pages.ts";
+import { at, Machine, spec } from "./machine.ts";
+
+const NOW_MS = Date.UTC(2027, 0, 1);
+const calm: HealthFacts = { nowMs: NOW_MS, hasMajority: true, isPaused: false, members: [], undeliveredAlerts: [], withdrawn: [] };
+const judged = (facts: Partial<HealthFacts>) => judgeHealth({ ...calm, ...facts });
+const problems = (facts: Partial<HealthFacts>): string[] => judged(facts).flatMap((each) => (each.class === "note" ? [] : each.text));
+
+function cluster(...members: Partial<MemberFacts>[]): Pick<HealthFacts, "members"> {
+  return {
+    members: members.map((more, i) => ({ id: `n${i + 1}`, role: i === 0 ? "leader" : "voter", state: "up", version: "1", ...more })),
+  };
+}
+
+function token(lifeDays: number, leftDays: number, grant = "viewer@*") {
+  return { name: "ci", grants: [grant], madeAtMs: NOW_MS + (leftDays - lifeDays) * DAY_MS, expiresAtMs: NOW_MS + leftDays * DAY_MS };
+}
+
+function troubles(facts: Partial<HealthFacts>, known: readonly Trouble[] = [], version = 4): Trouble[] {
+  return troublesOf({ judgedBy: "n1", members: facts.members ?? [], findings: judged(facts) }, known, version);
+}
+
+test("tokens warn like certificates, unless they are new, short-lived or long expired", () => {
+  const classes = (lifeDays: number, left: readonly number[], grant?: string): string =>
+    left.map((days) => judged({ tokens: [token(lifeDays, days, grant)] })[0]?.class ?? "ok").join(" ");
+  assert.equal(classes(365, [31, 29, 6, -6, -8]), "ok warning critical critical note");
+  assert.equal(classes(30, [29, 9, 2]), "ok warning critical");
+  assert.equal(classes(1, [0.9, 0.1, -0.1]), "note note ok");
+  assert.equal(classes(1, [0.9, 0.1, -0.1], "worker:run@*"), "note warning ok");
+});
+
+test("the clock that differs from the others is blamed, even the leader's", () => {
+  const blamed = (...skews: number[]): string[] => problems(cluster(...skews.map((clockSkewMs) => ({ clockSkewMs }))));
+  assert.deepEqual(blamed(0, 1_500, 1_510), ["the clock of n1 is 1.5 s behind"]);
+  assert.deepEqual(blamed(0, 3_599_990), ["the clock of n2 is 1 h ahead"]);
+  assert.deepEqual(blamed(0, -499, 499), []);
+});
+
+test("a full disk stops the cluster only on the leader or on half of the voters", () => {
+  const who = (...full: boolean[]) =>
+    /so (.*) refuses/.exec(problems(cluster(...full.map((isDiskFull) => ({ isDiskFull }))))[0] ?? "")?.[1];
+  assert.deepEqual([who(true, false, false), who(false, true, false), who(false, true, true)], ["the cluster", "n2", "the cluster"]);
+});
+
+test("the job limit is critical from the moment that it refuses a job", () => {
+  const machine = new Machine();
+  machine.state.jobsMax = 10;
+  const seen = Array.from({ length: 10 }, (_, i) => {
+    machine.create(`job-${i}`, spec(at(NOW_MS + DAY_MS)), NOW_MS + DAY_MS);
+    return judged(stateFacts(machine.state))[0]?.class;
+  });
+  assert.deepEqual(seen.slice(-3), ["note", "warning", "critical"]);
+});
+
+test("callers and alerts get only the names that they may see", () => {
+  const facts = { tokens: [token(365, 20)], withoutNode: [{ namespace: "lab", count: 1, example: { jobId: "train", reason: "gpu" } }] };
+  const words = (value: object): string => [...new Set(JSON.stringify(value).match(/\b(token_expires|ci|no_node|lab|train)\b/g))].join(" ");
+  const seenBy = (grant: string): string => words(summarize(judged(facts), new Rights([grant])));
+  assert.equal(seenBy("admin@*"), "token_expires ci no_node lab train");
+  assert.equal(seenBy("viewer@*"), "token_expires no_node lab train");
+  assert.equal(seenBy("cluster:read@*"), "token_expires no_node");
+  assert.equal(seenBy("admin@lab"), "no_node lab train");
+  assert.equal(seenBy("admin@shop"), "");
+  assert.equal(words(troubles(facts)), "token_expires no_node");
+});
+
+test("a long list is cut short after filtering, so that each team still sees its own problem", () => {
+  const findings = judged({ withoutNode: Array.from({ length: 50 }, (_, i) => ({ namespace: `team-${i}`, count: 1 })) });
+  assert.match(summarize(findings, new Rights(["viewer@*"])).problems.at(-1)?.text ?? "", /team-9, and 40 more/);
+  assert.equal(summarize(findings, new Rights(["viewer@team-49"])).class, "warning");
+});
+
+test("before state version 4, alerts report only the original problems in their original words", () => {
+  const facts = { ...cluster({ clockSkewMs: 0, isDiskFull: true }, { clockSkewMs: 900 }, { state: "unreachable" }), emptyPools: ["k"] };
+  assert.deepEqual(troubles(facts, [], 3), [
+    { name: "disk/n1", text: "the disk of node n1 is nearly full" },
+    { name: "away/n3", text: "node n3 is unreachable" },
+    { name: "clock/n2", text: "the clock of node n2 is off" },
+  ]);
+  assert.deepEqual(troubles(facts, troubles(facts, [], 3)).slice(0, -1), troubles(facts, [], 3), "an upgrade repeats none of them");
+});
+
+test("a reported problem keeps its text, and isn't resolved by getting worse", () => {
+  const disk = (mib: number) => ({ disk: { bytes: mib * 2 ** 20, inodes: Infinity } });
+  const known = troubles(cluster({}, disk(900)));
+  for (const later of [disk(800), { ...disk(100), isDiskFull: true }, { state: "unreachable" } as const]) {
+    assert.deepEqual(troubles(cluster({}, later), known).at(-1), { name: "disk_low/n2", text: "n2 is low on disk space (900 MiB free)" });
+  }
+  assert.deepEqual(troubles(cluster({}, disk(2_000)), known), []);
+});
+
+test("the manual lists every condition", () => {
+  for (const code of problemCodes) assert.ok(pageAt("docs/monitoring.md").text.includes(`\`${code}\``), code);
+});
