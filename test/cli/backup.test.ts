@@ -49,7 +49,7 @@ test("a backup goes through a pipe whole, or says that it did not", async (t) =>
     const server = await fakeServer(t, { "GET /api/v1/cluster/backup": { body: bytes } });
     return ranWith(argv, { env: server.env, input: bytes.toString("latin1"), encoding: "latin1", isTTY });
   };
-  const told = /^the backup is intact: .*, cluster prod \(c-1\) as of index 7, 2026-11-21T09:30:00.000Z\n$/;
+  const told = /^the backup is intact: .*, cluster prod \(c-1\) as of index 7, 2026-11-21 09:30:00Z\n$/;
   const done = await run(whole);
   assert.deepEqual([done.code, done.stdout === whole.toString("latin1")], [0, true], done.stderr);
   assert.match(done.stderr, told);
@@ -77,4 +77,14 @@ test("an older node that is cut off is used only with --stale", async (t) => {
   assert.match((await backUp("b", `${cutOff},${current}`)).stdout, /as of index 9,/);
   const stale = await backUp("c", cutOff, "--stale");
   assert.match(stale.stderr + stale.stdout, /recent changes may be missing.*as of index 5,/s);
+});
+
+test("ls doesn't take a local folder for the one that the cluster writes to", async (t) => {
+  const to = folder(t);
+  const location = join(to, "pawl-20270101T000000Z-one-7.pawl");
+  const { env } = await fakeServer(t, { "GET /api/v1/cluster/backup/schedule": { body: { to, last_backup: { location, node_id: "b" } } } });
+  assert.match((await ranWith(["backup", "ls"], { env })).stderr, /run `sudo pawl backup ls .*` on b/);
+  writeFileSync(location, "");
+  assert.match((await ranWith(["backup", "ls"], { env })).stdout, /2027-01-01 00:00:00Z .*one-7\.pawl/);
+  assert.match((await ranWith(["backup", "ls"], { env: (await fakeServer(t, {})).env })).stderr, /no backups are scheduled; name the/);
 });

@@ -3,15 +3,17 @@
 // docs/node.md have their own, longer tests.
 
 import assert from "node:assert/strict";
-import { existsSync, writeFileSync } from "node:fs";
+import { execSync } from "node:child_process";
+import { copyFileSync, existsSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { describe, test } from "node:test";
-import { Lan, lanObstacle, type LanOutput } from "../support/lan/lan.ts";
+import { ADMIN, Lan, lanObstacle, type LanOutput } from "../support/lan/lan.ts";
 import { until } from "../support/processes.ts";
 import { commandsOf, matchesOutput, withOutputs, type ShownCommand } from "./console.ts";
 import { blocksOf, manualPages, pageAt, root, type Page } from "./pages.ts";
 import { setupOf, Terminal } from "./terminal.ts";
 import { noObstacle, requires } from "../support/requires.ts";
+import { seaweedfs } from "../support/s3.ts";
 
 const isRecording = process.env["PAWL_RECORD"] === "1";
 const PROGRAMS = ["curl", "jq", "python3", "php", "ruby"];
@@ -82,10 +84,13 @@ describe("each page works as it is written", { concurrency: 4 }, () => {
       const missing = PROGRAMS.find((name) => lines.includes(`${name} `) && !existsSync(`/usr/bin/${name}`));
       const obstacle = lanObstacle() ?? (missing && `${missing} is not installed`);
       if (!requires(t, noObstacle(obstacle))) return;
+      const usesS3 = lines.includes("weed server");
+      if (usesS3 && !requires(t, seaweedfs)) return;
       const lan = new Lan();
       t.after(() => lan.stop());
       const terminal = new Terminal(lan, page);
       await terminal.open();
+      if (usesS3) copyFileSync(execSync("command -v weed").toString().trim(), lan.path(ADMIN, "/usr/local/bin/weed"));
       const outputs: (string | undefined)[] = [];
       try {
         for (const command of commandsOf(page)) outputs.push(await checkCommand(terminal, command));

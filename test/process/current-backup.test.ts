@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { upgradePending } from "../../src/jobs/versions.ts";
 import { realSystem } from "../../src/system.ts";
 import { ranWith } from "../cli/helpers.ts";
 import { TOKEN, layOut, until, type RealNode } from "../support/processes.ts";
@@ -20,7 +21,7 @@ test("a backup needs a majority and a permission, and its restore the right key"
   };
   for (const node of nodes) node.start();
   await Promise.all(nodes.map((node) => node.ready()));
-  await until("the cluster has a key", 30_000, () => pawl("secret set db"));
+  await until("the cluster has a key", 30_000, () => pawl("secret set db").catch(() => false));
 
   for (const name of ["backup", "admin", "read"]) {
     await pawl(`token add only-${name} --grant cluster:${name}@* --out ~/${name}`);
@@ -52,4 +53,9 @@ test("a backup needs a majority and a permission, and its restore the right key"
   a.start();
   await a.ready();
   await until("the secret is readable", 30_000, async () => (await client.secrets.get("db")).readable);
+});
+
+test("cluster:backup can't be granted while a member doesn't know it", () => {
+  const change = { kind: "principal", name: "t", value: { kind: "token", name: "t", grants: ["cluster:backup@*"] } } as const;
+  assert.deepEqual([upgradePending(3, change)?.code, upgradePending(4, change)], ["upgrade_pending", undefined]);
 });

@@ -37,8 +37,11 @@ export async function startS3(t: TestContext): Promise<S3Server> {
   const endpoint = `http://127.0.0.1:${ports[0]}`;
   const access = { endpoint, credentials: { accessKeyId: accessKey, secretAccessKey: secretKey } };
   const client = new S3Client("ops", { ...access, system: realSystem });
-  await until("the bucket exists", 60_000, () => client.call({ action: "create the bucket", method: "PUT", key: "" }));
-  await until("S3 takes files", 60_000, () => client.call({ action: "write", method: "PUT", key: "ready", body: Buffer.alloc(4096) }));
+  const put = (key: string, body: Uint8Array): Promise<unknown> => client.call({ action: "write", method: "PUT", key, body });
+  await until("the bucket takes files", 60_000, async () => {
+    await Promise.allSettled([put("", Buffer.alloc(0))]);
+    return put("ready", Buffer.alloc(4096)).catch(() => false);
+  });
   await client.close();
   return { access, env: { AWS_ENDPOINT_URL: endpoint, AWS_ACCESS_KEY_ID: accessKey, AWS_SECRET_ACCESS_KEY: secretKey } };
 }

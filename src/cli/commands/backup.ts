@@ -1,8 +1,11 @@
 // Owns: `pawl backup`: a backup of a running cluster in a file, and the check of such a file. Its form is src/storage/copies/backup.ts's.
 
+import { existsSync } from "node:fs";
 import type { Command } from "commander";
 import { hasScheme } from "../../base/backup-address.ts";
 import { PawlError } from "../../base/errors.ts";
+import { ignoreErrors } from "../../base/fallbacks.ts";
+import { shellQuote } from "../../base/values.ts";
 import type { BackupSummary } from "../../offline.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { addS3Options, type S3Flags } from "../flags/s3.ts";
@@ -66,14 +69,30 @@ async function list(named: string | undefined, options: BackupOptions, context: 
   const { io, out } = context;
   const { listBackups } = await import("../../offline.ts");
   const { inStore } = await import("../operations/stored-backups.ts");
-  if (named === undefined) throw new PawlError("config", "name the folder or S3 address: pawl backup ls ADDRESS");
-  const [address, flags] = [named, options];
+  const { address, flags } = named === undefined ? await scheduledStore(options, context) : { address: named, flags: options };
   const backups = (await inStore(address, flags, io, listBackups)).map(({ location, bytes, clusterId, takenAtMs }) => {
     return { file: location, bytes, cluster_id: clusterId, taken_at: new Date(takenAtMs).toISOString() };
   });
   if (options.json) return out.json(backups);
   if (backups.length === 0) return out.line(`${plain(address)} has no scheduled backups`);
   out.table(["AS OF", "SIZE", "FILE"], backups.map(({ file, bytes, taken_at: at }) => [out.time(at), inWords(bytes), plain(file)]));
+}
+
+/** The cluster supplies the address, but never its S3 key. */
+async function scheduledStore(options: BackupOptions, context: Context): Promise<{ readonly address: string; readonly flags: S3Flags }> {
+  const byName = "name the folder or bucket: pawl backup ls ADDRESS";
+  const ask = async () => context.connect(options).backups.get({ consistency: "stale" }).catch(ignoreErrors("not_found"));
+  const schedule = await ask().catch((error: unknown) => {
+    throw error instanceof PawlError ? new PawlError(error.code, `${error.message}. Without the cluster, ${byName}`) : error;
+  });
+  if (schedule?.to === undefined) throw new PawlError("not_found", `no backups are scheduled; ${byName}`);
+  const { to, endpoint, region, last_backup: last } = schedule;
+  // A folder of the same name on this machine may be a different one.
+  if (!hasScheme(to) && !existsSync(last?.location ?? to)) {
+    const there = `run \`sudo pawl backup ls ${shellQuote(to)}\` on ${last?.node_id ?? "a member"}`;
+    throw new PawlError("not_found", `the last backup in ${to} isn't visible from here; ${there}`);
+  }
+  return { address: to, flags: { endpoint, region, ...options } };
 }
 
 async function verify(file: string, options: BackupOptions, context: Context): Promise<void> {

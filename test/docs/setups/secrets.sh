@@ -2,5 +2,4 @@
 set_up() {
   one_node
   echo sk_test_4eC39HqLyjWD > key.txt
-  echo correct-horse-battery > password.txt
 }
