@@ -6,9 +6,10 @@ import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
 import { listBackups, withStore } from "../../src/storage/backups/catalog.ts";
+import { S3Client } from "../../src/storage/backups/s3-client.ts";
 import { realSystem } from "../../src/system.ts";
 import { ranWith, stillSystem } from "../cli/helpers.ts";
-import { checkStore, nameAt, put } from "../storage/store-contract.ts";
+import { checkStore, nameAt } from "../storage/store-contract.ts";
 import { linux, requires } from "../support/requires.ts";
 import { seaweedfs, startS3 } from "../support/s3.ts";
 
@@ -19,8 +20,10 @@ test("a bucket is a backup store", async (t) => {
 
   await t.test("a list continues after its first page, and leaves out subfolders", () =>
     withStore("s3://ops", { ...access, system: realSystem }, async (store) => {
-      for (let index = 0; index < 1_002; index++) await put(store, nameAt(index), Buffer.alloc(0));
-      await put(store, `pawl-old/${nameAt(1)}`, Buffer.alloc(0));
+      const client = new S3Client("ops", { ...access, system: realSystem });
+      const keys = [`pawl-old/${nameAt(1)}`, ...Array.from({ length: 1_002 }, (_, index) => nameAt(index))];
+      while (keys.length > 0) await Promise.all(keys.splice(0, 20).map((key) => client.call({ action: "write", method: "PUT", key })));
+      await client.close();
       assert.equal((await listBackups(store)).length, 1_002);
     }),
   );

@@ -15,7 +15,7 @@ export const nameAt = (index: number, clusterId = "one"): string => `pawl-202701
 const bytesOf = async (pieces: AsyncIterable<Uint8Array>): Promise<Buffer> => Buffer.concat(await Array.fromAsync(pieces));
 const namesOf = (files: readonly { readonly name: string }[]): string[] => files.map(({ name }) => name).toSorted();
 
-export async function put(store: BackupStore, name: string, bytes: Uint8Array): Promise<void> {
+async function put(store: BackupStore, name: string, bytes: Uint8Array): Promise<void> {
   const upload = await store.create(name);
   await upload.write(bytes);
   await upload.finish();
