@@ -11,6 +11,7 @@ import { withoutWaits } from "./console.ts";
 import { blocksOf, root, type Page } from "./pages.ts";
 
 const executable = process.env["PAWL_TEST_EXECUTABLE"] || join(root, "dist.binary", "pawl");
+const released = process.env["PAWL_TEST_RELEASED_EXECUTABLE"];
 const SETUPS = join(import.meta.dirname, "setups");
 const CLUSTER = { web1: "10.0.0.1", web2: "10.0.0.2", web3: "10.0.0.3", web4: "10.0.0.4" };
 /** This folder is copied to ~/pawl if the page's setup script mentions it. */
@@ -98,11 +99,13 @@ export class Terminal {
       machine,
       "npm",
       `case "$*" in
-      "install --global .") sudo install /var/built /usr/local/bin/pawl;;
+      "run build") ;;
+      "install --global ./bin") sudo install /var/built /usr/local/bin/pawl;;
       "run build:binary") install -D /var/built dist.binary/pawl;;
       *) exit 1;; esac`,
     );
     if (setupOf(this.page).includes(PYTHON)) cpSync(join(root, PYTHON), at(`${this.home}/pawl/${PYTHON}`), { recursive: true });
+    if (released && setupOf(this.page).includes("/var/released")) copyFileSync(released, at("/var/released"));
     if (machine === ADMIN) return;
     copyFileSync("/usr/bin/setpriv", at("/usr/local/bin/as"));
     chmodSync(at("/usr/local/bin/as"), 0o4755);

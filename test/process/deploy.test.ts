@@ -56,7 +56,7 @@ async function deployUntil(lan: Lan, text: string): Promise<number> {
 }
 
 async function installWithPassword(lan: Lan): Promise<void> {
-  await admin(lan, `pawl ${INIT}`);
+  await admin(lan, `mount -t devpts pts /dev/pts && pawl ${INIT}`);
   await onAll(lan, "sed -i s/NOPASSWD/PASSWD/ /etc/sudoers");
   assert.match(await deploy(lan, "", 2), /sudo on web2 needs a password.*Nothing was changed/);
   const typed = ["wrong", SUDO_PASSWORD].map(
@@ -67,6 +67,20 @@ async function installWithPassword(lan: Lan): Promise<void> {
   assert.deepEqual([screen.match(/(?<=password on )web\d/g), screen.includes(SUDO_PASSWORD)], [["web2", "web2"], false]);
   await onAll(lan, "sed -i s/PASSWD/NOPASSWD/ /etc/sudoers");
   assert.equal(await deploy(lan), "Nothing to do. 3 of 3 members are up.\n");
+  await assertNothingLeft(lan);
+}
+
+/** The machine finishes the step by itself, and stays locked until then. */
+async function killDuringRestart(lan: Lan): Promise<void> {
+  lan.addCommand("web2", "hold", "echo yes > /tmp/held; until [ -e /tmp/release ]; do sleep 0.2; done");
+  const overrides = "/etc/systemd/system/pawl.service.d";
+  await succeed(lan, "web2", `mkdir ${overrides} && printf '[Service]\\nExecStartPre=/usr/local/bin/hold' > ${overrides}/hold.conf`);
+  const pid = await deployUntil(lan, "web2  draining");
+  await until("web2 is restarting", 60_000, () => read(lan, "web2", "/tmp/held") !== "");
+  process.kill(-pid, "SIGKILL");
+  await succeed(lan, "web1", "flock /run/pawl-deploy.lock true");
+  assert.match(await deploy(lan, "", 1), /another deploy is working on web2/);
+  await succeed(lan, "web2", `rm -r ${overrides} && touch /tmp/release`);
   await assertNothingLeft(lan);
 }
 
@@ -81,12 +95,12 @@ async function interrupt(lan: Lan): Promise<void> {
   process.kill(-first, "SIGINT");
   await until("the deploy has stopped", 60_000, () => read(lan, ADMIN, "/root/log").includes("was interrupted"));
   assert.match(read(lan, ADMIN, "/root/log"), /^web1 +up +nothing\nweb2 +up +settings\nweb3 +up, drained +nothing$/m);
-  process.kill(-(await deployUntil(lan, "web2  draining")), "SIGKILL");
-  await assertNothingLeft(lan);
-  assert.deepEqual([await drained(lan), await pids(lan)], [["web2", "web3"], before]);
+  assert.deepEqual(await pids(lan), before);
   await succeed(lan, "web2", "touch /tmp/finish");
+  await killDuringRestart(lan);
+  assert.deepEqual(await drained(lan), ["web2", "web3"]);
   await admin(lan, "pawl cluster init --set worker.slots=7 --only web3");
-  assert.match(await deploy(lan), /web2 {2}reconfigured.*web3 {2}reconfigured.*web3 stays drained/s);
+  assert.match(await deploy(lan), /web2 {2}caught up and resumed.*web3 {2}reconfigured.*web3 stays drained/s);
   assert.deepEqual([await drained(lan), (await pids(lan))[0], read(lan, "web2", "/tmp/long")], [["web3"], before[0], "run\n"]);
   await admin(lan, "pawl node resume web3");
 }

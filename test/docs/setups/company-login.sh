@@ -1,6 +1,6 @@
 set_up() { three_machines; }
 
-# The page has the reader reinstall the folders. Nobody logs in, so the provider is never asked.
+# The page has the reader deploy. Nobody logs in, so the provider is never asked.
 before() {
   case $1 in
     "pawl access map"*)

@@ -1,5 +1,10 @@
-# The new executable is the old one with a few more bytes.
-set_up() { three_machines; cp /usr/local/bin/pawl .; echo new >> pawl; ssh web1 cat /var/lib/pawl/cluster.key > cluster.key; }
+# Without PAWL_TEST_RELEASED_EXECUTABLE, the old executable is the new one with a few more bytes.
+set_up() {
+  cp /usr/local/bin/pawl .
+  if [ -e /var/released ]; then cp /var/released /usr/local/bin/pawl; else echo old >> /usr/local/bin/pawl; fi
+  three_machines
+  ssh web1 cat /var/lib/pawl/cluster.key > cluster.key
+}
 
 is() { test "$(pawl job history $1 --json | jq -c 'map(.status)')" = "[\"$2\"]"; }
 
