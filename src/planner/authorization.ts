@@ -210,6 +210,7 @@ class Authorizer {
   /** Goes by the id alone, because the entry that creates the job may still be in flight. */
   private ofBackupJob(change: Change, action: string, permission: Permission): AuditTold {
     this.need(permission, SYSTEM_NAMESPACE);
+    if (change.kind === "update") checkBackupType(SYSTEM_NAMESPACE, change.patch.class?.jobType ?? BACKUP_TYPE);
     if (change.kind === "backfill") {
       throw new PawlError("unprocessable", "a backup can't be taken for a past time; to take one now, run `pawl backup schedule --now`");
     }

@@ -281,6 +281,7 @@ export class FakeBackend implements Backend {
     if (query.kind === "stop_waiting") return { kind: "stop_waiting" };
     if (query.kind === "ended_tokens") return { kind: "ended_tokens", idSpace: "c", ended: [] };
     if (query.kind === "audit") return { kind: "audit", page: { items: [] } };
+    if (query.kind === "backups") return { kind: "backups", status: undefined };
     if (query.kind === "alerts") return { kind: "alerts", alerts: this.alerts };
     if (query.kind === "namespaces") return { kind: "namespaces", namespaces: this.groups.spacesInUse() };
     const newest = this.events.at(-1)?.position ?? { index: 0, at: 0 };

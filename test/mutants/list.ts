@@ -37,6 +37,7 @@ import { oneRun } from "./onerun.ts";
 import { upserts } from "./upserts.ts";
 import { results } from "./results.ts";
 import { newStarts } from "./startnew.ts";
+import { backups } from "./backups.ts";
 
 export const mutants: readonly Mutant[] = [
   ...elections,
@@ -75,4 +76,5 @@ export const mutants: readonly Mutant[] = [
   ...results,
   ...steps,
   ...adoption,
+  ...backups,
 ];

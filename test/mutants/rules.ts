@@ -38,6 +38,7 @@ export const timelines: readonly string[] = [
   ...lettered("H29", "c"),
   ...lettered("H30", "h"),
   ...lettered("H31", "f"),
+  ...lettered("H32", "d"),
 ];
 
 /** Why there is nothing to put back. */

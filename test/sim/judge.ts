@@ -29,6 +29,7 @@
 //   I32                  turns.ts: a job that starts in the entry that creates it overtakes nothing
 //   I33                  stepledger.ts: no stored step runs again, and no sleep ends early
 //   I34                  pods.ts: no attempt runs two pods, and no pod is left behind
+//   I35                  backups.ts: only members take backups, and their status is true
 // I7 (versions), I8 (installed copies) and I9 (restores) need what is tested by itself.
 
 import { checksum } from "../../src/base/checksum.ts";
@@ -76,6 +77,7 @@ import { OneRun } from "./onerun.ts";
 import type { EveryNode } from "./everynode.ts";
 import type { Conversions } from "./conversions.ts";
 import type { Upserts } from "./upserts.ts";
+import type { SimBackups } from "./backups.ts";
 
 type DiskView = { position(): LogPosition; readonly firstIndex: number; term(index: number): number | undefined };
 type Shown = { readonly index: number; readonly seen: Seen };
@@ -115,6 +117,7 @@ export class Judge {
   upserts: Upserts | undefined;
   steps: StepPrograms | undefined;
   pods: SimKubernetes | undefined;
+  backups: SimBackups | undefined;
   private readonly tokens: Tokens;
   private readonly world: World;
   private readonly executions: Executions;
@@ -297,6 +300,7 @@ export class Judge {
     this.upserts?.entry(entry.data, reference.replies, events);
     this.steps?.ledger.entry(entry.data, reference.replies, events);
     this.pods?.entry();
+    this.backups?.entry(events);
     this.limitsHold();
   }
 

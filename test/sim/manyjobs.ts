@@ -35,6 +35,9 @@ const spec: JobSpec = {
   payload: null, namespace: "default", description: "", labels: {}, paused: false,
 };
 
+/** Other workloads start operations too, but without a rate. */
+const isOwn = ({ rate }: OperationRow): boolean => rate === PER_SECOND;
+
 export class ManyJobs {
   /** The number of finished operations. */
   ended = 0;
@@ -74,7 +77,7 @@ export class ManyJobs {
   event({ type, job, generation }: StoredEvent): void {
     if ((type !== "job.paused" && type !== "job.resumed") || !this.state.jobs.is(job, generation, FIRST_REVISION)) return;
     if (!definitionOf(this.state, job).jobId.startsWith(PREFIX)) return;
-    const newest = [...this.state.operations.rows.values()].at(-1);
+    const newest = [...this.state.operations.rows.values()].findLast(isOwn);
     demand(newest !== undefined, "I16", `job ${job} was ${type} by nobody`);
     const { number } = newest as OperationRow;
     const changed = this.changed.get(number) ?? new Set();
@@ -85,7 +88,7 @@ export class ManyJobs {
   /** Called after each entry is applied. */
   entry(): void {
     for (const operation of this.state.operations.rows.values()) {
-      if (operation.endedAtMs === 0 || this.seen.has(operation.number)) continue;
+      if (!isOwn(operation) || operation.endedAtMs === 0 || this.seen.has(operation.number)) continue;
       this.seen.add(operation.number);
       this.ended++;
       this.whole(operation);

@@ -17,6 +17,7 @@ import { PodFace } from "./podface.ts";
 import { Silences } from "./silences.ts";
 import { seeded } from "../../src/testing/eventqueue.ts";
 import { Process, type World } from "./world.ts";
+import { BACKUP_TYPE } from "../../src/definition/backup-job.ts";
 
 const GRACE_MS = 2_000;
 const POLL_MS = 50;
@@ -80,7 +81,15 @@ class SimWorker {
     const lostAfterMs = world.pick([15_000, 15_000, 25_000, 60_000]);
     const { pods } = around.judge;
     const tags = pods ? ["template:default"] : [];
-    const about = { node: id, slots: SLOTS, tags, offer: { ...offer, bootId, ...(pods && poolOffer) }, lostAfterMs, birth: this.birth };
+    const types = around.judge.backups ? [...offer.types, BACKUP_TYPE] : offer.types;
+    const about = {
+      node: id,
+      slots: SLOTS,
+      tags,
+      offer: { ...offer, types, bootId, ...(pods && poolOffer) },
+      lostAfterMs,
+      birth: this.birth,
+    };
     this.attachment = new Attachment(about, system, {
       send: (frame) => this.line.send(frame),
       start: (batch) => this.simFace.start(batch),

@@ -381,8 +381,8 @@ export class Simulation implements Field {
     world.at(300, () => this.tellOffers());
     this.remotes.begin();
     this.judge.oneRun.begin(this.seed, world, this.nodes, () => !this.storming);
-    const { everyNode, conversions, upserts, steps, pods } = this.judge;
-    for (const workload of [everyNode, conversions, upserts, steps, pods]) workload?.begin(world, this.nodes, () => !this.storming);
+    const { everyNode, conversions, upserts, steps, pods, backups } = this.judge;
+    for (const each of [everyNode, conversions, upserts, steps, pods, backups]) each?.begin(world, this.nodes, () => !this.storming);
     if (!this.isEdge && world.chance(CHAIN_SHARE)) this.beginChain();
   }
 

@@ -1046,6 +1046,40 @@ class CalendarsRoutes:
         return self._caller.json(call)
 
 
+class BackupsRoutes:
+    def __init__(self, caller: Caller) -> None:
+        self._caller = caller
+
+    def get(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None) -> types.BackupsGetResponse:
+        """GET /api/v1/cluster/backup/schedule
+
+        Returns the backup schedule, its last backup, and whether backups are happening
+        """
+        call = Call("GET", "/api/v1/cluster/backup/schedule", query={"consistency": consistency})
+        return self._caller.json(call)
+
+    def schedule(self, *, to: str, schedule: types.BackupsGetResponseSchedule, keep: Optional[int] = None, node: Optional[str] = None,
+            timeout: Optional[str] = None, endpoint: Optional[str] = None, region: Optional[str] = None,
+            credentials: Optional[types.BackupsScheduleCredentials] = None,
+            idempotency_key: Optional[str] = None) -> types.BackupsGetResponse:
+        """PUT /api/v1/cluster/backup/schedule
+
+        Sets the backup schedule. Without credentials, the stored ones are kept. To take a backup now, trigger its job
+        """
+        call = Call("PUT", "/api/v1/cluster/backup/schedule", body=fields_body({"to": to, "schedule": schedule}, {"keep": keep,
+                "node": node, "timeout": timeout, "endpoint": endpoint, "region": region, "credentials": credentials}),
+                key=key_or_new(idempotency_key))
+        return self._caller.json(call)
+
+    def off(self, *, idempotency_key: Optional[str] = None) -> types.BackupsGetResponse:
+        """DELETE /api/v1/cluster/backup/schedule
+
+        Turns scheduled backups off, and deletes their credentials. Existing backups are kept
+        """
+        call = Call("DELETE", "/api/v1/cluster/backup/schedule", key=key_or_new(idempotency_key))
+        return self._caller.json(call)
+
+
 class WorkersRoutes:
     def __init__(self, caller: Caller) -> None:
         self._caller = caller
@@ -1094,6 +1128,7 @@ class Routes:
         self.cluster = ClusterRoutes(caller)
         self.secrets = SecretsRoutes(caller)
         self.calendars = CalendarsRoutes(caller)
+        self.backups = BackupsRoutes(caller)
         self.workers = WorkersRoutes(caller)
 
     def events(self, *, after: Optional[str] = None) -> Iterator[dict[str, Any]]:

@@ -2141,6 +2141,63 @@ class CalendarsRemoveResponse(TypedDict):
     calendar: str
 
 
+class BackupsGetResponseProblem(TypedDict):
+    text: str
+    command: str
+
+
+class BackupsGetResponseSchedule(TypedDict, total=False):
+    every: str
+    cron: str
+    timezone: str
+    anchor: str
+    dst: ScheduleDst
+
+
+class _BackupsGetResponseLastBackupRequired(TypedDict):
+    started_at: str
+    node_id: str
+    location: str
+    bytes: int
+
+
+class _BackupsGetResponseLastBackupOptional(TypedDict, total=False):
+    warning: str
+
+
+class BackupsGetResponseLastBackup(_BackupsGetResponseLastBackupRequired, _BackupsGetResponseLastBackupOptional):
+    pass
+
+
+class _BackupsGetResponseRequired(TypedDict):
+    status: Literal["off", "ok", "pending", "paused", "failed", "overdue"]
+
+
+class _BackupsGetResponseOptional(TypedDict, total=False):
+    problem: BackupsGetResponseProblem
+    error: str
+    job_id: str
+    to: str
+    schedule: BackupsGetResponseSchedule
+    schedule_text: str
+    keep: int
+    node: str
+    timeout: str
+    endpoint: str
+    region: str
+    next_run: str
+    last_backup: BackupsGetResponseLastBackup
+
+
+class BackupsGetResponse(_BackupsGetResponseRequired, _BackupsGetResponseOptional):
+    pass
+
+
+class BackupsScheduleCredentials(TypedDict):
+    access_key_id: str
+    secret_access_key: str
+
+
 class WorkersDemandResponse(TypedDict):
     tags: list[str]
     types: Optional[list[str]]

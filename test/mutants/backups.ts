@@ -1,0 +1,74 @@
+// Mutants for scheduled backups (H32).
+
+import { mutant, type Mutant } from "./mutant.ts";
+
+const unit = "test/jobs/backups.test.ts";
+const sim = "test/sim/backups.test.ts";
+
+export const backups: readonly Mutant[] = [
+  mutant("H32a", "an operator of all namespaces may change the backup job", unit, {
+    file: "src/planner/authorization.ts",
+    find: "if (namespace === SYSTEM_NAMESPACE) return this.need",
+    put: "if (false) return this.need",
+  }),
+  mutant("H32a", "anyone may make a job depend on the backup job", unit, {
+    file: "src/planner/authorization.ts",
+    find: "if (jobId === BACKUP_JOB) this.need",
+    put: "if (false) this.need",
+  }),
+  mutant("H32a", "a bulk operation selects the backup job", sim, {
+    file: "src/cluster/upkeep/operations.ts",
+    find: ".spec.namespace === SYSTEM_NAMESPACE",
+    put: '.spec.namespace === ""',
+  }),
+  mutant("H32b", "a worker that offers the backup type gets the job", sim, {
+    file: "src/jobs/apply/admission.ts",
+    find: "SYSTEM_NAMESPACE) return worker === undefined;",
+    put: "SYSTEM_NAMESPACE) return true;",
+  }),
+  mutant("H32b", "a user's job may have the backup type", unit, {
+    file: "src/planner/authorization.ts",
+    find: "    checkBackupType(namespace, jobType);\n",
+    put: "",
+  }),
+  mutant("H32c", "a failed backup leaves the status as it was", sim, {
+    file: "src/jobs/apply/backups.ts",
+    find: "if (isFailure(record.ending))",
+    put: "if (false)",
+  }),
+  mutant("H32c", "a cancelled run counts as a backup", unit, {
+    file: "src/jobs/apply/backups.ts",
+    find: 'endings[record.ending] !== "completed"',
+    put: "isFailure(record.ending)",
+  }),
+  mutant("H32c", "a deleted schedule's run counts for the next schedule", unit, {
+    file: "src/jobs/apply/backups.ts",
+    find: " || jobs.has(job, jobFlags.deleted)",
+    put: "",
+  }),
+  mutant("H32c", "a backup is overdue only by the job's next scheduled time", unit, {
+    file: "src/planner/backup-status.ts",
+    find: "nowMs <= dueMs + graceMs",
+    put: "nowMs <= (nextAtMs ?? 0) + graceMs",
+  }),
+  mutant("H32d", "a restored copy goes on taking backups", unit, {
+    file: "src/jobs/apply/applyrestored.ts",
+    find: "  pauseRow(state, job);\n",
+    put: "",
+  }),
+  mutant("H32d", "a restored copy retries the run that took its backup", unit, {
+    file: "src/jobs/apply/applyrestored.ts",
+    find: "while (jobs.liveHead[job] !== 0)",
+    put: "while (false)",
+  }),
+  mutant("H32d", "a retry prunes by the old number to keep", unit, {
+    file: "src/jobs/apply/applychanges.ts",
+    find: "  if (jobId === BACKUP_JOB) cancelRuns(state, job);\n",
+    put: "",
+  }),
+  mutant("H14", "backups are scheduled while a member is too old", unit, {
+    file: "src/jobs/versions.ts",
+    find: 'version: 4, field: "a backup schedule"',
+    put: 'version: 3, field: "a backup schedule"',
+  }),
+];
