@@ -80,7 +80,7 @@ test("a principal may do what it was given, no more", () => {
   assert.deepEqual([isAdmin(longest, longest), isAdmin(longest, longest.slice(1))], [true, false]);
 });
 
-const asker = { of: () => admin, hold: () => undefined };
+const asker = { of: () => admin, addressOf: () => "", hold: () => undefined };
 
 test("an undeclared route stops the start (A11)", async () => {
   const app = fastify({ exposeHeadRoutes: false });
