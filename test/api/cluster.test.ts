@@ -234,7 +234,9 @@ test("what is answered is what the document promises", async () => {
   await ask(api, "POST", "/api/v1/tokens", { name: "ci", grants: ["viewer@*"] });
   await ask(api, "PUT", "/api/v1/calendars/de", { dates: [{ date: "2026-12-25", name: "Christmas" }] });
   const operation = (await ask(api, "POST", "/api/v1/operations", { action: "pause", select: { prefix: "a" } })).json();
-  const named = { execution_id: "c-1", queue: "default", user: "anna", secret: "key", calendar: "de", apply_name: "a", ...operation };
+  const named = {
+    execution_id: "c-1", queue: "default", user: "anna", secret: "key", calendar: "de", apply_name: "a", node_id: "n1", ...operation,
+  };
   const json = { accept: "application/json" };
   for (const row of api.routes.filter(isJson)) {
     const ids = row.path.endsWith("{job_id}") ? ["every", "cron", "at", "after", "alert"] : ["cron"];

@@ -120,6 +120,7 @@ test("an empty list, one thing, nodes and the cluster", async (t) => {
     "node-a  leader  up     9        0    -12 ms  0.1.0    yes      127.0.0.1:1  127.0.0.1:2",
     "health: critical",
     "no leader has been elected; 1 of 1 voters must be up for jobs to start",
+    "note: with one voter, the cluster stops whenever that node does; run `pawl cluster add --help`",
   ]);
 });
 

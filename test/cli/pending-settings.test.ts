@@ -17,9 +17,9 @@ test("a machine is named until it runs with its folder's settings", async (t) =>
     const env = parseEnv(readFileSync(join(out, id, "environment"), "utf8"));
     return listSettings({ toml: readToml(join(out, id, "pawl.toml")), env, flags: {} });
   };
-  await init("web1=127.0.0.11", "web2=127.0.0.12", "web3=127.0.0.13");
+  await init("web1=10.0.0.1", "web2=10.0.0.2", "web3=10.0.0.3");
   let running = install("web1");
-  const members = [{ id: "web1", role: "leader", state: "up", healthy: true, api: "127.0.0.11:7500" }];
+  const members = [{ id: "web1", role: "leader", state: "up", healthy: true, api: "10.0.0.1:7500" }];
   const { env } = await fakeServer(t, {
     "GET /api/v1/cluster": { body: { name: "pawl", leader_id: "web1", members } },
     "GET /api/v1/nodes/web1/settings": () => ({ body: running.given }),
@@ -28,7 +28,7 @@ test("a machine is named until it runs with its folder's settings", async (t) =>
   await init("--set", "history.retention_days=90", "--only", "web1");
   assert.match(await status(), /^note: web1 doesn't have the settings in .*web1 \(history.retention_days\); run `pawl cluster deploy /m);
   running = install("web1");
-  assert.doesNotMatch(await status(), /note:/);
+  assert.doesNotMatch(await status(), /note: web1/);
   assert.deepEqual(
     [running, install("web2")].map(({ shared }) => "history.retention_days" in shared),
     [false, true],

@@ -79,7 +79,11 @@ async function jobs(rig: HealthRig): Promise<void> {
   );
   await rig.trial(
     { code: "queue_paused", class: "warning", text: /the queue mail is paused \(1 run due/, alert: null },
-    () => client.queues.pause("mail").then(() => client.jobs.submit({ ...dueNow(), queue: "mail" })),
+    () =>
+      client.queues
+        .set("mail", { weight: 1 })
+        .then(() => client.queues.pause("mail"))
+        .then(() => client.jobs.submit({ ...dueNow(), queue: "mail" })),
     () => client.queues.resume("mail"),
   );
   await rig.trial(

@@ -74,7 +74,7 @@ export const conditions = {
     command: "pawl alert add --on cluster --email ADDRESS",
     find: ({ hasClusterAlert }) => when(hasClusterAlert === false, "no alert reports cluster problems"),
   },
-  even_voters: { class: "note", command: "pawl cluster add --help", find: evenVoters },
+  voter_count: { class: "note", command: "pawl cluster add --help", find: voterCount },
   member_drained: {
     class: "note",
     command: "pawl node ls",
@@ -285,7 +285,8 @@ function differentSettings({ settings }: HealthFacts): Match[] {
   });
 }
 
-function evenVoters({ members }: HealthFacts): Match[] {
+function voterCount({ members }: HealthFacts): Match[] {
   const voters = members.filter(({ role }) => role !== "learner").length;
+  if (voters === 1) return [{ text: "with one voter, the cluster stops whenever that node does" }];
   return when(voters > 0 && voters % 2 === 0, `${voters} voters survive no more failures than ${voters - 1}`);
 }
