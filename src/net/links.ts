@@ -84,6 +84,8 @@ type Peer = {
 export class Links {
   private readonly context: LinkContext;
   private readonly listenAt: Address;
+  /** The settings say only to listen on all interfaces, so this node gives others the address that the log has for it. */
+  private readonly lacksAddress: boolean;
   private readonly events: LinkEvents;
   private readonly hooks: OutboundHooks;
   private readonly peers = new Map<string, Peer>();
@@ -117,6 +119,7 @@ export class Links {
     const { revokedUntilMs = () => undefined } = more;
     this.context = { identity, address, known, tls, revokedUntilMs, neighbours, system, log };
     this.listenAt = listen;
+    this.lacksAddress = isUnspecified(address.host);
     this.events = events;
     this.exits = new ExitWatch({
       system,
@@ -165,6 +168,7 @@ export class Links {
     const { identity } = this.context;
     const own = { ...identity, membership: index };
     this.context.identity = own;
+    if (this.lacksAddress) this.context.address = peers.find(({ id }) => id === identity.node) ?? this.context.address;
     const wanted = new Map(peers.filter(({ id }) => id !== identity.node).map((peer) => [peer.id, peer]));
     for (const [id, known] of [...this.peers]) {
       const peer = wanted.get(id);
@@ -343,7 +347,7 @@ export class Links {
     else if (peer?.guestOf !== undefined) peer.guestOf = identity.membership;
     const { place } = this.context.identity;
     if (place !== undefined && authority === formatAddress(place.address)) this.events.reached();
-    if (peer !== undefined && !isUnspecified(address.host)) for (const lane of lanes) peer.lanes[lane].tryAt(address);
+    if (!isUnspecified(address.host)) for (const lane of lanes) this.peers.get(identity.node)?.lanes[lane].tryAt(address);
     this.meet(identity);
   }
 

@@ -10,7 +10,7 @@
 // (O3) A session is left for good at its first failure; whatever it still reports is ignored.
 // (O4) After a `send` that was refused, `drained` is told once when there is room again, over any number of failures in between.
 // (O5) A peer may be found at several addresses. The first one is where it should be; each failure leads to the next, and one that led to
-//      the peer is kept.
+//      the peer is kept. The one that it last answered at, or reported, stays among them: it reports its address only when it connects.
 // (O6) A connection is renewed without a gap: the next one stands before the old one is ended, and takes frames once the peer has read all
 //      that went into the old one. Frames wait meanwhile, so none is lost and their order stays.
 
@@ -27,7 +27,7 @@ import type { Address } from "../base/address.ts";
 import type { PeerAddress } from "./address.ts";
 import type { TlsMaterial } from "./certificates.ts";
 import { encodeFrame } from "./frame.ts";
-import { certificateUri, helloHeaders, readIdentity, refusals, serverUri, whyRefuseAnswer } from "./identity.ts";
+import { certificateUri, helloHeaders, knowsMore, readIdentity, refusals, serverUri, whyRefuseAnswer } from "./identity.ts";
 import type { Neighbours } from "./localpeers.ts";
 import type { Acquaintances, Lane, LinkIdentity, RefusalReason } from "./identity.ts";
 import { wasIssuedUntil } from "./certificates.ts";
@@ -42,7 +42,7 @@ export interface LinkLog {
 export type LinkContext = {
   identity: LinkIdentity;
   /** Where this node is reached itself. */
-  readonly address: Address;
+  address: Address;
   readonly known: Acquaintances;
   tls: TlsMaterial | undefined;
   /** Certificates of a node that were made until then count no more. */
@@ -100,6 +100,7 @@ export class Outbound {
   /** Where the peer is looked for, and at which of them now (O5). */
   private given: readonly Address[];
   private addresses: readonly Address[];
+  private lastKnown: Address | undefined;
   private place = 0;
   private reachedAt: Address | undefined;
   private failures = 0;
@@ -138,22 +139,36 @@ export class Outbound {
     return this.addresses[this.place] as Address;
   }
 
-  /** The peer is to be looked for at these addresses from now on. A connection to another one is given up. */
-  lookAt(addresses: readonly Address[]): void {
-    const at = addresses.findIndex((each) => isSameAddress(each, this.address));
-    this.given = this.addresses = addresses;
-    if (at < 0) this.drop("the peer's address changed");
-    this.place = Math.max(0, at);
-    if (at < 0 && !this.onDemand) this.dial();
+  /**
+   * The peer is to be looked for at these addresses from now on. A connection to another one is given up, unless the peer has a newer
+   * membership: a node that copies the log passes addresses that its leader has since left.
+   */
+  lookAt(addresses: readonly [Address, ...Address[]]): void {
+    const { address, identity } = this;
+    const isSameFirst = isSameAddress(addresses[0], this.given[0] as Address);
+    const isGiven = indexIn(addresses, address) >= 0;
+    const isWorthTrying = (isGiven && isSameFirst) || (this.lastKnown !== undefined && isSameAddress(this.lastKnown, address));
+    const stays = identity === undefined ? isWorthTrying : isGiven || knowsMore(this.context.identity, identity);
+    this.given = addresses;
+    this.turnTo(stays ? address : addresses[0], "the peer's address changed");
   }
 
   /** The peer was met and says that it is reached there: that is tried next, unless all goes well where it is looked for. */
   tryAt(address: Address): void {
-    if (this.identity !== undefined || this.given.some((each) => isSameAddress(each, address))) return;
-    this.addresses = [...this.given, address];
-    if (this.failures === 0 && this.silentSweeps === 0) return;
-    this.drop("the peer reported a new address");
-    this.place = this.addresses.length - 1;
+    if (this.identity !== undefined) return;
+    this.lastKnown = address;
+    const isFirstTry = this.failures === 0 && this.silentSweeps === 0 && indexIn(this.given, address) < 0;
+    this.turnTo(isFirstTry ? this.address : address, "the peer reported a new address");
+  }
+
+  /** Makes this the current address. A connection to another one, or an attempt at it, is replaced at once. */
+  private turnTo(address: Address, reason: string): void {
+    const isOther = !isSameAddress(address, this.address);
+    if (isOther) this.drop(reason);
+    const all = [...this.given, this.lastKnown ?? address, address];
+    this.addresses = all.filter((each, at) => indexIn(all, each) === at);
+    this.place = indexIn(this.addresses, address);
+    if (isOther && this.timer !== undefined) this.dial();
   }
 
   /** Dials now, if it is not connected and not at it. */
@@ -264,6 +279,7 @@ export class Outbound {
       return;
     }
     this.identity = answer;
+    this.lastKnown = this.address;
     this.reachedAt = { host: session.socket.remoteAddress ?? "", port: this.address.port };
     this.lastFailures = [];
     this.silentSweeps = 0;
@@ -475,6 +491,10 @@ export class Outbound {
     if (this.session !== undefined) return "dialing";
     return this.timer === undefined ? "idle" : "waiting";
   }
+}
+
+function indexIn(addresses: readonly Address[], address: Address): number {
+  return addresses.findIndex((each) => isSameAddress(each, address));
 }
 
 /** Small neighbours as one buffer: many small writes cost more than their copies, and a large copy more than a write. */

@@ -273,3 +273,58 @@ test("what a node can read is told to its peers", async () => {
   assert.deepEqual(a.watch.of("up")[0]?.identity.capabilities, { stateVersion: 1, entryKinds: 2 });
   await closeAll(a, b);
 });
+
+const bAt = (port: number | undefined): PeerAddress => ({ id: "b", host: "127.0.0.1", port: port as number });
+
+/** Without moving time: where the first connection led, or undefined if it failed. */
+async function firstReached(node: TestNode): Promise<number | undefined> {
+  await eventually(() => upCount(node, "b") > 0 || outbound(node, "b", "control").state === "waiting");
+  return node.watch.of("up")[0]?.address.port;
+}
+
+test("a restarted node dials a moved member at the log's address, not at the one in its settings", async (t) => {
+  const ports = await freePorts("a", "b", "old", "nobody");
+  const a = makeNode("a", ports, { peers: [bAt(ports.old)] });
+  const b = makeNode("b", { a: ports.nobody as number, b: ports.b as number });
+  t.after(() => closeAll(a, b));
+  a.links.setPeers([{ ...bAt(b.port), also: [bAt(ports.old)] }], 4);
+  await b.links.start();
+  await a.links.start();
+  assert.equal(await firstReached(a), b.port);
+});
+
+test("a member that comes back is dialled at once where it says it is, even if an old address was next", async (t) => {
+  const ports = await freePorts("a", "b", "old");
+  const a = makeNode("a", ports, { peers: [{ ...bAt(ports.b), also: [bAt(ports.old)] }] });
+  const b = makeNode("b", ports, { peers: addresses(a) });
+  t.after(() => closeAll(a, b));
+  await a.links.start();
+  await a.watch.until(() => a.watch.of("log").length === 2);
+  await b.links.start();
+  await b.watch.until(() => upCount(b, "a") === 1);
+  assert.equal(await firstReached(a), b.port);
+  assert.equal(outbound(a, "b", "control").dials, 2);
+});
+
+test("a node that copies the log keeps its link while it passes its leader's former address", async (t) => {
+  const [a, b] = await makePair({}, { membership: 9 });
+  t.after(() => closeAll(a, b));
+  const { old } = await freePorts("old");
+  a.links.setPeers([bAt(old)], 5);
+  assert.equal(a.links.send("b", "control", ["acknowledged"]), true);
+  // The leader may have connected before it logged its move. It doesn't connect again, so its address must be remembered.
+  a.links.setPeers([bAt(old)], 9);
+  await retried(a, () => upCount(a, "b") === 2);
+});
+
+test("a leader that listens on all interfaces gives a joining node the address that the log has for it", async (t) => {
+  const ports = await freePorts("a", "b", "nobody");
+  const a = makeNode("a", ports, { peers: [], membership: noMembership });
+  const b = makeNode("b", ports, { peers: [{ ...bAt(ports.nobody), host: "0.0.0.0" }] });
+  t.after(() => closeAll(a, b));
+  b.links.setPeers(addresses(a, b), 9);
+  await a.links.start();
+  await b.links.start();
+  await b.watch.until(() => upCount(b, "a") === 1);
+  assert.equal(await firstReached(a), b.port);
+});
