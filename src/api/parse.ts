@@ -4,7 +4,7 @@
 
 import { PawlError } from "../base/errors.ts";
 import { nearest } from "../base/didyoumean.ts";
-import { parseInstant } from "../base/time.ts";
+import { parseDuration, parseInstant } from "../base/time.ts";
 import { checkCodes } from "../definition/codes.ts";
 import { parseFields } from "../definition/convert.ts";
 import { carriesPayload, DEFAULT_QUEUE, isTimed, keyIn, usualQueue, withFittingTrace } from "../definition/spec.ts";
@@ -75,8 +75,17 @@ function fieldChecks(body: NewJobBody, known: Known, nowMs: number, jobId: strin
     () => known.jobTypes().includes(body.job_type) && known.validatePayload(body.job_type, body.payload ?? null, body.alert != null),
     () => checkEncoding(body.output_encoding),
     () => checkCodes(body, body.job_type),
-    ...[...policyFields, ...propertyFields].map((field) => () => parseFields([field], body, {})),
+    ...durationChecks("schedule", body.schedule, ["every", "jitter"]),
+    ...durationChecks("alert", body.alert, ["after", "at_most_every"]),
+    ...[...policyFields, ...propertyFields].flatMap((field) => [
+      () => parseFields([field], body, {}),
+      ...field.parts.map((part) => () => parseFields([part], (body as FieldValues)[field.name] ?? {}, {})),
+    ]),
   ];
+}
+
+function durationChecks(path: string, values: FieldValues | null | undefined, names: readonly string[]): (() => unknown)[] {
+  return names.map((name) => () => typeof values?.[name] === "string" && parseDuration(values[name], `${path}.${name}`));
 }
 
 /** Runs the checks that don't depend on each other, so that one try shows every wrong field. */

@@ -10,6 +10,7 @@ import { isTemplateTag } from "../definition/pod-templates.ts";
 import { durationText, roughDuration } from "./durations.ts";
 import { plain, statusText } from "./output.ts";
 import type { Display, Paint } from "./output.ts";
+import { durationFields } from "./format/duration-fields.ts";
 import { withTimes } from "./format/timestamps.ts";
 import type { ShowTime } from "./format/timestamps.ts";
 import type { JobCopies } from "../client/copies.ts";
@@ -249,20 +250,15 @@ function attemptRows(attempts: readonly Attempt[]): string[][] {
   });
 }
 
-/** Fields that are durations; the API has them in ISO 8601. */
-const durations: ReadonlySet<string> = new Set([
-  "after", "at_most_every", "jitter", "timeout", "every", "within", "initial_delay", "max_delay", "per", "keep_output",
-]);
-
 /** Fields that hold the user's own JSON, whose keys mean nothing to Pawl. */
 const userValues: ReadonlySet<string> = new Set(["payload", "progress", "result", "checkpoint"]);
 
 /** Fields that are times. A schedule's `anchor` can also be a local time, which stays as it is. */
 const INSTANT_FIELD = /^(?:at|from|to|anchor|since|next_run|last_run)$|_(?:at|time|to|until|since)$/;
 
-function fieldText(name: string, field: unknown, time: ShowTime = (_, piped = "") => piped): string {
-  if (typeof field === "string" && INSTANT_FIELD.test(name) && field.endsWith("Z")) return time(field, field);
-  if (typeof field === "string") return durations.has(name) ? durationText(parseDuration(field, name)) : field;
+function fieldText(name: string, field: unknown, time: ShowTime = (instant) => instant ?? ""): string {
+  if (typeof field === "string" && INSTANT_FIELD.test(name) && field.endsWith("Z")) return time(field);
+  if (typeof field === "string") return durationFields.has(name) ? durationText(parseDuration(field, name)) : field;
   if (typeof field === "number" && name.endsWith("_ms")) return roughDuration(field);
   if (typeof field !== "object" || field === null || userValues.has(name)) return JSON.stringify(field);
   if (name === "waiting_for" && "text" in field) return withTimes(String(field.text), time);

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseItem } from "../../src/api/apply/desired-state.ts";
 import { parseDuration } from "../../src/base/time.ts";
+import { changeText } from "../../src/cli/apply/print-plan.ts";
 import { normalizeJob } from "../../src/cli/import/compare.ts";
 import { everything } from "../../src/jobs/access.ts";
 
@@ -37,5 +38,23 @@ test("a job is stored and shown the same way, however its durations are written"
 test("a duration without a unit, or with one of no fixed length, is refused with its field", () => {
   for (const text of ["30", "1h30", "6M", "1mo", "1y", "-5m", "1,5h", "", "P1M"]) {
     assert.throws(() => parseDuration(text, "timeout"), { code: "invalid", field: "timeout", message: /^timeout: expected/ }, text);
+  }
+});
+
+test("one attempt reports every wrong duration, even within one group of fields", () => {
+  const job = { job_type: "noop", schedule: { every: "x", jitter: "x" }, timeout: "x", retry: { initial_delay: "x", max_delay: "x" } };
+  for (const field of ["schedule.every", "schedule.jitter", "timeout", "retry.initial_delay", "retry.max_delay"]) {
+    assert.throws(() => stored("job", job), new RegExp(`${field}: expected a duration`));
+  }
+  const alert = { on: ["overdue"], after: "x", at_most_every: "x" };
+  assert.throws(() => stored("job", { job_type: "noop", alert }), /alert\.after: .*alert\.at_most_every: /);
+});
+
+test("a plan shows durations as they are typed, and leaves the user's own values alone", () => {
+  assert.equal(changeText({ field: "timeout", from: "PT6M", to: "P1WT1H30M0.5S" }), 'timeout: "6m" -> "7d1h30m500ms"');
+  assert.equal(changeText({ field: "heartbeat_timeout", to: "PT30S" }), 'heartbeat_timeout: (not set) -> "30s"');
+  assert.equal(changeText({ field: "schedule.any_of", from: [{ every: "PT1H" }] }), 'schedule.any_of: [{"every":"1h"}] -> (not set)');
+  for (const field of ["payload.timeout", "labels.every", "alert.match.labels.per", "inputs.after", "description"]) {
+    assert.equal(changeText({ field, from: "PT6M", to: "soon" }), `${field}: "PT6M" -> "soon"`);
   }
 });

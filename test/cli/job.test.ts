@@ -109,7 +109,7 @@ test("job add says when the job runs next, in its zone", async (t) => {
   };
   const monday = await told("2026-11-23T08:00:00.000Z", "Europe/Berlin");
   assert.equal(monday, "runs next at Mon 2026-11-23 09:00:00 Europe/Berlin, in 1 d 22 h\n");
-  assert.equal(await told("2026-11-21T09:32:03.000Z", "Mars/Olympus"), "runs next at 2026-11-21T09:32:03.000Z UTC, in 2 min 3 s\n");
+  assert.equal(await told("2026-11-21T09:32:03.000Z", "Mars/Olympus"), "runs next at 2026-11-21 09:32:03Z, in 2 min 3 s\n");
   assert.equal(await told(now, "UTC"), "runs now\n");
 });
 

@@ -26,6 +26,13 @@ test("a terminal shows the zone's abbreviation, or its offset if English has non
   assert.equal(withTimes(`ended at ${at}, like ${at}`, timesFor(true, terminal)), `ended at 2026-11-22 00:30:00 CET, like ${at}`);
 });
 
+test("every time in a message is reformatted, unless it is quoted or meant to be typed", () => {
+  const piped = timesFor(false, {});
+  for (const word of ["at", "after", "is", "shows"]) assert.equal(withTimes(`${word} ${at}`, piped), `${word} 2026-11-21 23:30:00Z`);
+  const kept = `got "${at}"; use --at ${at} or the anchor ${at}, not 2026-13-45T00:00:00.000Z`;
+  assert.equal(withTimes(kept, piped), kept);
+});
+
 test("no command shows UTC at a terminal in Berlin, and none shows local time in a pipe", async (t) => {
   const made = { name: "x", grants: [], made_at: at, made_by: "me", expires_at: at };
   const job = { job_id: "a", status: "scheduled", next_run: at, schedule_time: at, schedule: null };
@@ -50,8 +57,8 @@ test("no command shows UTC at a terminal in Berlin, and none shows local time in
     const [shown, piped] = [await ranWith(line.split(" "), { env, isTTY: true }), await ranWith(line.split(" "), { env })];
     assert.match(shown.stdout, /2026-11-22 00:30:00 CET/, `${line}: ${shown.stderr}`);
     assert.doesNotMatch(shown.stdout, /2026-11-21/, line);
-    assert.match(piped.stdout, /2026-11-21( 23:30:00Z|T23:30:00\.000Z| 23:00Z)/, line);
-    assert.doesNotMatch(piped.stdout, /CET/, line);
+    assert.match(piped.stdout, /2026-11-21 23:30:00Z/, line);
+    assert.doesNotMatch(piped.stdout, /CET|2026-11-21(?! \d\d:\d\d:\d\dZ)/, line);
   }
   assert.deepEqual(JSON.parse((await ranWith(["execution", "get", "c-1", "--json"], { env, isTTY: true })).stdout), run);
 });

@@ -45,7 +45,7 @@ async function everyKind(project: Project): Promise<void> {
   project.write("team/jobs.yml", JOBS.replace("0 9", "0 8"));
   const plan = await project.apply(1, "--check");
   assert.match(plan, /~ queue etl \(drift: changed by hand\)\n {4}weight: 3 -> 1 {2}\(drift\)\n/);
-  assert.match(plan, /~ job report .*\n {4}timeout: "PT5M" -> "PT1H" {2}\(drift\)\n {4}schedule.cron: "0 9 1 1 \*" -> "0 8 1 1 \*"\n/);
+  assert.match(plan, /~ job report .*\n {4}timeout: "5m" -> "1h" {2}\(drift\)\n {4}schedule.cron: "0 9 1 1 \*" -> "0 8 1 1 \*"\n/);
   assert.match(plan, /\+ job pager \(drift: deleted by hand\)/);
   assert.partialDeepStrictEqual(JSON.parse(await project.apply(0, "--yes", "--json")), { applied: 3, counts: { drifted: 3 } });
   assert.partialDeepStrictEqual(await client.jobs.get("report"), { timeout: "PT1H", managed_by: "kinds" });

@@ -36,7 +36,7 @@ test("runs that a restore left unknown aren't said to have failed", () => {
 
 test("a failure is described with its time, node, output and next step", () => {
   assert.deepEqual(detailedText({ ...briefing, events: [failed, { ...failed, executionId: "x-2" }], more: 5 }).split("\n"), [
-    "load failed at 03:10:00 CET on Sun 20 Dec 2026 after 2 attempts: exit code 3",
+    "load failed at 2026-12-20 03:10:00 CET after 2 attempts: exit code 3",
     "Run x-1 on node b",
     "Last lines of output:",
     "| reading",
@@ -44,10 +44,10 @@ test("a failure is described with its time, node, output and next step", () => {
     "Full output: pawl execution logs x-1",
     "Dashboard: https://pawl.example.com/executions/x-1",
     "",
-    "load failed at 03:10:00 CET on Sun 20 Dec 2026 after 2 attempts: exit code 3 (run x-2)",
+    "load failed at 2026-12-20 03:10:00 CET after 2 attempts: exit code 3 (run x-2)",
     "and 5 more",
   ]);
-  assert.match(detailedText({ ...briefing, timeZone: "Mars/Olympus" }), /^load failed at 02:10:00 UTC on Sun /);
+  assert.match(detailedText({ ...briefing, timeZone: "Mars/Olympus" }), /^load failed at 2026-12-20 02:10:00 UTC /);
 });
 
 test("services get the details, a webhook gets them as new fields, and a user's {{text}} stays short", () => {

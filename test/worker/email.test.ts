@@ -102,7 +102,7 @@ test("subject and text default to the alert, the upstream runs or the scheduled 
   await send(executor, { to, subject: "Pawl: {{text}}" }, { news });
   await send(executor, { to }, { upstream });
   await send(executor, { to });
-  const details = "load failed at 00:00:00 UTC on Thu 1 Jan 1970: bad Bcc: all@example.com x";
+  const details = "load failed at 1970-01-01 00:00:00 UTC: bad Bcc: all@example.com x";
   assert.deepEqual(
     arrived.map((each) => [headerOf(each, "Subject"), ...each.lines.slice(each.lines.indexOf("") + 1)]),
     [

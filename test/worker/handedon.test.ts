@@ -83,7 +83,7 @@ test("a handler gets upstream results, and its result is kept", async () => {
     { jobId: "cleanup", status: "failed" },
   ]);
   const title = "load failed, and 2 more";
-  const details = alertText.replace("1970-01-01T00:00:00.000Z", "00:00:00 UTC on Thu 1 Jan 1970");
+  const details = alertText.replace("1970-01-01T00:00:00.000Z", "1970-01-01 00:00:00 UTC");
   assert.deepEqual([seen[0]?.payload, seen[0]?.news], [{ say: title }, { title, text: alertText, details, runs: [], ...news }]);
   assert.deepEqual((await outcomeOf(returning(5), null, {})).outcome, { ok: true });
   const circular: unknown[] = [];

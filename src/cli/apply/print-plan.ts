@@ -3,6 +3,7 @@
 import { isObject } from "../../base/values.ts";
 import type { ApplyCommit, FieldChange, PlannedItem } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
+import { withTypedDurations } from "../format/duration-fields.ts";
 import { plain, type Output, type Style } from "../output.ts";
 import { itemKey } from "./entries.ts";
 import { isChange, type FullPlan } from "./plan.ts";
@@ -77,7 +78,7 @@ function addFields(lines: string[], path: string, value: unknown): void {
 }
 
 export function changeText({ field, from, to }: FieldChange): string {
-  return plain(`${field}: ${valueText(from)} -> ${valueText(to)}`);
+  return plain(`${field}: ${valueText(withTypedDurations(field, from))} -> ${valueText(withTypedDurations(field, to))}`);
 }
 
 function valueText(value: unknown): string {

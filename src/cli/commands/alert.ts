@@ -166,7 +166,7 @@ async function silence(id: string, time: string | null, options: GlobalOptions, 
   const done = await context.connect(options).alerts.mute(id, time);
   if (options.json) return context.out.json(done);
   const { muted_until: until } = done;
-  context.out.line(until === null ? `${plain(id)} is unmuted` : `${plain(id)} is muted until ${context.out.time(until, plain(until))}`);
+  context.out.line(until === null ? `${plain(id)} is unmuted` : `${plain(id)} is muted until ${context.out.time(until)}`);
 }
 
 const live: ReadonlySet<string> = new Set(["queued", "running"]);
@@ -200,7 +200,7 @@ async function verdictOn(run: Execution, client: Client, { out }: Context): Prom
   const { paused = false, muted_until: until = null } = alerts.find(({ job_id: id }) => id === run.job_id) ?? {};
   const isCaught = mails.some(({ execution_id: id }) => id === run.execution_id);
   const result = isCaught ? "the message was caught in the inbox, and no email was sent" : verdicts.get(run.job_type);
-  const silent = paused ? "paused" : until !== null && `muted until ${out.time(until, plain(until))}`;
+  const silent = paused ? "paused" : until !== null && `muted until ${out.time(until)}`;
   const state = silent === false ? "works" : `is ${silent} and drops real events, but the test worked`;
   return `${state}: ${result ?? "the message was delivered"}`;
 }

@@ -86,7 +86,7 @@ async function showLetter(id: string, options: GlobalOptions, context: Context):
   const details = await detailsOf(id, context.connect(options));
   if (options.json) return context.out.json(details);
   const { dead_letter: letter, job, execution, output, last_completed: last } = details;
-  const time = (instant: string): string => context.out.time(instant, instant);
+  const { time } = context.out;
   const fields = {
     job: letter.job_id,
     error: letter.error,

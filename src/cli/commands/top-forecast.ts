@@ -50,7 +50,7 @@ function lineOf(stats: Live, time: ShowTime): string {
   const asleep = stats.sleeping ? `, ${stats.sleeping} sleeping` : "";
   const work = `${stats.running} running on ${stats.slots} slots, ${stats.due_waiting} due and waiting${asleep}${rate}${late}`;
   const pause = stats.paused ? `; paused ${haltText(stats.paused)}` : "";
-  return `${time(stats.at, stats.at.slice(0, 19)).slice(11)}  ${work}; ${stats.jobs} jobs${trouble}; ${cluster}${pause}`;
+  return `${time(stats.at).slice(11)}  ${work}; ${stats.jobs} jobs${trouble}; ${cluster}${pause}`;
 }
 
 async function forecast(options: ForecastOptions, { connect, io, out }: Context): Promise<void> {
@@ -63,21 +63,20 @@ async function forecast(options: ForecastOptions, { connect, io, out }: Context)
   const perHour = hourly(found);
   const max = Math.max(1, ...perHour.values());
   const rows = [...perHour].map(([hour, count]) => [
-    out.time(`${hour.replace(" ", "T")}:00:00Z`, `${hour}:00Z`),
+    out.time(`${hour.replace(" ", "T")}:00:00Z`),
     String(count),
     "#".repeat(Math.ceil((BAR_CHARS * count) / max)),
   ]);
-  const minute = (at: string): string => out.time(at, at.slice(0, 16).replace("T", " "));
   out.table(["HOUR", "DUE", ""], rows);
   if (found.busiest.length === 0) return;
   out.line();
   out.table(
     ["BUSIEST", "DUE", `JOBS (SHARING ${found.slots} SLOTS)`],
-    found.busiest.map(({ at, count, jobs }) => [minute(at), String(count), jobs.map(jobLabel).join(", ")]),
+    found.busiest.map(({ at, count, jobs }) => [out.time(at), String(count), jobs.map(jobLabel).join(", ")]),
   );
   for (const { at, count, jobs, spread } of found.busiest) {
     if (spread === undefined) continue;
-    out.line(`\nA jitter of ${spread.jitter} would cut the runs at ${minute(at)} from ${count} to about ${spread.count}:`);
+    out.line(`\nA jitter of ${spread.jitter} would cut the runs at ${out.time(at)} from ${count} to about ${spread.count}:`);
     for (const command of spread.commands) out.line(`  ${plain(command)}`);
     const isShared = jobs.some(({ count: together }) => together > 1);
     if (isShared) out.line("  repeat this for each job with the same schedule; the dashboard's forecast lists them");

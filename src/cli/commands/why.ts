@@ -2,6 +2,7 @@
 
 import type { Command } from "commander";
 import type { Context, GlobalOptions } from "../context.ts";
+import { withTimes } from "../format/timestamps.ts";
 import { plain } from "../output.ts";
 
 type Options = GlobalOptions & { readonly at?: string; readonly tz?: string };
@@ -16,7 +17,7 @@ export function addWhy(job: Command, context: Context): void {
     .action(async (id: string, options: Options) => {
       const why = await context.connect(options).jobs.why(id, { at: options.at, timezone: options.tz });
       if (options.json) return context.out.json(why);
-      context.out.line(`${plain(why.code)}: ${plain(why.text)}`);
+      context.out.line(`${plain(why.code)}: ${withTimes(plain(why.text), context.out.time)}`);
       context.out.line(plain(why.next_step));
       if (context.io.stdout.isTTY === true && /\d\d:\d\d/.test(why.text)) context.out.line(`(times are in ${plain(why.timezone)})`);
     });

@@ -9,6 +9,7 @@ import type { Client, Cluster } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import { isPerJobError } from "../operations/backfiller.ts";
 import type { Context } from "../context.ts";
+import { withTimes } from "../format/timestamps.ts";
 import { plain } from "../output.ts";
 import { isActiveJob, jobsWhere, metUpstreams, waitingRuns, type Backlog, type WaitingRun } from "./backlog.ts";
 import { catchUp } from "./catch-up.ts";
@@ -34,7 +35,7 @@ export async function takeOver(backlog: Backlog, client: Client, context: Contex
   // Print each problem immediately, because a rerun after an interruption might not find it again.
   const report: ReportProblem = (id, text) => {
     problems.push({ job_id: id, text });
-    context.io.stderr.write(`${plain(id)}: ${plain(text)}\n`);
+    context.io.stderr.write(`${plain(id)}: ${withTimes(plain(text), context.out.time)}\n`);
   };
   if (!cluster.paused) context.io.stderr.write(ALREADY_RUNNING);
   const cancelled = cluster.paused ? await stopRepeats(backlog, cluster.paused.at, client, report) : 0;

@@ -1,6 +1,8 @@
 // Formats an alert's detailed message, with readable times. For each failed run, it gives the node, the last output and the next step. The
 // text never exceeds the length limit of the receiver's format. Output is quoted, so that it can't pose as part of the message.
 
+import { localTime, localTimeText, withTimes } from "../../base/local-time.ts";
+import { formatInstant } from "../../base/time.ts";
 import { formatCount } from "../../base/values.ts";
 import { limits } from "../../limits.ts";
 import type { StoredNewsEvent } from "../../jobs/about.ts";
@@ -92,39 +94,14 @@ function blockOf(event: StoredNewsEvent, run: FailedRun, content: Briefing, styl
 }
 
 function headline(event: StoredNewsEvent, { timeZone = "UTC" }: Briefing, style: TextStyle): string {
-  return style.escape(lineOf(event, (atMs) => readableTime(atMs, timeZone)));
+  const time = (instant: string): string => readableTime(instant, timeZone);
+  // Only a cluster event's text is Pawl's own. A job's error stays as the job wrote it.
+  const shown = event.event === "cluster" ? { ...event, text: withTimes(event.text, time) } : event;
+  return style.escape(lineOf(shown, (atMs) => time(formatInstant(atMs))));
 }
 
-/** For example, "03:10:00 CET on Sun 20 Dec 2026". Falls back to UTC if this process doesn't recognize the time zone. */
-function readableTime(atMs: number, timeZone: string): string {
-  const parts = (formatIn(timeZone) ?? formatIn("UTC"))?.formatToParts(atMs) ?? [];
-  const named = Object.fromEntries(parts.map(({ type, value }) => [type, value]));
-  const { hour, minute, second, timeZoneName, weekday, day, month, year } = named;
-  return `${hour}:${minute}:${second} ${timeZoneName} on ${weekday} ${day} ${month} ${year}`;
-}
-
-/** Caches the last formatter, because creating one is slow and a node uses only one time zone. */
-let last: { readonly timeZone: string; readonly format: Intl.DateTimeFormat } | undefined;
-
-function formatIn(timeZone: string): Intl.DateTimeFormat | undefined {
-  if (last?.timeZone === timeZone) return last.format;
-  try {
-    const format = new Intl.DateTimeFormat("en-GB", {
-      timeZone,
-      timeZoneName: "short",
-      weekday: "short",
-      day: "numeric",
-      month: "short",
-      year: "numeric",
-      hour: "2-digit",
-      minute: "2-digit",
-      second: "2-digit",
-      hourCycle: "h23",
-    });
-    last = { timeZone, format };
-    return format;
-  } catch (error) {
-    if (error instanceof RangeError) return undefined;
-    throw error;
-  }
+/** Falls back to UTC if this process doesn't recognize the time zone. */
+function readableTime(instant: string, timeZone: string): string {
+  const local = localTime(instant, timeZone) ?? localTime(instant, "UTC");
+  return local === undefined ? instant : localTimeText(local);
 }
