@@ -39,6 +39,10 @@ test("plurals and synonyms do exactly what the real command does", async (t) => 
     "job add --id x --at 1 --namespace a --json -- ls": ["--json -n a job add x --at 1 -- ls"],
     "cluster status": ["status", "get cluster", "cluster info"],
     "execution ls": ["runs", "run list", "get executions"],
+    "execution get k3x9a2bq-7f": ["run get k3x9a2bq-7f", "run show k3x9a2bq-7f"],
+    "execution logs k3x9a2bq-7f": ["run logs k3x9a2bq-7f"],
+    "execution wake k3x9a2bq-7f": ["run wake k3x9a2bq-7f"],
+    "job trigger logs daily-report": ["run logs daily-report"],
     "dead-letter ls": ["dlq list", "dead-letters"],
     "dead-letter show x": ["dead-letter get x"],
     "node ls": ["get nodes"],
@@ -111,6 +115,8 @@ test("help starts with what is common, lists everything once, and shows no synon
   assert.match(root, /\nCommon commands:\n {2}dev .*\n[^]*\nOther commands:\n[^]*\n {2}licenses [^]*\nExamples:/);
   for (const name of commandNames.filter((each) => !each.startsWith("_"))) assert.ok(root.includes(`\n  ${name} `), name);
   assert.doesNotMatch(await help("job"), /\|delete|^ {2}(list|run) /m);
+  assert.match(root, /\nRepair commands.*\n {2}resync [^:]*\n {2}recover /);
+  assert.match(await help("cluster"), /machines:\n {2}init [^]*members:\n {2}add [^]*\n {2}remove /);
   assert.equal(await help("jobs"), await help("job"));
   for (const [path, sections] of Object.entries(optionSections)) {
     const text = await help(...path.split(" "));

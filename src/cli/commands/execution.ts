@@ -14,7 +14,7 @@ import { showSteps } from "../format/steps.ts";
 type ListOptions = GlobalOptions & LimitOptions & ExecutionOptions & { readonly job?: string; readonly node?: string };
 
 export function addExecution(program: Command, context: Context): void {
-  const execution = program.command("execution").description("list, inspect, cancel and wake runs");
+  const execution = program.command("execution").description("list, inspect, cancel and wake runs; also `pawl runs`");
   addExecutionFilter(addLimit(execution.command("ls")))
     .description("list runs, newest first")
     .option("--job <job>", "only runs of this job")

@@ -36,7 +36,7 @@ export function addMembers(cluster: Command, context: Context): void {
     .action((id: string, _: unknown, command: Command) => add(id, command.optsWithGlobals<AddOptions>(), context));
   cluster
     .command("remove <id>")
-    .description("remove a member permanently")
+    .description("remove a member from the running cluster permanently; `pawl cluster init --remove` then deletes its folder")
     .option("--force", "remove it even if the cluster would then tolerate fewer failures")
     .option("--revoke", "permanently revoke its certificates; use this if its machine was lost or compromised")
     .option(...noWait)
@@ -51,7 +51,7 @@ export function addMembers(cluster: Command, context: Context): void {
     });
   cluster
     .command("transfer [id]")
-    .description("transfer leadership to a member; by default, the most up-to-date voter")
+    .description("transfer leadership to a member; by default, the most up-to-date voter that is fit to lead")
     .option(...noWait)
     .action((id: string | undefined, _: unknown, command: Command) => {
       return transfer(id, command.optsWithGlobals<GlobalOptions & Waits>(), context);

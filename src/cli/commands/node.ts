@@ -20,7 +20,7 @@ type DemandOptions = GlobalOptions & {
 type DrainOptions = GlobalOptions & { readonly wait?: string; readonly reason?: string };
 
 export function addNode(program: Command, context: Context): void {
-  const node = program.command("node").description("list and drain the nodes that run jobs");
+  const node = program.command("node").description("list and drain nodes, both members and workers");
   node.command("ls").description("list nodes").action(async (_: unknown, command: Command) => {
     const options = command.optsWithGlobals<GlobalOptions>();
     const nodes = await context.connect(options).nodes.list();

@@ -20,7 +20,13 @@ export const commandSections: Readonly<Record<string, Sections>> = {
     "Run and queue commands:": "execution dead-letter queue operation calendar secret top forecast",
     "Cluster commands:": "start install uninstall cluster node worker health kubernetes",
     "Access commands:": "login logout whoami password user access token namespace audit",
-    "Backup commands:": "backup restore recover resync",
+    "Backup commands:": "backup restore",
+    "Repair commands (no backup needed):": "resync recover",
+  },
+  cluster: {
+    "Common commands:": "status pause resume",
+    "Set up and update the machines:": "init deploy certs prepare",
+    "Change a running cluster's members:": "add remove promote transfer",
   },
   job: { "Common commands:": "add ls get logs history why trigger skip update pause resume rm import" },
 };
@@ -46,6 +52,9 @@ Examples:
   pawl job ls                                  list jobs and their last results
   pawl job logs backup                         print the newest run's output
   crontab -l | pawl job import - --dry-run     preview your crontab as jobs`,
+  execution: `
+"pawl runs" is short for "pawl execution". So is "pawl run", in "pawl run ls"
+and before a run's ID, as in "pawl run logs ID". "pawl run JOB" triggers a job.`,
   start: `
 Examples:
   pawl start --config cluster.toml --node-id node-a --check
