@@ -279,3 +279,14 @@ test("the same holds if that job is paused when it is set", async () => {
   play.ask({ kind: "resume", jobId: "j" });
   assert.equal(await play.now(receipt), "scheduled");
 });
+
+test("a run that was due before the history begins, and returned nothing, has no expired result", async () => {
+  const play = new Waiting();
+  play.replace({ schedule: hourly });
+  play.ask({ kind: "trigger", jobId: "j" });
+  play.startDue();
+  play.machine.clockMs += 24 * HOUR;
+  play.machine.result(play.machine.only("j"), "completed");
+  play.machine.entry([{ kind: "dropHistory", beforeDay: Math.floor(play.machine.clockMs / (24 * HOUR)) }]);
+  assert.equal(await play.now(), "completed");
+});

@@ -227,9 +227,10 @@ function whyNoResult(state: State, job: FoundJob, run: HistoryRow): string | und
   if (predatesResults(job, run)) return "the job got keep_result only after this run was due";
   // A result is stored together with its run's other details, such as inputs. Before state version 4, if a run had such details, the
   // result's retention period counted from when the run was created. Such a result can expire before its history record does.
-  const hasDetails = run.origin !== origin.scheduled || job.spec.schedule.kind === "after";
+  const hasInputs = run.origin === origin.trigger && job.spec.inputs !== undefined;
+  const hasDetails = hasInputs || run.origin === origin.redrive || job.spec.schedule.kind === "after";
   const mayHaveExpired = hasDetails && run.scheduledAtMs < state.historyFromDay * DAY_MS && extrasOf(state, run.sequence) === undefined;
-  return mayHaveExpired ? "it has expired; see history.retention_days" : undefined;
+  return mayHaveExpired ? "if there was one, it has expired; see history.retention_days" : undefined;
 }
 
 function predatesResults(job: FoundJob, { sequence, scheduledAtMs }: HistoryRow): boolean {
