@@ -23,6 +23,7 @@ import { entryKinds } from "./raft/wire.ts";
 import { LevelDisk } from "./storage/disk/leveldisk.ts";
 import { realSystem } from "./system.ts";
 import { clusterKeyFile } from "./threads/clusterkeyfile.ts";
+import { memberNotes } from "./threads/member-notes.ts";
 import { ThreadMetrics } from "./threads/threadmetrics.ts";
 import { expectDetachedBuffers } from "./threads/v8settings.ts";
 
@@ -94,6 +95,7 @@ async function run(options: CoreOptions, port: NonNullable<typeof parentPort>): 
   let links: Links | undefined;
   const send: PeerTransport["send"] = (to, lane, message) => links?.send(to, lane, message) ?? false;
   const terms = new CertificateTerms(options.node, options.certificateEnd, (to, message) => void send(to, "control", message));
+  const noteMembers = memberNotes(options.dataDir, log("warn"));
   const host = new Host({
     options,
     post,
@@ -106,7 +108,10 @@ async function run(options: CoreOptions, port: NonNullable<typeof parentPort>): 
     closeLinks: async () => links?.close(),
     timings,
     threadMetrics: () => thread.text(),
-    applied: () => clusterKey.applied(),
+    applied: () => {
+      clusterKey.applied();
+      noteMembers(host.assembled?.replica);
+    },
     certificateOf: (node) => terms.of(node),
   });
   const clusterKey = new ClusterKey({

@@ -1,8 +1,9 @@
 // Cluster and queue statistics. Totals come from live counters. Per-namespace counts come from the leader and from a cached table scan.
 
 import { eventCode } from "../jobs/tables/eventlog.ts";
-import type { Answer, FiguresView, NodeView, Page, Query, QueueView, Waits } from "../jobs/views.ts";
+import type { Answer, FiguresView, JobView, NodeView, Page, Query, QueueView, Waits } from "../jobs/views.ts";
 import { queuesIn, waitsInNamespaces } from "../jobs/views/queues.ts";
+import { nodesAwaited, unreachableBlocker } from "../jobs/views/unreachable.ts";
 import type { LeaderWaits } from "./answers/stats/leaderwaits.ts";
 import type { Queries } from "./answers/queries.ts";
 import { liveStatsOf, startDelayP99Ms, totalSlots, type StatsSource } from "./figures/livestats.ts";
@@ -69,16 +70,30 @@ export async function answerFor(
   if (query.kind === "queues") return { kind: "queues", page: await queuesFor(query, core, leader) };
   if (query.kind === "demand") return { kind: "demand", demand: await queries.demands.of(query, leader) };
   const response = await queries.answer(query);
+  if (query.kind === "job" && query.overdueBeforeMs !== undefined && response.kind === "job" && response.job !== undefined) {
+    const awaited = nodesAwaited(state, query.jobId, query.overdueBeforeMs);
+    return { ...response, job: await withUnreachable(response.job, awaited, leader, (id) => isMember(id) && versionOf(id) === undefined) };
+  }
   if (response.kind !== "nodes") return response;
   const hasWorkers = state.nodes.rows.some(({ session, worker }) => session !== 0 && worker !== undefined);
   const { leaving = [] } = (hasWorkers ? await leader.forTeams() : undefined) ?? {};
   // Hide removed members. The state keeps their rows only because the history refers to them.
-  const present = response.nodes.filter(({ nodeId, kind, state: now }) => now !== "down" || kind === "worker" || isMember(nodeId));
+  const present = response.nodes.filter(({ nodeId, kind }) => kind === "worker" || isMember(nodeId));
   const nodes = present.map((node): NodeView => {
     const version = node.version ?? versionOf(node.nodeId);
     return { ...node, version, state: node.state !== "down" && leaving.includes(node.nodeId) ? "leaving" : node.state };
   });
   return { kind: "nodes", nodes };
+}
+
+/** Adds a blocker if all the awaited nodes are silent. If the leader doesn't say which are, this node goes by its own links. */
+async function withUnreachable(job: JobView, awaited: string[], leader: Leader, isUnlinked: (id: string) => boolean): Promise<JobView> {
+  if (awaited.length === 0 || job.waitingFor !== undefined) return job;
+  const { leaving = [], silent = [...leaving, ...awaited.filter(isUnlinked)] } = (await leader.forTeams()) ?? {};
+  // An every-node job isn't blocked while it has runs ahead on other nodes.
+  const hasOthers = job.copies !== undefined && job.spec.schedule.kind !== "at" && job.copies.total > awaited.length;
+  if (hasOthers || !awaited.every((id) => silent.includes(id))) return job;
+  return { ...job, blockers: [...(job.blockers ?? []), unreachableBlocker(awaited, leaving)] };
 }
 
 /**

@@ -491,7 +491,8 @@ export class Replica {
   /** Before an orderly end: hands leadership to the follower that is furthest, if this node leads, and takes no new work. */
   leave(): void {
     const { role, peers } = this.raft.status();
-    const best = peers.filter((peer) => peer.recentActive && !peer.learner).sort((a, b) => b.match - a.match)[0];
+    const active = peers.filter((peer) => peer.recentActive && !peer.learner).sort((a, b) => b.match - a.match);
+    const best = active.find((peer) => this.leadership?.steward.whyUnfit(peer) === undefined) ?? active[0];
     if (role === "leader" && best) this.raft.transfer(best.id, this.parts.system.monotonicMs());
     this.session?.leave(this.parts.system.monotonicMs(), this.parts.system.wallMs());
     this.wake();

@@ -133,6 +133,11 @@ export class LeaderDesk {
     return sessions.flatMap(([session]) => this.state.nodes.withSession(session)?.id ?? []);
   }
 
+  /** Nodes that get no new work, although they haven't been declared lost yet (D4). */
+  get silent(): readonly string[] {
+    return this.state.nodes.rows.filter(({ session }) => session !== 0 && !this.usable(session, this.lastTickMs)).map(({ id }) => id);
+  }
+
   tick(nowMs: number): void {
     if (this.earlyCount > 0) this.takeEarly(nowMs);
     if (nowMs - this.lastTickMs > USUAL_GAP_MS) this.excusePause(nowMs);

@@ -137,7 +137,8 @@ export type Consistency = "linearizable" | "stale";
 export type Query = Question & { readonly reader?: number | undefined };
 
 type Question =
-  | { readonly kind: "job"; readonly jobId: string }
+  /** If a run has been due since before `overdueBeforeMs`, the leader is asked whether its nodes are reachable. */
+  | { readonly kind: "job"; readonly jobId: string; readonly overdueBeforeMs?: number }
   | {
       readonly kind: "jobs";
       readonly filter: JobFilter;
@@ -259,6 +260,8 @@ export type Waits = {
   readonly needs?: readonly WorkerNeed[] | undefined;
   /** Nodes that end what they run, and go. */
   readonly leaving?: readonly string[] | undefined;
+  /** Nodes that count as up, but are leaving or haven't been heard lately. Since state version 4. */
+  readonly silent?: readonly string[] | undefined;
 };
 
 export type QueueView = {

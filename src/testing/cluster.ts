@@ -209,7 +209,7 @@ export class SimulatedCluster {
       throw error;
     };
     return new Leadership(state, clock, new GaplessClock(clock), this.proposals, this.wheel, ++this.term, {
-      steward: { isLowering: false, tick: () => undefined },
+      steward: { isLowering: false, tick: () => undefined, whyUnfit: () => undefined },
       housekeeping: {
         self,
         pace,

@@ -5,16 +5,23 @@ import { test } from "node:test";
 import { causeAt, causeNow } from "../../src/api/why/cause.ts";
 import type { Facts } from "../../src/api/why/facts.ts";
 import { TimeFormatter } from "../../src/api/why/moment.ts";
+import { fullHistory } from "../../src/api/why/past-state.ts";
 import { notStartedError, wasNeverStarted } from "../../src/base/notstarted.ts";
+import { answerFor } from "../../src/cluster/overview.ts";
+import type { Waits } from "../../src/jobs/views.ts";
 import type { WorkerOffer } from "../../src/jobs/attach.ts";
 import type { ClassSpec } from "../../src/definition/spec.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
 import { queriesOf } from "../cluster/answering.ts";
 import { after } from "../jobs/chainplay.ts";
+import { everywhere, Play } from "../jobs/copyplay.ts";
 import { HOUR, Machine, NOON, SECOND, at, hourly, spec } from "../jobs/machine.ts";
 
 class Cluster extends Machine {
   readonly session: number;
+  /** What the leader says about the nodes, and which members this node has no link to. */
+  heard: Pick<Waits, "silent" | "leaving"> = {};
+  unlinked: readonly string[] = [];
 
   constructor() {
     super();
@@ -39,9 +46,13 @@ class Cluster extends Machine {
 
   /** Returns the explanation and the suggested next step for the time `atMs`, which defaults to the current time. */
   async why(jobId: string, atMs?: number): Promise<[text: string, next: string]> {
-    const answer = await queriesOf(this).answer({ kind: "job", jobId });
+    const now = async (): Promise<Waits> => this.heard as Waits;
+    const core = { replica: { state: this.state }, wheel: this.wheel, queries: queriesOf(this) };
+    const versionOf = (id: string): string | undefined => (this.unlinked.includes(id) ? undefined : "1");
+    const answer = await answerFor({ kind: "job", jobId, overdueBeforeMs: this.clockMs }, core, { now, forTeams: now }, versionOf);
     assert.ok(answer.kind === "job" && answer.job !== undefined);
-    const facts: Facts = { job: answer.job, past: undefined, nowMs: this.clockMs, clock: new TimeFormatter("UTC", NOON), runs: [] };
+    const past = fullHistory(answer.job);
+    const facts: Facts = { job: answer.job, past, nowMs: this.clockMs, clock: new TimeFormatter("UTC", NOON), runs: [] };
     const { text, next } = atMs === undefined ? causeNow(facts) : causeAt(facts, { fromMs: atMs, toMs: atMs + 1 });
     return [text, next];
   }
@@ -189,4 +200,41 @@ test("a run counts as never started only if its sole attempt reports that", asyn
     { attempt: 1, error: notStartedError(1) },
   ];
   assert.deepEqual(others.filter(wasNeverStarted), []);
+});
+
+test("a node that has gone silent is named before its lease ends", async () => {
+  const cluster = new Cluster();
+  for (const jobId of ["due", "queued", "retrying"]) cluster.oneShot(jobId);
+  cluster.fire("queued", 0);
+  cluster.fire("retrying", 0, cluster.session);
+  cluster.result(cluster.only("retrying"), "failed", NOON + SECOND, "exit 1");
+  cluster.clockMs += 5 * SECOND;
+  cluster.entry([]);
+  const expect = async (text: RegExp): Promise<void> => {
+    for (const jobId of ["due", "queued", "retrying"]) assert.match((await cluster.why(jobId))[0], text, jobId);
+  };
+  cluster.unlinked = ["a"];
+  await expect(/^It is due, but is waiting: a could run it, but is unreachable\./);
+  cluster.worker("w", { types: ["noop"] });
+  cluster.heard = { silent: ["a"] };
+  await expect(/waiting for its turn/);
+  cluster.heard = { silent: ["a", "w"], leaving: ["w"] };
+  await expect(/: a, w could run it, but are unreachable or shutting down\./);
+});
+
+test("a deleted job's runs are mentioned for as long as they are going", async () => {
+  for (const [job, left] of [
+    [spec(hourly), "One of its runs is"],
+    [everywhere(hourly), "2 of its runs are"],
+  ] as const) {
+    const cluster = new Cluster();
+    const play = new Play(["b"], cluster);
+    play.add("job", job);
+    play.leader.pass(HOUR);
+    play.leader.settle();
+    play.ask({ kind: "cancel", jobId: "job", running: "leave" });
+    assert.equal((await cluster.why("job"))[0], `It was deleted at 13:00. ${left} still going.`);
+    play.pass(SECOND);
+    assert.equal((await cluster.why("job"))[0], "It was deleted at 13:00.");
+  }
 });

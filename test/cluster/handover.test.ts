@@ -119,3 +119,47 @@ test("a leader that drains doesn't hand over to a member whose clock is wrong", 
     assert.notEqual(replicas.find(({ leads }) => leads)?.id, wrong.id);
   }
 });
+
+async function pass(world: World, ms: number): Promise<void> {
+  const fromMs = world.nowMs;
+  await until(world, 2 * ms, () => world.nowMs - fromMs >= ms);
+}
+
+const halt = { by: "alice", reason: "", atMs: WALL_START_MS };
+const handicaps: Readonly<Record<string, (node: SimNode, leader: Replica) => void>> = {
+  "is ahead of the others": (node) => node.setWall(3_600_000, 0),
+  "is behind the others": (node) => node.setWall(-3_600_000, 0),
+  "is nearly full": (node) => node.fill(limits.diskReserveBytes / 2),
+  "is drained": ({ id }, leader) =>
+    leader.submit({ kind: "set", name: settingNames.nodeHalt(id), value: halt, what: "drain" }, undefined, 100, none),
+};
+
+for (const [reason, impose] of Object.entries(handicaps)) {
+  test(`leadership isn't handed to a member that ${reason}`, async () => {
+    for (const isLeaving of [false, true]) {
+      const { world, replicas, leader, nodes } = await running(3);
+      const [unfit, fit] = nodes.filter(({ id }) => id !== leader.id) as [SimNode, SimNode];
+      await until(world, 60_000, () => leader.state.nodes.find(unfit.id) !== undefined);
+      impose(unfit, leader);
+      await pass(world, limits.diskCheckMs + 4 * limits.beatMs);
+      let answer: unknown;
+      leader.submit({ kind: "transfer", to: unfit.id }, undefined, 0, (outcome) => (answer = outcome));
+      await until(world, 1_000, () => answer !== undefined);
+      assert.ok(answer instanceof PawlError && answer.code === "not_ready", "it is refused");
+      assert.match(answer.message, new RegExp(`${unfit.id} ${reason}, .*; ${leader.id} remains the leader$`));
+      if (isLeaving) leader.leave();
+      else leader.submit({ kind: "transfer" }, undefined, 0, none);
+      await until(world, 1_000, () => replicas.some((replica) => replica.leads && replica !== leader));
+      assert.equal(fit.assembled?.replica.leads, true);
+    }
+  });
+}
+
+test("a leader whose own clock is wrong doesn't blame the member that is to take over", async () => {
+  const { world, replicas, leader, nodes } = await running(3);
+  await pass(world, 4 * limits.beatMs);
+  nodes.find(({ id }) => id === leader.id)?.setWall(3_600_000, 0);
+  const next = replicas.findLast((replica) => replica !== leader) as Replica;
+  leader.submit({ kind: "transfer", to: next.id }, undefined, 0, none);
+  await until(world, limits.clockDistrustMs / 2, () => next.leads);
+});

@@ -1,11 +1,12 @@
 // Real processes: a node joins a running cluster through one of its members, votes, leads, starts again without any flag, and is removed.
 
 import assert from "node:assert/strict";
-import { appendFileSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
 import type { ClusterMember } from "../../src/client/index.ts";
+import { realSystem } from "../../src/system.ts";
 import { freePorts, layOut, ran, RealNode, TOKEN, until } from "../support/processes.ts";
 import type { RealCluster } from "../support/processes.ts";
 
@@ -58,7 +59,7 @@ test("a node joins, votes, leads, starts again, is wiped and refused, and is rem
   assert.equal(await pawl("remove", "d"), "d is no longer a member; stop it if it's still running");
   const left = (await cluster.client.cluster.status()).members;
   assert.deepEqual(left.map(({ id, role }) => `${id} ${role === "learner"}`), ["a false", "b false", "c false"]);
-  await until("d is not listed", 30_000, async () => (await cluster.client.nodes.list()).every(({ node_id: id }) => id !== "d"));
+  assert.deepEqual((await cluster.client.nodes.list()).map(({ node_id: id }) => id).sort(), ["a", "b", "c"]);
 });
 
 test("a founder that is wiped after its first start is refused, however often it starts again", async (t) => {
@@ -94,4 +95,41 @@ test("a leader that has lost its followers says how old its knowledge is", async
     return done.stdout.includes("no_leader") && done;
   });
   assert.match(stderr, /this is what \w knew .* ago/);
+});
+
+test("why names a member that was killed, and resync finds the others although its settings are outdated", async (t) => {
+  const { nodes, client } = await layOut(t, ["a", "b", "c"]);
+  for (const node of nodes) node.start();
+  for (const node of nodes) await node.ready();
+  await until("all three run jobs", 30_000, async () => (await client.nodes.list()).filter(({ types }) => types?.length).length === 3);
+  await client.jobs.submit({ job_id: "each", job_type: "noop", every_node: true, schedule: { cron: "0 0 1 1 *" } });
+  await until("all three have a copy", 30_000, async () => (await client.jobs.get("each")).copies?.total === 3);
+  const { leader_id: leader } = await client.cluster.status();
+  const lost = nodes.find(({ id }) => id !== leader) ?? assert.fail();
+  await lost.kill("SIGKILL");
+
+  await t.test("why", async () => {
+    // A run that is handed out in the first moments counts as running, so this one is due later.
+    const at = new Date(realSystem.wallMs() + 3_000).toISOString();
+    await client.jobs.update("each", { schedule: { every: "1h", anchor: at } });
+    const { text } = await until("it is waiting", 60_000, async () => {
+      const why = await client.jobs.why(`each@${lost.id}`);
+      return /waiting|is down/.test(why.text) && why;
+    });
+    assert.match(text, new RegExp(`\\b${lost.id} (could run it, but is unreachable|is down)`));
+  });
+
+  await t.test("resync", async () => {
+    const ports = await freePorts(2);
+    const settings = readFileSync(lost.configFile, "utf8");
+    const moved = (line: string, api: string): string => (lost.api.endsWith(api) ? line : `api = "127.0.0.1:${ports.pop()}"`);
+    writeFileSync(lost.configFile, settings.replaceAll(/^api = "(.*)"/gm, moved));
+    const { code, stderr } = await ran(["resync", "--config", lost.configFile], 90_000);
+    assert.equal(code, 0, stderr);
+    writeFileSync(join(lost.dataDir, "members"), "\0\0damaged");
+    const failed = await ran(["resync", "--config", lost.configFile], 90_000);
+    assert.match(failed.stderr, /tried http:\S+, http:\S+; if the members have moved, name one with --server/);
+    lost.start();
+    await lost.ready();
+  });
 });

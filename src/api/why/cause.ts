@@ -117,11 +117,17 @@ function explainEnd(facts: Facts, atMs: number): Cause | undefined {
   // appears in the change history.
   const isRunCancelled = deleted === undefined && past !== undefined && schedule.kind === "at" && job.execution?.status === "cancelled";
   if (isRunCancelled) return explainRun(facts, job.execution, job.execution.scheduledAtMs);
-  if (isDeleted) return { code: "deleted", text: `It was deleted at ${clock.at(overMs)}${by}.`, next };
+  if (isDeleted) return withRunsLeft({ code: "deleted", text: `It was deleted at ${clock.at(overMs)}${by}.`, next }, job);
   if (job.execution?.reason === "upstream") return explainRun(facts, job.execution, job.execution.scheduledAtMs);
   const over = isTimed(schedule) ? explainEnded(facts, scheduleOfJob(schedule, hashText(jobId))) : undefined;
   if (over !== undefined) return over;
   return { code: "ended", text: `The job finished at ${clock.at(overMs)} and had no more runs.`, next };
+}
+
+function withRunsLeft(deleted: Cause, { runningCount: count }: JobView): Cause {
+  if (count === 0) return deleted;
+  const text = `${deleted.text} ${count === 1 ? "One of its runs is" : `${count} of its runs are`} still going.`;
+  return { ...deleted, text, next: "`pawl execution ls --status running` shows what is running; `pawl execution cancel` stops a run" };
 }
 
 function explainPause({ job, clock, nowMs }: Facts, { pause, resume }: PastState, atMs: number, dueAtMs: number | undefined): Cause {

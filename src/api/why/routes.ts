@@ -5,7 +5,7 @@ import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
 import type { ChangeHistory, Turn } from "../../jobs/past.ts";
 import { isTimed } from "../../definition/spec.ts";
-import type { Consistency, ExecutionView, JobView } from "../../jobs/views.ts";
+import type { Consistency, ExecutionView, JobView, Query } from "../../jobs/views.ts";
 import { timezoneOf } from "../../schedule/schedule.ts";
 import type { System } from "../../system.ts";
 import { limits } from "../../limits.ts";
@@ -39,7 +39,7 @@ export function whyRoutes(backend: Backend, system: System): readonly Route[] {
       answers: { 200: answers.why },
       handle: async ({ param, query, origin, caller }) => {
         const jobId = param("job_id");
-        const { answer, headers } = await read(backend, origin, { kind: "job", jobId }, query.consistency);
+        const { answer, headers } = await read(backend, origin, jobQuery(jobId, system.wallMs()), query.consistency);
         const { job: stored } = answer;
         if (stored === undefined) throw new PawlError("not_found", `there is no job ${jobId}`, { field: "job_id" });
         const { job, past: changes } = await withDays(backend, stored, fullHistory(stored));
@@ -60,6 +60,10 @@ export function whyRoutes(backend: Backend, system: System): readonly Route[] {
       },
     }),
   ];
+}
+
+function jobQuery(jobId: string, nowMs: number): Extract<Query, { kind: "job" }> {
+  return { kind: "job", jobId, overdueBeforeMs: nowMs - limits.beatSilenceMs };
 }
 
 function zoneIn({ spec: { schedule } }: JobView): string {
@@ -88,7 +92,7 @@ type Span = ReturnType<typeof searchRange>;
 async function explainOnNodes(backend: Backend, reader: Reader, parent: Omit<Facts, "runs">, moment: Moment): Promise<Cause | undefined> {
   const causes: [CopyView, Cause][] = [];
   for (const copy of parent.job.copies?.nodes ?? []) {
-    const { job: stored } = (await read(backend, reader, { kind: "job", jobId: copy.jobId }, "stale")).answer;
+    const { job: stored } = (await read(backend, reader, jobQuery(copy.jobId, parent.nowMs), "stale")).answer;
     if (stored === undefined) continue;
     const { job, past } = await withDays(backend, stored, fullHistory(stored));
     const facts = { ...parent, job, past: withoutNames(past) };

@@ -8,6 +8,7 @@ import type { Client, Cluster, ClusterMember } from "../../client/index.ts";
 import { parseAddress } from "../../config/address.ts";
 import type { Config } from "../../config/config.ts";
 import type { Contact } from "../../config/identity.ts";
+import { readKnownMembers } from "../../config/known-members.ts";
 import { limits } from "../../limits.ts";
 import type { Demotion } from "../../offline.ts";
 import { serverVariable } from "../connect/local-clusters.ts";
@@ -27,14 +28,23 @@ export function addResync(program: Command, context: Context): void {
 async function resync(options: ResyncOptions, context: Context): Promise<void> {
   const config = configOf(options, context);
   const { io, out } = context;
-  const client = context.connect(connectionOf(config, options, context));
+  const connection = connectionOf(config, options, context);
+  const client = context.connect(connection);
   const { id, dataDir } = config.node;
   const offline = await import("../../offline.ts");
   const keep = options.discard !== true;
-  const aside = await offline.resync(config, keep, io.system, () => demoted(client, id, context));
+  const demote = (): Promise<Demotion> => demoted(client, id, context).catch((error: unknown) => withServers(error, connection));
+  const aside = await offline.resync(config, keep, io.system, demote);
   if (options.json) return out.json({ node_id: id, data_dir: dataDir, kept_in: aside ?? null });
   out.line(`${id} is now a learner with no data. Start it again: it copies the data, and then becomes a voter`);
   if (aside !== undefined) out.line(`its old data is in ${dataDir}/${aside} until the next resync; delete it when you no longer need it`);
+}
+
+/** The client's error names only one of the servers that it tried. */
+function withServers(error: unknown, { server = "" }: GlobalOptions): never {
+  if (!(error instanceof PawlError) || error.code !== "unavailable") throw error;
+  const next = `tried ${server.replaceAll(",", ", ")}; if the members have moved, name one with --server`;
+  throw new PawlError(error.code, `${error.message} (${next})`, { outcome: error.outcome, cause: error });
 }
 
 /** In a container, PAWL_SERVER usually names the node itself, which is stopped. */
@@ -43,10 +53,11 @@ function isOwnApi(server: string, { api, node, cluster }: Config): boolean {
   return own.includes(server.replaceAll(/^https?:\/\/|\/$/g, ""));
 }
 
-/** The other members, as the settings name them, unless told otherwise; with this node's own token and authority. */
+/** The other members, from the settings and as the node last knew them, unless told otherwise; with its own token and authority. */
 function connectionOf(config: Config, options: ResyncOptions, { io: { env } }: Context): GlobalOptions {
   const scheme = config.tls === undefined ? "http" : "https";
-  const others = config.cluster.members.filter(({ id }) => id !== config.node.id).map(({ api }) => `${scheme}://${api}`);
+  const listed = config.cluster.members.filter(({ id }) => id !== config.node.id).map(({ api }) => api);
+  const others = [...new Set([...listed, ...readKnownMembers(config.node.dataDir)])].map((api) => `${scheme}://${api}`);
   const named = serverVariable(env);
   const server = options.server ?? (named && (others.length === 0 || !isOwnApi(named, config)) ? named : others.join(","));
   if (server === "") {

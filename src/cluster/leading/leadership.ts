@@ -73,7 +73,7 @@ export type Draft = {
 
 export type LeadershipIo = Pick<DeskIo, "send" | "refuse" | "counts"> &
   Pick<HousekeepingIo, "alarm" | "failed"> & {
-    readonly steward: Pick<Steward, "tick" | "isLowering">;
+    readonly steward: Pick<Steward, "tick" | "isLowering" | "whyUnfit">;
     readonly housekeeping: HousekeepingParts;
     readonly timings: Timings;
   };
@@ -82,7 +82,7 @@ type Wheel = DueLists & { nextWakeMs(): number };
 
 export class Leadership {
   readonly desk: LeaderDesk;
-  private readonly steward: LeadershipIo["steward"];
+  readonly steward: LeadershipIo["steward"];
   private readonly housekeeping: Housekeeping;
   private readonly archiving: Archiving;
   private readonly members: RoomParts;
@@ -265,7 +265,8 @@ export class Leadership {
 
   /** What is due and does not start, and why. */
   waits(onNoNode?: (job: number) => void): Waits {
-    return { ...this.planner.waits(this.clock.read().nowMs, onNoNode), leaving: this.desk.leaving };
+    const silent = this.state.version > 3 ? this.desk.silent : undefined;
+    return { ...this.planner.waits(this.clock.read().nowMs, onNoNode), leaving: this.desk.leaving, silent };
   }
 
   private get waiting(): number {

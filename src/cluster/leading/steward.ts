@@ -17,6 +17,7 @@ import { limits } from "../../limits.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { Membership, PeerStatus } from "../../raft/types.ts";
 import type { TrustedClock } from "../time/clock.ts";
+import { offsetsOf } from "../time/skew.ts";
 import type { HousekeepingParts } from "../upkeep/housekeeping.ts";
 import { hasRoom } from "../members/jobcapacity.ts";
 import { planMoves, planRequest, planUpkeep } from "../members/members.ts";
@@ -120,13 +121,8 @@ export class Steward implements Vitals {
   /** To a voter that stays; where all drain it makes no difference who leads. */
   private handOverIfDrained(): void {
     const { id, transferringTo } = this.raft.status();
-    const drains = (of: string): boolean => this.parts.state.nodes.find(of)?.halt !== undefined;
-    if (transferringTo !== undefined || !drains(id)) return;
-    const voters = new Set(this.raft.membership().membership.voters.flat());
-    // A node with a wrong clock would hand leadership straight back.
-    const agrees = (of: string): boolean => Math.abs(this.clock.skewMs(of) ?? 0) <= limits.clockAgreementMs;
-    const able = this.peers.filter((peer) => voters.has(peer.id) && !drains(peer.id) && agrees(peer.id) && this.isCaughtUp(peer.id));
-    const best = able.sort((a, b) => b.match - a.match)[0];
+    if (transferringTo !== undefined || !this.drains(id)) return;
+    const best = this.successors().find((peer) => !this.drains(peer.id) && this.isCaughtUp(peer.id) && this.whyUnfit(peer) === undefined);
     if (best === undefined) return;
     this.alarm(`this node is draining: transferring leadership to ${best.id}`);
     this.raft.transfer(best.id, this.nowMs);
@@ -182,13 +178,51 @@ export class Steward implements Vitals {
   private transfer(waiting: Waiting, to: string | undefined): void {
     const { id, applied } = this.raft.status();
     if (to === id) return waiting.answer({ status: "changed", index: applied });
-    const voters = new Set(this.raft.membership().membership.voters.flat());
-    const able = this.peers.filter((peer) => voters.has(peer.id) && this.isHealthy(peer.id));
-    if (to !== undefined && !voters.has(to))
+    if (to !== undefined && !this.voters().includes(to))
       throw new PawlError("unknown_member", `${to} is not a voter; \`pawl cluster status\` lists the voters`);
-    const best = able.filter((peer) => to === undefined || peer.id === to).sort((a, b) => b.match - a.match)[0];
-    if (best === undefined) throw new PawlError("not_ready", `can't reach ${to ?? "another voter"}; ${id} remains the leader`);
+    const asked = this.successors().filter((peer) => to === undefined || peer.id === to);
+    const best = asked.find((peer) => this.whyUnfit(peer) === undefined);
+    if (best === undefined) {
+      const why = asked.map((peer) => this.whyUnfit(peer)).join("; ") || `can't reach ${to ?? "another voter"}`;
+      throw new PawlError("not_ready", `${why}; ${id} remains the leader`);
+    }
     this.raft.transfer(best.id, this.nowMs);
     waiting.answer({ status: "changed", index: applied });
+  }
+
+  /** Why a voter wouldn't take over, would hand leadership back, or would refuse changes that this leader accepts. */
+  whyUnfit({ id, state }: PeerStatus): string | undefined {
+    const { self, space } = this.parts;
+    if (state === "snapshot" || state === "regressed") return `${id} hasn't caught up`;
+    const offsetMs = this.clockOffsetMs(id);
+    if (Math.abs(offsetMs) > limits.clockAgreementMs) {
+      return `the clock of ${id} is ${offsetMs > 0 ? "ahead of" : "behind"} the others, so correct it first`;
+    }
+    if (space.isShort(id) && !space.isShort(self)) return `the disk of ${id} is nearly full, so free up space first`;
+    const handsBack = this.drains(id) && this.voters().some((other) => !this.drains(other) && this.isHealthy(other));
+    return handsBack ? `${id} is drained, so run \`pawl node resume ${id}\` first` : undefined;
+  }
+
+  /** Measured from the voters' median, because this leader's own clock may be the wrong one. 0 if unknown. */
+  private clockOffsetMs(id: string): number {
+    const skews = new Map([[this.parts.self, 0]]);
+    for (const voter of this.voters()) {
+      const skewMs = this.clock.skewMs(voter);
+      if (skewMs !== undefined && !skews.has(voter)) skews.set(voter, skewMs);
+    }
+    return offsetsOf(skews).get(id) ?? 0;
+  }
+
+  /** The other voters that are reachable, the most up-to-date first. */
+  private successors(): PeerStatus[] {
+    return this.peers.filter(({ id }) => this.voters().includes(id) && this.isHealthy(id)).sort((a, b) => b.match - a.match);
+  }
+
+  private voters(): string[] {
+    return this.raft.membership().membership.voters.flat();
+  }
+
+  private drains(id: string): boolean {
+    return this.parts.state.nodes.find(id)?.halt !== undefined;
   }
 }

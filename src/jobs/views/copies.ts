@@ -8,6 +8,8 @@ import { decodeDefinition, lastEndingOf } from "../definition.ts";
 import { copyProblem, lacksCopy } from "../everynode.ts";
 import { endings, type HistoryRow } from "../history.ts";
 import type { State } from "../state.ts";
+import { definitionOf } from "../tables/definitionrows.ts";
+import { findDeleted } from "../tables/deletedrows.ts";
 import { findEnded } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import type { NodeRow } from "../tables/nodes.ts";
@@ -37,7 +39,8 @@ type Records = { record(ordinal: number): HistoryRow | undefined };
  * `history` to also list the nodes and their warnings. Job lists omit `history`, because reading a record per node is too slow.
  */
 export function withCopies(state: State, job: number, view: JobView, history?: Records): JobView {
-  if (!isParentView(view) || view.status === "cancelled") return view;
+  if (!isParentView(view)) return view;
+  if (view.status === "cancelled") return history === undefined ? view : { ...view, runningCount: runsOfDeletedCopies(state, view) };
   const { jobs } = state;
   const found = state.nodes.rows.flatMap((node) => copyOn(state, job, view, node) ?? []).toSorted((a, b) => (a.nodeId < b.nodeId ? -1 : 1));
   const nodes = history === undefined ? found : found.map((copy) => withWarning(state, job, copy, history));
@@ -58,6 +61,12 @@ export function withCopies(state: State, job: number, view: JobView, history?: R
     lastScheduledAtMs: lastMs === 0 ? view.lastScheduledAtMs : lastMs,
     runningCount: live.reduce((sum, copy) => sum + (jobs.liveCount[copy] as number), view.runningCount),
   };
+}
+
+function runsOfDeletedCopies(state: State, { jobId, createdAtMs }: JobView): number {
+  const rows = state.nodes.rows.map(({ id }) => findDeleted(state, copyId(jobId, id)));
+  const own = rows.filter((row) => row !== 0 && definitionOf(state, row).createdAtMs >= createdAtMs);
+  return own.reduce((sum, row) => sum + (state.jobs.liveCount[row] as number), 0);
 }
 
 /** For an at-boot job or one of its copies, lists the workers that report no boot id. */
