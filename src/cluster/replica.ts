@@ -350,12 +350,12 @@ export class Replica {
 
   private beginLeadership(term: number): void {
     assert(this.leadership === undefined, "leadership begins twice");
-    const { system, wheel, housekeeping, timings, placeOf } = this.parts;
+    const { system, wheel, housekeeping, timings, placeOf, space } = this.parts;
     const alarm = (message: string): void => this.events.alarm(message);
     this.leadership = new Leadership(this.state, system, this.clock, this.proposals, wheel, term, {
       send: (to, message, gate) => (gate === undefined ? this.toWorker(to, message) : this.workers.add(gate, to, message)),
       refuse: (worker, message, gate) => this.workers.add(gate, worker, message),
-      steward: new Steward(this.raft, this.proposals, this.clock, { alarm, placeOf, housekeeping }, system.monotonicMs()),
+      steward: new Steward(this.raft, this.proposals, this.clock, { alarm, placeOf, housekeeping, space }, system.monotonicMs()),
       housekeeping, timings, counts: this.workers.counts,
       alarm,
       failed: (error) => void (this.stopped || this.fail(error)),

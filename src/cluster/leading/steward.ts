@@ -18,6 +18,7 @@ import type { Raft } from "../../raft/raft.ts";
 import type { Membership, PeerStatus } from "../../raft/types.ts";
 import type { TrustedClock } from "../time/clock.ts";
 import { offsetsOf } from "../time/skew.ts";
+import type { DiskSpace } from "../upkeep/diskspace.ts";
 import type { HousekeepingParts } from "../upkeep/housekeeping.ts";
 import { hasRoom } from "../members/jobcapacity.ts";
 import { planMoves, planRequest, planUpkeep } from "../members/members.ts";
@@ -28,6 +29,7 @@ export type StewardIo = {
   readonly alarm: (message: string) => void;
   readonly placeOf: (id: string, isAlone: boolean) => Reached | undefined;
   readonly housekeeping: HousekeepingParts;
+  readonly space: Pick<DiskSpace, "isShort">;
 };
 
 export class Steward implements Vitals {
@@ -37,6 +39,7 @@ export class Steward implements Vitals {
   private readonly alarm: StewardIo["alarm"];
   private readonly placeOf: StewardIo["placeOf"];
   private readonly parts: HousekeepingParts;
+  private readonly space: StewardIo["space"];
   private readonly heardAtMs = new Map<string, number>();
   private peers: readonly PeerStatus[] = [];
   private nowMs: number;
@@ -46,13 +49,14 @@ export class Steward implements Vitals {
   /** The entry that sets the clock back is in the log and not yet applied: nothing else may be proposed (S5). */
   isLowering = false;
 
-  constructor(raft: Raft, proposals: Proposals, clock: TrustedClock, { alarm, placeOf, housekeeping }: StewardIo, nowMs: number) {
+  constructor(raft: Raft, proposals: Proposals, clock: TrustedClock, { alarm, placeOf, housekeeping, space }: StewardIo, nowMs: number) {
     this.raft = raft;
     this.proposals = proposals;
     this.clock = clock;
     this.alarm = alarm;
     this.placeOf = placeOf;
     this.parts = housekeeping;
+    this.space = space;
     this.nowMs = nowMs;
     this.upkeepDueMs = nowMs + limits.upkeepMs;
     this.distrustedSinceMs = nowMs;
@@ -192,13 +196,12 @@ export class Steward implements Vitals {
 
   /** Why a voter wouldn't take over, would hand leadership back, or would refuse changes that this leader accepts. */
   whyUnfit({ id, state }: PeerStatus): string | undefined {
-    const { self, space } = this.parts;
     if (state === "snapshot" || state === "regressed") return `${id} hasn't caught up`;
     const offsetMs = this.clockOffsetMs(id);
     if (Math.abs(offsetMs) > limits.clockAgreementMs) {
       return `the clock of ${id} is ${offsetMs > 0 ? "ahead of" : "behind"} the others, so correct it first`;
     }
-    if (space.isShort(id) && !space.isShort(self)) return `the disk of ${id} is nearly full, so free up space first`;
+    if (this.space.isShort(id) && !this.space.isShort(this.parts.self)) return `the disk of ${id} is nearly full, so free up space first`;
     const handsBack = this.drains(id) && this.voters().some((other) => !this.drains(other) && this.isHealthy(other));
     return handsBack ? `${id} is drained, so run \`pawl node resume ${id}\` first` : undefined;
   }
