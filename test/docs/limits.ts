@@ -59,6 +59,7 @@ export const bounds: readonly Bound[] = [
   bound("dates per calendar", "calendarDaysMax", "invalid"),
   bound("secrets", "secretsMax", "capacity"),
   bound("secret value", "secretMaxBytes", "unprocessable"),
+  bound("scheduled backups to keep", "backupKeepMax", "invalid"),
   bound("dashboard links per hour, per user or token and node", "signInCodesPerHourMax", "overloaded"),
   bound("users, tokens and mapped groups together", "principalsMax", "capacity"),
   bound("company users among them", "companyUsersMax", "forbidden"),
