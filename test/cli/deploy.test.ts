@@ -4,20 +4,36 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { compareBuilds, type Facts, type Goal, type MachineFacts, type Member, type NodeFacts } from "../../src/cli/deploy/facts.ts";
+import {
+  compareBuilds,
+  type DeployFacts,
+  type Goal,
+  type MachineFacts,
+  type MemberStatus,
+  type NodeFacts,
+} from "../../src/cli/deploy/facts.ts";
 import { forecast } from "../../src/cli/deploy/forecast.ts";
 import { nextStep } from "../../src/cli/deploy/planner.ts";
 import { folder, ranWith } from "./helpers.ts";
 
-type Row = Partial<MachineFacts & Member & NodeFacts> & { readonly isMember?: boolean };
+type Row = Partial<MachineFacts & MemberStatus & NodeFacts> & { readonly isMember?: boolean };
 
 const IDS = ["a", "b", "c"];
-const GOAL: Goal = { planned: IDS, chosen: IDS, resync: [], drain: true, backup: true, downgrade: false, replacesCa: false };
+const GOAL: Goal = {
+  planned: IDS,
+  chosen: IDS,
+  isExplicit: false,
+  resync: [],
+  drain: true,
+  backup: true,
+  downgrade: false,
+  replacesCa: false,
+};
 // oxfmt-ignore
 const CURRENT = {
   manager: "systemd", joins: false, hasService: true, hasData: true, isRunning: true, hasMoved: false, executable: "same",
   hasNewerFormat: false, files: "none", needsCertificate: false, trusts: "new", role: "voter", state: "up", running: 0, isUp: true,
-  drainedBy: undefined, isMember: true,
+  drainedBy: undefined, isMember: true, wasResynced: false,
 } as const;
 const CHANGED: Row = { files: "restart" };
 const OLD: Row = { executable: "upgrade" };
@@ -25,7 +41,7 @@ const STOPPED: Row = { isRunning: false, state: "unreachable" };
 const EMPTY: Row = { ...STOPPED, ...CHANGED, hasService: false, hasData: false, executable: "missing" };
 
 /** The machines a, b and c. If a majority of the members runs, a leads. */
-function factsOf(rows: readonly Row[]): Facts {
+function factsOf(rows: readonly Row[]): DeployFacts {
   const machines = IDS.map((id, at) => ({ ...CURRENT, id, server: id, ...rows[at] }));
   const members = machines.filter(({ isMember }) => isMember);
   const views = new Map(machines.filter((each) => each.isRunning).map(({ id }) => [id, { clusterId: "x", leader: "a", members }]));
@@ -89,6 +105,19 @@ test("empty machines and former members never start a second cluster (D4)", () =
   assert.equal(nextStep({ ...factsOf(restored), cluster: undefined }, GOAL)?.kind, "wait");
   assert.equal(planOf(restored, { resync: ["b", "c"] }), "stop c, add b, resync b, add c, resync c");
   assert.throws(() => planOf([], { planned: ["a", "b"] }), /pawl cluster remove c/);
+});
+
+test("without a leader, a deploy doesn't guess which cluster the machines belong to (D4)", () => {
+  assert.equal(nextStep({ ...factsOf([{}, EMPTY, EMPTY]), views: new Map() }, GOAL)?.kind, "wait");
+  assert.throws(() => planOf([STOPPED, STOPPED, STOPPED]), /all members are stopped.*--only a,b,c/);
+  assert.equal(planOf([STOPPED, STOPPED, STOPPED], { isExplicit: true }), "install a, install b, install c");
+  assert.throws(() => planOf(IDS.map(() => ({ ...EMPTY, joins: true }))), /none can start an empty one/);
+});
+
+test("a resync isn't repeated when a deploy continues, and never costs the majority", () => {
+  assert.equal(planOf([{}, { wasResynced: true }, STOPPED], { resync: ["b", "c"] }), "resync c");
+  assert.equal(planOf([{}, { wasResynced: true, isMember: false }], { resync: ["b"] }), "stop b, add b, resync b");
+  assert.throws(() => planOf([{}, {}, { role: "learner" }], { resync: ["b"] }), /needs a majority without b/);
 });
 
 test("a new CA is rolled out in three rounds (D5)", () => {

@@ -57,6 +57,7 @@ async function deployUntil(lan: Lan, text: string): Promise<number> {
 
 async function installWithPassword(lan: Lan): Promise<void> {
   await admin(lan, `mount -t devpts pts /dev/pts && pawl ${INIT}`);
+  assert.match(await deploy(lan, "--only web1"), /The cluster starts when a majority/);
   await onAll(lan, "sed -i s/NOPASSWD/PASSWD/ /etc/sudoers");
   assert.match(await deploy(lan, "", 2), /sudo on web2 needs a password.*Nothing was changed/);
   const typed = ["wrong", SUDO_PASSWORD].map(

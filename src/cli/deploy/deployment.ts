@@ -9,11 +9,21 @@ import { serviceLimits } from "../../limits/services.ts";
 import type { Context } from "../context.ts";
 import { retireOldCa } from "../install/cluster-folder.ts";
 import { addressesOf, machineNamed, type ClusterPlan } from "../install/cluster-plan.ts";
-import { awaitsResync, hasDone, isUp, type Facts, type Goal, type MachineFacts, type MachineStep, type Step, type Wait } from "./facts.ts";
+import {
+  awaitsResync,
+  hasDone,
+  isUp,
+  type DeployFacts,
+  type Goal,
+  type MachineFacts,
+  type MachineStep,
+  type DeployStep,
+  type Wait,
+} from "./facts.ts";
 import { DRAIN_REASON, observe } from "./observe.ts";
 import { nextStep } from "./planner.ts";
-import { folderAccess, type Access, type Remote } from "./remote.ts";
-import { LEADER_TOKEN, scriptOf, uploads } from "./scripts.ts";
+import { folderAccess, type NodeAccess, type Remote } from "./remote.ts";
+import { LEADER_TOKEN, RESYNCED_FILE, scriptOf, uploads } from "./scripts.ts";
 
 export const BACKUP_FILE = "before-upgrade.pawl";
 
@@ -24,7 +34,7 @@ export type DeploymentParts = {
   readonly drainWaitMs: number;
   readonly remotes: ReadonlyMap<string, Remote>;
   readonly context: Pick<Context, "io" | "open">;
-  onStep(step: Step, tookMs: number): void;
+  onStep(step: DeployStep, tookMs: number): void;
   onWait(wait: Wait): void;
 };
 
@@ -32,7 +42,7 @@ export class Deployment {
   /** Stops the deploy after its current step. */
   isInterrupted = false;
   private readonly parts: DeploymentParts;
-  private readonly done: Step[] = [];
+  private readonly done: DeployStep[] = [];
   private readonly voters = new Set<string>();
 
   constructor(parts: DeploymentParts) {
@@ -40,7 +50,7 @@ export class Deployment {
   }
 
   /** With `isLenient`, machines that can't be inspected are left out. */
-  async look(isLenient = false): Promise<Facts> {
+  async look(isLenient = false): Promise<DeployFacts> {
     const { remotes, goal } = this.parts;
     const results = await Promise.allSettled([...remotes.values()].map((remote) => remote.inspect()));
     const machines = results.flatMap((result): MachineFacts[] => {
@@ -50,13 +60,16 @@ export class Deployment {
     });
     const done = [...this.done];
     const installed = goal.planned.filter((id) => machines.find((each) => each.id === id)?.hasService !== false);
-    const seen = await observe(new Map(installed.map((id) => [id, this.accessOf(id)])), (id) => !awaitsResync({ done }, goal, id));
+    const seen = await observe(
+      new Map(installed.map((id) => [id, this.accessOf(id)])),
+      (id) => !awaitsResync({ done, machines, cluster: undefined }, goal, id),
+    );
     for (const { id, role } of seen.cluster?.members ?? []) if (role !== "learner") this.voters.add(id);
     return { machines, ...seen, voters: this.voters, done };
   }
 
   /** Returns the final state. */
-  async run(): Promise<Facts> {
+  async run(): Promise<DeployFacts> {
     const { goal, context, drainWaitMs } = this.parts;
     const { system } = context.io;
     const patienceMs = { runs: drainWaitMs, "catch-up": serviceLimits.deployStepMs, member: serviceLimits.deployWaitMs };
@@ -65,7 +78,7 @@ export class Deployment {
       const startMs = system.monotonicMs();
       const facts = await this.look();
       const step = nextStep(facts, goal);
-      if (step === undefined) return facts;
+      if (step === undefined) return this.finish(facts);
       if (this.isInterrupted) throw new PawlError("conflict", "the deploy was interrupted. Run it again to continue");
       if (step.kind !== "wait") {
         await this.take(step, facts);
@@ -83,7 +96,7 @@ export class Deployment {
   }
 
   /** After a failure, resumes the working nodes that this run drained. Returns the state that it leaves. */
-  async wrapUp(): Promise<Facts> {
+  async wrapUp(): Promise<DeployFacts> {
     const facts = await this.look(true);
     const isOurs = (id: string): boolean => hasDone(facts, "drain", id) && facts.cluster?.nodes.get(id)?.drainedBy === "deploy";
     const drained = this.parts.goal.chosen.filter((id) => isOurs(id) && isUp(facts, id));
@@ -91,7 +104,12 @@ export class Deployment {
     return drained.length === 0 ? facts : this.look(true);
   }
 
-  private async take(step: Step, facts: Facts): Promise<void> {
+  private async finish(facts: DeployFacts): Promise<DeployFacts> {
+    for (const { id, wasResynced } of facts.machines) if (wasResynced) await this.parts.remotes.get(id)?.shell.run(`rm ${RESYNCED_FILE}`);
+    return facts;
+  }
+
+  private async take(step: DeployStep, facts: DeployFacts): Promise<void> {
     // Each step is taken once at most, which also bounds the loop.
     if (hasDone(facts, step.kind, step.machine?.id)) {
       const what = step.kind === "install" ? "didn't keep running as installed; check its log" : `still needs the step "${step.kind}"`;
@@ -103,7 +121,7 @@ export class Deployment {
     this.done.push(step);
   }
 
-  private async takeOnMachine(step: MachineStep, facts: Facts): Promise<unknown> {
+  private async takeOnMachine(step: MachineStep, facts: DeployFacts): Promise<unknown> {
     const { plan, remotes } = this.parts;
     const { id } = step.machine;
     const leader = facts.cluster?.leader;
@@ -121,7 +139,12 @@ export class Deployment {
       await shell.upload(`${uploads.folder}/${LEADER_TOKEN}`, Buffer.from(token), "600");
     }
     // As one command, so that the machine finishes the step even if this process is killed.
-    return shell.run(scriptOf(step).join(" && "));
+    return shell.run(scriptOf(step).join(" && ")).catch(async (error: unknown) => {
+      if (!(error instanceof PawlError && error.message.includes("is installed, but hasn't joined"))) throw error;
+      // `install` waits only briefly. If the leader is sending the node its data, the planner waits for that.
+      const state = (await this.look()).cluster?.members.find((member) => member.id === id)?.state;
+      if (state !== "snapshot" && state !== "catching_up" && state !== "up") throw error;
+    });
   }
 
   private async backUp(client: Client): Promise<void> {
@@ -133,7 +156,7 @@ export class Deployment {
     await saveBackup(file, await client.cluster.backup(), () => undefined);
   }
 
-  private accessOf(id: string | undefined): Access {
+  private accessOf(id: string | undefined): NodeAccess {
     assert(id !== undefined, "steps that use the API are planned only with a leader");
     const { folder, plan, remotes } = this.parts;
     const machine = machineNamed(id, plan.machines);

@@ -14,6 +14,8 @@ export type MachineFacts = {
   readonly hasData: boolean;
   readonly isRunning: boolean;
   readonly hasMoved: boolean;
+  /** A deploy has resynced this machine, but hasn't finished. */
+  readonly wasResynced: boolean;
   readonly executable: "same" | "missing" | "upgrade" | "downgrade";
   /** The installed executable supports a data format that the folder's doesn't. */
   readonly hasNewerFormat: boolean;
@@ -23,20 +25,20 @@ export type MachineFacts = {
   readonly trusts: "old" | "both" | "new";
 };
 
-export type Member = Pick<ClusterMember, "id" | "role" | "state">;
+export type MemberStatus = Pick<ClusterMember, "id" | "role" | "state">;
 /** The cluster as one node sees it. `clusterId` is empty until the cluster has formed. */
-export type View = { readonly clusterId: string; readonly leader: string | undefined; readonly members: readonly Member[] };
+export type View = { readonly clusterId: string; readonly leader: string | undefined; readonly members: readonly MemberStatus[] };
 export type NodeFacts = { readonly running: number; readonly isUp: boolean; readonly drainedBy: "deploy" | "operator" | undefined };
 
 /** The cluster as its leader sees it, confirmed by a majority. */
 export type ClusterFacts = {
   readonly leader: string;
   readonly server: string;
-  readonly members: readonly Member[];
+  readonly members: readonly MemberStatus[];
   readonly nodes: ReadonlyMap<string, NodeFacts>;
 };
 
-export type Facts = {
+export type DeployFacts = {
   /** The machines that the deploy could log in to. */
   readonly machines: readonly MachineFacts[];
   /** Has an entry for each node that responds. */
@@ -45,13 +47,15 @@ export type Facts = {
   /** The members that this run has added or seen voting. A resync makes them learners for a while. */
   readonly voters: ReadonlySet<string>;
   /** The steps that this run has taken. */
-  readonly done: readonly Step[];
+  readonly done: readonly DeployStep[];
 };
 
 export type Goal = {
   /** The machines that have a folder. */
   readonly planned: readonly string[];
   readonly chosen: readonly string[];
+  /** The user named the chosen machines. */
+  readonly isExplicit: boolean;
   readonly resync: readonly string[];
   readonly drain: boolean;
   readonly backup: boolean;
@@ -68,7 +72,7 @@ export type MachineStep = {
 };
 
 /** "reload" gives the nodes time to load their new ca.pem. "retire" removes the old CA from the cluster's folder. */
-export type Step = MachineStep | { readonly kind: "reload" | "retire"; readonly machine?: undefined };
+export type DeployStep = MachineStep | { readonly kind: "reload" | "retire"; readonly machine?: undefined };
 
 export type Wait = { readonly kind: "wait"; readonly on: "runs" | "catch-up" | "member"; readonly what: string; readonly hint: string };
 
@@ -79,17 +83,20 @@ export function compareBuilds(a: Build, b: Build): number {
   return a.stateVersion - b.stateVersion || a.version.localeCompare(b.version, "en", { numeric: true });
 }
 
-export function hasDone({ done }: Pick<Facts, "done">, kind: Step["kind"], id?: string): boolean {
+export function hasDone({ done }: Pick<DeployFacts, "done">, kind: DeployStep["kind"], id?: string): boolean {
   return done.some((step) => step.kind === kind && step.machine?.id === id);
 }
 
 /** Whether the machine still has data that the user asked to replace. Its view doesn't count, since it may be of another cluster. */
-export function awaitsResync(facts: Pick<Facts, "done">, { resync }: Goal, id: string): boolean {
+export function awaitsResync(facts: Pick<DeployFacts, "done" | "machines" | "cluster">, { resync }: Goal, id: string): boolean {
+  const isLinked = facts.cluster?.members.some((each) => each.id === id && ["up", "catching_up", "snapshot"].includes(each.state));
+  // A second resync would delete the old data that the first one kept.
+  if (isLinked === true && facts.machines.some((each) => each.id === id && each.wasResynced)) return false;
   return resync.includes(id) && !hasDone(facts, "install", id);
 }
 
 /** Whether the node has caught up and can take runs, in its own view and the leader's. */
-export function isUp({ cluster, views }: Facts, id: string): boolean {
+export function isUp({ cluster, views }: DeployFacts, id: string): boolean {
   const states = [cluster, views.get(id)].map((view) => view?.members.find((member) => member.id === id)?.state);
   return states.every((state) => state === "up") && cluster?.nodes.get(id)?.isUp === true;
 }

@@ -1,9 +1,9 @@
 // Predicts a deploy's steps for --dry-run, by running the planner as if every step succeeded.
 
-import type { Facts, Goal, MachineFacts, MachineStep, Member, Step, Wait } from "./facts.ts";
+import type { DeployFacts, Goal, MachineFacts, MachineStep, MemberStatus, DeployStep, Wait } from "./facts.ts";
 import { nextStep } from "./planner.ts";
 
-const EFFECTS: Partial<Record<Step["kind"], Partial<MachineFacts>>> = {
+const EFFECTS: Partial<Record<DeployStep["kind"], Partial<MachineFacts>>> = {
   trust: { trusts: "both" },
   distrust: { trusts: "new" },
   certificates: { needsCertificate: false },
@@ -17,9 +17,9 @@ const EFFECTS: Partial<Record<Step["kind"], Partial<MachineFacts>>> = {
 };
 
 /** `blocked` is what the deploy would then have to wait for, other than runs. */
-export function forecast(start: Facts, goal: Goal): { readonly steps: readonly Step[]; readonly blocked: Wait | undefined } {
+export function forecast(start: DeployFacts, goal: Goal): { readonly steps: readonly DeployStep[]; readonly blocked: Wait | undefined } {
   const idle = new Map([...(start.cluster?.nodes ?? [])].map(([id, node]) => [id, { ...node, running: 0 }]));
-  let facts: Facts = { ...start, cluster: start.cluster && { ...start.cluster, nodes: idle } };
+  let facts: DeployFacts = { ...start, cluster: start.cluster && { ...start.cluster, nodes: idle } };
   for (;;) {
     const step = nextStep(facts, goal);
     if (step === undefined || step.kind === "wait") return { steps: facts.done, blocked: step };
@@ -27,12 +27,12 @@ export function forecast(start: Facts, goal: Goal): { readonly steps: readonly S
   }
 }
 
-function after(facts: Facts, { kind, machine: { id, server } }: MachineStep): Facts {
+function after(facts: DeployFacts, { kind, machine: { id, server } }: MachineStep): DeployFacts {
   const machines = facts.machines.map((each) => (each.id === id ? { ...each, ...EFFECTS[kind] } : each));
   const views = new Map(facts.views);
   const nodes = new Map(facts.cluster?.nodes);
   const founders = machines.filter(({ joins, hasData }) => hasData || !joins);
-  const listed = facts.cluster?.members ?? founders.map((each): Member => ({ id: each.id, role: "voter", state: "unreachable" }));
+  const listed = facts.cluster?.members ?? founders.map((each): MemberStatus => ({ id: each.id, role: "voter", state: "unreachable" }));
   const members = new Map(listed.map((member) => [member.id, member]));
   const running = founders.filter(({ isRunning, hasMoved }) => isRunning && !hasMoved).map((each) => each.id);
   if (facts.cluster === undefined && (kind !== "install" || 2 * running.length <= founders.length)) return { ...facts, machines };

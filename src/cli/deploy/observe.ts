@@ -4,17 +4,17 @@ import { PawlError } from "../../base/errors.ts";
 import { textOf } from "../../client/caller.ts";
 import type { Cluster, Node } from "../../client/index.ts";
 import { TransportError, networkTransport } from "../../client/transport.ts";
-import type { Facts, NodeFacts, View } from "./facts.ts";
-import type { Access } from "./remote.ts";
+import type { DeployFacts, NodeFacts, View } from "./facts.ts";
+import type { NodeAccess } from "./remote.ts";
 
 /** Marks a deploy's own drains. The cluster stores it, so it survives a deploy that is killed. */
 export const DRAIN_REASON = "pawl cluster deploy";
 
 /** Only the nodes that `counts` accepts are asked who leads. */
 export async function observe(
-  nodes: ReadonlyMap<string, Access>,
+  nodes: ReadonlyMap<string, NodeAccess>,
   counts: (id: string) => boolean,
-): Promise<Pick<Facts, "views" | "cluster">> {
+): Promise<Pick<DeployFacts, "views" | "cluster">> {
   const statuses = await Promise.all([...nodes.values()].map((access) => tryGet<Cluster>(access, "cluster?consistency=stale")));
   const views = new Map([...nodes.keys()].flatMap((id, at) => (statuses[at] === undefined ? [] : [[id, viewOf(statuses[at])] as const])));
   const named = [...views].flatMap(([id, { leader }]) => (counts(id) && leader !== undefined ? [leader] : []));
@@ -42,7 +42,7 @@ function nodeOf({ running, state, draining }: Node): NodeFacts {
 }
 
 /** Tries once, on a new connection, so that it sees the certificate that the node uses now. */
-async function tryGet<T>({ server, token, ca }: Access, path: string): Promise<T | undefined> {
+async function tryGet<T>({ server, token, ca }: NodeAccess, path: string): Promise<T | undefined> {
   const transport = networkTransport(ca);
   try {
     const response = await transport.send({

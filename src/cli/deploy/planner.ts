@@ -10,10 +10,10 @@ import { PawlError } from "../../base/errors.ts";
 import { joinWithAnd } from "../../base/values.ts";
 import { hasSameIds } from "../install/file-changes.ts";
 import { awaitsResync, hasDone, isUp } from "./facts.ts";
-import type { ClusterFacts, Facts, Goal, MachineFacts, MachineStep, Step, Wait } from "./facts.ts";
+import type { ClusterFacts, DeployFacts, Goal, MachineFacts, MachineStep, DeployStep, Wait } from "./facts.ts";
 
 /** Undefined means that nothing is left to do. */
-export type Decision = Step | Wait | undefined;
+export type Decision = DeployStep | Wait | undefined;
 
 const NO_LEADER: Wait = {
   kind: "wait",
@@ -23,7 +23,7 @@ const NO_LEADER: Wait = {
 };
 
 /** Throws if the deploy must not continue. */
-export function nextStep(facts: Facts, goal: Goal): Decision {
+export function nextStep(facts: DeployFacts, goal: Goal): Decision {
   checkVersions(facts, goal);
   const { cluster } = facts;
   if (cluster !== undefined) checkMembers(facts, goal, cluster);
@@ -34,7 +34,11 @@ export function nextStep(facts: Facts, goal: Goal): Decision {
   return repairStep(facts, goal, chosen, cluster) ?? rollingStep(facts, goal, chosen, cluster) ?? finalStep(facts, goal, chosen, cluster);
 }
 
-function stepFor(kind: MachineStep["kind"], machines: readonly MachineFacts[], needs: (each: MachineFacts) => boolean): Step | undefined {
+function stepFor(
+  kind: MachineStep["kind"],
+  machines: readonly MachineFacts[],
+  needs: (each: MachineFacts) => boolean,
+): DeployStep | undefined {
   const machine = machines.find(needs);
   return machine && { kind, machine };
 }
@@ -43,7 +47,7 @@ function idsOf(all: readonly { readonly id: string }[]): readonly string[] {
   return all.map(({ id }) => id);
 }
 
-function checkVersions({ machines }: Facts, goal: Goal): void {
+function checkVersions({ machines }: DeployFacts, goal: Goal): void {
   const newer = idsOf(machines.filter(({ executable }) => executable === "downgrade"));
   if (newer.length > 0 && !goal.downgrade) {
     const hint = "Run `pawl cluster init` with the newer Pawl to update the folders, or add --downgrade to roll back";
@@ -55,7 +59,7 @@ function checkVersions({ machines }: Facts, goal: Goal): void {
   }
 }
 
-function checkMembers({ machines }: Facts, goal: Goal, { members }: ClusterFacts): void {
+function checkMembers({ machines }: DeployFacts, goal: Goal, { members }: ClusterFacts): void {
   const extra = idsOf(members).find((id) => !goal.planned.includes(id));
   if (extra !== undefined) {
     const hint = `Remove it with \`pawl cluster remove ${extra}\`, or keep it with \`pawl cluster init --add ${extra}=ADDRESS\``;
@@ -72,30 +76,40 @@ function checkMembers({ machines }: Facts, goal: Goal, { members }: ClusterFacts
 }
 
 /** Certificates come first and need no leader, because expired ones may be why there is none. */
-function certificateStep(facts: Facts, goal: Goal, chosen: readonly MachineFacts[]): Decision {
+function certificateStep(facts: DeployFacts, goal: Goal, chosen: readonly MachineFacts[]): Decision {
   const trust = stepFor("trust", chosen, ({ trusts }) => trusts === "old");
   if (trust !== undefined) return trust;
   if (chosen.some((each) => each.trusts === "both" && each.needsCertificate) && !hasDone(facts, "reload")) return { kind: "reload" };
-  const staying = chosen.filter(({ id, isRunning, hasMoved }) => isRunning && !hasMoved && !goal.resync.includes(id));
+  const staying = chosen.filter(({ id, isRunning, hasMoved }) => isRunning && !hasMoved && !awaitsResync(facts, goal, id));
   return stepFor("certificates", staying, ({ needsCertificate }) => needsCertificate);
 }
 
 /** Whether the node does no work, so that installing can't interrupt any. */
-function isDown({ views }: Facts, { id, isRunning, hasMoved }: MachineFacts): boolean {
+function isDown({ views }: DeployFacts, { id, isRunning, hasMoved }: MachineFacts): boolean {
   return (!isRunning || hasMoved) && !views.has(id);
 }
 
-function leaderlessStep(facts: Facts, goal: Goal, chosen: readonly MachineFacts[]): Decision {
+function leaderlessStep(facts: DeployFacts, goal: Goal, chosen: readonly MachineFacts[]): Decision {
   const { machines } = facts;
   const views = [...facts.views].flatMap(([id, view]) => (view.clusterId === "" || awaitsResync(facts, goal, id) ? [] : [view]));
   const down = chosen.filter((each) => isDown(facts, each) && !goal.resync.includes(each.id));
   // After a restore, starting the former members would bring the old cluster back to life.
-  const stopped = down.find(({ id, hasData }) => hasData && views.every(({ members }) => idsOf(members).includes(id)));
+  const [stopped, another] = down.filter(({ id, hasData }) => hasData && views.every(({ members }) => idsOf(members).includes(id)));
+  if (another !== undefined && !goal.isExplicit && !machines.some(({ isRunning }) => isRunning)) {
+    const hint = "After a restore or recovery, name the other machines with --resync. To start them as they are, add --only";
+    throw new PawlError("conflict", `all members are stopped, and may not have the same data. ${hint} ${goal.chosen.join(",")}`);
+  }
   if (stopped !== undefined) return installStep(facts, goal, stopped);
-  const mayExist = machines.length < goal.planned.length || machines.some(({ hasData, isRunning }) => hasData && !isRunning);
+  const wasEmpty = (id: string): boolean => facts.done.some(({ machine }) => machine?.id === id && !machine.hasData);
+  const isUnknown = ({ id, hasData }: MachineFacts): boolean => hasData && !facts.views.has(id) && !wasEmpty(id);
+  const mayExist = machines.length < goal.planned.length || machines.some(isUnknown);
   if (views.length > 0 || mayExist || goal.resync.length > 0) return NO_LEADER;
   const founders = machines.filter(({ joins }) => !joins);
   const isPartial = chosen.length < machines.length;
+  if (founders.length === 0 && !isPartial) {
+    const hint = `Install one with --only ${goal.chosen[0]}, and restore a backup there; see docs/backup.md`;
+    throw new PawlError("conflict", `every machine was added to an existing cluster, so none can start an empty one. ${hint}`);
+  }
   const machine = down.find(({ joins }) => !joins) ?? (isPartial ? down[0] : undefined);
   if (machine !== undefined) {
     const foundsAlone = !machine.joins && founders.length === 1 && machines.length > 1 && machines.every(({ hasData }) => !hasData);
@@ -106,7 +120,7 @@ function leaderlessStep(facts: Facts, goal: Goal, chosen: readonly MachineFacts[
 }
 
 /** Installs the machines that are down or new. That can only help the cluster, so it doesn't wait for the other members. */
-function repairStep(facts: Facts, goal: Goal, chosen: readonly MachineFacts[], cluster: ClusterFacts): Decision {
+function repairStep(facts: DeployFacts, goal: Goal, chosen: readonly MachineFacts[], cluster: ClusterFacts): Decision {
   const members = idsOf(cluster.members);
   const stop = stepFor("stop", chosen, ({ id, isRunning }) => isRunning && !members.includes(id));
   if (stop !== undefined) return stop;
@@ -124,17 +138,22 @@ function repairStep(facts: Facts, goal: Goal, chosen: readonly MachineFacts[], c
   return { kind: "wait", on: "member", what: `the leader to notice that ${machine.id} is down`, hint };
 }
 
-function needsRestart(facts: Facts, goal: Goal, { id, executable, files }: MachineFacts): boolean {
+function needsRestart(facts: DeployFacts, goal: Goal, { id, executable, files }: MachineFacts): boolean {
   return executable !== "same" || files === "restart" || awaitsResync(facts, goal, id);
 }
 
-function rollingStep(facts: Facts, goal: Goal, chosen: readonly MachineFacts[], { leader, members, nodes }: ClusterFacts): Decision {
+function rollingStep(facts: DeployFacts, goal: Goal, chosen: readonly MachineFacts[], { leader, members, nodes }: ClusterFacts): Decision {
   const isDrained = ({ id }: MachineFacts): boolean => nodes.get(id)?.drainedBy === "deploy";
   const back = chosen.find((each) => isDrained(each) && !needsRestart(facts, goal, each));
   if (back !== undefined) return waitForMembers(facts, [back.id]) ?? { kind: "resume", machine: back };
   const rankOf = (each: MachineFacts): number => [isDrained(each), !isUp(facts, each.id), each.id !== leader, true].indexOf(true);
   const [machine] = chosen.filter((each) => needsRestart(facts, goal, each)).toSorted((a, b) => rankOf(a) - rankOf(b));
   if (machine === undefined) return undefined;
+  const voters = idsOf(members.filter(({ role }) => role !== "learner"));
+  if (awaitsResync(facts, goal, machine.id) && voters.includes(machine.id) && voters.length <= 2) {
+    const hint = `First run \`pawl cluster remove ${machine.id}\`; --resync adds it again`;
+    throw new PawlError("would_lose_quorum", `a resync needs a majority without ${machine.id}. ${hint}`);
+  }
   const others = idsOf(members).filter((id) => id !== machine.id);
   const absent = others.find((id) => !facts.views.has(id) && !facts.machines.some((each) => each.id === id && each.isRunning));
   if (absent !== undefined) {
@@ -150,7 +169,7 @@ function rollingStep(facts: Facts, goal: Goal, chosen: readonly MachineFacts[], 
   return { kind: "wait", on: "runs", what: `the runs on ${machine.id} to finish`, hint };
 }
 
-function installStep(facts: Facts, goal: Goal, machine: MachineFacts): Decision {
+function installStep(facts: DeployFacts, goal: Goal, machine: MachineFacts): Decision {
   const { cluster, machines } = facts;
   const { id, hasData, joins } = machine;
   const isLast = machines.every((each) => (each.executable === "upgrade" && each.hasData) === (each === machine));
@@ -165,7 +184,7 @@ function installStep(facts: Facts, goal: Goal, machine: MachineFacts): Decision 
   return helper === undefined ? NO_LEADER : { kind: "install", machine, resyncFrom: helper.server };
 }
 
-function finalStep(facts: Facts, goal: Goal, chosen: readonly MachineFacts[], { members }: ClusterFacts): Decision {
+function finalStep(facts: DeployFacts, goal: Goal, chosen: readonly MachineFacts[], { members }: ClusterFacts): Decision {
   const isComplete = hasSameIds(idsOf(members), goal.planned);
   const step =
     waitForMembers(facts, idsOf(chosen)) ??
@@ -174,7 +193,7 @@ function finalStep(facts: Facts, goal: Goal, chosen: readonly MachineFacts[], { 
   return step ?? (goal.replacesCa && !hasDone(facts, "retire") ? { kind: "retire" } : undefined);
 }
 
-function waitForMembers(facts: Facts, ids: readonly string[]): Wait | undefined {
+function waitForMembers(facts: DeployFacts, ids: readonly string[]): Wait | undefined {
   const members = facts.cluster?.members.filter(({ id }) => ids.includes(id)) ?? [];
   const member = members.find(({ id, role }) => !isUp(facts, id) || (role === "learner" && facts.voters.has(id)));
   if (member === undefined) return undefined;

@@ -15,12 +15,12 @@ import { roleIn } from "../install/plan.ts";
 import { managers, type ManagerKind } from "../install/service-managers.ts";
 import { places } from "../install/service.ts";
 import { compareBuilds, type Build, type MachineFacts } from "./facts.ts";
-import { REPLACED_FILE, TLS, uploads } from "./scripts.ts";
+import { REPLACED_FILE, RESYNCED_FILE, TLS, uploads } from "./scripts.ts";
 import type { RootShell } from "./shell.ts";
 
 /** Where and how to call a node's API. These are the node's current values, which may differ from its folder's. */
-export type Access = { readonly server: string; readonly token: string; readonly ca: string };
-export type Source = { readonly folder: string; readonly machine: PlannedMachine; readonly server: string };
+export type NodeAccess = { readonly server: string; readonly token: string; readonly ca: string };
+export type RemoteSource = { readonly folder: string; readonly machine: PlannedMachine; readonly server: string };
 
 type Files = ReadonlyMap<string, string>;
 
@@ -28,12 +28,15 @@ const IDENTITY = `${places.data}/identity.json`;
 const FILES = [places.settings, places.environment, places.token, places.receipt, IDENTITY, `${TLS}/ca.pem`, `${TLS}/node.pem`];
 /** Executables without `install --describe` support at most this state version, and restart for a new member list. */
 const LAST_UNDESCRIBED = 3;
-/** Prints the path of the node's executable. If the file was replaced without a restart, the node still runs the deleted one. */
-const FIND_PROGRAM =
+/**
+ * If the executable was replaced without a restart, prints a path to the deleted one that the node still runs. Never run that path, because
+ * any user's process can look like the node.
+ */
+const FIND_DELETED =
   `for each in $(grep -ls ${places.settings} /proc/[0-9]*/cmdline); do exe=\${each%cmdline}exe; ` +
-  `[ "$(readlink $exe)" = "${places.program} (deleted)" ] && echo $exe && exit; done; command -v pawl || :`;
+  `[ "$(readlink $exe)" = "${places.program} (deleted)" ] && echo $exe && exit; done; :`;
 
-export function folderAccess({ folder, server }: Source): Access {
+export function folderAccess({ folder, server }: RemoteSource): NodeAccess {
   const [token = "", ca = ""] = ["admin.token", "ca.pem"].map((name) => readFileSync(join(folder, name), "utf8"));
   return { server, token: firstLine(token), ca };
 }
@@ -44,15 +47,15 @@ function firstLine(text: string): string {
 
 export class Remote {
   readonly shell: RootShell;
-  access: Access;
-  private readonly source: Source;
+  access: NodeAccess;
+  private readonly source: RemoteSource;
   private readonly newCa: string | undefined;
   private manager: ManagerKind = "systemd";
   private program: Pick<MachineFacts, "executable" | "hasNewerFormat"> = { executable: "same", hasNewerFormat: false };
   private restartsForMembers = false;
   private serviceText = "";
 
-  constructor(shell: RootShell, source: Source) {
+  constructor(shell: RootShell, source: RemoteSource) {
     this.shell = shell;
     this.source = source;
     this.access = folderAccess(source);
@@ -101,6 +104,7 @@ export class Remote {
       manager,
       joins: source.machine.join === true,
       hasService: files.has(managers[manager].file),
+      wasResynced: files.has(RESYNCED_FILE),
       hasData: files.has(IDENTITY),
       isRunning: await this.succeeds(managers[manager].isRunning.join(" ")),
       hasMoved: change === "restart" && entry !== undefined && entry !== ownEntry(this.read("pawl.toml")),
@@ -131,13 +135,13 @@ export class Remote {
   /** Uploads the folder's executable unless the machine already runs it. Returns the command that starts it. */
   private async prepareProgram(): Promise<string> {
     const { shell } = this;
-    const current = await shell.run(FIND_PROGRAM);
+    const current = await shell.run("command -v pawl || :");
     const bytes = existsSync(this.path("pawl")) ? readFileSync(this.path("pawl")) : undefined;
     if (bytes === undefined && current === "") {
       throw this.refusal("Pawl is neither installed there nor in its folder; run `pawl cluster init` with the single executable");
     }
     const hash = bytes && createHash("sha256").update(bytes).digest("hex");
-    const paths = [...new Set([current, places.program])];
+    const paths = [places.program, await shell.run(FIND_DELETED)].filter((path) => path !== "");
     const matches = paths.map((path) => `sha256sum < "${path}" | grep -q ${hash}`).join(" && ");
     const isNeeded = bytes !== undefined && !(await this.succeeds(matches));
     if (isNeeded) await shell.upload(uploads.program, bytes, "755");
@@ -181,7 +185,7 @@ export class Remote {
   }
 
   private async readFiles(): Promise<Files> {
-    const paths = [...FILES, managers[this.manager].file].join(" ");
+    const paths = [...FILES, RESYNCED_FILE, managers[this.manager].file].join(" ");
     const text = await this.shell.run(`for file in ${paths}; do [ -f $file ] || continue; echo "@$file:"; base64 $file || exit; done`);
     return new Map([...text.matchAll(/@(.*):([^@]*)/g)].map(([, file = "", data = ""]) => [file, Buffer.from(data, "base64").toString()]));
   }

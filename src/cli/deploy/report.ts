@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { typeable } from "../../base/values.ts";
 import { addressesOf, machineNamed, type ClusterPlan } from "../install/cluster-plan.ts";
 import { BACKUP_FILE } from "./deployment.ts";
-import { isUp, type Facts, type MachineFacts, type MachineStep, type Step } from "./facts.ts";
+import { isUp, type DeployFacts, type MachineFacts, type MachineStep, type DeployStep } from "./facts.ts";
 import { DRAIN_REASON } from "./observe.ts";
 import { scriptOf } from "./scripts.ts";
 
@@ -16,7 +16,7 @@ export type MachineState = {
   readonly pending: readonly string[] | null;
 };
 
-export function stepText(step: Step, tookMs: number, folder: string): string {
+export function stepText(step: DeployStep, tookMs: number, folder: string): string {
   if (step.kind === "install") return `${installText(step)} in ${Math.ceil(tookMs / 1000)} s`;
   return {
     trust: "added the new CA",
@@ -41,13 +41,13 @@ function installText({ machine: { hasService, isRunning, executable, files }, re
 }
 
 /** The commands that a step amounts to. Those for a machine's root shell start with its name and "#". */
-export function commandsOf(step: Step, plan: ClusterPlan, folder: string, wait: string): readonly string[] {
+export function commandsOf(step: DeployStep, plan: ClusterPlan, folder: string, wait: string): readonly string[] {
   if (step.machine === undefined) {
     return [step.kind === "reload" ? "(wait for the nodes to load the new CA)" : `(remove the old CA from ${folder}/)`];
   }
   const { id } = step.machine;
   const { peer, api } = addressesOf(plan, machineNamed(id, plan.machines));
-  const calls: Partial<Record<Step["kind"], readonly string[]>> = {
+  const calls: Partial<Record<DeployStep["kind"], readonly string[]>> = {
     drain: ["node", "drain", id, "--wait", wait, "--reason", DRAIN_REASON],
     resume: ["node", "resume", id],
     add: ["cluster", "add", id, "--peer", peer, "--api", api, "--no-wait"],
@@ -57,13 +57,13 @@ export function commandsOf(step: Step, plan: ClusterPlan, folder: string, wait: 
   return call === undefined ? scriptOf(step).map((line) => `${id}# ${line}`) : [`pawl ${typeable(call)}`];
 }
 
-export function stateOf(facts: Facts, id: string): MachineState {
+export function stateOf(facts: DeployFacts, id: string): MachineState {
   const machine = facts.machines.find((each) => each.id === id);
   const drained = facts.cluster === undefined ? null : facts.cluster.nodes.get(id)?.drainedBy !== undefined;
   return { id, state: stateName(facts, id, machine), drained, pending: machine === undefined ? null : pendingOn(machine) };
 }
 
-function stateName(facts: Facts, id: string, machine: MachineFacts | undefined): string {
+function stateName(facts: DeployFacts, id: string, machine: MachineFacts | undefined): string {
   if (isUp(facts, id)) return "up";
   if (machine?.isRunning === false) return machine.hasService ? "stopped" : "not_installed";
   if (!facts.views.has(id)) return "not_responding";
@@ -90,7 +90,7 @@ export function stateRow({ id, state, drained, pending }: MachineState): readonl
   ];
 }
 
-export function summaryOf(facts: Facts): string {
+export function summaryOf(facts: DeployFacts): string {
   const { cluster, done } = facts;
   const title = done.length === 0 ? "Nothing to do." : "Deployed.";
   if (cluster === undefined) return `${title} The cluster starts when a majority of its machines are installed.`;

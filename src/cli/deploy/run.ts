@@ -13,7 +13,7 @@ import { INSTALLED_FILES, addressesOf, machineNamed, type ClusterPlan } from "..
 import { ownProgram } from "../install/machine.ts";
 import { plain, type Io } from "../output.ts";
 import { Deployment, type DeploymentParts } from "./deployment.ts";
-import type { Facts, Goal } from "./facts.ts";
+import type { DeployFacts, Goal } from "./facts.ts";
 import { forecast } from "./forecast.ts";
 import { Remote } from "./remote.ts";
 import { commandsOf, stateOf, stateRow, stepText, summaryOf } from "./report.ts";
@@ -38,6 +38,9 @@ export async function deploy(given: string | undefined, options: DeployOptions, 
   const job = { folder, plan, goal: goalOf(folder, plan, options), options, context };
   if (options.json !== true && options.downgrade !== true && hasOtherProgram(folder, plan, ownProgram())) {
     context.io.stderr.write("note: the folders have a different build of Pawl. To deploy this one, run `pawl cluster init` first\n");
+  }
+  if (options.json !== true && plan.machines.some(({ id }) => !existsSync(join(folder, id, "pawl")))) {
+    context.io.stderr.write("note: the folders have no executable, so this doesn't upgrade Pawl; see docs/upgrades.md\n");
   }
   const shells: RootShell[] = [];
   try {
@@ -80,7 +83,8 @@ function goalOf(folder: string, { machines }: ClusterPlan, options: DeployOption
   if (replacesCa && planned.some((id) => !chosen.includes(id))) {
     throw new PawlError("invalid", "a new CA must reach every machine, so leave out --only. If a machine is gone, remove it first");
   }
-  return { planned, chosen, resync, replacesCa, drain: options.drain, backup: options.backup, downgrade: options.downgrade === true };
+  const { drain, backup, downgrade = false, only } = options;
+  return { planned, chosen, isExplicit: only !== undefined, resync, replacesCa, drain, backup, downgrade };
 }
 
 /** Locks all reachable machines, even with --only, and always in the same order. So exactly one of two simultaneous deploys proceeds. */
@@ -133,7 +137,7 @@ function progressOf({ folder, goal, options, context: { out } }: Job): Pick<Depl
   };
 }
 
-function printForecast(facts: Facts, { folder, plan, goal, options, context: { out } }: Job): void {
+function printForecast(facts: DeployFacts, { folder, plan, goal, options, context: { out } }: Job): void {
   const { steps, blocked } = forecast(facts, goal);
   const commands = steps.flatMap((step) => commandsOf(step, plan, shownFolder(folder), options.wait));
   const machines = goal.planned.map((id) => stateOf(facts, id));
@@ -152,7 +156,7 @@ async function runAndReport(deployment: Deployment, { goal, options, context }: 
     deployment.isInterrupted = true;
     if (options.json !== true) io.stderr.write("Stopping after the current step. Press Ctrl-C again to exit now.\n");
   });
-  const report = (facts: Facts, status: "deployed" | "unchanged" | "stopped"): void => {
+  const report = (facts: DeployFacts, status: "deployed" | "unchanged" | "stopped"): void => {
     const machines = goal.planned.map((id) => stateOf(facts, id));
     const steps = facts.done.map(({ kind, machine }) => ({ step: kind, machine: machine?.id ?? null }));
     if (options.json === true) return out.json({ status, steps, machines });

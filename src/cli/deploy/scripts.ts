@@ -9,6 +9,8 @@ import type { MachineStep } from "./facts.ts";
 export const uploads = { folder: "/run/pawl-deploy", program: "/usr/local/bin/.pawl-deploy" } as const;
 /** Lists the hashes of the executables that upgrades have replaced. */
 export const REPLACED_FILE = "/etc/pawl/replaced-executables";
+/** Exists from a resync until a deploy finishes. */
+export const RESYNCED_FILE = "/run/pawl-resynced";
 export const TLS = `${places.data}/tls`;
 /** While the admin token is being replaced, the leader may not know the folder's token yet. */
 export const LEADER_TOKEN = "leader.token";
@@ -41,5 +43,5 @@ function resyncScript(server: string, hasData: boolean): readonly string[] {
   // On an empty machine, neither the token nor the user for shell jobs exists yet.
   const env = `PAWL_SHELL_ENABLED=false PAWL_AUTH_ADMIN_TOKEN_FILE=${folder}/${LEADER_TOKEN}`;
   const resync = `${env} pawl resync --config ${folder}/pawl.toml --server ${shellQuote(server)}`;
-  return hasData ? [resync] : [...certificates, resync];
+  return [...(hasData ? [] : certificates), resync, `touch ${RESYNCED_FILE}`];
 }
