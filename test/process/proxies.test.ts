@@ -110,7 +110,7 @@ async function checkStreams(t: TestContext, { url, ca }: RealProxy, client: Clie
   assert.ok((await firstEvent(client, signal)).value);
   await client.jobs.submit({ job_id: "talk", job_type: "talk" });
   const run = await until("it runs", 20_000, async () => (await client.executions.page({ job_id: "talk" })).items[0]);
-  const { value } = await client.executions.follow(run.execution_id, { signal }).next();
+  const { value } = await client.executions.follow(run.execution_id ?? "", { signal }).next();
   assert.match(JSON.stringify(value), /first line/);
 }
 
