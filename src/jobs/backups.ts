@@ -3,12 +3,14 @@
 
 import type { JobSpec } from "../definition/spec.ts";
 import { settingNames, type Settings } from "./tables/settings.ts";
+import type { BackupPayload } from "../definition/backup-job.ts";
 
 export type LastBackup = {
   /** When its attempt started. The backup holds everything that was acknowledged before then. */
   readonly atMs: number;
   readonly tookMs: number;
   readonly node: string;
+  readonly destination: string;
   /** The revision of the job that took it. */
   readonly revision: number;
   /** A BackupResult as JSON. */
@@ -30,6 +32,11 @@ export type BackupStatus = {
   readonly spec: JobSpec;
   readonly nextAtMs: number | undefined;
 };
+
+export function destinationOf({ payload }: JobSpec): string {
+  const { endpoint = "", to } = payload as BackupPayload;
+  return `${endpoint} ${to}`;
+}
 
 export function backupRecord(settings: Settings): BackupRecord {
   return JSON.parse(settings.get(settingNames.backup) || "{}") as BackupRecord;

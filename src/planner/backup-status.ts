@@ -4,7 +4,7 @@ import { formatInstant } from "../base/time.ts";
 import { BACKUP_JOB } from "../definition/backup-job.ts";
 import { findJob } from "../jobs/apply/applychanges.ts";
 import { lastErrorOf } from "../jobs/apply/messages.ts";
-import { backupRecord, type BackupStatus } from "../jobs/backups.ts";
+import { backupRecord, destinationOf, type BackupStatus } from "../jobs/backups.ts";
 import { specOf } from "../jobs/definition.ts";
 import type { State } from "../jobs/state.ts";
 import { definitionOf } from "../jobs/tables/definitionrows.ts";
@@ -40,8 +40,9 @@ export function backupStatus(state: State, nowMs: number): BackupStatus | undefi
   const intervalMs = firstDue(spec.schedule, dueMs, jobs.idHash[job]) - dueMs;
   // If backups take longer than the interval, the next one has to wait for the last, and then takes as long itself.
   const graceMs = Math.min(Math.max(intervalMs, limits.backupGraceMinMs), limits.backupGraceMaxMs) + 2 * (last?.tookMs ?? 0);
+  const isThere = last?.destination === destinationOf(spec);
   // After the cluster's clock was set back, a backup that is dated in the future would look fresh for too long.
-  if (nowMs <= dueMs + graceMs && sinceMs <= state.clockMs) return { ...facts, state: last ? "ok" : "pending", problem: undefined };
+  if (nowMs <= dueMs + graceMs && sinceMs <= state.clockMs) return { ...facts, state: isThere ? "ok" : "pending", problem: undefined };
   const text = `a backup is overdue: ${last ? `the last one is from ${formatInstant(last.atMs)}` : "none has been taken yet"}`;
   return { ...facts, state: "overdue", problem: { text, command: "pawl backup schedule --now" } };
 }

@@ -110,6 +110,7 @@ test("H32c: a failure shows until the next backup, even if it is set aside or a 
   m.result(m.begin(), "completed");
   assert.equal(m.status(), "ok");
   m.change(update);
+  assert.equal(m.status(), "pending", "the new address has no backup yet");
   m.result(m.begin(), "failed", NOON + HOUR, "no such folder");
   assert.equal(m.status(), "failed", "a changed schedule fails with its first attempt");
 });

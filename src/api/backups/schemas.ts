@@ -26,7 +26,9 @@ export const newBackupSchedule = input({
 });
 
 export const backupSchedule = Type.Object({
-  status: Type.Enum(["off", ...backupStates], { description: "With off, no other field is present. pending: there is no backup yet" }),
+  status: Type.Enum(["off", ...backupStates], {
+    description: "With off, no other field is present. pending: no backup has gone to this address yet",
+  }),
   problem: optional(Type.Object({ text, command: text })),
   error: optional(text),
   job_id: optional(text),

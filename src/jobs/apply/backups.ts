@@ -2,12 +2,14 @@
 
 import { BACKUP_SECRET, SYSTEM_NAMESPACE } from "../../definition/backup-job.ts";
 import { decodeAbout } from "../about.ts";
-import { backupRecord, putBackupRecord } from "../backups.ts";
+import { backupRecord, destinationOf, putBackupRecord } from "../backups.ts";
 import { endings } from "../history.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { isFailure, jobFlags } from "../tables/jobtable.ts";
 import { settingNames } from "../tables/settings.ts";
+import { specOf, type Definition } from "../definition.ts";
+import { findDefinition } from "../tables/definitionrows.ts";
 
 /** Called when a run of the backup type ends. Reads the outcome from `state.record`. */
 export function noteBackup(state: State, job: number): void {
@@ -16,12 +18,14 @@ export function noteBackup(state: State, job: number): void {
   if (isFailure(record.ending)) putBackupRecord(settings, { ...backupRecord(settings), error: record.note });
   if (endings[record.ending] !== "completed") return;
   const slot = live.find(record.sequence);
+  const revision = live.version[slot] as number;
   const about = state.cold.get(coldKeys.about(record.sequence));
   const last = {
     atMs: live.startedAtMs[slot] as number,
     tookMs: record.endAtMs - record.startAtMs,
     node: state.nodes.number(record.node)?.id ?? "",
-    revision: live.version[slot] as number,
+    destination: destinationOf(specOf(findDefinition(state, job, revision) as Definition)),
+    revision,
     result: about && decodeAbout(about).result,
     warning: record.note || undefined,
   };
