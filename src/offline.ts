@@ -92,14 +92,17 @@ export async function restore(
     }
     const note = { atMs: system.wallMs(), reason: "a restore was started here and didn't finish", by: "restore" } as const;
     const aside = isAgain ? begun.aside : options.replace === true ? stamped("replaced", system) : undefined;
-    if (aside !== undefined) {
+    if (aside !== undefined && begun?.isMoved !== true) {
       writeStandstill(dataDir, { ...note, aside });
       await setAside(dataDir, aside);
     }
-    writeStandstill(dataDir, note);
+    writeStandstill(dataDir, { ...note, aside, isMoved: true });
     if (isAgain) await clearRestore(use.disk);
     if (keys !== undefined) clusterKeyFile(dataDir).write(keys);
-    const done = await restoreBackup(use, file, heirOf(config, options, system), progress);
+    const done = await restoreBackup(use, file, heirOf(config, options, system), progress).catch((error: unknown) => {
+      if (!(error instanceof PawlError) || aside === undefined) throw error;
+      throw new PawlError(error.code, `${error.message}. The old data is in ${dataDir}/${aside}; run the restore again`, { cause: error });
+    });
     claimRestored(dataDir, config.cluster.name, id, config.cluster.join);
     clearStandstill(dataDir);
     return { ...done, secrets, hasKey, aside };

@@ -14,6 +14,8 @@ export type Standstill = {
   readonly by: "damage" | "loss" | "restore" | "resync";
   /** Folder into which a resync or a restore moves the old data. */
   readonly aside?: string | undefined;
+  /** A restore has finished moving it. */
+  readonly isMoved?: true;
 };
 
 function fileOf(dataDir: string): string {
@@ -34,10 +36,10 @@ export function readStandstill(dataDir: string): Standstill | undefined {
 function parsed(text: string): Standstill | undefined {
   try {
     const value: Partial<Record<keyof Standstill, unknown>> | null = JSON.parse(text);
-    const { atMs, reason, by, aside } = value ?? {};
+    const { atMs, reason, by, aside, isMoved } = value ?? {};
     const isKnown = by === "damage" || by === "loss" || by === "restore" || by === "resync";
     if (typeof atMs !== "number" || typeof reason !== "string" || !isKnown) return undefined;
-    return { atMs, reason, by, aside: typeof aside === "string" ? aside : undefined };
+    return { atMs, reason, by, aside: typeof aside === "string" ? aside : undefined, ...(isMoved === true && { isMoved }) };
   } catch (error) {
     if (error instanceof SyntaxError) return undefined;
     throw error;

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import type { S3Access } from "../../src/base/backup-address.ts";
+import { PawlError } from "../../src/base/errors.ts";
 import { storeLimits } from "../../src/limits/stores.ts";
 import { addBackupTo, listBackups, pruneBackups, withStore, type BackupStore } from "../../src/storage/backups/catalog.ts";
 import { realSystem } from "../../src/system.ts";
@@ -42,6 +43,15 @@ const contract: Readonly<Record<string, (fixture: Fixture) => Promise<void>>> = 
     const deleted = await pruneBackups(store, written, 2);
     assert.deepEqual(deleted, [nameAt(9), future.name]);
     assert.deepEqual([...namesOf(await store.list("")), ...deleted].toSorted(), before);
+  },
+
+  "a file that can't be deleted is reported, and the others are pruned": async ({ store }) => {
+    for (const index of [1, 2, 3]) await addBackupTo(store, fakeBackup({ index }));
+    const remove = (name: string): Promise<void> =>
+      name === nameAt(2) ? Promise.reject(new PawlError("io", "locked")) : store.remove(name);
+    const deleted: string[] = [];
+    await assert.rejects(pruneBackups({ ...store, remove }, await addBackupTo(store, fakeBackup({ index: 4 })), 1, deleted), /locked/);
+    assert.deepEqual(deleted, [nameAt(3), nameAt(1)]);
   },
 
   "an unfinished upload isn't a backup, and only a later backup of its cluster clears it": async ({ store }) => {

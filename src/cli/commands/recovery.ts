@@ -94,10 +94,9 @@ function tellOutlook(outlook: Outlook, reason: string, { out }: Context): void {
 
 function tellNext({ node, cluster }: Config, { out }: Context): void {
   const others = cluster.members.map(({ id }) => id).filter((id) => id !== node.id);
-  const start = `start ${node.id}, with its service or \`pawl start\``;
-  const deploy = `next: if you use \`pawl cluster deploy\`, run it with \`--resync ${others.join(",")}\`.`;
-  out.line(others.length === 0 ? `next: ${start}.` : `${deploy}\nOtherwise, ${start}.`);
-  out.line("Then add any other member with `pawl cluster add --no-wait`, run `pawl resync` on its machine, and start it.");
+  if (others.length > 0) out.line(`next: if you use \`pawl cluster deploy\`, run it with \`--resync ${others.join(",")}\`.`);
+  out.line(`${others.length > 0 ? "Otherwise," : "next:"} start ${node.id}, with its service or \`pawl start\`. Add any other member with`);
+  out.line("`pawl cluster add --no-wait`, run `pawl resync` on its machine, and start it.");
 }
 
 async function recover(options: RecoverOptions, context: Context): Promise<void> {

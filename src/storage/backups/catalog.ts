@@ -107,16 +107,25 @@ export async function matchesName(store: BackupStore, { name, index }: StoredBac
   }
 }
 
-/** Keeps `written` and the `keep - 1` backups before it, and returns the names that it deleted (S2). Newer ones belong to a later run. */
-export async function pruneBackups(store: BackupStore, written: WrittenBackup, keep: number): Promise<string[]> {
+/**
+ * Keeps `written` and the `keep - 1` backups before it (S2). Newer ones belong to a later run. If a file can't be read or deleted, this
+ * prunes the others and then throws. It appends names to `deleted` as it goes, so that the caller knows them even then.
+ */
+export async function pruneBackups(store: BackupStore, written: WrittenBackup, keep: number, deleted: string[] = []): Promise<string[]> {
   const isOlder = (file: Named | undefined): boolean => file?.clusterId === written.clusterId && file.index < written.index;
-  const deleted: string[] = [];
+  let problem: PawlError | undefined;
   let count = 1;
   for (const backup of await listBackups(store)) {
-    if (!isOlder(backup) || !(await matchesName(store, backup)) || ++count <= keep) continue;
-    await store.remove(backup.name);
-    deleted.push(backup.name);
+    try {
+      if (!isOlder(backup) || !(await matchesName(store, backup)) || ++count <= keep) continue;
+      await store.remove(backup.name);
+      deleted.push(backup.name);
+    } catch (error) {
+      if (!(error instanceof PawlError) || error.code === "unavailable") throw error;
+      problem ??= error;
+    }
   }
   for (const { name, remove } of await store.unfinished(PREFIX)) if (isOlder(parseName(name))) await remove();
+  if (problem !== undefined) throw problem;
   return deleted;
 }

@@ -9,7 +9,8 @@
 // (V3) A file has its name only when it is whole and durable; before that it has another one.
 
 import { createHash } from "node:crypto";
-import { link, open, rm } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { link, open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { promisify } from "node:util";
 import { zstdCompress, zstdDecompress } from "node:zlib";
@@ -369,8 +370,12 @@ export class BackupFile implements BackupSink {
     await named(this.path, async () => {
       await this.file.sync();
       await this.file.close();
-      await link(partOf(this.path), this.path);
-      await rm(partOf(this.path));
+      await link(partOf(this.path), this.path).catch((error: NodeJS.ErrnoException) => {
+        // Only a link can't overwrite a file, but many network file systems have none.
+        if (!["EPERM", "ENOTSUP", "ENOSYS"].includes(error.code ?? "") || existsSync(this.path)) throw error;
+        return rename(partOf(this.path), this.path);
+      });
+      await rm(partOf(this.path), { force: true });
       const folder = await open(dirname(this.path), "r");
       await folder.sync().finally(() => folder.close());
     });
