@@ -94,7 +94,7 @@ test("every command that the manual names exists, with its flags", async () => {
     const help = isGroup ? await helpOf([name, second]) : own;
     const path = isGroup ? `${name} ${second}` : name;
     assert.ok(help.startsWith(`Usage: pawl ${path}`), `there is no pawl ${path}`);
-    for (const [flag] of words.join(" ").matchAll(/--[a-z-]+/g)) {
+    for (const [flag] of words.join(" ").matchAll(/--[a-z][a-z\d-]*/g)) {
       assert.ok([help, general].some((text) => new RegExp(`^ +${flag}[ ,]`, "m").test(text)), `pawl ${path} has no ${flag}`);
     }
   }

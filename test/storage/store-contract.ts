@@ -22,7 +22,9 @@ async function put(store: BackupStore, name: string, bytes: Uint8Array): Promise
   await upload.finish();
 }
 
-const contract: Readonly<Record<string, (fixture: Fixture) => Promise<void>>> = {
+type Check = (fixture: Fixture) => Promise<void>;
+
+const contract: Readonly<Record<string, Check>> = {
   "a backup of several parts comes back unchanged": async ({ store }) => {
     const { name, bytes, location } = await addBackupTo(store, fakeBackup({ index: 7, mib: 17 }));
     assert.ok((await bytesOf(store.read(name))).equals(await bytesOf(fakeBackup({ index: 7, mib: 17 }))));
