@@ -4,6 +4,7 @@ set_up() {
   pawl cluster deploy
   pawl job add --id nightly --at 2040-01-01T03:00:00Z -- /usr/local/bin/nightly-backup
   echo correct-horse | pawl secret set db
+  printf 'AWS_%s\n' ACCESS_KEY_ID=pawl-backups SECRET_ACCESS_KEY=your-secret-key REGION=us-east-1 ENDPOINT_URL=https://s3.example.com > s3.env
 }
 
 # A real S3 server on the reader's computer, which only the test's machines can reach.
