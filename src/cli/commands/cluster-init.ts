@@ -138,7 +138,10 @@ function changedMachines(before: readonly PlannedMachine[], { add = [], move = [
   // Don't let one command remove and add the same name. The new machine would inherit the old one's certificate, which may be revoked.
   const both = add.map(parseMachine).find(({ id }) => remove.includes(id));
   if (both !== undefined) throw new PawlError("invalid", `to replace ${both.id}, use --remove and --add in separate commands`);
-  const current: readonly PlannedMachine[] = before.map(({ members: _, ...machine }) => machine);
+  const current: readonly PlannedMachine[] = before.map((machine) => {
+    const { members: _, ...withoutMembers } = machine;
+    return withoutMembers;
+  });
   const kept = remove.reduce(withoutMachine, current);
   return reachable(add.map(parseMachine).reduce(withMachine, move.map(parseMachine).reduce(withAddress, kept)));
 }

@@ -49,7 +49,7 @@ export function addNode(program: Command, context: Context): void {
     const given = await context.connect(options).nodes.settings(id);
     if (options.json) return context.out.json(given);
     const rows = given.map(({ name, source, value }) => [plain(name), plain(source), plain(value ?? "(secret)")]);
-    context.out.table(["SETTING", "FROM", "VALUE"], rows);
+    context.out.table(["SETTING", "FROM", "VALUE AT STARTUP"], rows);
   });
   const resume = node.command("resume").argument("<id>").description("let a drained node take new runs again");
   resume.action(async (id: string, _: unknown, command: Command) => {

@@ -86,7 +86,7 @@ export function stateRow({ id, state, drained, pending }: MachineState): readonl
   return [
     id,
     state.replaceAll("_", " ") + (drained === true ? ", drained" : ""),
-    pending === null ? "unknown" : pending.join(", ") || "nothing",
+    pending === null ? "unknown" : pending.join(", ").replace("members", "member list, once all have joined") || "nothing",
   ];
 }
 

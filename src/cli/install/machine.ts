@@ -149,7 +149,9 @@ export class Machine {
 
   run([command = "", ...args]: readonly string[], extraMs = 0): void {
     const timeout = serviceLimits.installCommandMs + extraMs;
-    const { status, signal, stderr, error } = spawnSync(command, args, { encoding: "utf8", timeout });
+    // `su` and some sudo configurations keep the user's PATH, which may lack useradd.
+    const env = { ...process.env, PATH: `${process.env["PATH"] ?? "/usr/bin:/bin"}:/usr/sbin:/sbin` };
+    const { status, signal, stderr, error } = spawnSync(command, args, { encoding: "utf8", timeout, env });
     if (status === 0) return;
     const stderrTail = (): string => stderr.trim().split("\n").slice(-STDERR_LINES).join(" ");
     const why = error === undefined ? stderrTail() : signal === null ? "it couldn't be started" : "it timed out";
