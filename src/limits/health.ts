@@ -16,6 +16,10 @@ export const healthLimits = {
   /** How many findings of one condition the leader reports, and how many of those a caller is shown. */
   findingsMax: 1_000,
   shownMax: 10,
+  /** How many findings of one condition raise an alert. */
+  alertedMax: 100,
+  /** Problems that often end by themselves must last this many times longer before they raise an alert. */
+  slowAlertFactor: 15,
   /** For this many namespaces, the check explains why a job has no node. */
   examplesMax: 20,
   /** Counts of waiting runs are cached if counting took longer than this. */

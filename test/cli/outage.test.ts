@@ -103,7 +103,7 @@ test("--check prints one line and exits with the class of the worst problem", as
     return member("c", "up", { certificate });
   };
   const cases: readonly (readonly [object, string | null, number, string])[] = [
-    [cluster([member("a"), member("b")]), null, 0, "OK - 2 members up, leader a"],
+    [cluster([member("a"), member("b")]), null, 0, "OK - 2 members up, leader a (this server is too old to report disks and waiting runs)"],
     [cluster([member("a"), member("b", "unreachable")]), null, 1, "WARNING - b is unreachable"],
     [cluster([member("b", "snapshot")], { paused: {} }), null, 1, "WARNING - b is catching up; the cluster is paused"],
     [cluster([member("a")]), "HTTP 500", 1, "WARNING - the alert ops can't be delivered"],

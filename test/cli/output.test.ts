@@ -118,7 +118,7 @@ test("an empty list, one thing, nodes and the cluster", async (t) => {
     "cluster dev (c1): leader none, term 4",
     "MEMBER  ROLE    STATE  APPLIED  LAG  CLOCK   VERSION  HEALTHY  API          PEER         DISK FREE",
     "node-a  leader  up     9        0    -12 ms  0.1.0    yes      127.0.0.1:1  127.0.0.1:2",
-    "health: critical",
+    "health: critical (this server is too old to report disks and waiting runs)",
     "no leader has been elected; 1 of 1 voters must be up for jobs to start",
     "note: with one voter, the cluster stops whenever that node does; run `pawl cluster add --help`",
   ]);

@@ -6,7 +6,7 @@ import { DAY_MS } from "../../src/base/duration.ts";
 import { Rights } from "../../src/jobs/access.ts";
 import { judgeHealth, problemCodes } from "../../src/jobs/health/conditions.ts";
 import type { HealthFacts, MemberFacts } from "../../src/jobs/health/facts.ts";
-import { stateFacts } from "../../src/jobs/health/state-facts.ts";
+import { stateFacts, waitFacts } from "../../src/jobs/health/state-facts.ts";
 import { summarize } from "../../src/jobs/health/summary.ts";
 import { troublesOf } from "../../src/jobs/health/troubles.ts";
 import type { Trouble } from "../../src/jobs/tables/settings.ts";
@@ -73,7 +73,7 @@ test("callers and alerts get only the names that they may see", () => {
   assert.equal(seenBy("cluster:read@*"), "token_expires no_node");
   assert.equal(seenBy("admin@lab"), "no_node lab train");
   assert.equal(seenBy("admin@shop"), "");
-  assert.equal(words(troubles(facts)), "token_expires no_node");
+  assert.equal(words(troubles(facts).map(({ text }) => text)), "");
 });
 
 test("a long list is cut short after filtering, so that each team still sees its own problem", () => {
@@ -99,6 +99,33 @@ test("a reported problem keeps its text, and isn't resolved by getting worse", (
     assert.deepEqual(troubles(cluster({}, later), known).at(-1), { name: "disk_low/n2", text: "n2 is low on disk space (900 MiB free)" });
   }
   assert.deepEqual(troubles(cluster({}, disk(2_000)), known), []);
+});
+
+test("each namespace without a node gets its own alert, which a pause doesn't resolve and a drain doesn't raise", () => {
+  const [dev, shop] = [
+    { namespace: "dev", count: 1 },
+    { namespace: "shop", count: 1 },
+  ];
+  const both = troubles({ withoutNode: [shop, dev] }, troubles({ withoutNode: [dev] }));
+  assert.deepEqual(
+    both.map(({ text }) => text),
+    ["runs are due that no node can take (case 2)", "runs are due that no node can take"],
+  );
+  assert.deepEqual(troubles({ isPaused: true }, both), both);
+  assert.deepEqual(troubles({ inPausedQueues: [{ ...shop, queue: "mail" }] }, both), both.slice(0, 1));
+  const machine = new Machine();
+  machine.up("n1");
+  machine.create("job", spec(at(NOW_MS)), NOW_MS);
+  const alerted = (): number => {
+    const facts = waitFacts(machine.state, (onNoNode) => {
+      onNoNode(machine.job("job"));
+      return { spaces: { default: { default: { count: 1, oldestDueAtMs: 0, reasons: { placement: 1 } } } } };
+    });
+    return troubles(facts).length;
+  };
+  assert.equal(alerted(), 1);
+  machine.state.settings.put("drain/n1", "{}");
+  assert.equal(alerted(), 0);
 });
 
 test("the manual lists every condition", () => {

@@ -113,6 +113,8 @@ operator   body       PUT    /api/v1/secrets/stripe                  {"namespace
 operator   body       DELETE /api/v1/secrets/stripe?namespace=NS
 admin      cluster    POST   /api/v1/cluster/key
 viewer     any        GET    /api/v1/nodes
+viewer     any        GET    /api/v1/cluster/health
+admin      cluster    GET    /api/v1/nodes/none/settings
 admin      cluster    GET    /api/v1/workers/connect
 viewer     cluster    GET    /api/v1/workers/demand
 admin      cluster    POST   /api/v1/workers/none/take               {"instance":"12345678","types":["shell"]}

@@ -75,7 +75,7 @@ export const folders: Readonly<Record<string, readonly string[]>> = {
   "cluster/time": [],
   "cluster/figures": [],
   "jobs/views": ["apply", "tables"],
-  "jobs/health": ["views", "tables"],
+  "jobs/health": ["views", "apply", "tables"],
   "jobs/apply": ["tables"],
   "jobs/tables": [],
   "storage/backups": ["copies"],

@@ -15,6 +15,7 @@ import { jobsLine } from "./grow.ts";
 
 const RENEW = "To renew, use `pawl cluster init --renew`, or `pawl cluster certs` in a cluster set up by hand; see docs/certificates.md.";
 const REPLACE_CA = "To replace the CA, see docs/certificates.md.";
+const PARTIAL = " (this server is too old to report disks and waiting runs)";
 const COLORS = { ok: "green", warning: "yellow", critical: "red" } as const;
 
 export function addStatus(cluster: Command, context: Context): void {
@@ -30,14 +31,14 @@ export function addStatus(cluster: Command, context: Context): void {
 
 async function check(options: GlobalOptions, context: Context): Promise<void> {
   const connectAndObserve = async (): Promise<Observation> => observe(context.connect(options), context);
-  const { status, health } = await connectAndObserve().catch((error: unknown) => {
+  const { status, health, isPartial } = await connectAndObserve().catch((error: unknown) => {
     if (!(error instanceof PawlError)) throw error;
-    return { status: undefined, health: healthWithout(error) };
+    return { status: undefined, health: healthWithout(error), isPartial: false };
   });
   context.stale?.markReported();
   context.exit(checkCodes[health.class]);
   if (options.json) context.out.json(health);
-  else context.out.line(checkLine(health, status));
+  else context.out.line(checkLine(health, status) + (isPartial && health.class === "ok" ? PARTIAL : ""));
 }
 
 async function show(options: GlobalOptions, context: Context): Promise<void> {
@@ -81,7 +82,7 @@ function printMembers({ status, health }: Observation, { out, io }: Context): vo
 
 function printProblems(seen: Observation, context: Context): void {
   const { out } = context;
-  out.line(`health: ${out.paint(COLORS[seen.health.class], seen.health.class)}`);
+  out.line(`health: ${out.paint(COLORS[seen.health.class], seen.health.class)}${seen.isPartial ? PARTIAL : ""}`);
   for (const [code, problems] of Map.groupBy(seen.health.problems, (problem) => problem.code)) {
     const details = detailsOf(code, seen, context);
     const color = COLORS[problems[0]?.class ?? "warning"];

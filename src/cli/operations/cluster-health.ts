@@ -19,6 +19,8 @@ export type Observation = {
   readonly alerts: readonly AlertState[];
   readonly health: Pick<ClusterHealth, "class" | "problems">;
   readonly notes: ClusterHealth["notes"];
+  /** The server is too old to judge its own health. */
+  readonly isPartial: boolean;
 };
 
 export async function observe(client: Client, context: Context): Promise<Observation> {
@@ -33,7 +35,13 @@ export async function observe(client: Client, context: Context): Promise<Observa
   // Our own read has just failed for lack of a majority, which counts even if the node hasn't noticed yet.
   const isOutdated = context.stale?.hasNoMajority === true && judged?.problems[0]?.code !== "no_majority";
   const summary = judged === undefined || isOutdated ? await judgeHere(status, alerts, client, context) : judged;
-  return { status, alerts, health: { class: summary.class, problems: summary.problems }, notes: summary.notes };
+  return {
+    status,
+    alerts,
+    health: { class: summary.class, problems: summary.problems },
+    notes: summary.notes,
+    isPartial: judged === undefined,
+  };
 }
 
 /** Judges from the facts that even an older server reports. */

@@ -88,10 +88,12 @@ export class HealthExchange implements HealthSources {
   }
 
   /** Returns the leader's report, or this node's own if the leader gives none. */
-  async report({ replica, health }: Assembled): Promise<HealthReport> {
+  async report(core: Assembled, mayRetry = true): Promise<HealthReport> {
+    const { replica, health } = core;
     const { leader = "" } = replica.raft.status();
     const reply = replica.hasMajority && this.peers.get(leader)?.isCapable === true ? await this.ask(leader) : "declined";
     if (typeof reply === "object") return reply;
+    if (mayRetry && leader !== (replica.raft.status().leader ?? "")) return this.report(core, false);
     await health.secrets.refresh();
     return health.report(reply === "silent" ? leader : undefined);
   }

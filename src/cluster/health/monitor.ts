@@ -107,11 +107,7 @@ export class HealthMonitor {
     if (leadership === undefined) return {};
     const beganMs = system.monotonicMs();
     if (this.cached !== undefined && beganMs < this.cached.untilMs) return this.cached.facts;
-    const examples = new Map<string, number>();
-    const waits = leadership.waits((job) => {
-      if (examples.size < healthLimits.examplesMax && state.jobs.pool.has(job)) examples.set(state.spaceOf(job).name, job);
-    });
-    const facts = waitFacts(state, waits, examples);
+    const facts = waitFacts(state, (onNoNode) => leadership.waits(onNoNode));
     this.cached = { facts, untilMs: beganMs + limits.countsRest * (system.monotonicMs() - beganMs - healthLimits.cheapCountMs) };
     return facts;
   }

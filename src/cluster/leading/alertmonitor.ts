@@ -3,7 +3,7 @@
 // - A problem is reported only after it has lasted a while, so restarting a member raises no alert.
 
 import type { Command } from "../../jobs/command.ts";
-import { troublesOf } from "../../jobs/health/troubles.ts";
+import { patienceMs, troublesOf } from "../../jobs/health/troubles.ts";
 import { settingNames, type Trouble } from "../../jobs/tables/settings.ts";
 import { limits } from "../../limits.ts";
 import { overdueNotices } from "../../planner/overdue.ts";
@@ -64,7 +64,9 @@ export class Lookout {
     const known = new Set(reported.map(({ name }) => name));
     const found = troublesOf(report, reported, state.version);
     this.since = new Map(found.map(({ name }) => [name, this.since.get(name) ?? nowMs]));
-    const persistent = found.filter(({ name }) => known.has(name) || nowMs - (this.since.get(name) as number) >= pace.troubleMs);
+    const persistent = found.filter(
+      (each) => known.has(each.name) || nowMs - (this.since.get(each.name) as number) >= patienceMs(each, pace.troubleMs),
+    );
     if (persistent.length === known.size && persistent.every(({ name }) => known.has(name))) return;
     const text = persistent.length === 0 ? "" : JSON.stringify(persistent);
     this.propose({ kind: "put", key: undefined, name: settingNames.trouble, text, from });

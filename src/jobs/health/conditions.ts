@@ -249,7 +249,8 @@ function undeliveredAlerts({ undeliveredAlerts: alerts }: HealthFacts): Match[] 
 }
 
 function runsWithoutNode({ withoutNode = [] }: HealthFacts): Match[] {
-  return withoutNode.map(({ namespace, count, example }) => ({
+  return withoutNode.map(({ namespace, count, example, isPlanned = false }) => ({
+    isPlanned,
     text: `no node can take ${counted(count, "due run")} in ${namespace}${example ? ` (${example.jobId}: ${example.reason})` : ""}`,
     ...(example && { command: `pawl job why ${shellQuote(example.jobId)}` }),
     privacy: { namespace, permission: "jobs:read", redacted: "runs are due that no node can take" },

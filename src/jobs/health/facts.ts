@@ -60,7 +60,10 @@ export type HealthFacts = {
   readonly settings?: ReadonlyMap<string, NodeSettings["shared"]>;
   readonly limits?: readonly LimitUse[];
   readonly fullQuotas?: readonly { readonly namespace: string; readonly what: string }[];
-  readonly withoutNode?: readonly (Stuck & { readonly example?: { readonly jobId: string; readonly reason: string } | undefined })[];
+  readonly withoutNode?: readonly (Stuck & {
+    readonly isPlanned?: boolean;
+    readonly example?: { readonly jobId: string; readonly reason: string } | undefined;
+  })[];
   readonly inPausedQueues?: readonly (Stuck & { readonly queue: string })[];
   /** Kubernetes worker pools that have pods, but no worker. */
   readonly emptyPools?: readonly string[];
@@ -87,6 +90,8 @@ export type Finding<Code extends string = string> = {
   /** Tells apart findings with the same code that aren't about a node. */
   readonly subject?: string;
   readonly privacy?: Privacy;
+  /** It follows from something that an operator did on purpose, so it raises no alert. */
+  readonly isPlanned?: boolean;
 };
 
 export type HealthReport = { readonly judgedBy: string; readonly members: readonly MemberFacts[]; readonly findings: readonly Finding[] };

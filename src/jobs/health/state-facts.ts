@@ -1,6 +1,8 @@
 // Reads health facts from the replicated state. It uses counters and small tables only, so its cost doesn't depend on the number of jobs.
 
 import { limits } from "../../limits.ts";
+import { healthLimits } from "../../limits/health.ts";
+import { mayRun } from "../apply/admission.ts";
 import { durableMax } from "../capacity.ts";
 import type { State } from "../state.ts";
 import { liveRowsUsed, stepsObstacle } from "../steps.ts";
@@ -83,12 +85,25 @@ function programTokens({ principals }: State): TokenFacts[] {
   return tokens;
 }
 
-/** `examples` has a job without a node for some namespaces. */
-export function waitFacts(state: State, { spaces = {} }: Waits, examples: ReadonlyMap<string, number>): WaitFacts {
+/** `countWaits` calls its argument with at least one job of each kind that has no node. */
+export function waitFacts(state: State, countWaits: (onNoNode: (job: number) => void) => Pick<Waits, "spaces">): WaitFacts {
+  const resumed = state.nodes.rows
+    .filter(({ halt, session }) => halt !== undefined && session !== 0)
+    .map((node) => ({ ...node, halt: undefined }));
+  const examples = new Map<string, { readonly job: number; readonly isPlanned: boolean }>();
+  const { spaces = {} } = countWaits((job) => {
+    if (!state.jobs.pool.has(job) || examples.get(state.spaceOf(job).name)?.isPlanned === false) return;
+    // A copy waits only for its own node. If that is a member, its absence is already a problem, and workers come and go.
+    const isPlanned = state.everyNode.copies.has(job) || resumed.some((node) => mayRun(node, state.classOf(job).spec));
+    examples.set(state.spaceOf(job).name, { job, isPlanned });
+  });
+  let explained = 0;
   const entries = Object.entries(spaces);
   const withoutNode = entries.flatMap(([namespace, queues]) => {
     const count = Math.round(Object.values(queues).reduce((sum, { reasons }) => sum + (reasons?.placement ?? 0), 0));
-    return count === 0 ? [] : [{ namespace, count, example: exampleOf(state, examples.get(namespace)) }];
+    if (count === 0) return [];
+    const { job, isPlanned = false } = examples.get(namespace) ?? {};
+    return [{ namespace, count, isPlanned, example: explained++ < healthLimits.examplesMax ? exampleOf(state, job) : undefined }];
   });
   const inPausedQueues = entries.flatMap(([namespace, queues]) =>
     Object.entries(queues)
@@ -99,7 +114,7 @@ export function waitFacts(state: State, { spaces = {} }: Waits, examples: Readon
 }
 
 function exampleOf(state: State, job: number | undefined): { jobId: string; reason: string } | undefined {
-  if (job === undefined || !state.jobs.pool.has(job)) return undefined;
+  if (job === undefined) return undefined;
   const reason = (blockersOf(state, job).find(({ kind }) => kind === "placement") ?? jobWaitsFor(state, job))?.text;
   return reason === undefined ? undefined : { jobId: definitionOf(state, job).jobId, reason };
 }

@@ -1,5 +1,5 @@
-// Turns health findings into the problems that the `cluster` alert reports. An alert in any namespace receives them, so they never have
-// private names.
+// Turns health findings into the problems that the `cluster` alert reports. An alert in any namespace receives them, so their texts never
+// have private names.
 
 import { formatInstant } from "../../base/time.ts";
 import { healthLimits } from "../../limits/health.ts";
@@ -15,26 +15,40 @@ const SILENT: ReadonlySet<string> = new Set(["no_majority", "paused", "queue_pau
 /** `known` lists the problems that were already reported. They keep their text, because PagerDuty finds an incident by it. */
 export function troublesOf(report: HealthReport, known: readonly Trouble[], version: number): Trouble[] {
   if (version < HEALTH_VERSION) return report.findings.flatMap((finding) => original(finding, report) ?? []);
-  const problems = report.findings.filter((finding) => finding.class !== "note" && !SILENT.has(finding.code));
+  const problems = report.findings.filter((finding) => finding.class !== "note" && !SILENT.has(finding.code) && !finding.isPlanned);
   const knownTexts = new Map(known.map(({ name, text }) => [name, text]));
   const texts = new Map<string, string>();
   for (const group of Map.groupBy(problems, ({ code }) => code).values()) {
-    const fullSize = texts.size + healthLimits.shownMax;
+    const fullSize = texts.size + healthLimits.alertedMax;
     for (const { name, text } of group.map((finding) => troubleOf(finding, report))) {
-      if (texts.size < fullSize || knownTexts.has(name)) texts.set(name, knownTexts.get(name) ?? text);
+      if (texts.has(name) || (texts.size >= fullSize && !knownTexts.has(name))) continue;
+      texts.set(name, knownTexts.get(name) ?? numbered(text, new Set([...knownTexts.values(), ...texts.values()])));
     }
   }
-  for (const name of problems.flatMap((finding) => hiddenBy(finding, known))) {
+  for (const name of report.findings.flatMap((finding) => hiddenBy(finding, known))) {
     const text = knownTexts.get(name);
     if (text !== undefined) texts.set(name, text);
   }
   return [...texts].map(([name, text]) => ({ name, text }));
 }
 
+/** How long a problem must last before it is reported. Some are normal while workers scale up or a deployment is under way. */
+export function patienceMs({ name }: Trouble, usualMs: number): number {
+  return /^(?:no_node|settings_differ|versions_differ)\//.test(name) ? healthLimits.slowAlertFactor * usualMs : usualMs;
+}
+
+/** Without their names, the problems of two namespaces read the same. Each still needs its own incident. */
+function numbered(text: string, taken: ReadonlySet<string>): string {
+  let candidate = text;
+  for (let number = 2; taken.has(candidate); number++) candidate = `${text} (case ${number})`;
+  return candidate;
+}
+
 function troubleOf(finding: Finding, report: HealthReport): Trouble {
   const { code, text, nodeId, subject, privacy } = finding;
   if (code === "clock_wrong") return { name: `clock/${nodeId}`, text };
-  return original(finding, report) ?? { name: `${code}/${privacy?.redacted ?? nodeId ?? subject ?? ""}`, text: privacy?.redacted ?? text };
+  if (privacy !== undefined) return { name: `${code}/${privacy.namespace}/${privacy.redacted}`, text: privacy.redacted };
+  return original(finding, report) ?? { name: `${code}/${nodeId ?? subject ?? ""}`, text };
 }
 
 /** The four problems that earlier state versions report. Their names are stored, and receivers may match their texts. */
@@ -46,8 +60,11 @@ function original({ code, nodeId: id }: Finding, { members }: HealthReport): Tro
   return end && { name: `certificate/${id}`, text: `${end.file} of node ${id} expires at ${formatInstant(end.expiresAtMs)}` };
 }
 
-/** A problem isn't resolved just because a worse one replaced it, or because its member can no longer report it. */
-function hiddenBy({ code, nodeId, subject }: Finding, known: readonly Trouble[]): string[] {
+/** A problem isn't resolved just because a worse one or a pause replaced it, or because its member can no longer report it. */
+function hiddenBy({ code, nodeId, subject, privacy }: Finding, known: readonly Trouble[]): string[] {
+  if (code === "paused" || code === "queue_paused") {
+    return known.map(({ name }) => name).filter((name) => name.startsWith(privacy ? `no_node/${privacy.namespace}/` : "no_node/"));
+  }
   if (code === "disk_full") return [`disk_low/${nodeId}`];
   if (code === "limit_reached") return [`limit_near/${subject}`];
   if (code !== "member_unreachable") return [];
