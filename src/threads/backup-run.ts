@@ -13,6 +13,7 @@ import { addBackupTo, pruneBackups, withStore, type StoreOptions } from "../stor
 import type { System } from "../system.ts";
 import { failedWith, type RunContext, type RunOutcome } from "../worker/executor.ts";
 import { Guard } from "../worker/guard.ts";
+import { refusalOf } from "../api/responses/change-result.ts";
 
 export type BackupHost = {
   readonly config: Pick<Config, "node" | "http" | "backup">;
@@ -39,19 +40,15 @@ function write(host: BackupHost, { payload, signal, output }: RunContext, option
   return withStore(to, { ...options, system: host.system, signal }, async (store) => {
     const written = await addBackupTo(store, await host.backup());
     const { location, bytes, index } = written;
-    const resultOf = (deleted: number): string => JSON.stringify({ location, bytes, index, deleted } satisfies BackupResult);
     output.write("log", `wrote and verified ${location}\n`);
     // A cancelled run may have an outdated number to keep.
     signal.throwIfAborted();
-    try {
-      const deleted = await pruneBackups(store, written, keep);
-      for (const name of deleted) output.write("log", `deleted ${name}\n`);
-      return { ok: true, result: resultOf(deleted.length) };
-    } catch (error) {
-      if (!(error instanceof PawlError)) throw error;
-      // The backup is good, and a retry would only add another one.
-      return { ok: true, result: resultOf(0), warning: `couldn't delete all older backups: ${error.message}` };
-    }
+    const deleted: string[] = [];
+    const problem = await refusalOf(pruneBackups(store, written, keep, deleted));
+    for (const name of deleted) output.write("log", `deleted ${name}\n`);
+    const result = JSON.stringify({ location, bytes, index, deleted: deleted.length } satisfies BackupResult);
+    // The backup is good even if pruning failed, and a retry would only add another one.
+    return { ok: true, result, ...(problem && { warning: `couldn't delete all older backups: ${problem.message}` }) };
   });
 }
 

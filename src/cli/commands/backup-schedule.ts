@@ -13,6 +13,7 @@ import { exitCodeOf, exitCodes } from "../exitcodes.ts";
 import { addS3Options, s3AccessOf, type S3Flags } from "../flags/s3.ts";
 import { counted, plain } from "../output.ts";
 import { inWords } from "../progress.ts";
+import { withTimes } from "../format/timestamps.ts";
 
 const settingFlags = ["to", "every", "cron", "tz", "keep", "node", "timeout", "endpoint", "region", "s3Env"] as const;
 
@@ -190,13 +191,13 @@ function show(current: BackupSchedule, { json }: GlobalOptions, { out }: Context
   const { status, problem, error, last_backup: last, next_run: next } = current;
   if (status === "off") return out.line(`No backups are scheduled. To start: ${EXAMPLE}`);
   const rows = {
-    status: problem?.text ?? status,
+    status: withTimes(problem?.text ?? status, out.time),
     error,
     warning: last?.warning,
     schedule: summary(current),
-    "last backup": last ? `${out.time(last.started_at, last.started_at)}, ${inWords(last.bytes)}, on ${last.node_id}` : "none",
+    "last backup": last ? `${out.time(last.started_at)}, ${inWords(last.bytes)}, on ${last.node_id}` : "none",
     file: last?.location,
-    "next backup": next && out.time(next, next),
+    "next backup": next && out.time(next),
     history: `pawl job history ${BACKUP_JOB}`,
     [status === "paused" ? "to resume" : "to retry"]: problem && `pawl backup schedule ${status === "paused" ? "--resume" : "--now"}`,
   };
