@@ -33,7 +33,7 @@ export type { Outlook } from "./cluster/recovery/outlook.ts";
 export type { Remains } from "./cluster/recovery/remains.ts";
 export type { BackupSource, BackupSummary } from "./storage/copies/backup.ts";
 export { passBackup, verifyBackup, verifyPassing } from "./storage/copies/backup.ts";
-export { listBackups, matchesName, sourceIn, withStore, type BackupStore } from "./storage/backups/catalog.ts";
+export { isSuccession, listBackups, matchesName, sourceIn, withStore, type BackupStore } from "./storage/backups/catalog.ts";
 
 export type CarryOptions = {
   /** Tokens are above this counter besides. */

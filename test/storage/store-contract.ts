@@ -89,6 +89,17 @@ const contract: Readonly<Record<string, Check>> = {
     assert.deepEqual(await store.list(""), []);
   },
 
+  "latest follows a restored cluster, unless the original kept writing": async ({ store, pawl }) => {
+    const after = async (clusterId: string, index: number): Promise<Ran> => {
+      await addBackupTo(store, fakeBackup({ clusterId, index, takenAtMs: Date.UTC(2027, 0, index) }));
+      return pawl("backup", "verify", store.locationOf("latest"));
+    };
+    await after("one", 1);
+    assert.match((await after("r-two", 2)).stdout, /r-two-2\.pawl is intact/);
+    assert.match((await after("one", 3)).stderr, /2 cluster ids/);
+    assert.match((await after("r-two", 4)).stderr, /2 cluster ids/);
+  },
+
   "latest is the newest backup or an error, never another one": async ({ store, pawl }) => {
     const verify = async (name = "latest"): Promise<string> => {
       const { code, stdout, stderr } = await pawl("backup", "verify", store.locationOf(name));
@@ -102,7 +113,7 @@ const contract: Readonly<Record<string, Check>> = {
     assert.match(await verify(), /^74 .*one-11\.pawl, byte .*The one before it is .*one-10\.pawl/);
     await put(store, nameAt(12), await bytesOf(fakeBackup({ index: 12, clusterId: "two" })));
     assert.match(await verify(), /^74 .*isn't the backup that its name says/);
-    await addBackupTo(store, fakeBackup({ index: 1, clusterId: "r-two", takenAtMs: Date.UTC(2028, 0, 1) }));
+    await addBackupTo(store, fakeBackup({ index: 1, cluster: "copy", clusterId: "r-two", takenAtMs: Date.UTC(2028, 0, 1) }));
     assert.match(await verify(), /^1 .*2 cluster ids.*r-two-1\.pawl .*one-12\.pawl\n$/);
     assert.match(await verify(nameAt(9)), /^0 .*as of index 9,/);
     const { stdout } = await pawl("backup", "ls", store.locationOf(""));

@@ -5,9 +5,15 @@ import type { BackupStream } from "../../src/base/backup-address.ts";
 import { backupBytes } from "../../src/storage/copies/backup.ts";
 import { opBytes, type Chunk } from "../../src/storage/state/copychunk.ts";
 
-type Shape = { readonly index: number; readonly clusterId?: string; readonly takenAtMs?: number; readonly mib?: number };
+type Shape = {
+  readonly cluster?: string;
+  readonly index: number;
+  readonly clusterId?: string;
+  readonly takenAtMs?: number;
+  readonly mib?: number;
+};
 
-export function fakeBackup({ index, clusterId = "one", takenAtMs = Date.UTC(2027, 0, 1), mib = 0 }: Shape): BackupStream {
+export function fakeBackup({ index, cluster = "prod", clusterId = "one", takenAtMs = Date.UTC(2027, 0, 1), mib = 0 }: Shape): BackupStream {
   const put = { put: "x/a", value: createHash("shake128", { outputLength: mib === 0 ? 500 : 1024 * 1024 }).digest() };
   const ops = Math.max(1, mib);
   const end = { checkpoint: 1, index, term: 1, membership: { index: 0, bytes: new Uint8Array(0) }, ops, bytes: ops * opBytes(put) };
@@ -17,6 +23,6 @@ export function fakeBackup({ index, clusterId = "one", takenAtMs = Date.UTC(2027
     ops: [put],
     end: number === ops - 1 ? end : undefined,
   }));
-  const header = { cluster: "prod", clusterId, version: "0.1.0", takenAtMs };
+  const header = { cluster, clusterId, version: "0.1.0", takenAtMs };
   return Object.assign(backupBytes(header, { next: () => Promise.resolve(chunks.shift()) }), { index });
 }

@@ -10,6 +10,7 @@ import type { Context } from "../context.ts";
 import { addDirectory, configOf, floorOf, floorOption } from "../directory.ts";
 import type { DirectoryOptions } from "../directory.ts";
 import { addS3Options, type S3Flags } from "../flags/s3.ts";
+import { counted } from "../output.ts";
 import { progress } from "../progress.ts";
 
 type CarryOptions = DirectoryOptions & { readonly tokenFloor?: string };
@@ -60,7 +61,7 @@ async function restore(file: string, options: RestoreOptions, context: Context):
   if (done.secrets > 0) out.line(`secrets: ${done.secrets}, ${done.hasKey ? "and the cluster key matches" : lost}`);
   tellOutlook(done.outlook, "restore", context);
   if (options.paused === true) out.line("no runs start until you run `pawl cluster resume`");
-  tellNext(config, context);
+  tellNext(config, done.voters, context);
 }
 
 function restoredJson({ node }: Config, done: RestoreReport & { readonly location: string }): unknown {
@@ -82,7 +83,7 @@ function tellOutlook(outlook: Outlook, reason: string, { out }: Context): void {
   out.line(`jobs: ${jobs}`);
   if (unsureFromMs !== undefined) {
     const from = timeText(unsureFromMs, { out });
-    out.line(`runs due from ${from} until now, in ${unsureJobs} jobs: recorded as unknown (${reason}) and not started`);
+    out.line(`runs due from ${from} until now, in ${counted(unsureJobs, "job")}: recorded as unknown (${reason}) and not started`);
   }
   const ended = `${unknown} end as unknown, ${cancelled} as cancelled`;
   out.line(`unfinished runs: ${goOn} continue (with a new fencing token if they had started); ${ended}`);
@@ -92,8 +93,9 @@ function tellOutlook(outlook: Outlook, reason: string, { out }: Context): void {
   out.line("check `pawl user ls` and `pawl token ls`, and make those changes again");
 }
 
-function tellNext({ node, cluster }: Config, { out }: Context): void {
-  const others = cluster.members.map(({ id }) => id).filter((id) => id !== node.id);
+function tellNext({ node, cluster }: Config, voters: readonly string[] | undefined, { out }: Context): void {
+  // The settings may be older than the last change of members.
+  const others = (voters?.includes(node.id) ? voters : cluster.members.map(({ id }) => id)).filter((id) => id !== node.id);
   if (others.length > 0) out.line(`next: if you use \`pawl cluster deploy\`, run it with \`--resync ${others.join(",")}\`.`);
   out.line(`${others.length > 0 ? "Otherwise," : "next:"} start ${node.id}, with its service or \`pawl start\`. Add any other member with`);
   out.line("`pawl cluster add --no-wait`, run `pawl resync` on its machine, and start it.");
@@ -105,14 +107,16 @@ async function recover(options: RecoverOptions, context: Context): Promise<void>
   const offline = await import("../../offline.ts");
   const carry = { tokenFloor: floorOf(options.tokenFloor), catchUp: false };
   const isWanted = options.yes === true && options.dryRun !== true;
+  let voters: readonly string[] | undefined;
   const isDone = await offline.recover(config, carry, io.system, (remains) => {
+    voters = remains.voters;
     if (options.json) out.json({ ...remainsJson(config, remains), done: isWanted });
     else tellRemains(config, remains, context);
     return isWanted;
   });
   if (options.dryRun === true) return;
   if (!isDone) throw new PawlError("conflict", "nothing was changed; to do this, run it again with --yes");
-  if (!options.json) tellNext(config, context);
+  if (!options.json) tellNext(config, voters, context);
 }
 
 function remainsJson({ node }: Config, remains: Remains): Readonly<Record<string, unknown>> {

@@ -1,4 +1,4 @@
-// Finds the backup that a command names: a file, an S3 object, or STORE/latest. `latest` never guesses: if the store has backups of several
+// Finds the backup that a command names: a file, an S3 object, or STORE/latest. `latest` never guesses: if the store has backups of rival
 // clusters, or the newest one is damaged, the user must choose.
 
 import { existsSync, statSync } from "node:fs";
@@ -6,7 +6,7 @@ import { basename, dirname } from "node:path";
 import { hasScheme, parseStoreAddress } from "../../base/backup-address.ts";
 import { PawlError } from "../../base/errors.ts";
 import { orElse } from "../../base/values.ts";
-import { listBackups, matchesName, sourceIn, withStore, type BackupSource, type BackupStore } from "../../offline.ts";
+import { isSuccession, listBackups, matchesName, sourceIn, withStore, type BackupSource, type BackupStore } from "../../offline.ts";
 import { s3AccessOf, type S3Flags } from "../flags/s3.ts";
 import type { Io } from "../output.ts";
 
@@ -52,8 +52,8 @@ async function useLatest<T>(store: BackupStore, use: Use<T>): Promise<T> {
   const address = store.locationOf("");
   if (newest === undefined) throw new PawlError("not_found", `${address} has no scheduled backups; check the address, or name a file`);
   const choices = backups.filter(({ clusterId }, at) => clusterId !== backups[at - 1]?.clusterId).map(({ location }) => location);
-  if (choices.length > 1) {
-    const why = `${address} has backups of ${choices.length} cluster ids (a restore or recovery changes the id), so name a file`;
+  if (choices.length > 1 && !(await isSuccession(store, backups))) {
+    const why = `${address} has backups of ${choices.length} cluster ids, and none clearly replaced the others, so name a file`;
     throw new PawlError("conflict", `${why}. The latest of each, newest first: ${choices.join(" ")}`);
   }
   try {

@@ -8,6 +8,7 @@ import { BugError, PawlError } from "../../base/errors.ts";
 import { allAtOnce } from "../../base/parts.ts";
 import { State, lane, timerMemory } from "../../jobs/state.ts";
 import type { Capacity } from "../../jobs/state.ts";
+import { decodeMembership } from "../../raft/membership.ts";
 import { layBackup, verifiedScalars } from "../../storage/copies/backup.ts";
 import type { BackupSource, BackupSummary } from "../../storage/copies/backup.ts";
 import type { Disk } from "../../storage/disk.ts";
@@ -26,7 +27,7 @@ import { openStored } from "./stored.ts";
 
 const RESTORED_STATE = 2;
 
-export type RestoredBackup = { readonly backup: BackupSummary; readonly outlook: Outlook };
+export type RestoredBackup = { readonly backup: BackupSummary; readonly outlook: Outlook; readonly voters: readonly string[] | undefined };
 
 /**
  * Puts the backup in `file` on a disk without a log; what an earlier try laid down is gone on with. `progress` is told the bytes read.
@@ -53,7 +54,8 @@ export async function restoreBackup(
   const stored = await openStored(disk, capacity, use.soon, () => new Tally());
   const outlook = outlookOf(stored.state, entries);
   await stored.close();
-  return { backup, outlook };
+  const { bytes } = backup.end.membership;
+  return { backup, outlook, voters: bytes.length === 0 ? undefined : [...new Set(decodeMembership(bytes).voters.flat())] };
 }
 
 /** Checks, without writing anything, that a backup is intact and fits this node and its clock. Returns what it needs as a cluster key. */

@@ -5,6 +5,7 @@
 
 import { parseStoreAddress, type BackupStream } from "../../base/backup-address.ts";
 import { PawlError } from "../../base/errors.ts";
+import { RESTORED_PREFIX } from "../../jobs/loginstate.ts";
 import { passBackup, readHeader, verifyBackup, type BackupHeader, type BackupSource, type BackupSummary } from "../copies/backup.ts";
 import { folderStore } from "./folder.ts";
 import type { StoreOptions } from "./s3-client.ts";
@@ -96,15 +97,31 @@ function ignoreUnusable(error: unknown): undefined {
   if (!(error instanceof PawlError && ["quarantined", "too_new", "not_found"].includes(error.code))) throw error;
 }
 
-/** Whether the file starts like the backup that its name promises. */
-export async function matchesName(store: BackupStore, { name, index }: StoredBackup): Promise<boolean> {
+async function headerOf(store: BackupStore, name: string): Promise<BackupHeader | undefined> {
   const pieces = store.read(name)[Symbol.asyncIterator]();
   try {
-    const start = await readHeader(name, pieces).catch(ignoreUnusable);
-    return start !== undefined && nameOf(start.header, index) === name;
+    return (await readHeader(name, pieces).catch(ignoreUnusable))?.header;
   } finally {
     await pieces.return?.();
   }
+}
+
+/** Whether the file starts like the backup that its name promises. */
+export async function matchesName(store: BackupStore, { name, index }: StoredBackup): Promise<boolean> {
+  const header = await headerOf(store, name);
+  return header !== undefined && nameOf(header, index) === name;
+}
+
+/** Whether the first cluster in the list took over from the others: it was restored, has their name, and began after they stopped. */
+export async function isSuccession(store: BackupStore, backups: readonly StoredBackup[]): Promise<boolean> {
+  const id = backups[0]?.clusterId ?? "";
+  const beganMs = backups.findLast(({ clusterId }) => clusterId === id)?.takenAtMs ?? 0;
+  if (!id.startsWith(RESTORED_PREFIX) || backups.some(({ clusterId, takenAtMs }) => clusterId !== id && takenAtMs >= beganMs)) return false;
+  const names = new Set<string | undefined>();
+  for (const [at, { name, clusterId }] of backups.entries()) {
+    if (clusterId !== backups[at - 1]?.clusterId) names.add((await headerOf(store, name))?.cluster);
+  }
+  return names.size === 1;
 }
 
 /**
