@@ -167,7 +167,9 @@ function tableOf(records: readonly AuditRecord[], { time }: Display): TableView 
 function changeTexts(action: string, name: string, before: unknown, after: unknown): string[] {
   if (before !== null || !/\.(?:set|delete)$/.test(action)) return [`${name} ${formatValue(before)} -> ${formatValue(after)}`];
   if (after === null) return [];
-  return isObject(after) ? Object.entries(after).map(([key, value]) => `${key} ${formatValue(value)}`) : [`${name} ${formatValue(after)}`];
+  if (!isObject(after)) return [`${name} ${formatValue(after)}`];
+  // The table has its own columns for who and when.
+  return Object.entries(after).flatMap(([key, value]) => (key === "by" || key === "atMs" ? [] : `${key} ${formatValue(value)}`));
 }
 
 function formatValue(value: unknown): string {

@@ -70,7 +70,7 @@ function printMembers({ status, health }: Observation, { out, io }: Context): vo
   const { paused } = status;
   if (paused) out.line(`paused ${haltText(paused)}, since ${out.time(paused.at)}: no runs start`);
   const troubled = new Set(health.problems.map(({ node_id: id }) => id));
-  const members = status.members.map((each) => (troubled.has(each.id) ? { ...each, healthy: false } : each));
+  const members = status.members.map((each) => (troubled.has(each.id) || each.state === "no_leader" ? { ...each, healthy: false } : each));
   const { head, rows } = memberTable({ members }, out.paint);
   out.table(head, rows);
   // Older versions can't pass the question on to the leader.
@@ -97,7 +97,7 @@ function withCommand({ text, command, node_id: id }: ClusterHealth["notes"][numb
 
 /** For some problems, the status has more to say than the check's one sentence. */
 function detailsOf(code: string, { status, alerts }: Observation, { out: { time } }: Context): string[] {
-  if (code === "no_majority") return [missingText(status)];
+  if (code === "no_majority") return missingLines(status);
   if (code === "alert_undelivered") {
     return alerts
       .filter(({ error }) => error !== null)
@@ -109,11 +109,12 @@ function detailsOf(code: string, { status, alerts }: Observation, { out: { time 
   return [...lines, ending.some(({ file }) => file === "ca.pem") ? REPLACE_CA : RENEW];
 }
 
-function missingText({ members }: Cluster): string {
+function missingLines({ members }: Cluster): string[] {
   const voters = members.filter(({ role }) => role !== "learner");
   const missing = voters.filter(({ state }) => state === "unreachable").map(({ id }) => plain(id));
   const needed = `${Math.floor(voters.length / 2) + 1} of ${voters.length} voters must be up for jobs to start`;
-  return missing.length === 0 ? `no leader has been elected; ${needed}` : `missing: ${missing.join(", ")}; ${needed}`;
+  if (missing.length === 0) return [`no leader has been elected; ${needed}`];
+  return [`missing: ${missing.join(", ")}; ${needed}`, "start them, or if their data is gone, see `pawl recover --help`"];
 }
 
 /** The server doesn't know how its cluster was set up, but the computer on which `init` ran does. */
