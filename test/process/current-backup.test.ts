@@ -17,7 +17,7 @@ test("a backup needs a majority and a permission, and its restore the right key"
     const argv = line.split(" ").map((word) => word.replace(/^~/, folder));
     const { code, stdout, stderr } = await ranWith(argv, options);
     assert.equal(code, expected, `${line}: ${stderr}`);
-    return stdout + stderr;
+    return code === 0 ? stdout : stderr;
   };
   for (const node of nodes) node.start();
   await Promise.all(nodes.map((node) => node.ready()));
