@@ -71,6 +71,6 @@ test("help works at any depth, and shows all options that apply", async () => {
   assert.doesNotMatch(await help("help", "schedule", "next"), /--server/);
   assert.doesNotMatch(await help("--help"), /_complete/);
   const missing = await ranWith(["help", "node", "reboot"]);
-  const known = "`pawl node` has ls, drain, demand, resume, help";
+  const known = "`pawl node` has ls, drain, demand, settings, resume, help";
   assert.deepEqual([missing.code, missing.stderr], [2, `pawl: there is no \`pawl node reboot\`; ${known}\n`]);
 });

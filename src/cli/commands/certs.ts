@@ -115,7 +115,7 @@ function loadCa(folder: string, days: number, { io, out }: Context): CertFolder 
   const made = readCertFolder(folder);
   const nowMs = io.system.wallMs();
   const instant = formatInstant(made.expiresAtMs);
-  const until = out.time(instant, instant);
+  const until = out.time(instant);
   const another = "create a new CA with --config FILE --out FOLDER --trust FILE";
   if (made.expiresAtMs <= nowMs) throw new PawlError("config", `--ca: the CA expired at ${until}; ${another}`);
   if (made.expiresAtMs < nowMs + days * DAY_MS) out.line(`valid only until ${until}, when the CA expires; ${another}`);

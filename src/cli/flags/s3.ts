@@ -5,6 +5,7 @@ import { parseEnv } from "node:util";
 import type { Command } from "commander";
 import type { S3Access } from "../../base/backup-address.ts";
 import { PawlError, messageOf } from "../../base/errors.ts";
+import { textOfFile } from "../../base/textfile.ts";
 import type { Io } from "../output.ts";
 
 export type S3Flags = { readonly endpoint?: string | undefined; readonly region?: string | undefined; readonly s3Env?: string | undefined };
@@ -30,8 +31,9 @@ export function s3AccessOf({ endpoint, region, s3Env }: S3Flags, env: Io["env"])
 
 function readEnvFile(file: string): Io["env"] {
   try {
-    return parseEnv(readFileSync(file, "utf8"));
+    return parseEnv(textOfFile(readFileSync(file), file));
   } catch (error) {
+    if (error instanceof PawlError) throw error;
     throw new PawlError("config", `--s3-env: can't read ${file} (${messageOf(error).split(":", 1)[0]})`, { cause: error });
   }
 }

@@ -7,7 +7,7 @@ import { roughDuration } from "../durations.ts";
 export { withTimes } from "../../base/local-time.ts";
 
 /** Formats a time. If output is piped, returns text like "2026-11-21 09:30:00Z". */
-export type ShowTime = (instant: string | null | undefined, piped?: string) => string;
+export type ShowTime = (instant: string | null | undefined) => string;
 
 type Env = Readonly<Record<string, string | undefined>>;
 

@@ -53,8 +53,7 @@ Examples:
   pawl job logs backup                         print the newest run's output
   crontab -l | pawl job import - --dry-run     preview your crontab as jobs`,
   execution: `
-"pawl runs" is short for "pawl execution". So is "pawl run", in "pawl run ls"
-and before a run's ID, as in "pawl run logs ID". "pawl run JOB" triggers a job.`,
+"pawl runs" is short for "pawl execution". "pawl run JOB" triggers a job.`,
   start: `
 Examples:
   pawl start --config cluster.toml --node-id node-a --check

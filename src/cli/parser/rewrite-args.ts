@@ -26,8 +26,6 @@ const globalsWithValue: Words = ["--server", "--token-file", "--ca-file", "-n", 
 const READING_VERBS: Words = ["get", "describe", "show"];
 /** Verbs that take a job name. In `pawl logs audit`, "audit" is a job, not the `audit` command group. */
 const JOB_VERBS: Words = ["logs", "log", "run", "trigger", "why", "history", "pause", "resume"];
-const RUN_VERBS: Words = ["get", "show", "describe", "logs", "wake"];
-const EXECUTION_ID = /^[a-z0-9]{8}-[a-z0-9]{1,11}$/;
 const COMMAND_WORDS = 2;
 
 /** Moves the command group to the front. `groups` lists the real top-level commands. */
@@ -37,9 +35,6 @@ export function withGroup(argv: Words, groups: Words): TypedLine {
   const line = (words: Words, listsByDefault = false): TypedLine => ({ words, globals, listsByDefault, typed });
   const [twoWordMatch] = phrases.get(`${first} ${second}`) ?? [];
   if (twoWordMatch !== undefined) return line([...twoWordMatch.split(" "), ...rest]);
-  // Without a run's ID, `pawl run logs backup` triggers two jobs.
-  const isAboutRun = first === "run" && RUN_VERBS.includes(second) && (asksForHelp(rest) || rest.some((word) => EXECUTION_ID.test(word)));
-  if (isAboutRun) return line(["execution", second, ...rest]);
   if (second === "help" && nouns.has(first)) return line(["help", first, ...rest]);
   if (first === "schedule" && /^[\d*@]/.test(second)) return line([first, "next", ...typed.slice(1)]);
   if (groups.includes(first)) return line(typed);
