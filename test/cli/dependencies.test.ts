@@ -256,7 +256,8 @@ test("alerts are listed with their problems, can be muted, and appear in cluster
     ],
   ]);
   const status = await ranWith(["cluster", "status"], { env: fake.env });
-  assert.deepEqual([status.code, status.stdout.trimEnd().split("\n").at(-1)], [1, "the alert page can't be delivered: HTTP 403"]);
+  assert.equal(status.code, 1);
+  assert.match(status.stdout, /^the alert page can't be delivered: HTTP 403$/m);
   assert.equal((await ranWith(["alert", "mute", "page", "1h"], { env: fake.env })).code, 0);
   assert.deepEqual(fake.asked.at(-1)?.body, { for: "PT3600S" });
   assert.equal((await ranWith(["alert", "unmute", "page"], { env: fake.env })).stdout, "page is unmuted\n");

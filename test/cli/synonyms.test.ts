@@ -116,7 +116,7 @@ test("help starts with what is common, lists everything once, and shows no synon
   for (const name of commandNames.filter((each) => !each.startsWith("_"))) assert.ok(root.includes(`\n  ${name} `), name);
   assert.doesNotMatch(await help("job"), /\|delete|^ {2}(list|run) /m);
   assert.match(root, /\nRepair commands.*\n {2}resync [^:]*\n {2}recover /);
-  assert.match(await help("cluster"), /machines:\n {2}init [^]*members:\n {2}add [^]*\n {2}remove /);
+  assert.match(await help("cluster"), /deployment commands:\n {2}init [^]*Membership commands:\n {2}add [^]*\n {2}remove /);
   assert.equal(await help("jobs"), await help("job"));
   for (const [path, sections] of Object.entries(optionSections)) {
     const text = await help(...path.split(" "));

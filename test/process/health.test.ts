@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { cpSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { DAY_MS, HOUR_MS } from "../../src/base/duration.ts";
@@ -194,6 +194,36 @@ async function restarts(rig: HealthRig): Promise<void> {
   );
 }
 
+/** Imitates a disk that lost writes which it had confirmed. */
+async function lostWrites(rig: HealthRig): Promise<void> {
+  const [, , n3] = rig.nodes as Three;
+  const older = join(rig.folder, "older");
+  const isData = (name: string): boolean => /^(?:log-|state-|history)/.test(name);
+  await lead(rig, "n1");
+  await n3.kill("SIGTERM");
+  cpSync(n3.dataDir, older, { recursive: true });
+  await rig.restart(n3);
+  await rig.client.jobs.submit(dueNow());
+  await rig.eventually(async () => {
+    assert.ok((await rig.client.cluster.health()).members.every(({ state, lag }) => state === "up" && lag === 0));
+  });
+  await rig.trial(
+    { code: "member_behind", class: "warning", text: /n3 has lost data and needs a resync/ },
+    async () => {
+      await n3.kill("SIGKILL");
+      for (const name of readdirSync(n3.dataDir).filter(isData)) rmSync(join(n3.dataDir, name), { recursive: true });
+      for (const name of readdirSync(older).filter(isData)) cpSync(join(older, name), join(n3.dataDir, name), { recursive: true });
+      await rig.restart(n3);
+    },
+    async () => {
+      await n3.kill("SIGTERM");
+      const { code, stderr } = await rig.pawl("resync", "--config", n3.configFile, "--discard");
+      assert.equal(code, 0, stderr);
+      await rig.restart(n3);
+    },
+  );
+}
+
 /** No alert can be sent in these, because no run starts. */
 async function stoppedClocks(rig: HealthRig): Promise<void> {
   const setAll = (aheadMs: (at: number) => number): void => rig.nodes.forEach((node, at) => rig.setClock(node, aheadMs(at)));
@@ -226,5 +256,5 @@ test("every surface shows each problem, and shows it end", { timeout: 840_000 },
   };
   if (!requires(t, { name: "the right to mount a file system", isMet: mount(temporaryFolder(t)) })) return;
   const rig = await HealthRig.started(t, ({ dataDir }) => assert.ok(mount(dataDir)));
-  for (const part of [machines, jobs, capacity, upkeep, restarts, stoppedClocks]) await part(rig);
+  for (const part of [machines, jobs, capacity, upkeep, lostWrites, restarts, stoppedClocks]) await part(rig);
 });

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, test } from "node:test";
+import { test, type TestContext } from "node:test";
 import { LevelDisk } from "../../src/storage/disk/leveldisk.ts";
 import { openLog } from "../../src/storage/log.ts";
 import { LogScrub } from "../../src/storage/state/scrub.ts";
@@ -20,14 +20,16 @@ const options = { writeBufferBytes: 1 << 24, openFilesMax: 64, compression: fals
 
 let root: string;
 let disk: LevelDisk;
-beforeEach(() => {
+
+/** A beforeEach hook would also run for the tests of other files in the same process. */
+function openDisk(t: TestContext): void {
   root = mkdtempSync(join(tmpdir(), "pawl-writeahead-"));
   disk = new LevelDisk(root, atOnce);
-});
-afterEach(async () => {
-  await disk.close();
-  rmSync(root, { recursive: true });
-});
+  t.after(async () => {
+    await disk.close();
+    rmSync(root, { recursive: true });
+  });
+}
 
 const keyOf = (at: number): string => String(at).padStart(4, "0");
 const valueOf = (bytes: number, at: number): Uint8Array => new Uint8Array(bytes).map((_, i) => (i % 251) + at);
@@ -40,7 +42,8 @@ function readsFromFile(kv: Kv, key: string): boolean {
   return kv.get(key) === undefined;
 }
 
-test("values of all sizes read as they were written, wherever they meet the end of a block", async () => {
+test("values of all sizes read as they were written, wherever they meet the end of a block", async (t) => {
+  openDisk(t);
   const kv = await disk.open("db", options);
   // In each pair of sizes, the first leaves 0 to 8 bytes free in a block, and the second fills the next block.
   const edges = [0, 1, 6, 7, 8].flatMap((left) => [BLOCK_BYTES - EXTRA_BYTES - left, BLOCK_BYTES - EXTRA_BYTES + Math.max(0, left - 7)]);
@@ -53,7 +56,8 @@ test("values of all sizes read as they were written, wherever they meet the end 
   assert.ok(readsFromFile(kv, keyOf(0)));
 });
 
-test("a range read reopens the database, which stays readable", async () => {
+test("a range read reopens the database, which stays readable", async (t) => {
+  openDisk(t);
   const kv = await disk.open("db", options);
   const value = valueOf(100, 1);
   await put(kv, "a", value);
@@ -77,7 +81,8 @@ const others: Readonly<Record<string, (kv: Kv) => Promise<Kv>>> = {
   },
 };
 for (const [name, then] of Object.entries(others)) {
-  test(`it stays open after ${name}`, async () => {
+  test(`it stays open after ${name}`, async (t) => {
+    openDisk(t);
     const first = await disk.open("db", options);
     await put(first, "b", valueOf(9, 0));
     const kv = await then(first);
@@ -86,7 +91,8 @@ for (const [name, then] of Object.entries(others)) {
   });
 }
 
-test("the scrubber finds damage in the file of a full segment of the log", async () => {
+test("the scrubber finds damage in the file of a full segment of the log", async (t) => {
+  openDisk(t);
   const log = await openLog(disk, { ...small, logHeldMaxBytes: 1 << 20 });
   // Write until there are four segments, because by then the first segment has been retired.
   while (disk.databases().length < 4) {

@@ -60,6 +60,7 @@ async function restore(file: string, options: RestoreOptions, context: Context):
   const lost = "unreadable without the cluster key. Restore again with --replace and --cluster-key, or set them again";
   if (done.secrets > 0) out.line(`secrets: ${done.secrets}, ${done.hasKey ? "and the cluster key matches" : lost}`);
   tellOutlook(done.outlook, "restore", context);
+  if (done.hasBackupJob) out.line("scheduled backups: included in these counts, and paused until you run `pawl backup schedule --resume`");
   if (options.paused === true) out.line("no runs start until you run `pawl cluster resume`");
   tellNext(config, done.voters, context);
 }
@@ -114,9 +115,11 @@ async function recover(options: RecoverOptions, context: Context): Promise<void>
     else tellRemains(config, remains, context);
     return isWanted;
   });
-  if (options.dryRun === true) return;
+  if (options.dryRun === true) return options.json ? undefined : out.line("nothing was changed");
   if (!isDone) throw new PawlError("conflict", "nothing was changed; to do this, run it again with --yes");
-  if (!options.json) tellNext(config, voters, context);
+  if (options.json) return;
+  out.line(`recovered: ${config.node.id} is now the only member`);
+  tellNext(config, voters, context);
 }
 
 function remainsJson({ node }: Config, remains: Remains): Readonly<Record<string, unknown>> {

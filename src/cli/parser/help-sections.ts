@@ -21,12 +21,12 @@ export const commandSections: Readonly<Record<string, Sections>> = {
     "Cluster commands:": "start install uninstall cluster node worker health kubernetes",
     "Access commands:": "login logout whoami password user access token namespace audit",
     "Backup commands:": "backup restore",
-    "Repair commands (no backup needed):": "resync recover",
+    "Repair commands:": "resync recover",
   },
   cluster: {
     "Common commands:": "status pause resume",
-    "Set up and update the machines:": "init deploy certs prepare",
-    "Change a running cluster's members:": "add remove promote transfer",
+    "Setup and deployment commands:": "init deploy certs prepare",
+    "Membership commands:": "add remove promote transfer",
   },
   job: { "Common commands:": "add ls get logs history why trigger skip update pause resume rm import" },
 };

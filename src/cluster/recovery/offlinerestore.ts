@@ -6,6 +6,8 @@
 
 import { BugError, PawlError } from "../../base/errors.ts";
 import { allAtOnce } from "../../base/parts.ts";
+import { BACKUP_JOB } from "../../definition/backup-job.ts";
+import { findJob } from "../../jobs/apply/applychanges.ts";
 import { State, lane, timerMemory } from "../../jobs/state.ts";
 import type { Capacity } from "../../jobs/state.ts";
 import { decodeMembership } from "../../raft/membership.ts";
@@ -27,7 +29,12 @@ import { openStored } from "./stored.ts";
 
 const RESTORED_STATE = 2;
 
-export type RestoredBackup = { readonly backup: BackupSummary; readonly outlook: Outlook; readonly voters: readonly string[] | undefined };
+export type RestoredBackup = {
+  readonly backup: BackupSummary;
+  readonly outlook: Outlook;
+  readonly voters: readonly string[] | undefined;
+  readonly hasBackupJob: boolean;
+};
 
 /**
  * Puts the backup in `file` on a disk without a log; what an earlier try laid down is gone on with. `progress` is told the bytes read.
@@ -53,9 +60,10 @@ export async function restoreBackup(
   await log.close();
   const stored = await openStored(disk, capacity, use.soon, () => new Tally());
   const outlook = outlookOf(stored.state, entries);
+  const hasBackupJob = findJob(stored.state, BACKUP_JOB) !== 0;
   await stored.close();
   const { bytes } = backup.end.membership;
-  return { backup, outlook, voters: bytes.length === 0 ? undefined : [...new Set(decodeMembership(bytes).voters.flat())] };
+  return { backup, outlook, hasBackupJob, voters: bytes.length === 0 ? undefined : [...new Set(decodeMembership(bytes).voters.flat())] };
 }
 
 /** Checks, without writing anything, that a backup is intact and fits this node and its clock. Returns what it needs as a cluster key. */
