@@ -156,7 +156,8 @@ type ShownMember = Cluster["members"][number] & { readonly disk_free_bytes?: num
 export function memberTable(cluster: { readonly members: readonly ShownMember[] }, paint: Paint): TableView {
   const rows = cluster.members.map((member) => [
     plain(member.id), statusText(paint, member.role), statusText(paint, member.state), plain(member.applied_index),
-    plain(member.lag), skewText(member.clock_skew_ms), plain(member.version), member.healthy ? "yes" : paint("red", "no"),
+    plain(member.lag), member.state === "unreachable" ? "" : skewText(member.clock_skew_ms),
+    plain(member.version), member.healthy ? "yes" : paint("red", "no"),
     plain(member.api), plain(member.peer), diskText(member.disk_free_bytes),
   ]);
   return { head: ["MEMBER", "ROLE", "STATE", "APPLIED", "LAG", "CLOCK", "VERSION", "HEALTHY", "API", "PEER", "DISK FREE"], rows };

@@ -60,9 +60,9 @@ async function restore(file: string, options: RestoreOptions, context: Context):
   const lost = "unreadable without the cluster key. Restore again with --replace and --cluster-key, or set them again";
   if (done.secrets > 0) out.line(`secrets: ${done.secrets}, ${done.hasKey ? "and the cluster key matches" : lost}`);
   tellOutlook(done.outlook, "restore", context);
-  if (done.hasBackupJob) out.line("scheduled backups: included in these counts, and paused until you run `pawl backup schedule --resume`");
+  if (done.hasBackupJob) out.line("scheduled backups: paused until `pawl backup schedule --resume`; their job, run and S3 key count above");
   if (options.paused === true) out.line("no runs start until you run `pawl cluster resume`");
-  tellNext(config, done.voters, context);
+  tellNext(config, context);
 }
 
 function restoredJson({ node }: Config, done: RestoreReport & { readonly location: string }): unknown {
@@ -94,11 +94,10 @@ function tellOutlook(outlook: Outlook, reason: string, { out }: Context): void {
   out.line("check `pawl user ls` and `pawl token ls`, and make those changes again");
 }
 
-function tellNext({ node, cluster }: Config, voters: readonly string[] | undefined, { out }: Context): void {
-  // The settings may be older than the last change of members.
-  const others = (voters?.includes(node.id) ? voters : cluster.members.map(({ id }) => id)).filter((id) => id !== node.id);
-  if (others.length > 0) out.line(`next: if you use \`pawl cluster deploy\`, run it with \`--resync ${others.join(",")}\`.`);
-  out.line(`${others.length > 0 ? "Otherwise," : "next:"} start ${node.id}, with its service or \`pawl start\`. Add any other member with`);
+/** Names no other member, because both the settings and the data may be older than the last change of members. */
+function tellNext({ node }: Config, { out }: Context): void {
+  out.line("next: if you use `pawl cluster deploy`, run it, naming all other machines of your cluster's folder with --resync.");
+  out.line(`Otherwise, start ${node.id}, with its service or \`pawl start\`. Add any other member with`);
   out.line("`pawl cluster add --no-wait`, run `pawl resync` on its machine, and start it.");
 }
 
@@ -108,9 +107,7 @@ async function recover(options: RecoverOptions, context: Context): Promise<void>
   const offline = await import("../../offline.ts");
   const carry = { tokenFloor: floorOf(options.tokenFloor), catchUp: false };
   const isWanted = options.yes === true && options.dryRun !== true;
-  let voters: readonly string[] | undefined;
   const isDone = await offline.recover(config, carry, io.system, (remains) => {
-    voters = remains.voters;
     if (options.json) out.json({ ...remainsJson(config, remains), done: isWanted });
     else tellRemains(config, remains, context);
     return isWanted;
@@ -119,7 +116,7 @@ async function recover(options: RecoverOptions, context: Context): Promise<void>
   if (!isDone) throw new PawlError("conflict", "nothing was changed; to do this, run it again with --yes");
   if (options.json) return;
   out.line(`recovered: ${config.node.id} is now the only member`);
-  tellNext(config, voters, context);
+  tellNext(config, context);
 }
 
 function remainsJson({ node }: Config, remains: Remains): Readonly<Record<string, unknown>> {

@@ -10,7 +10,6 @@ import { BACKUP_JOB } from "../../definition/backup-job.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
 import { State, lane, timerMemory } from "../../jobs/state.ts";
 import type { Capacity } from "../../jobs/state.ts";
-import { decodeMembership } from "../../raft/membership.ts";
 import { layBackup, verifiedScalars } from "../../storage/copies/backup.ts";
 import type { BackupSource, BackupSummary } from "../../storage/copies/backup.ts";
 import type { Disk } from "../../storage/disk.ts";
@@ -29,12 +28,7 @@ import { openStored } from "./stored.ts";
 
 const RESTORED_STATE = 2;
 
-export type RestoredBackup = {
-  readonly backup: BackupSummary;
-  readonly outlook: Outlook;
-  readonly voters: readonly string[] | undefined;
-  readonly hasBackupJob: boolean;
-};
+export type RestoredBackup = { readonly backup: BackupSummary; readonly outlook: Outlook; readonly hasBackupJob: boolean };
 
 /**
  * Puts the backup in `file` on a disk without a log; what an earlier try laid down is gone on with. `progress` is told the bytes read.
@@ -62,8 +56,7 @@ export async function restoreBackup(
   const outlook = outlookOf(stored.state, entries);
   const hasBackupJob = findJob(stored.state, BACKUP_JOB) !== 0;
   await stored.close();
-  const { bytes } = backup.end.membership;
-  return { backup, outlook, hasBackupJob, voters: bytes.length === 0 ? undefined : [...new Set(decodeMembership(bytes).voters.flat())] };
+  return { backup, outlook, hasBackupJob };
 }
 
 /** Checks, without writing anything, that a backup is intact and fits this node and its clock. Returns what it needs as a cluster key. */
