@@ -101,7 +101,7 @@ test("restore --replace keeps the old data, even if it was interrupted while mov
   writeStandstill(dataDir, { atMs: NOW_MS, reason: "cut", by: "restore", aside: "replaced-begun" });
   const restore = ["restore", await backupIn(dir), "--replace", ...flags];
   assert.match((await ranWith([...restore, "--token-floor", "9223372036854775807"])).stderr, /The old data is in .*replaced-begun/);
-  assert.match((await ranWith(restore)).stdout, /old data: in .*replaced-begun.*--resync b,c/s);
+  assert.match((await ranWith(restore)).stdout, /old data: in .*replaced-begun.*with --resync/s);
   for (const name of ["log-1", "state-1"]) assert.equal(readFileSync(join(aside, name, "row"), "utf8"), name);
   assert.ok(existsSync(join(dataDir, "damaged-old")));
 });

@@ -23,7 +23,7 @@ before() {
     "pawl cluster pause"*) ssh web1 touch /tmp/finish; await is long completed; await ssh web1 test -s /tmp/ticks;;
     "pawl cluster resume"*) await is long queued;;
     "pawl cluster status --check")
-      is long cancelled; is stuck queued
+      is long cancelled; is stuck queued; pawl job rm stuck
       test -z "$(ssh web1 sort /tmp/ticks | uniq -d)"; await three_voters;;
   esac
 }
