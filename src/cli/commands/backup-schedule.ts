@@ -33,7 +33,7 @@ Examples:
   pawl backup schedule --keep 30       changes one setting
   pawl backup schedule                 shows the schedule and the last backup`;
 const KEY_ADVICE = `Backups don't contain the cluster key, and a restore needs it to read your secrets.
-Copy cluster.key from a member's data directory to a safe place away from the backups, such as a password manager.`;
+If you haven't yet, copy cluster.key from a member's data directory to a safe place away from the backups, such as a password manager.`;
 
 export function addBackupSchedule(backup: Command, context: Context): void {
   const command = backup

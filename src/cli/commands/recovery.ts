@@ -60,7 +60,10 @@ async function restore(file: string, options: RestoreOptions, context: Context):
   const lost = "unreadable without the cluster key. Restore again with --replace and --cluster-key, or set them again";
   if (done.secrets > 0) out.line(`secrets: ${done.secrets}, ${done.hasKey ? "and the cluster key matches" : lost}`);
   tellOutlook(done.outlook, "restore", context);
-  if (done.hasBackupJob) out.line("scheduled backups: paused until `pawl backup schedule --resume`; their job, run and S3 key count above");
+  if (done.hasBackupJob) {
+    out.line("these counts include the backup job, with its run and any S3 key");
+    out.line("scheduled backups are paused until you run `pawl backup schedule --resume`");
+  }
   if (options.paused === true) out.line("no runs start until you run `pawl cluster resume`");
   tellNext(config, context);
 }
