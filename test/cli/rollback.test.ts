@@ -110,7 +110,7 @@ test("a waiting run that the backup lacks is added, and jobs that can't catch up
   const file = fileOf(t, { cluster_id: "old", jobs: saved, waiting: [{ execution_id: "x-2", job_id: "a", scheduled_at: at(7) }] });
   const { code, stderr } = await ranWith(["cluster", "resume", "--from", file], { env: fake.env });
   assert.equal(code, 1);
-  assert.match(stderr, /off: it is paused; .*09:12:00.000Z\n/);
+  assert.match(stderr, /off: it is paused; .*09:12:00Z\n/);
   assert.match(stderr, /load: its waiting run .*held: it is held up, /s);
   const periods = changes(fake)
     .slice(2)
@@ -238,7 +238,7 @@ test("a limited or finished job gets no extra runs, and only the runs it missed 
   const file = fileOf(t, { cluster_id: "old", jobs: [{ job_id: "a", next_run: at(12), executions_made: 1 }], waiting: [] });
   const table: readonly (readonly [object, RegExp])[] = [
     [{ executions_made: 1 }, /^$/],
-    [{ status: "completed", next_run: null }, /^a: it has finished .* from \S+:31:\S+ to [^\n]+\n$/],
+    [{ status: "completed", next_run: null }, /^a: it has finished .* from \S+ \S+:31:\S+ to [^\n]+\n$/],
   ];
   for (const [fields, expected] of table) {
     const fake = await restored(t, [recurring("a", { overlap: "skip", ...fields })], [], [], () => [skipped, backfilled(24)]);

@@ -20,6 +20,7 @@ class Nodes {
   version = 2;
   text = "";
   drawn = 0;
+  sent = 0;
 
   start(id: string, isMember = true): void {
     if (isMember) this.ids.add(id);
@@ -47,6 +48,7 @@ class Nodes {
         },
       }),
       send: (to, message) => {
+        this.sent++;
         const isReachable = !this.away.has(to) && !this.away.has(id) && this.running.has(to);
         if (isReachable) this.system.soon(() => void this.running.get(to)?.take(id, message));
         return isReachable;
@@ -177,4 +179,15 @@ test("rotation waits until all members have the new key, and drop_earlier remove
   const [newest, ...earlier] = nodes.told.get("b") ?? [];
   assert.equal(nodes.common("a", "b", "c", "d"), newest, "a key that is on its way is none of those to forget");
   assert.deepEqual([earlier, outcomes.slice(3)], [only, [undefined]]);
+});
+
+test("members that all lack the key ask each other once per poll, not once per answer", () => {
+  const nodes = new Nodes();
+  nodes.text = JSON.stringify({ fingerprint: "lost" });
+  nodes.leader = "";
+  for (const id of ["a", "b", "c"]) nodes.start(id);
+  nodes.pass(1);
+  nodes.sent = 0;
+  nodes.pass(1);
+  assert.equal(nodes.sent, 12, "each of three members asks two others, which answer");
 });

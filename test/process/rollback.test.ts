@@ -65,7 +65,7 @@ test("pause --save and resume --from neither lose nor repeat a run, even if the 
   const restoredAtMs = Date.parse((await after.client.cluster.status()).paused?.at ?? "");
   await until("runs have been due since the restore", 30_000, async () => Date.now() > restoredAtMs + 1_500);
   await after.client.queues.resume("held");
-  const problems = /\nnewer: it isn't in the backup.*\nby-hand: its waiting run of \S+ isn't in the backup/s;
+  const problems = /\nnewer: it isn't in the backup.*\nby-hand: its waiting run of \S+ \S+ isn't in the backup/s;
   assert.match(await pawl(after, `cluster resume --from ${saved}`, 1), problems);
   assert.match(await pawl(after, `cluster resume --from ${saved}`, 1), /^already running; added 0 runs\n/);
   assert.match(await pawl(after, `cluster resume --from ${new Date().toISOString()}`), /^already running; /);

@@ -93,7 +93,8 @@ export function stateRow({ id, state, drained, pending }: MachineState): readonl
 export function summaryOf(facts: DeployFacts): string {
   const { cluster, done } = facts;
   const title = done.length === 0 ? "Nothing to do." : "Deployed.";
-  if (cluster === undefined) return `${title} The cluster starts when a majority of its machines are installed.`;
+  if (cluster === undefined)
+    return `${title} The cluster starts when a majority of its machines are installed, or when you restore a backup.`;
   const ids = cluster.members.map(({ id }) => id);
   const drained = ids.filter((id) => cluster.nodes.get(id)?.drainedBy !== undefined);
   const notes = drained.map((id) => ` ${id} stays drained until you run \`pawl node resume ${id}\`.`);

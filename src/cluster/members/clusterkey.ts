@@ -225,7 +225,11 @@ export class ClusterKey {
       this.parts.send(from, [STORED, fingerprintOf(text)]);
     }
     if (kind === STORED && this.offered !== undefined && fingerprintOf(this.offered.key) === text) this.offered.by.add(from);
-    if (kind === RESPONSE && payload === "") this.lacking.add(`${text} ${from}`);
+    if (kind === RESPONSE && payload === "") {
+      // A look asks every member again, so looking after each "no" would multiply the messages until no leader can be elected.
+      if (this.lacking.has(`${text} ${from}`)) return true;
+      this.lacking.add(`${text} ${from}`);
+    }
     const keys = kind === RESPONSE && typeof payload === "string" ? payload.split(" ") : [];
     if (keys.some((key) => fingerprintOf(key) === text)) this.keep(keys);
     if (kind === RESPONSE || kind === STORED) this.look();
