@@ -186,7 +186,7 @@ test("members that all lack the key ask each other once per poll, not once per a
   nodes.text = JSON.stringify({ fingerprint: "lost" });
   nodes.leader = "";
   for (const id of ["a", "b", "c"]) nodes.start(id);
-  nodes.pass(1);
+  nodes.pass(2);
   nodes.sent = 0;
   nodes.pass(1);
   assert.equal(nodes.sent, 12, "each of three members asks two others, which answer");
