@@ -12,7 +12,7 @@ export const parts = {
   browser: ["dashboard/pages.", "process/oidc.", ...under("dashboard", "forms search runs night timeline-page steps backups")],
   manual: ["docs/typed.", "process/threemachines.", ...under("docs", "examples languages"), "python/"],
   processes: [
-    ...under("process", "children recovery roles chaos apply lasting tls"),
+    ...under("process", "deploy health children recovery roles chaos apply lasting tls"),
     "process/",
     ...under("library", "package cluster"),
     ...under("cli", "import onerun recovery rollback"),
