@@ -40,7 +40,9 @@ async function withoutMajority(): Promise<Face & { readonly pathOf: (template: s
 test("every quorum read has a stale variant that reports its age", async () => {
   const { api, pathOf } = await withoutMajority();
   const endless = ["/api/v1/events", "/api/v1/live"];
-  for (const route of api.routes.filter(({ method, path }) => method === "GET" && !endless.includes(path))) {
+  const backup = "/api/v1/cluster/backup";
+  assert.equal(stalePathOf(backup), undefined, "the client must not fall back to a stale backup");
+  for (const route of api.routes.filter(({ method, path }) => method === "GET" && !endless.includes(path) && path !== backup)) {
     const path = pathOf(route.path);
     const takesStale = "consistency" in route.query.properties;
     assert.equal(stalePathOf(path) !== undefined, takesStale, `the client and the server disagree about ${path}`);
