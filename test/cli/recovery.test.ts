@@ -128,7 +128,7 @@ test("recover tells, and changes nothing without --yes; without a node, or on da
   const told = await ranWith(recover);
   assert.deepEqual([told.code, await logOf(dataDir)], [1, before], told.stderr);
   const dry = await ranWith([...recover, "--dry-run", "--yes"]);
-  assert.deepEqual([dry.code, dry.stdout, await logOf(dataDir)], [0, told.stdout, before], dry.stderr);
+  assert.deepEqual([dry.code, dry.stdout, await logOf(dataDir)], [0, `${told.stdout}nothing was changed\n`, before], dry.stderr);
   assert.match(told.stdout, /may be lost: any later entries on the other nodes/);
   writeStandstill(dataDir, { atMs: NOW_MS, reason: "a row is bad", by: "damage" });
   const damaged = await ranWith([...recover, "--yes"]);
