@@ -36,7 +36,7 @@ writeFileSync(
 );
 
 // These packages' licenses must ship with every copy.
-const licences = ["preact", "@preact/signals", "@preact/signals-core"].map(
+const licences = ["preact", "@preact/signals", "@preact/signals-core", "@tanstack/query-core", "anser"].map(
   (name) => `${name}\n\n${readFileSync(join(root, "node_modules", name, "LICENSE"), "utf8")}`,
 );
 writeFileSync(join(folder, "licenses.txt"), licences.join("\n"));

@@ -53,10 +53,11 @@ export class BrowserPage extends Page {
 
   async press(words: string): Promise<void> {
     const buttons = this.tab.locator(`${FRONT} :is(button, a, summary):not([aria-disabled="true"])`);
-    await buttons
-      .filter({ hasText: new RegExp(`^\\s*${escapeRegExp(words)}`) })
-      .first()
-      .click();
+    const button = buttons.filter({ hasText: new RegExp(`^\\s*${escapeRegExp(words)}`) }).first();
+    await button.waitFor({ state: "attached" });
+    const closedMenu = button.locator("xpath=ancestor::div/parent::details[contains(@class, 'menu') and not(@open)]/summary");
+    if ((await closedMenu.count()) > 0) await closedMenu.click();
+    await button.click();
   }
 
   async write(label: string, text: string): Promise<void> {

@@ -47,7 +47,7 @@ test("durations have at most two units, and no false precision", () => {
     [
       [0, "now"],
       [5_200, "in 5 s"],
-      [-125_000, "2 min 5 s ago"],
+      [-125_000, "2 min ago"],
     ],
   );
 });

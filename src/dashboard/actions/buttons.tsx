@@ -23,7 +23,8 @@ type ActionButtonProps = {
 
 export function ActionButton({ action, ids, after, look = "", label = action.label, over, spaces }: ActionButtonProps) {
   const why = over ?? disabledReason(action, spaces);
-  const title = why ?? (ids.length === 1 ? commandText(action, ids[0] ?? "") : `For each: ${commandText(action, "JOB")}`);
+  const keys = action.key === undefined ? "" : ` (Alt+${action.key.toUpperCase()})`;
+  const title = why ?? (ids.length === 1 ? commandText(action, ids[0] ?? "") + keys : `For each: ${commandText(action, "JOB")}`);
   const press = (): void => {
     // Touch screens have no tooltips, so pressing a disabled button shows a notice that explains why it is disabled.
     if (why === undefined) start(action, ids, after);
@@ -32,7 +33,6 @@ export function ActionButton({ action, ids, after, look = "", label = action.lab
   return (
     <button type="button" class={look} aria-disabled={why !== undefined} title={title} onClick={press} data-key={action.key}>
       {label}
-      {action.key === undefined || ids.length !== 1 || look === "small" ? null : <kbd>Alt+{action.key.toUpperCase()}</kbd>}
     </button>
   );
 }

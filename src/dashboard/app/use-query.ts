@@ -1,8 +1,12 @@
-// Fetches a page's data and polls while the tab is visible. Existing data is kept if a request fails, and is refetched on reconnect.
+// Fetches a page's data and polls while the tab is visible. Polled data is cached, so that Back shows a page at once. It is kept if a
+// request fails, and is refetched on reconnect.
 
+import { effect } from "@preact/signals";
+import { QueryClient, QueryObserver } from "@tanstack/query-core";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { fetchApi, isNetworkError, allowCached, errorMessage, type FetchResult } from "./api.ts";
+import { Problem, fetchApi, isNetworkError, allowCached, errorMessage, type FetchResult } from "./api.ts";
 import { refreshCount } from "./live-stats.ts";
+import { me } from "./session.ts";
 
 export type QueryResult<T> = {
   readonly body: T | undefined;
@@ -17,46 +21,54 @@ const POLL_MS = 5_000;
 /** The maximum cache age, as a fraction of the poll interval. It is below 1 so that each poll gets newer data than the last. */
 const MAX_AGE_RATIO = 0.8;
 
-type QueryState<T> = { path: string | undefined; answer?: FetchResult<T>; error?: string; status?: number };
+// The node may be reachable even when the browser thinks that it is offline. Polling takes the place of retries.
+export const queryClient = new QueryClient({ defaultOptions: { queries: { networkMode: "always", retry: false } } });
+queryClient.mount();
+
+// Never show what was fetched for another user, or with other grants.
+let viewer: string | undefined;
+effect(() => {
+  const current = JSON.stringify([me.value?.name, me.value?.grants]);
+  if (current !== viewer) queryClient.clear();
+  viewer = current;
+});
+
+type QueryState<T> = {
+  readonly path: string | undefined;
+  readonly answer?: FetchResult<T> | undefined;
+  readonly failure?: Error | undefined;
+};
 
 /** An undefined `path` disables the query, and `pollMs` 0 disables polling. `keepPrevious` shows the old path's data while loading. */
 export function useQuery<T>(path: string | undefined, pollMs = POLL_MS, keepPrevious = false): QueryResult<T> {
   const [state, setState] = useState<QueryState<T>>({ path });
   const refetch = useRef<() => void>(() => undefined);
+  const queryKey = [path, pollMs];
   useEffect(() => {
     if (path === undefined) return undefined;
-    const stop = new AbortController();
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    const shared = allowCached(Math.floor((MAX_AGE_RATIO * pollMs) / 1_000));
-    const load = async (isPoll = false): Promise<void> => {
-      clearTimeout(timer);
-      try {
-        if (!document.hidden) {
-          const answer = await fetchApi<T>(path, { signal: stop.signal, ...(isPoll ? shared : {}) });
-          setState({ path, answer });
-        }
-      } catch (error) {
-        if (stop.signal.aborted) return;
-        const status = error !== null && typeof error === "object" && "status" in error ? Number(error.status) : undefined;
-        setState((previous) => {
-          const base: QueryState<T> = keepPrevious || previous.path === path ? previous : { path };
-          // The connection banner reports network errors, so leave the page as it is.
-          if (isNetworkError(error) && base.answer !== undefined) return { ...base, path };
-          return { ...base, path, error: errorMessage(error), ...(status === undefined ? {} : { status }) };
-        });
-      }
-      if (pollMs > 0 && !stop.signal.aborted) timer = setTimeout(() => void load(true), pollMs);
+    let isPoll = false;
+    const queryFn = ({ signal }: { readonly signal: AbortSignal }): Promise<FetchResult<T>> =>
+      fetchApi<T>(path, { signal, ...(isPoll ? allowCached(Math.floor((MAX_AGE_RATIO * pollMs) / 1_000)) : {}) });
+    // What isn't polled may be the basis of a change, like a diff, so it is neither cached nor replaced while the user reads it.
+    const once = pollMs === 0 ? { gcTime: 0, refetchOnWindowFocus: false } : {};
+    const observer = new QueryObserver(queryClient, { queryKey, queryFn, refetchInterval: pollMs, ...once });
+    refetch.current = () => {
+      isPoll = false;
+      void observer.refetch();
     };
-    refetch.current = () => void load();
-    void load();
-    return () => {
-      stop.abort();
-      clearTimeout(timer);
-    };
+    return observer.subscribe(({ data, error, isFetching }) => {
+      if (isFetching) return;
+      isPoll = true;
+      setState((previous) => ({ path, answer: data ?? (keepPrevious ? previous.answer : undefined), failure: error ?? undefined }));
+    });
   }, [path, pollMs, refreshCount.value]);
-  const current = keepPrevious || state.path === path ? state : undefined;
-  const { body, next, etag } = current?.answer ?? {};
-  return { body, next, etag, error: current?.error, status: current?.status, again: () => refetch.current() };
+  const own = state.path === path ? state : undefined;
+  const answer = own?.answer ?? queryClient.getQueryData<FetchResult<T>>(queryKey) ?? (keepPrevious ? state.answer : undefined);
+  // The connection banner reports network errors, so leave the page as it is.
+  const failure = answer !== undefined && isNetworkError(own?.failure) ? undefined : own?.failure;
+  const status = failure instanceof Problem ? failure.status : undefined;
+  const { body, next, etag } = answer ?? {};
+  return { body, next, etag, error: failure && errorMessage(failure), status, again: () => refetch.current() };
 }
 
 /** Starts `work` after a delay. Returns a cleanup function for useEffect, which cancels the timer and aborts the work. */

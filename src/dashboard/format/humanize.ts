@@ -33,11 +33,12 @@ export function formatIsoDuration(text: string): string {
   return ms === undefined ? text : duration(ms);
 }
 
-/** Formats a relative time, like "in 2 min" or "5 s ago". */
+/** Formats a relative time, like "in 2 min" or "5 s ago". After the first minute, it no longer ticks by the second. */
 export function fromNow(atMs: number, nowMs: number): string {
   const ms = atMs - nowMs;
   if (Math.abs(ms) < SECOND_MS) return "now";
-  const span = duration(Math.floor(Math.abs(ms) / SECOND_MS) * SECOND_MS).replace(/\.\d+/, "");
+  const unitMs = Math.abs(ms) < MINUTE_MS ? SECOND_MS : MINUTE_MS;
+  const span = duration(Math.floor(Math.abs(ms) / unitMs) * unitMs);
   return ms > 0 ? `in ${span}` : `${span} ago`;
 }
 

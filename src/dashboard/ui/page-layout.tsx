@@ -7,16 +7,26 @@ import type { QueryResult } from "../app/use-query.ts";
 
 type Children = { readonly children?: ComponentChildren };
 
-type HeadProps = Children & { readonly title: string; readonly trail?: ComponentChildren; readonly below?: ComponentChildren };
+type HeadProps = Children & {
+  readonly title: string;
+  readonly trail?: ComponentChildren;
+  readonly below?: ComponentChildren;
+  readonly actions?: ComponentChildren;
+  /** For a page whose title is a name rather than a finding. */
+  readonly small?: boolean;
+};
 
-export function Head({ title, trail, children = title, below }: HeadProps) {
+export function Head({ title, trail, children = title, below, actions, small = false }: HeadProps) {
   useEffect(() => {
     document.title = `${title} · Pawl`;
   }, [title]);
   return (
-    <div class="head">
+    <div class={small ? "head small" : "head"}>
       {trail === undefined ? null : <p class="trail">{trail}</p>}
-      <h1 id="title">{children}</h1>
+      <div class="title-row">
+        <h1 id="title">{children}</h1>
+        {actions === undefined ? null : <div class="acts">{actions}</div>}
+      </div>
       {below}
     </div>
   );
