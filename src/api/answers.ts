@@ -277,10 +277,13 @@ const deadLetter = Type.Object({
   failures: Type.Integer({ minimum: 0, description: "Consecutive failed executions" }), failing_since: instant,
   steps: Type.Optional(Type.Integer({ minimum: 1, description: "Stored steps. A redrive must then say whether to resume" })),
   payload_changed: Type.Optional(Type.Boolean({ description: "The payload or inputs have changed since the run, so it can't resume" })),
+  paused: Type.Optional(Type.Boolean({ description: "The job is paused. A redrive runs it anyway" })),
 });
 export const deadLetters = Type.Array(deadLetter);
 export const errors = Type.Object({
   count,
+  matching: Type.Optional(Type.Integer({ minimum: 0, description: "How many match the filters, which count ignores" })),
+  paused: Type.Optional(Type.Integer({ minimum: 0, description: "How many of those belong to paused jobs" })),
   errors: Type.Array(Type.Object({ error: text, count, newest_at: instant, jobs: Type.Array(text, { description: "A sample" }) })),
 });
 export const redriven = Type.Object({ status: Type.Literal("redriven"), job_id: text, execution_id: text });

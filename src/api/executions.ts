@@ -10,10 +10,11 @@ import type { FollowedOutputs } from "./routes/follow-output.ts";
 import { presentExecution } from "./present.ts";
 import { PREFIX, route } from "./registry.ts";
 import type { Call, Result, Route } from "./registry.ts";
-import { nextLink, pageLimit, pagesSummary, read, span } from "./reading.ts";
+import { nextLink, pageLimit, pagesSummary, read } from "./reading.ts";
 import { executionsQuery, jobExecutionsQuery, logsQuery, noQuery, readQuery, verifying } from "./schemas.ts";
 import type { ExecutionsQuery } from "./schemas.ts";
 import type { Permission } from "../jobs/access.ts";
+import { executionFilterOf } from "./routes/list-filters.ts";
 
 export function executionRoutes(backend: Backend, followed: FollowedOutputs): readonly Route[] {
   const path = `${PREFIX}/executions`;
@@ -100,7 +101,7 @@ async function list(backend: Backend, { query, url, origin }: Call<unknown, Exec
     origin,
     {
       kind: "executions",
-      filter: { jobId, nodeId: query.node_id, status: query.status, jobType: query.job_type, ...span(query.from, query.to) },
+      filter: executionFilterOf(query, jobId),
       limit: pageLimit(query.limit),
       cursor: query.cursor,
     },

@@ -5,7 +5,7 @@ import { PawlError } from "../base/errors.ts";
 import { formatInstant } from "../base/time.ts";
 import { isTimed } from "../definition/spec.ts";
 import type { JobSpec } from "../definition/spec.ts";
-import type { Change, ChangeOrigin, JobFilter, JobView } from "../jobs/views.ts";
+import type { Change, ChangeOrigin, JobView } from "../jobs/views.ts";
 import { scheduleOfJob, timezoneOf } from "../schedule/schedule.ts";
 import type { System } from "../system.ts";
 import { limits } from "../limits.ts";
@@ -22,7 +22,7 @@ import type { Json } from "./present.ts";
 import { NO_BODY, PREFIX, route } from "./registry.ts";
 import type { Call, Result, Route } from "./registry.ts";
 import { writeList } from "./responses/list-json.ts";
-import { nextLink, pageLimit, pagesSummary, read, startTimeSpan } from "./reading.ts";
+import { nextLink, pageLimit, pagesSummary, read } from "./reading.ts";
 import { deleteQuery, jobChange, jobsQuery, newJob, noQuery, readQuery, triggering, createQuery, type CreateQuery } from "./schemas.ts";
 import { checkSecrets } from "./routes/secrets.ts";
 import { etagOf, firstAnswer, updateJob } from "./routes/update-job.ts";
@@ -33,6 +33,7 @@ import { refuseCopy } from "./job-input/every-node.ts";
 import { scheduleInWords } from "../schedule/words.ts";
 import { BulkWriter, type CreateMode } from "../jobs/bulk.ts";
 import { modeOf, presentAccepted, specInMode, submitBatch } from "./job-input/if-exists.ts";
+import { jobFilterOf } from "./routes/list-filters.ts";
 
 export function jobRoutes(backend: Backend, system: System): readonly Route[] {
   return [...fixedRoutes(backend, system), ...aroundRoutes(backend), ...skipRoutes(backend, system)];
@@ -185,26 +186,17 @@ function nextRun(jobId: string, { schedule, paused }: JobSpec, nowMs: number): R
   return { "pawl-next-run": formatInstant(dueMs), "pawl-timezone": timezoneOf(schedule) };
 }
 
-function labelOf(text: string | undefined): JobFilter["label"] {
-  if (text === undefined) return undefined;
-  const end = text.indexOf("=");
-  return end < 0 ? { key: text, value: undefined } : { key: text.slice(0, end), value: text.slice(end + 1) };
-}
-
 async function list(backend: Backend, system: System, { query, url, origin, caller }: Call<unknown, JobsQuery>): Promise<Result> {
-  const { fromMs: startFromMs, toMs: startToMs } = startTimeSpan(query.start_time);
-  const { status, last_status: lastStatus, job_type: jobType, queue, namespace, job_ids: ids, prefix, owner, search } = query;
-  const named = {
-    ...(ids !== undefined && { jobIds: [...new Set(ids.split(","))] }),
-    ...(namespace !== undefined && { namespaces: [namespace] }),
-  };
+  const { sort } = query;
+  if (sort && query.job_ids) throw new PawlError("invalid", "sort: can't be combined with job_ids", { field: "sort" });
   const most = [query.payload === true ? limits.payloadPageMax : Infinity, query.recent === undefined ? Infinity : limits.recentPageMax];
   const { answer, headers } = await read(
     backend,
     origin,
     {
       kind: "jobs",
-      filter: { status, lastStatus, jobType, queue, ...named, prefix, owner, search, label: labelOf(query.label), startFromMs, startToMs },
+      filter: jobFilterOf(query),
+      ...(sort && { sort }),
       limit: Math.min(pageLimit(query.limit), ...most),
       cursor: query.cursor,
       recent: query.recent,

@@ -11,6 +11,7 @@ import { limits } from "../limits.ts";
 import { holidayPolicies, weekdayNames } from "../schedule/holidays.ts";
 import { changeableShapes, duration, LABEL_KEY_CHARS, labelsUpTo, newShapes, shapeOf } from "./job-input/field-schemas.ts";
 import { BACKUP_JOB, SYSTEM_NAMESPACE } from "../definition/backup-job.ts";
+import { jobSorts } from "../jobs/views/filters.ts";
 
 const JOB_ID_CHARS = "[A-Za-z0-9._:-]{1,128}";
 const JOB_ID = `^(?!\\.{1,2}$)${JOB_ID_CHARS}$`;
@@ -281,12 +282,16 @@ export const jobsQuery = input({
   start_time: optional(Type.String({ maxLength: 128, description: "A timestamp to start from, or from/to, where either can be empty" })),
   recent: optional(Type.Integer({ minimum: 1, maximum: limits.recentMax, description: RECENT })),
   payload: optional(Type.Boolean({ description: `Include payloads. Limits a page to ${limits.payloadPageMax} jobs` })),
+  sort: optional(Type.Enum([...jobSorts], { description: "A minus reverses the order. Jobs without a next run come last" })),
 });
+const byJob = { namespace: jobsQuery.properties.namespace, label: jobsQuery.properties.label, search };
 const span = { from: optional(instant), to: optional(instant) };
 const ofExecutions = { ...page, status: optional(executionStatus), job_type: optional(jobType), ...span };
 export const jobExecutionsQuery = input(ofExecutions);
-/** `node_id`: what runs there now. */
-export const executionsQuery = input({ ...ofExecutions, job_id: optional(anyJobId), node_id: optional(memberId) });
+/** `node_id`: what runs there now. `ran_on`: also what ended there. */
+export const executionsQuery = input({
+  ...ofExecutions, job_id: optional(anyJobId), node_id: optional(memberId), ran_on: optional(memberId), ...byJob,
+});
 export const occurrencesQuery = input({ consistency, limit: optional(Type.Integer({ minimum: 1, maximum: 100 })), ...span });
 const AT = "A timestamp, or a local time like 09:00 (today) or 2026-12-20T09:00. Without seconds, it covers the whole minute";
 const ZONE = "The time zone of `at` and of the response. Default: the job's";
@@ -333,7 +338,9 @@ export const triggering = input({ inputs: optional(inputs) });
 
 const ERROR = "Part of the error message (case-insensitive)";
 const ofDeadLetters = {
-  namespace: optional(namespace),
+  ...byJob,
+  job_type: optional(jobType),
+  paused: optional(Type.Boolean({ description: "Only those whose job is paused, or only the others" })),
   error: optional(Type.String({ minLength: 1, maxLength: 256, description: ERROR })),
   prefix: optional(Type.String({ pattern: `^${ANY_JOB_CHARS}$`, description: "a job id prefix" })),
 };

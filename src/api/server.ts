@@ -46,6 +46,7 @@ import { progressRoutes } from "./routes/progress.ts";
 import { revisionRoutes } from "./revisions/routes.ts";
 import { whyRoutes } from "./why/routes.ts";
 import { backfillRoutes, operationRoutes } from "./routes/operations.ts";
+import { surveyRoutes } from "./routes/surveys.ts";
 import { previewRoutes } from "./preview.ts";
 import { HttpRefusal, problemOf } from "./problem.ts";
 import { haltRoutes } from "./routes/pause-drain.ts";
@@ -135,6 +136,7 @@ export async function createApi(options: ApiOptions): Promise<Api> {
     ...queueRoutes(backend, system),
     ...namespaceRoutes(backend),
     ...operationRoutes(backend),
+    ...surveyRoutes(backend),
     ...backfillRoutes(backend, system),
     ...haltRoutes(backend, system),
     ...secretRoutes(backend),

@@ -21,6 +21,7 @@ import { nodeCalls } from "./nodes.ts";
 import { operationCalls } from "./operations.ts";
 import type { Backfill, Operation } from "./operations.ts";
 import type { StaleReads } from "./stale-reads.ts";
+import { surveyCalls } from "./surveys.ts";
 import { TransportError, networkTransport } from "./transport.ts";
 import { upstreamsFirst } from "./dependency-order.ts";
 import type { Transport } from "./transport.ts";
@@ -80,6 +81,7 @@ export function createClient(options: ClientOptions) {
     apply: applyCalls(json),
     queues: queueCalls(caller, json),
     operations: operationCalls(json),
+    ...surveyCalls(json, queryOf),
     secrets: secretCalls(caller, json),
     calendars: calendarCalls({ json, queryOf }),
     namespaces: {

@@ -21,6 +21,7 @@ export type { Skip, SkipOptions, Skipped, TriggerOptions, UnskipOptions } from "
 export type { Backfill, BulkAction, JobSelection, NewOperation, Operation } from "./operations.ts";
 export type { JobDiff, JobRevision, JobRevisions, RevisionChange } from "./revisions.ts";
 export type { StaleAnswer, StaleReads } from "./stale-reads.ts";
+export type { ExecutionCounts, JobCounts, OperationPreview, Suggestions } from "./surveys.ts";
 export { TransportError } from "./transport.ts";
 export type { Transport, TransportRequest, TransportResponse } from "./transport.ts";
 export type { FollowedOutput, Output } from "./outputs.ts";

@@ -5,6 +5,8 @@ import type * as schemas from "../api/schemas.ts";
 import type { ClientCall } from "./caller.ts";
 import type { ChangeOptions, ExecutionStatus, JobStatus } from "./types.ts";
 import type { Input, Override, Shape } from "./derive.ts";
+import { limits } from "../limits.ts";
+import { completed, type OperationPreview } from "./surveys.ts";
 
 export type BulkAction = NewOperation["action"];
 /** A job must match all of the given fields. */
@@ -21,6 +23,8 @@ const PATH = "/api/v1/operations";
 export type OperationCalls = {
   /** Starts an operation, which runs in the background and survives leader changes. Poll `get` for progress. */
   begin(operation: NewOperation, options?: ChangeOptions): Promise<Operation>;
+  /** Counts the jobs that an operation would change, and names some of them. */
+  preview(operation: Pick<NewOperation, "action" | "select" | "steps">): Promise<OperationPreview>;
   /** Lists operations that are running or ended in the last day, newest first. */
   list(): Promise<Operation[]>;
   get(id: string): Promise<Operation>;
@@ -33,6 +37,11 @@ export function operationCalls(json: <T>(call: ClientCall) => Promise<T>): Opera
   return {
     begin: (operation, options) =>
       json({ method: "POST", path: PATH, body: operation, change: true, idempotencyKey: options?.idempotencyKey }),
+    preview: ({ action, select, steps }) =>
+      completed<OperationPreview>(
+        (cursor) => json({ method: "POST", path: `${PATH}/preview`, body: { action, select, steps, cursor } }),
+        (known, part) => ({ ...part, sample: [...known.sample, ...part.sample].slice(0, limits.previewSampleMax) }),
+      ),
     list: () => json({ method: "GET", path: PATH }),
     get: (id) => json({ method: "GET", path: one(id) }),
     cancel: (id, options) => json({ method: "POST", path: one(id, "/cancel"), change: true, idempotencyKey: options?.idempotencyKey }),

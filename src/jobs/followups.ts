@@ -3,9 +3,12 @@
 import type { LateMessage } from "./tables/alerts.ts";
 import type { CalendarFields, CalendarRow } from "./tables/calendars.ts";
 import type { JobSpec } from "../definition/spec.ts";
+import type { ByJob } from "./views/filters.ts";
 
 /** A dead letter must match every filter that is set. The `error` filter is a substring search. */
-export type DeadLetterQuery = {
+export type DeadLetterQuery = ByJob & {
+  readonly jobType?: string | undefined;
+  readonly isPaused?: boolean | undefined;
   readonly namespace?: string | undefined;
   readonly error?: string | undefined;
   readonly prefix?: string | undefined;
@@ -24,6 +27,7 @@ export type DeadLetterView = {
   /** How many steps the run had stored, if any. */
   readonly steps?: number;
   readonly isPayloadChanged?: boolean;
+  readonly isPaused?: boolean;
   readonly scheduledAtMs: number;
   readonly endedAtMs: number;
   /** The number of consecutive failures, and when the first of those failed runs ended. */
@@ -33,6 +37,9 @@ export type DeadLetterView = {
 
 /** Dead letters grouped by error text. Ids and numbers are ignored, except HTTP statuses and exit codes. `jobs` is a sample. */
 export type FailureView = { readonly error: string; readonly count: number; readonly newestAtMs: number; readonly jobs: readonly string[] };
+
+/** The most frequent errors. `matching` and `paused` also count the dead letters with other errors. */
+export type FailureSummary = { readonly failures: readonly FailureView[]; readonly matching: number; readonly paused: number };
 
 export type AlertView = {
   readonly jobId: string;

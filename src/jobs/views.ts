@@ -5,11 +5,14 @@ import type { Aside, Checkpoint, News, UpstreamRun } from "./about.ts";
 import type { Permission } from "./access.ts";
 import type { Actor } from "./command.ts";
 import type { AlertView, CalendarFields, CalendarView, DeadLetterQuery, DeadLetterView, FailureView, SecretView } from "./followups.ts";
+import type { FailureSummary } from "./followups.ts";
 import type { EndedAnswer, EndedQuestion, PodView } from "./pods.ts";
 import type { AwaitedRunView, GraphView, UpstreamView } from "./views/chainviews.ts";
 import type { RunChange } from "./views/runchanges.ts";
+import type { ExecutionFilter, JobFilter, JobSort } from "./views/filters.ts";
+import type { SurveyAnswer, SurveyQuestion } from "./views/surveys.ts";
 import type { ExecutionViewStatus, JobViewStatus } from "./views/statuses.ts";
-import type { endings, origins } from "./history.ts";
+import type { origins } from "./history.ts";
 import type { DueTimesAsked, DueTimesView, ManyJobsChange, OperationView } from "./manyjobs.ts";
 import type { ApplyBegin, ApplyStep, ManagedAnswer, ManagedQuestion } from "./managed.ts";
 import type { Remembered } from "./past.ts";
@@ -29,7 +32,7 @@ import type { BackupStatus } from "./backups.ts";
 import type { HealthReport, NodeSettings } from "./health/facts.ts";
 
 export type { AlertView, DeadLetterQuery, DeadLetterView, DueTimesView, FailureView, NodeView, OperationView, SecretView };
-export type { AttemptView, ExecutionViewStatus, JobViewStatus, Usage };
+export type { AttemptView, ExecutionFilter, ExecutionViewStatus, JobFilter, JobViewStatus, Usage };
 
 /** Who asks, and with which Idempotency-Key (scope: principal, route, key) and body. */
 export type ChangeOrigin = {
@@ -142,11 +145,13 @@ type Question =
   | {
       readonly kind: "jobs";
       readonly filter: JobFilter;
+      readonly sort?: JobSort | undefined;
       readonly limit: number;
       readonly cursor?: string | undefined;
       /** How many of the newest executions to show of each. */
       readonly recent?: number | undefined;
     }
+  | SurveyQuestion
   | { readonly kind: "execution"; readonly executionId: string; readonly withAttempts?: boolean; readonly withSteps?: boolean }
   | { readonly kind: "executions"; readonly filter: ExecutionFilter; readonly limit: number; readonly cursor?: string | undefined }
   | { readonly kind: "nodes" }
@@ -195,45 +200,6 @@ type Question =
 
 /** `namespaces`: what is counted and listed is in one of these; absent for all there are. */
 type Within = { readonly namespaces?: readonly string[] | undefined };
-
-export type JobFilter = {
-  /** A job's or, for a one-shot, its execution's status. */
-  readonly status?: JobViewStatus | ExecutionViewStatus | undefined;
-  /** How the newest record of a job that has not ended ended; what became of one that has is its status. */
-  readonly lastStatus?: (typeof endings)[number] | undefined;
-  readonly jobType?: string | undefined;
-  /** Only these, in their order. */
-  readonly jobIds?: readonly string[] | undefined;
-  readonly queue?: string | undefined;
-  /** In one of these. */
-  readonly namespaces?: readonly string[] | undefined;
-  /** What their ids begin with. */
-  readonly prefix?: string | undefined;
-  /** A label that they have; without a value whatever it says. */
-  readonly label?: { readonly key: string; readonly value: string | undefined } | undefined;
-  readonly owner?: string | undefined;
-  /** A text that they contain (views/searchtext.ts), and the namespaces in which payloads count; the core sets those by the rights. */
-  readonly search?: string | undefined;
-  /** The search is words in any order, not one literal text. The core sets it by the state version. */
-  readonly byWords?: boolean | undefined;
-  readonly payloadsIn?: "all" | readonly string[] | undefined;
-  /** Jobs whose next (or, ended, last) scheduled time lies in [startFromMs, startToMs). */
-  readonly startFromMs?: number | undefined;
-  readonly startToMs?: number | undefined;
-};
-
-export type ExecutionFilter = {
-  readonly jobId?: string | undefined;
-  readonly status?: ExecutionViewStatus | "warned" | undefined;
-  readonly jobType?: string | undefined;
-  /** What runs there now. */
-  readonly nodeId?: string | undefined;
-  /** Of jobs in one of these, in a list over all jobs. */
-  readonly namespaces?: readonly string[] | undefined;
-  /** Scheduled times in [fromMs, toMs); of a range any of its due times. */
-  readonly fromMs?: number | undefined;
-  readonly toMs?: number | undefined;
-};
 
 /**
  * What something that is due waits for: a slot, what else runs of its job or with its key, its queue, that queue's rate, the end of a
@@ -494,13 +460,14 @@ export type Page<T> = { readonly items: readonly T[]; readonly cursor?: string |
 export type Answer =
   | { readonly kind: "job"; readonly job: JobView | undefined }
   | { readonly kind: "jobs"; readonly page: Page<JobView> }
+  | SurveyAnswer
   | { readonly kind: "execution"; readonly execution: ExecutionView | undefined }
   | { readonly kind: "executions"; readonly page: Page<ExecutionView> }
   | { readonly kind: "nodes"; readonly nodes: readonly NodeView[] }
   | { readonly kind: "graph"; readonly graph: GraphView | undefined }
   /** `count`: all that there are, whatever was asked for. */
   | { readonly kind: "dead_letters"; readonly page: Page<DeadLetterView>; readonly count: number }
-  | { readonly kind: "failures"; readonly failures: readonly FailureView[]; readonly count: number }
+  | ({ readonly kind: "failures"; readonly count: number } & FailureSummary)
   | { readonly kind: "alerts"; readonly alerts: readonly AlertView[] }
   | { readonly kind: "backups"; readonly status: BackupStatus | undefined }
   | ManagedAnswer | ResultAnswer | EndedAnswer

@@ -12,7 +12,7 @@ export const answerLimits = {
   strandedRest: 200,
   /** How many forecasts are cached. Each set of namespaces has its own forecast, which takes 80 KiB. */
   forecastsKeptMax: 256,
-  /** How many extra reads are allowed when a namespace filter would otherwise leave a page empty. */
+  /** How many extra reads are allowed when a filter by job or node would otherwise leave a page empty. */
   emptyReadsMax: 10,
   /** Per-namespace counts stay cached for `countsRest` times as long as they took to compute. */
   countsRest: 50,
@@ -38,6 +38,13 @@ export const answerLimits = {
   readSliceMs: 1.5,
   readSpendMs: 20,
   readsAtOnceMax: 1_024,
+  /** How long one request may spend on a count, a sort, suggestions or a preview. */
+  surveySpendMs: 200,
+  /** How many unfinished sorts a node saves, and how many requests one sorted page may take. */
+  sortsKeptMax: 64,
+  sortRoundsMax: 2_000,
+  suggestionsDefault: 20,
+  previewSampleMax: 10,
   /** How many searches (by prefix, label or text) are cached, and how many parts of the job table can have cached matches. */
   searchesKeptMax: 64,
   searchPartsKeptMax: 4_096,

@@ -24,10 +24,13 @@ export function operationCommand(state: State, change: OperationChange, key: Key
   if (change.kind === "backfill") return backfillCommand(state, change, { by, end }, key);
   const { action, select, rate, isDry, running, dependants, steps } = change;
   const at = action === "redrive" ? "" : "1";
-  // Don't search word by word when cancelling. A word search matches more jobs than a literal search, so a script that was written for an
-  // older release would delete too many jobs.
-  const byWords = select.search !== undefined && action !== "cancel" && state.version >= WORDS_VERSION ? true : undefined;
+  const byWords = selectsByWords(state, change);
   return begin({ action, select, byWords, rate, isDry, running, dependants, steps, by, end, at }, [], key);
+}
+
+/** A deletion matches one literal text. Words match more jobs, so a script written for an older release would delete too many. */
+export function selectsByWords(state: State, { action, select }: Pick<OperationFields, "action" | "select">): true | undefined {
+  return select.search !== undefined && action !== "cancel" && state.version >= WORDS_VERSION ? true : undefined;
 }
 
 function backfillCommand(

@@ -190,7 +190,7 @@ test("dead letters are listed and counted with details for triage", async () => 
     cursor: undefined,
   });
   const { body } = await call(own, "GET", "/dead-letters/errors");
-  assert.deepEqual(body, { count: 3, errors: [{ error: "no such host", count: 3, newest_at: AT, jobs: ["j0"] }] });
+  assert.deepEqual(body, { count: 3, matching: 3, paused: 0, errors: [{ error: "no such host", count: 3, newest_at: AT, jobs: ["j0"] }] });
 });
 
 test("every route that redrives or dismisses a dead letter handles it only once", async () => {

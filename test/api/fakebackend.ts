@@ -258,7 +258,11 @@ export class FakeBackend implements Backend {
     if (query.kind === "graph") return { kind: "graph", graph: this.graph };
     const count = this.deadLetters.length;
     if (query.kind === "dead_letters") return { kind: "dead_letters", page: pageOf(this.deadLetters, query), count };
-    if (query.kind === "failures") return { kind: "failures", failures: this.failures, count };
+    if (query.kind === "failures") return { kind: "failures", failures: this.failures, count, matching: count, paused: 0 };
+    const counts = { total: 0, finished: 0, paused: 0, failed: 0, unknown: 0, refused: 0, managed: 0 };
+    if (query.kind === "job_counts" || query.kind === "execution_counts") return { kind: query.kind, counts };
+    if (query.kind === "operation_preview") return { kind: query.kind, counts, sample: [] };
+    if (query.kind === "suggestions") return { kind: query.kind, values: [], isMore: false };
     if (query.kind === "secrets") {
       const { namespace, name } = query;
       const fits = (each: SecretView): boolean => each.namespace === (namespace ?? each.namespace) && each.name === (name ?? each.name);

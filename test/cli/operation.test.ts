@@ -27,6 +27,25 @@ test("jobs are selected by filter, and the summary lists any that were rejected"
   assert.deepEqual(fake.asked.at(-2)?.body, { action: "cancel", select: {}, all: true, dry_run: true, running: "cancel" });
 });
 
+test("a bulk trigger or redrive says that it includes paused jobs, and a dry run names some jobs", async (t) => {
+  const operations = { "POST /api/v1/operations": { body: { ...begun, status: "done", done: 3 } } };
+  const body = { total: 3, refused: 0, paused: 2, managed: 0, sample: ["a", "b"], complete: true };
+  const current = await fakeServer(t, { ...operations, "POST /api/v1/operations/preview": { body } });
+  const older = await fakeServer(t, operations);
+  for (const [{ env }, line, expected] of [
+    [current, "trigger --all", /^this includes 2 paused jobs; --status scheduled /],
+    [current, "redrive --all", /^this includes 2 paused jobs; .* --skip-paused/],
+    [current, "trigger --status paused", /^$/],
+    [current, "trigger --all --json", /^$/],
+    [current, "rm --all --dry-run", /^a, b and 1 more\n$/],
+    [older, "trigger --all --dry-run", /^this includes paused jobs, if any match\n$/],
+  ] as const) {
+    const { code, stderr } = await ranWith(["job", ...line.split(" ")], { env });
+    assert.equal(code, 0, line);
+    assert.match(stderr, expected, line);
+  }
+});
+
 test("giving neither or both of names and a filter is an error", async (t) => {
   const fake = await fakeServer(t, {});
   const table: readonly (readonly [string, RegExp])[] = [

@@ -17,7 +17,7 @@ export const backups: readonly Mutant[] = [
     put: "if (false) this.need",
   }),
   mutant("H32a", "a bulk operation selects the backup job", sim, {
-    file: "src/cluster/upkeep/operations.ts",
+    file: "src/cluster/answers/search/jobselector.ts",
     find: ".spec.namespace === SYSTEM_NAMESPACE",
     put: '.spec.namespace === ""',
   }),

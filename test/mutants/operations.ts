@@ -22,7 +22,7 @@ export const operating: readonly Mutant[] = [
     put: "      at: next,\n",
   }),
   mutant("H22b", "jobs that took the numbers of others are changed, too", steps, {
-    file: "src/cluster/upkeep/operations.ts",
+    file: "src/cluster/answers/search/jobselector.ts",
     find: "return definition.uid <= index && this",
     put: "return this",
   }),
@@ -42,7 +42,7 @@ export const operating: readonly Mutant[] = [
     put: "const isResuming = command.number < 0 && command.kind",
   }),
   mutant("H22f", "a copy runs twice when its parent is selected too", copies, {
-    file: "src/cluster/upkeep/operations.ts",
+    file: "src/cluster/answers/search/jobselector.ts",
     find: "    return isChanged;\n",
     put: "    return false;\n",
   }),

@@ -3,10 +3,11 @@
 import { mutant, type Mutant } from "./mutant.ts";
 
 const model = "test/cluster/textsearch.test.ts";
+const surveys = "test/cluster/surveys.test.ts";
 
 export const searching: readonly Mutant[] = [
   mutant("H22e", "an operation ignores its search", model, {
-    file: "src/cluster/upkeep/operations.ts",
+    file: "src/cluster/answers/search/jobselector.ts",
     find: " ...searchBy(search, rights, operation.byWords),",
     put: "",
   }),
@@ -34,5 +35,15 @@ export const searching: readonly Mutant[] = [
     file: "src/cluster/answers/search/namefilter.ts",
     find: "this.isKnown(part) ? this.filters[part] : undefined",
     put: "this.filters[part]",
+  }),
+  mutant("H22e", "a search of runs reveals jobs that the caller may not read", surveys, {
+    file: "src/cluster/answers/search/jobmatch.ts",
+    find: " || definitionsIn?.includes(spec.namespace) === false",
+    put: "",
+  }),
+  mutant("H22e", "a deletion's preview searches by words, unlike the deletion", surveys, {
+    file: "src/cluster/answers/search/operationpreview.ts",
+    find: "byWords: selectsByWords(state, query)",
+    put: "byWords: true as const",
   }),
 ];

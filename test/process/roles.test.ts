@@ -92,6 +92,10 @@ submitter  job        POST   /api/v1/jobs/JOB/backfill                {"from":"2
 submitter  any        POST   /api/v1/operations                      {"action":"pause","select":{"prefix":"none"}}
 viewer     list       GET    /api/v1/operations
 viewer     list       GET    /api/v1/operations/1
+viewer     list       POST   /api/v1/operations/preview              {"action":"pause","select":{}}
+viewer     list       GET    /api/v1/counts/jobs
+viewer     list       GET    /api/v1/counts/executions
+viewer     list       GET    /api/v1/suggestions?field=label
 submitter  any        POST   /api/v1/operations/1/cancel
 viewer     list       GET    /api/v1/queues
 viewer     list       GET    /api/v1/queues/none

@@ -25,6 +25,7 @@ import {
   type RedrivesBody,
 } from "../schemas.ts";
 import { shownRefusal } from "../responses/stored-errors.ts";
+import { byJob } from "./list-filters.ts";
 
 export function deadLetterRoutes(backend: Backend): readonly Route[] {
   return [...listRoutes(backend), ...decisionRoutes(backend)];
@@ -54,7 +55,8 @@ function listRoutes(backend: Backend): readonly Route[] {
       answers: { 200: answers.errors },
       handle: async ({ query, origin }) => {
         const { answer, headers } = await read(backend, origin, { kind: "failures", filter: filterOf(query) }, query.consistency);
-        return { body: { count: answer.count, errors: answer.failures.map(presentError) }, headers };
+        const { count, matching, paused, failures } = answer;
+        return { body: { count, matching, paused, errors: failures.map(presentError) }, headers };
       },
     }),
   ];
@@ -108,8 +110,8 @@ function stepsIn({ steps }: Pick<RedrivesBody, "steps">): Pick<RedrivesBody, "st
   return steps === undefined ? {} : { steps };
 }
 
-function filterOf({ namespace, error, prefix }: DeadLettersQuery): DeadLetterQuery {
-  return { namespace, error, prefix };
+function filterOf({ namespace, error, prefix, job_type: jobType, paused, ...others }: DeadLettersQuery): DeadLetterQuery {
+  return { namespace, error, prefix, ...byJob(others), ...(jobType && { jobType }), ...(paused !== undefined && { isPaused: paused }) };
 }
 
 function presentLetter(letter: DeadLetterView): Json {
@@ -128,6 +130,7 @@ function presentLetter(letter: DeadLetterView): Json {
     failing_since: formatInstant(sinceMs),
     ...(letter.steps !== undefined && { steps: letter.steps }),
     ...(letter.isPayloadChanged === true && { payload_changed: true }),
+    ...(letter.isPaused === true && { paused: true }),
   };
 }
 

@@ -112,16 +112,7 @@ function throwNotFound(id: string): never {
 
 async function begin(backend: Backend, { body, origin, caller }: Call<NewOperationBody, unknown>): Promise<Result> {
   const { action, all, rate, dry_run: isDry, running, dependants, steps } = body;
-  const { job_type: jobType, last_status: lastStatus, start_time: start, ...others } = body.select;
-  if (action === "redrive" && start !== undefined) {
-    throw new PawlError("unprocessable", "select.start_time: a redrive can't select by the next run", { field: "select.start_time" });
-  }
-  if (action === "redrive" && lastStatus !== undefined) {
-    const field = "select.last_status";
-    throw new PawlError("unprocessable", `${field}: a redrive selects dead letters, so it can't select by the last run`, { field });
-  }
-  const named: Selection = { ...others, jobType, lastStatus, due: start === undefined ? undefined : startTimeSpan(start) };
-  const select = Object.fromEntries(Object.entries(named).filter(([, value]) => isSet(value)));
+  const select = selectionOf(body);
   if (Object.keys(select).length === 0 && all !== true) {
     throw new PawlError("unprocessable", 'select: is empty; to select all jobs, set "all": true', { field: "select" });
   }
@@ -140,6 +131,19 @@ async function begin(backend: Backend, { body, origin, caller }: Call<NewOperati
   const visible = caller.rights.where("jobs:read");
   const operation = await getOperation(backend, id, "itself", visible && [...visible]);
   return { status: 202, headers: { "pawl-applied-index": String(index) }, body: presentOperation(operation) };
+}
+
+export function selectionOf({ action, select }: Pick<NewOperationBody, "action" | "select">): Selection {
+  const { job_type: jobType, last_status: lastStatus, start_time: start, ...others } = select;
+  if (action === "redrive" && start !== undefined) {
+    throw new PawlError("unprocessable", "select.start_time: a redrive can't select by the next run", { field: "select.start_time" });
+  }
+  if (action === "redrive" && lastStatus !== undefined) {
+    const field = "select.last_status";
+    throw new PawlError("unprocessable", `${field}: a redrive selects dead letters, so it can't select by the last run`, { field });
+  }
+  const named: Selection = { ...others, jobType, lastStatus, due: start === undefined ? undefined : startTimeSpan(start) };
+  return Object.fromEntries(Object.entries(named).filter(([, value]) => isSet(value)));
 }
 
 /** An empty object, such as `labels: {}`, counts as unset. */

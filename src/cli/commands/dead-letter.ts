@@ -15,8 +15,16 @@ import { addLimit, limitOf, pageSize, showFirst, type LimitOptions } from "./pag
 import { showDone, showStarted } from "../format/results.ts";
 import { addStepFlags, stepChoice, type StepFlags } from "../flags/redrive.ts";
 import { showSteps } from "../format/steps.ts";
+import { addJobFilter, jobFilterOf, type JobFilterFlags } from "../flags/job-filter.ts";
 
-type FilterOptions = GlobalOptions & { readonly error?: string; readonly namespace?: string; readonly prefix?: string };
+type FilterOptions = GlobalOptions &
+  JobFilterFlags & {
+    readonly type?: string;
+    readonly skipPaused?: boolean;
+    readonly error?: string;
+    readonly namespace?: string;
+    readonly prefix?: string;
+  };
 type ListOptions = FilterOptions & LimitOptions & { readonly byError?: boolean };
 type RedriveOptions = FilterOptions & StepFlags & { readonly all?: boolean; readonly dryRun?: boolean };
 
@@ -40,8 +48,8 @@ export function addDeadLetter(program: Command, context: Context): void {
   const show = group.command("show").argument("<job>").description("show a failed job's payload, attempts, output and last success");
   show.action((id: string, options: GlobalOptions) => showLetter(id, options, context));
   addFilter(addStepFlags(group.command("redrive").argument("[job...]")))
-    .description("run failed jobs again")
-    .option("--all", "all dead letters, or all that match --error, --namespace and --prefix")
+    .description("run failed jobs again, even if they are paused")
+    .option("--all", "all dead letters, or all that match the filters")
     .option("--dry-run", "list the jobs without running them")
     .addHelpText("after", examples)
     .action((ids: string[], options: RedriveOptions) => redrive(ids, options, context));
@@ -56,14 +64,17 @@ export function addDeadLetter(program: Command, context: Context): void {
 }
 
 function addFilter(command: Command): Command {
-  return command
+  return addJobFilter(command, "jobs")
+    .option("--type <type>", "only jobs of this type")
+    .option("--skip-paused", "leave out paused jobs")
     .option("--error <text>", "only jobs whose error contains this")
     .option("--namespace <name>", "only jobs in this namespace")
     .option("--prefix <text>", "only jobs whose id starts with this");
 }
 
-function filterOf({ error, namespace, prefix }: FilterOptions): DeadLetterFilter {
-  return { ...(error && { error }), ...(namespace && { namespace }), ...(prefix && { prefix }) };
+function filterOf({ error, namespace, prefix, type, skipPaused, ...others }: FilterOptions): DeadLetterFilter {
+  const ofJob = { ...jobFilterOf(others), ...(type !== undefined && { job_type: type }), ...(skipPaused && { paused: false }) };
+  return { ...ofJob, ...(error && { error }), ...(namespace && { namespace }), ...(prefix && { prefix }) };
 }
 
 async function byError(options: ListOptions, { connect, out }: Context): Promise<void> {
@@ -158,6 +169,7 @@ type Target = {
   readonly execution_id?: string | null;
   readonly steps?: number;
   readonly payload_changed?: boolean;
+  readonly paused?: boolean;
 };
 
 async function* lookUp(ids: readonly string[], deadLetters: Client["deadLetters"]): AsyncGenerator<Target, void, undefined> {
@@ -170,22 +182,34 @@ async function* lookUp(ids: readonly string[], deadLetters: Client["deadLetters"
 async function printDryRun(found: AsyncIterable<Target> | Iterable<Target>, options: RedriveOptions, { io, out }: Context): Promise<void> {
   const jobs: string[] = [];
   const refused: string[] = [];
-  let [count, left] = [0, 0];
-  for await (const { job_id: id, steps, payload_changed: isChanged } of found) {
+  let [count, left, paused] = [0, 0, 0];
+  for await (const { job_id: id, steps, payload_changed: isChanged, paused: isPaused } of found) {
     const isLeft = options.resume ? isChanged === true : steps !== undefined && !options.fresh;
+    if (isPaused && !isLeft) paused++;
     if ((isLeft ? left++ : count++) < SHOWN_MAX) (isLeft ? refused : jobs).push(id);
   }
   const [field, why] = options.resume
     ? (["jobs_changed", "with a changed payload or inputs would need --fresh"] as const)
     : (["jobs_with_steps", "with stored steps would need --resume or --fresh"] as const);
-  if (options.json) return out.json({ would_redrive: count, jobs, ...(left > 0 && { would_refuse: left, [field]: refused }) });
+  if (options.json)
+    return out.json({
+      would_redrive: count,
+      jobs,
+      ...(paused > 0 && { paused }),
+      ...(left > 0 && { would_refuse: left, [field]: refused }),
+    });
   for (const id of jobs) out.line(plain(id));
   io.stderr.write(`${count > SHOWN_MAX ? `and ${count - SHOWN_MAX} more; ` : ""}${counted(count, "job")} would run again\n`);
+  notePaused(paused, io);
   const names = `${plain(refused.join(", "))}${left > SHOWN_MAX ? ", ..." : ""}`;
   if (left > 0) io.stderr.write(`${counted(left, "job")} ${why}: ${names}\n`);
 }
 
 const SHOWN_MAX = 20;
+
+function notePaused(count: number, { stderr }: Context["io"]): void {
+  if (count > 0) stderr.write(`this includes ${counted(count, "paused job")}; --all --skip-paused leaves paused jobs out\n`);
+}
 
 async function redriveAll(
   found: AsyncIterable<Target> | Iterable<Target>,
@@ -195,17 +219,19 @@ async function redriveAll(
 ): Promise<void> {
   const shown = progress(context.io, "redrive", (done, perSecond) => `${done} done, ${Math.round(perSecond)} per second`);
   const refused: AllRedriven["refused"][number][] = [];
-  let redriven = 0;
+  let [redriven, paused] = [0, 0];
   for await (const jobs of inGroups(found, limits.redrivesMax)) {
     // Pass the execution id, so a newer failure isn't redriven by mistake (D1).
     const targets = jobs.map(({ job_id, execution_id: id }) => ({ job_id, ...(id ? { execution_id: id } : {}) }));
     const done = await deadLetters.redriveAll(targets, stepChoice(options)).catch((error: unknown) => throwPartial(error, redriven));
     redriven += done.redriven;
+    paused += jobs.filter((job) => job.paused && !done.refused.some(({ job_id: id }) => id === job.job_id)).length;
     refused.push(...done.refused);
     shown.at(redriven + refused.length);
   }
   shown.end();
   printResult(redriven, refused, options, context);
+  if (!options.json) notePaused(paused, context.io);
 }
 
 function throwPartial(error: unknown, redriven: number): never {

@@ -7,25 +7,36 @@ import { addExecutionFilter, executionFilterOf } from "./executionfilter.ts";
 import type { ExecutionOptions } from "./executionfilter.ts";
 import { addExecutionLogs } from "./logs.ts";
 import { showDone, showOne } from "../format/results.ts";
-import { addLimit, limitOf, pageSize, showFirst } from "./paging.ts";
+import { addLimit, limitOf, pageSize, showCount, showFirst } from "./paging.ts";
 import type { LimitOptions } from "./paging.ts";
 import { showSteps } from "../format/steps.ts";
+import { addJobFilter, jobFilterOf, type JobFilterFlags } from "../flags/job-filter.ts";
 
-type ListOptions = GlobalOptions & LimitOptions & ExecutionOptions & { readonly job?: string; readonly node?: string };
+type ListOptions = GlobalOptions & LimitOptions & ExecutionOptions & JobFilterFlags & {
+  readonly job?: string;
+  readonly node?: string;
+  readonly ranOn?: string;
+  readonly namespace?: string;
+  readonly count?: boolean;
+};
 
 export function addExecution(program: Command, context: Context): void {
   const execution = program.command("execution").description("list, inspect, cancel and wake runs; also `pawl runs`");
-  addExecutionFilter(addLimit(execution.command("ls")))
+  addJobFilter(addExecutionFilter(addLimit(execution.command("ls"))), "runs of jobs")
     .description("list runs, newest first")
     .option("--job <job>", "only runs of this job")
     .option("--node <node>", "only runs in progress on this node")
+    .option("--ran-on <node>", "only runs that are in progress or ended on this node")
+    .option("--namespace <name>", "only runs in this namespace")
+    .option("--count", "print only how many runs match")
     .action(async (_: unknown, command: Command) => {
       const options = command.optsWithGlobals<ListOptions>();
       const limit = limitOf(options);
-      const { job, node } = options;
-      const named = { ...(job ? { job_id: job } : {}), ...(node ? { node_id: node } : {}) };
-      const filter = { ...executionFilterOf(options), ...named, limit: pageSize(limit) };
-      const executions = context.connect(options).executions.list(filter);
+      const { job, node, ranOn, namespace } = options;
+      const named = { ...(job ? { job_id: job } : {}), ...(node ? { node_id: node } : {}), ...(ranOn !== undefined && { ran_on: ranOn }) };
+      const filter = { ...executionFilterOf(options), ...named, ...jobFilterOf(options), ...(namespace !== undefined && { namespace }) };
+      if (options.count) return showCount(await context.connect(options).counts.executions(filter), options, context);
+      const executions = context.connect(options).executions.list({ ...filter, limit: pageSize(limit) });
       await showFirst(executions, limit, options, context, (items) => executionTable(items, context.out));
     });
   const get = execution.command("get").argument("<execution>").description("show a run and its steps");

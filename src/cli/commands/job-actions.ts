@@ -19,10 +19,10 @@ type Options = BulkFlags & StepFlags & { readonly set?: readonly string[] };
 type Failure = { readonly id: string; readonly error: PawlError };
 
 const actions = [
-  ["trigger", "trigger", "run a job now"],
+  ["trigger", "trigger", "run a job now, even if it is paused"],
   ["pause", "pause", "stop scheduling a job until you resume it"],
   ["resume", "resume", "schedule a paused job again"],
-  ["redrive", "redrive", "run a job again after its last run failed"],
+  ["redrive", "redrive", "run a job again after its last run failed, even if it is paused"],
   ["rm", "cancel", "delete a job; it never runs again, and is listed as cancelled until its history expires"],
 ] as const;
 

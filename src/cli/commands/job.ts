@@ -13,7 +13,7 @@ import { addGraph } from "./graph.ts";
 import { addImport } from "./import.ts";
 import { addHistory } from "./history.ts";
 import { addJobLogs } from "./logs.ts";
-import { addLimit, limitOf, pageSize, showFirst } from "./paging.ts";
+import { addLimit, limitOf, pageSize, showCount, showFirst } from "./paging.ts";
 import type { LimitOptions } from "./paging.ts";
 import { blockersOf, showOne, tellBlockers, tellPlaces } from "../format/results.ts";
 import { addRevisions } from "./revisions.ts";
@@ -29,6 +29,8 @@ type ListOptions = GlobalOptions & LimitOptions & { readonly status?: string; re
   readonly label?: string;
   readonly owner?: string;
   readonly search?: string;
+  readonly sort?: JobFilter["sort"];
+  readonly count?: boolean;
 };
 
 export function addJob(program: Command, context: Context): void {
@@ -70,10 +72,13 @@ function addList(job: Command, context: Context): void {
     .option("--prefix <text>", "only jobs whose id starts with this")
     .option("--label <key=value>", "only jobs with this label; a key alone matches any value")
     .option("--owner <text>", "only jobs with exactly this owner")
+    .option("--sort <order>", "name or next_run; -name or -next_run for the reverse")
+    .option("--count", "print only how many jobs match")
     .action(async (_: unknown, command: Command) => {
       const options = command.optsWithGlobals<ListOptions>();
+      if (options.count) return showCount(await context.connect(options).counts.jobs(filterOf(options)), options, context);
       const limit = limitOf(options);
-      const filter = { ...filterOf(options), limit: pageSize(limit) };
+      const filter = { ...filterOf(options), ...(options.sort !== undefined && { sort: options.sort }), limit: pageSize(limit) };
       const { jobs } = context.connect(options);
       // Whole for programs: what is shown can be imported.
       const found = listWith(options.json ? { payload: true } : { recent: limits.listedRunsMax }, jobs, filter);

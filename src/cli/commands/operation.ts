@@ -3,7 +3,8 @@
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
-import type { BulkAction, Client, JobSelection, NewOperation, Operation } from "../../client/index.ts";
+import { ignoreErrors } from "../../base/fallbacks.ts";
+import type { BulkAction, Client, JobSelection, NewOperation, Operation, OperationPreview } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { exitCodes } from "../exitcodes.ts";
@@ -61,7 +62,7 @@ export function addBulkFlags(command: Command): Command {
     .option("--queue <name>", "all jobs in this queue")
     .option("--type <type>", "all jobs of this type")
     .option("--all", "all jobs")
-    .option("--dry-run", "with a filter or --all: only count the jobs")
+    .option("--dry-run", "with a filter or --all: only count the jobs, and name some")
     .option("--rate <n>", "with a filter or --all: jobs per second");
 }
 
@@ -93,7 +94,24 @@ export async function changeMany(action: BulkAction, options: BulkFlags & StepFl
     ...stepChoice(options),
   };
   const client = context.connect(options);
-  await follow(await client.operations.begin(request), client, options, context);
+  const startsRuns = action === "trigger" || action === "redrive";
+  const hasPreview = !options.json && (dryRun === true || startsRuns);
+  // Older nodes have no previews. If the request is wrong, the operation's own refusal explains why.
+  const refusals = ignoreErrors("not_found", "invalid", "forbidden");
+  const preview = hasPreview ? await client.operations.preview(request).catch(refusals) : undefined;
+  const started = await client.operations.begin(request);
+  if (hasPreview && startsRuns) notePaused(action, preview, options, context);
+  await follow(started, client, options, context);
+  if (!dryRun || preview === undefined || preview.total === 0) return;
+  const { sample, total } = preview;
+  context.io.stderr.write(`${plain(sample.join(", "))}${total > sample.length ? ` and ${total - sample.length} more` : ""}\n`);
+}
+
+function notePaused(action: BulkAction, preview: OperationPreview | undefined, { status }: BulkFlags, { io }: Context): void {
+  if (preview?.paused === 0 || ["paused", "scheduled", "waiting"].includes(status ?? "")) return;
+  if (preview === undefined) return void io.stderr.write("this includes paused jobs, if any match\n");
+  const instead = action === "trigger" ? "--status scheduled" : "`pawl dead-letter redrive --all --skip-paused`";
+  io.stderr.write(`this includes ${counted(preview.paused, "paused job")}; ${instead} leaves paused jobs out\n`);
 }
 
 export async function follow(started: Operation, client: Client, options: GlobalOptions, context: Context): Promise<void> {

@@ -45,3 +45,8 @@ export async function showFirst<T>(
   }
   if (isMore) io.stderr.write(`there are more than ${limit}; raise --limit to see more\n`);
 }
+
+export function showCount(counts: { readonly total: number }, { json }: GlobalOptions, { out }: Context): void {
+  if (json) out.json(counts);
+  else out.line(String(counts.total));
+}

@@ -16,7 +16,7 @@ import { findEnded } from "../../jobs/tables/endedrows.ts";
 import { jobFlags } from "../../jobs/tables/jobtable.ts";
 import { withAbout } from "../../jobs/views/abouts.ts";
 import { liveStatesOf } from "../../jobs/views/jobscan.ts";
-import { showLive, showRecord } from "../../jobs/views/show.ts";
+import { nodeOfRecord, showLive, showRecord } from "../../jobs/views/show.ts";
 import type { State } from "../../jobs/state.ts";
 import type { ExecutionFilter, ExecutionView, Page } from "../../jobs/views.ts";
 import { recordBits, WARNED_BIT } from "../../jobs/warnings.ts";
@@ -26,6 +26,7 @@ import type { Owners } from "./owners.ts";
 import type { HistoryReader } from "./stores.ts";
 import { SeenRecords } from "./namespaces/historyfilter.ts";
 import type { Read } from "./slices.ts";
+import { jobMatcher } from "./search/jobmatch.ts";
 
 /** Rows of the live table, and links of one job's list, that one step looks at. */
 const STEP_ROWS = 32_768;
@@ -95,6 +96,7 @@ export class ExecutionList {
     const { live } = this.state;
     const wanted = liveMask(filter);
     const { namespaces } = filter;
+    const matches = (filter.search ?? filter.label) === undefined ? undefined : jobMatcher(this.state, filter);
     const session = this.sessionOf(filter);
     let slot = seen + 1;
     await read.run(() => {
@@ -105,7 +107,8 @@ export class ExecutionList {
         if (namespaces?.includes(this.state.spaceOf(job[slot] as number).name) === false) continue;
         if (this.liveFits(slot, filter, session)) break;
       }
-      if (slot < end) items.push(this.showLive(slot++));
+      const view = slot < end ? this.showLive(slot++) : undefined;
+      if (view !== undefined && matches?.(view.jobId) !== false) items.push(view);
       return items.length >= limit || slot >= live.rows.rowCount();
     });
     return slot - 1;
@@ -115,8 +118,10 @@ export class ExecutionList {
   private async ended(
     read: Read, filter: ExecutionFilter, limit: number, endingMask: number, below: number, items: ExecutionView[],
   ): Promise<number | undefined> {
-    const { jobType, fromMs, toMs, namespaces } = filter;
-    const seen = namespaces && new SeenRecords(this.state, this.owners, namespaces);
+    const { jobType, fromMs, toMs, ranOn } = filter;
+    const matches = jobMatcher(this.state, filter);
+    const seen = matches && new SeenRecords(this.state, this.owners, matches);
+    const needsJob = filter.countUpTo === undefined || matches !== undefined;
     const found: { readonly row: HistoryRow; readonly jobId: string | undefined }[] = [];
     let rows: readonly HistoryRow[] = [];
     let taken = 0;
@@ -125,18 +130,26 @@ export class ExecutionList {
       const row = rows[taken];
       if (row) {
         taken++;
-        if (seen === undefined || seen.has(row)) found.push({ row, jobId: this.owners.known(row) });
+        if (this.passes(row, filter) && seen?.has(row) !== false) found.push({ row, jobId: needsJob ? this.owners.known(row) : "" });
       } else if (next !== undefined) {
         const question = { endingMask, jobType, fromMs, toMs, beforeOrdinal: next };
         const left = limit - items.length - found.length;
-        ({ rows, next } = this.history.scan({ ...question, limit: seen === undefined ? left : Math.max(RECORDS, left) }));
+        ({ rows, next } = this.history.scan({ ...question, limit: (seen ?? ranOn) === undefined ? left : Math.max(RECORDS, left) }));
         taken = 0;
       }
       return items.length + found.length >= limit || (taken === rows.length && next === undefined);
     });
-    for (const { row, jobId } of found) items.push(showRecord(this.state, row, jobId ?? (await this.owners.at(row))));
+    for (const { row, jobId } of found) {
+      const owner = jobId ?? (await this.owners.at(row));
+      if (jobId !== undefined || matches?.(owner) !== false) items.push(showRecord(this.state, row, owner));
+    }
     const untaken = rows[taken];
     return untaken ? untaken.ordinal + 1 : next;
+  }
+
+  /** Checks the filters that the history's index doesn't have. */
+  private passes(row: HistoryRow, { ranOn, countUpTo = row.ordinal }: ExecutionFilter): boolean {
+    return row.ordinal <= countUpTo && (ranOn === undefined || nodeOfRecord(this.state, row) === ranOn);
   }
 
   /** Executions of the job that has this number now, or of one that ended, whose newest record this is. */
@@ -145,6 +158,7 @@ export class ExecutionList {
   ): Promise<Page<ExecutionView>> {
     const [part, place] = cursorOf(cursor, "l", "h");
     const items: ExecutionView[] = [];
+    if (jobMatcher(this.state, filter)?.(jobId) === false) return { items };
     if (part === "l" && at.job !== 0 && mayBeLive(filter)) {
       const below = place === undefined ? Number.POSITIVE_INFINITY : Number(place);
       const seen = await this.liveOf(read, at.job, jobId, filter, limit, below, items);
@@ -195,7 +209,8 @@ export class ExecutionList {
   }
 
   /** Of the node whose executions are asked for; 0 for all, and for one that is not there a number that none has. */
-  private sessionOf({ nodeId }: ExecutionFilter): number {
+  private sessionOf({ ranOn, nodeId = ranOn }: ExecutionFilter): number {
+    if (ranOn !== undefined && ranOn !== nodeId) return -1;
     return nodeId === undefined ? 0 : this.state.nodes.find(nodeId)?.session || -1;
   }
 
@@ -215,7 +230,7 @@ export class ExecutionList {
     await read.run(() => {
       const row = to.ordinal === 0 ? undefined : this.history.record(to.ordinal);
       to.ordinal = row?.previous ?? 0;
-      if (row && recordFits(row, filter, endingMask)) items.push(showRecord(this.state, row, jobId));
+      if (row && recordFits(row, filter, endingMask) && this.passes(row, filter)) items.push(showRecord(this.state, row, jobId));
       else if (row && to.ordinal !== 0 && byIndex) byIndex = this.skip(row.job, filter, endingMask, to);
       return to.ordinal === 0 || items.length >= limit;
     });

@@ -4,9 +4,8 @@
 import { executionId } from "../../base/token.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
 import { isPayloadChanged } from "../../jobs/apply/steplife.ts";
-import { decodeDefinition, specOf } from "../../jobs/definition.ts";
+import type { FailureSummary } from "../../jobs/followups.ts";
 import { endings } from "../../jobs/history.ts";
-import type { JobSpec } from "../../definition/spec.ts";
 import type { State } from "../../jobs/state.ts";
 import { deliveryOf } from "../../jobs/views/delivery.ts";
 import { presentSpec } from "../../jobs/views/show.ts";
@@ -14,18 +13,18 @@ import type { AlertRow } from "../../jobs/tables/alerts.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
 import { decodeDeadLetter } from "../../jobs/tables/deadletters.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
-import { findEnded } from "../../jobs/tables/endedrows.ts";
-import type { AlertView, DeadLetterQuery, DeadLetterView, FailureView, Page } from "../../jobs/views.ts";
+import { jobFlags } from "../../jobs/tables/jobtable.ts";
+import type { AlertView, DeadLetterQuery, DeadLetterView, Page } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import { CachedQuery, type TimedValue } from "./cachedquery.ts";
 import type { Read, Slices } from "./slices.ts";
 import type { ColdPages } from "./stores.ts";
+import { findSpec } from "./namespaces/visibility.ts";
+import { specMatcher } from "./search/jobmatch.ts";
 
 const PREFIX = coldKeys.deadLetters;
 
-/** `namespaces` is set if the caller can only see some namespaces. */
-type ScopedFilter = DeadLetterQuery & { readonly namespaces?: readonly string[] | undefined };
 type Group = { readonly error: string; count: number; newestAtMs: number; readonly jobs: string[] };
 
 export class FollowUps {
@@ -56,7 +55,7 @@ export class FollowUps {
     return { value: counts, spentMs: limits.readSpendMs - read.leftMs };
   }
 
-  async deadLetters(read: Read, filter: ScopedFilter, limit: number, cursor = ""): Promise<Page<DeadLetterView>> {
+  async deadLetters(read: Read, filter: DeadLetterQuery, limit: number, cursor = ""): Promise<Page<DeadLetterView>> {
     const items: DeadLetterView[] = [];
     const take = (letter: DeadLetterView): boolean => items.push(letter) < limit;
     let after = await this.each(read, filter, cursor, take);
@@ -64,9 +63,12 @@ export class FollowUps {
     return after === undefined ? { items } : { items, cursor: after };
   }
 
-  async failures(read: Read, filter: ScopedFilter): Promise<FailureView[]> {
+  async failures(read: Read, filter: DeadLetterQuery): Promise<FailureSummary> {
+    const totals = { matching: 0, paused: 0 };
     const groups = new Map<string, Group>();
-    const count = ({ error, endedAtMs, jobId }: DeadLetterView): boolean => {
+    const count = ({ error, endedAtMs, jobId, isPaused }: DeadLetterView): boolean => {
+      totals.matching++;
+      if (isPaused) totals.paused++;
       const kind = normalizeError(error);
       const group = groups.get(kind) ?? { error, count: 0, newestAtMs: 0, jobs: [] };
       if (groups.size < limits.errorKindsMax) groups.set(kind, group);
@@ -76,24 +78,25 @@ export class FollowUps {
       return true;
     };
     for (let after: string | undefined = ""; after !== undefined;) after = await this.each(read, filter, after, count);
-    return [...groups.values()].sort((a, b) => b.count - a.count).slice(0, limits.errorGroupsMax);
+    return { ...totals, failures: [...groups.values()].sort((a, b) => b.count - a.count).slice(0, limits.errorGroupsMax) };
   }
 
   /** Calls `take` for each match after the given id, until `take` returns false. Returns the next cursor, or undefined at the end. */
   private async each(
     read: Read,
-    filter: ScopedFilter,
+    filter: DeadLetterQuery,
     after: string,
     take: (letter: DeadLetterView) => boolean,
   ): Promise<string | undefined> {
     const { prefix = "" } = filter;
     const from = after >= prefix ? { gt: PREFIX + after } : { gte: PREFIX + prefix };
     const rows = await this.cold.page({ ...from, lt: `${PREFIX}${prefix}\u{10ffff}`, limit: limits.pageMax });
+    const matches = specMatcher(filter);
     let scanned = 0;
     let wantsMore = true;
     const step = (): boolean => {
       const [key, value] = rows[scanned++] as [string, Uint8Array];
-      const letter = this.show(key.slice(PREFIX.length), value, filter);
+      const letter = this.show(key.slice(PREFIX.length), value, filter, matches);
       if (letter !== undefined) wantsMore = take(letter);
       return !wantsMore || scanned === rows.length;
     };
@@ -103,16 +106,24 @@ export class FollowUps {
     return (rows[scanned - 1] as [string, Uint8Array])[0].slice(PREFIX.length);
   }
 
-  private show(jobId: string, value: Uint8Array, filter: ScopedFilter): DeadLetterView | undefined {
-    const { error: part, namespace, namespaces } = filter;
+  private show(
+    jobId: string,
+    value: Uint8Array,
+    filter: DeadLetterQuery,
+    matches: ReturnType<typeof specMatcher>,
+  ): DeadLetterView | undefined {
+    const { error: part, namespace, jobType } = filter;
     const row = decodeDeadLetter(value);
     const { sequence, ending, steps, fingerprint: _, ...letter } = row;
     if (part !== undefined && !letter.error.toLowerCase().includes(part.toLowerCase())) return undefined;
-    const spec = this.specOf(jobId);
+    if (jobType !== undefined && letter.jobType !== jobType) return undefined;
+    const spec = findSpec(this.state, jobId);
     if (spec === undefined || (namespace !== undefined && spec.namespace !== namespace)) return undefined;
-    if (namespaces?.includes(spec.namespace) === false) return undefined;
+    const isPaused = this.state.jobs.has(findJob(this.state, jobId), jobFlags.paused);
+    if (!matches(jobId, spec) || isPaused !== (filter.isPaused ?? isPaused)) return undefined;
     return {
       ...letter,
+      ...(isPaused && { isPaused }),
       ...(steps !== undefined && steps.count > 0 && { steps: steps.count }),
       ...(isPayloadChanged(spec, row) && { isPayloadChanged: true }),
       jobId,
@@ -120,13 +131,6 @@ export class FollowUps {
       namespace: spec.namespace,
       status: endings[ending] as "failed" | "unknown",
     };
-  }
-
-  private specOf(jobId: string): JobSpec | undefined {
-    const job = findJob(this.state, jobId);
-    if (job !== 0) return specOf(definitionOf(this.state, job));
-    const ended = findEnded(this.state, jobId);
-    return ended && specOf(decodeDefinition(ended.definition));
   }
 
   alerts(): AlertView[] {

@@ -11,7 +11,7 @@
 import { findJob } from "../../jobs/apply/applychanges.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
 import { findEnded, isListedByStatus } from "../../jobs/tables/endedrows.ts";
-import { decodeDefinition, decodeEnded } from "../../jobs/definition.ts";
+import { decodeDefinition, decodeEnded, specOf } from "../../jobs/definition.ts";
 import type { Ended } from "../../jobs/definition.ts";
 import { DEFAULT_QUEUE } from "../../definition/spec.ts";
 import { endings } from "../../jobs/history.ts";
@@ -38,6 +38,19 @@ import { bootlessOf, parentBlockers, withCopies } from "../../jobs/views/copies.
 const LOOKED = { limit: 512, maxBytes: limits.listPageMaxBytes };
 const DAY_MS = 86_400_000;
 const RECORDS_PER_STEP = 32;
+const QUICK_ROWS_PER_STEP = 512;
+/** The cursor of a list's finished jobs. */
+export const AFTER_TABLE = `n:${2 ** 30}`;
+
+/** Receives the jobs that match. */
+export type JobSink = {
+  /** Returns "quick" if it read only columns, so that one step can take many jobs. */
+  readonly active: (job: number, search: TableSearch) => "quick" | void;
+  /** If absent, finished jobs aren't read. */
+  readonly ended?: (view: JobView) => void;
+  /** How many more jobs a page takes. If absent, there is no limit, and finished jobs come without their last run. */
+  readonly room?: () => number;
+};
 
 /** Ordinals, both included (J3). */
 type Span = { readonly from: number; readonly to: number };
@@ -73,22 +86,38 @@ export class JobList {
 
   async page(read: Read, filter: JobFilter, limit: number, cursor: string | undefined): Promise<Page<JobView>> {
     if (filter.jobIds !== undefined) return this.named(read, filter.jobIds, filter, limit, cursor);
-    const [place, at] = cursorOf(cursor, "n", "f", "g", "e");
     const items: JobView[] = [];
+    const next = await this.walk(read, filter, cursor, {
+      active: (job) => void items.push(this.show(job)),
+      ended: (view) => void items.push(view),
+      room: () => limit - items.length,
+    });
+    return next === undefined ? { items } : { items, cursor: next };
+  }
+
+  /** Passes matches to `sink` until the read has had its share. Returns the cursor to continue with, or undefined at the end. */
+  async scan(read: Read, filter: JobFilter, cursor: string | undefined, sink: JobSink): Promise<string | undefined> {
+    let next = await this.walk(read, filter, cursor, sink);
+    while (next !== undefined && read.leftMs > 0) next = await this.walk(read, filter, next, sink);
+    return next;
+  }
+
+  private async walk(read: Read, filter: JobFilter, cursor: string | undefined, sink: JobSink): Promise<string | undefined> {
+    const [place, at] = cursorOf(cursor, "n", "f", "g", "e");
     if (place === "n") {
-      const seen = await this.inTable(read, filter, limit, Number(at ?? 0), items);
+      const seen = await this.inTable(read, filter, Number(at ?? 0), sink);
       const isEnd = seen + 1 >= this.state.jobs.rows.rowCount();
-      if (!isEnd || (items.length >= limit && mayHaveEnded(filter))) return { items, cursor: `n:${seen}` };
+      if (!isEnd || (isFull(sink) && mayHaveEnded(filter))) return `n:${seen}`;
     }
-    if (!mayHaveEnded(filter)) return { items };
+    if (!mayHaveEnded(filter) || sink.ended === undefined) return undefined;
     const { span, rest } = place === "f" || place === "g" ? spanIn(at as string) : { span: this.spanOf(place, filter), rest: at ?? "" };
     const spanText = `${span.from}.${span.to}.`;
     if (span !== noSpan && place !== "g") {
-      const next = await this.finished(read, filter, limit, place === "f" ? Number(rest) : span.from, span, items);
-      if (next !== undefined) return { items, cursor: `f:${spanText}${next}` };
+      const next = await this.finished(read, filter, place === "f" ? Number(rest) : span.from, span, sink);
+      if (next !== undefined) return `f:${spanText}${next}`;
     }
-    const after = await this.ended(read, filter, limit, place === "e" || place === "g" ? rest : "", span, items);
-    return after === undefined ? { items } : { items, cursor: span === noSpan ? `e:${after}` : `g:${spanText}${after}` };
+    const after = await this.ended(read, filter, place === "e" || place === "g" ? rest : "", span, sink);
+    return after === undefined ? undefined : span === noSpan ? `e:${after}` : `g:${spanText}${after}`;
   }
 
   /** Of a list that has just left the table (J3). */
@@ -129,19 +158,22 @@ export class JobList {
     return view && endedFits(view, filter) && matchesSearch(jobId, view.spec, filter) ? view : undefined;
   }
 
-  /** Fills `items` from the table, from the number after `seen` on; returns the last number that was looked at. */
-  private async inTable(read: Read, filter: JobFilter, limit: number, seen: number, items: JobView[]): Promise<number> {
-    const search = new TableSearch(this.state, filter, seen + 1);
+  /** Fills `sink` from the table, from the number after `seen` on; returns the last number that was looked at. */
+  private async inTable(read: Read, filter: JobFilter, seen: number, sink: JobSink): Promise<number> {
+    const { state } = this;
+    const search = new TableSearch(state, filter, seen + 1);
     await read.run(() => {
-      const job = search.step();
-      const view = job === 0 ? undefined : this.show(job);
-      if (view !== undefined && isIn(view, filter)) items.push(view);
-      return search.isOver || items.length >= limit;
+      for (let job = search.step(), until = job + QUICK_ROWS_PER_STEP; job !== 0; job = search.step()) {
+        const isUnsure = filter.namespaces !== undefined && !state.tellsSpace(state.classOf(job));
+        if (isUnsure && !isIn({ spec: specOf(search.definitionOf(job)) }, filter)) break;
+        if (sink.active(job, search) !== "quick" || isUnsure || search.readsDefinitions || job >= until) break;
+      }
+      return search.isOver || isFull(sink);
     });
     return search.close();
   }
 
-  private show(job: number, withNodes = false): JobView {
+  show(job: number, withNodes = false): JobView {
     const ordinal = this.state.jobs.history(job);
     const view = showJob(this.state, job, ordinal === 0 ? undefined : this.history.record(ordinal));
     const skipping = skippingOf(this.state, job);
@@ -154,15 +186,14 @@ export class JobList {
     return withCopies(this.state, 0, withNodes ? view : withoutPast(view), withNodes ? this.history : undefined);
   }
 
-  private addIfFits(ended: Ended, filter: JobFilter, items: JobView[]): void {
-    const view = mayFit(ended, filter) ? this.showEnded(ended) : undefined;
-    if (view && endedFits(view, filter)) items.push(view);
+  private addIfFits(ended: Ended, filter: JobFilter, sink: JobSink): void {
+    if (!mayFit(ended, filter)) return;
+    const view = sink.room === undefined ? showEnded(this.state, ended, undefined) : this.showEnded(ended);
+    if (endedFits(view, filter)) sink.ended?.(view);
   }
 
-  /** Fills `items` from the records of the span; returns the ordinal to go on with, undefined when there is room for more behind it. */
-  private async finished(
-    read: Read, filter: JobFilter, limit: number, from: number, span: Span, items: JobView[],
-  ): Promise<number | undefined> {
+  /** Fills `sink` from the records of the span; returns the ordinal to go on with, undefined when there is room for more behind it. */
+  private async finished(read: Read, filter: JobFilter, from: number, span: Span, sink: JobSink): Promise<number | undefined> {
     const last = Math.min(span.to, this.state.lastOrdinal);
     let next = from;
     await read.run(() => {
@@ -171,27 +202,25 @@ export class JobList {
         const jobId = this.namedIn(span, ordinal);
         const ended = jobId !== "" && jobId.startsWith(filter.prefix ?? "") ? findEnded(this.state, jobId) : undefined;
         if (ended?.ordinal !== ordinal) continue;
-        this.addIfFits(ended, filter, items);
+        this.addIfFits(ended, filter, sink);
         break;
       }
-      return next > last || items.length >= limit;
+      return next > last || isFull(sink);
     });
-    return next > last && items.length < limit ? undefined : next;
+    return next > last && !isFull(sink) ? undefined : next;
   }
 
-  /** Fills `items` from one page of the stored rows behind an id; returns the id to go on behind, undefined at the end. */
-  private async ended(
-    read: Read, filter: JobFilter, limit: number, after: string, span: Span, items: JobView[],
-  ): Promise<string | undefined> {
+  /** Fills `sink` from one page of the stored rows behind an id; returns the id to go on behind, undefined at the end. */
+  private async ended(read: Read, filter: JobFilter, after: string, span: Span, sink: JobSink): Promise<string | undefined> {
     const { status, search, prefix: named = "" } = filter;
     const listed = status !== undefined && isListedByStatus(status);
     const take = (ended: Ended): boolean => {
-      if (this.namedIn(span, ended.ordinal) === "") this.addIfFits(ended, filter, items);
-      return items.length >= limit;
+      if (this.namedIn(span, ended.ordinal) === "") this.addIfFits(ended, filter, sink);
+      return isFull(sink);
     };
     if (search !== undefined && !listed && named === "") return new EndedSearch(this.state, this.cold, filter, take).page(read, after);
     const prefix = listed ? coldKeys.endedBy(status, "") : coldKeys.ended("");
-    const bounds = isSelective(filter, listed) ? LOOKED : { limit: limit - items.length };
+    const bounds = sink.room === undefined || isSelective(filter, listed) ? LOOKED : { limit: sink.room() };
     const from = after >= named ? { gt: prefix + after } : { gte: prefix + named };
     const rows = await this.cold.page({ ...from, lt: `${prefix}${named}\u{10ffff}`, ...bounds });
     let looked = 0;
@@ -204,6 +233,10 @@ export class JobList {
     if (looked === rows.length && isLastPage(rows, bounds)) return undefined;
     return (rows[looked - 1] as [string, Uint8Array])[0].slice(prefix.length);
   }
+}
+
+function isFull({ room }: JobSink): boolean {
+  return room !== undefined && room() <= 0;
 }
 
 function spanIn(place: string): { readonly span: Span; readonly rest: string } {
@@ -230,7 +263,7 @@ function mayFit({ definition }: Ended, filter: JobFilter): boolean {
   return !asksForTraits(filter) || mayHaveTraits(decodeDefinition(definition));
 }
 
-function isIn({ spec }: JobView, { namespaces }: JobFilter): boolean {
+function isIn({ spec }: Pick<JobView, "spec">, { namespaces }: JobFilter): boolean {
   return namespaces === undefined || namespaces.includes(spec.namespace);
 }
 

@@ -39,6 +39,8 @@ import { FollowUps } from "./followups.ts";
 import { jobGraph } from "./jobgraph.ts";
 import { Forecasts } from "./forecast/forecastcache.ts";
 import { JobList } from "./joblist.ts";
+import { SortedJobs } from "./search/sortedjobs.ts";
+import { survey } from "./search/surveys.ts";
 import { managedAnswer } from "./managedanswers.ts";
 import { PastActivity } from "./stats/pastactivity.ts";
 import { HeldBack } from "./stats/heldback.ts";
@@ -71,6 +73,7 @@ export class Queries {
   readonly pastActivity: PastActivity;
   readonly heldBack: HeldBack;
   private readonly jobs: JobList;
+  private readonly sorted: SortedJobs;
   private readonly executions: ExecutionList;
   private readonly recent: RecentRuns;
   readonly followUps: FollowUps;
@@ -93,6 +96,7 @@ export class Queries {
     this.demands = new Demands(state, this.forecasts, system);
     this.spaceCounts = new SpaceCounts(state, this.slices, system);
     this.jobs = new JobList(state, history, cold);
+    this.sorted = new SortedJobs(state, this.jobs, this.slices, system);
     this.executions = new ExecutionList(state, history, this.owners);
     this.followUps = new FollowUps(state, cold, this.slices, system);
     this.recent = new RecentRuns(state, history, (jobId) => this.chainOf(jobId));
@@ -111,6 +115,13 @@ export class Queries {
         return { kind: "job", job: await this.job(read, query.jobId) };
       case "jobs":
         return { kind: "jobs", page: await this.jobsBy(read, query) };
+      case "job_counts":
+      case "execution_counts":
+      case "suggestions":
+      case "operation_preview": {
+        const lists = { state: this.state, cold: this.cold, system: this.system, jobs: this.jobs, runs: this.executionsBy.bind(this) };
+        return survey(lists, this.slices.begin(limits.surveySpendMs), query);
+      }
       case "execution":
         return { kind: "execution", execution: await this.execution(read, query) };
       case "executions":
@@ -126,16 +137,9 @@ export class Queries {
         return { kind: "nodes", nodes: listedNodes(this.state, this.system.wallMs()).map(nodeView) };
       case "graph":
         return { kind: "graph", graph: await jobGraph(this.state, read, query.jobId) };
-      case "dead_letters": {
-        const { namespaces } = query;
-        const page = await this.followUps.deadLetters(read, { ...query.filter, namespaces }, query.limit, query.cursor);
-        return { kind: "dead_letters", page, count: await this.followUps.lettersIn(namespaces) };
-      }
-      case "failures": {
-        const { namespaces } = query;
-        const failures = await this.followUps.failures(read, { ...query.filter, namespaces });
-        return { kind: "failures", failures, count: await this.followUps.lettersIn(namespaces) };
-      }
+      case "dead_letters":
+      case "failures":
+        return this.letters(read, query);
       case "due_times":
         return { kind: "due_times", found: await dueTimes(this.state, this.history, this.slices, query) };
       case "operations":
@@ -163,6 +167,15 @@ export class Queries {
       case "events":
         return this.events(read, query.after, query.limit);
     }
+  }
+
+  private async letters(read: Read, query: Extract<Query, { kind: "dead_letters" | "failures" }>): Promise<Answer> {
+    const { followUps } = this;
+    const { kind, namespaces } = query;
+    const filter = { ...query.filter, namespaces };
+    if (kind === "failures") return { kind, ...(await followUps.failures(read, filter)), count: await followUps.lettersIn(namespaces) };
+    const page = await followUps.deadLetters(read, filter, query.limit, query.cursor);
+    return { kind, page, count: await followUps.lettersIn(namespaces) };
   }
 
   /** `left` counts the jobs of all namespaces, so a caller who sees only some gets no more than the number of their own. */
@@ -203,7 +216,8 @@ export class Queries {
   }
 
   private async jobsBy(read: Read, query: Extract<Query, { kind: "jobs" }>): Promise<Page<JobView>> {
-    const page = await this.jobs.page(read, query.filter, query.limit, query.cursor);
+    const { sort, filter, limit, cursor } = query;
+    const page = await (sort === undefined ? this.jobs.page(read, filter, limit, cursor) : this.sorted.page(sort, query));
     return query.recent === undefined ? page : { ...page, items: await this.recent.add(read, page.items, query.recent) };
   }
 
@@ -226,7 +240,8 @@ export class Queries {
     read: Read, filter: ExecutionFilter, limit: number, cursor: string | undefined,
   ): Promise<Page<ExecutionView>> {
     let page = await this.executions.page(read, filter, limit, cursor);
-    for (let left = filter.namespaces === undefined ? 0 : limits.emptyReadsMax; left > 0 && page.items.length === 0; left--) {
+    const isSparse = filter.countUpTo === undefined && (filter.namespaces ?? filter.search ?? filter.label ?? filter.ranOn) !== undefined;
+    for (let left = isSparse ? limits.emptyReadsMax : 0; left > 0 && page.items.length === 0; left--) {
       if (page.cursor === undefined) break;
       page = await this.executions.page(this.slices.begin(), filter, limit, page.cursor);
     }

@@ -30,8 +30,8 @@ export class Slices {
     this.system = system;
   }
 
-  begin(): Read {
-    return new Read(this);
+  begin(spendMs: number = limits.readSpendMs): Read {
+    return new Read(this, spendMs);
   }
 
   /**
@@ -98,10 +98,11 @@ function tooMany(): PawlError {
 /** One answer in the making. */
 export class Read {
   /** What is left of its share (S2). */
-  leftMs: number = limits.readSpendMs;
+  leftMs: number;
   private readonly slices: Slices;
 
-  constructor(slices: Slices) {
+  constructor(slices: Slices, spendMs: number) {
+    this.leftMs = spendMs;
     this.slices = slices;
   }
 

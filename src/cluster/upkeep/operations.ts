@@ -5,25 +5,15 @@
 // The initiator's current permissions apply: jobs that they can't see are skipped, and jobs that they can't change count as refused.
 
 import { everything, type Rights } from "../../jobs/access.ts";
-import { findJob } from "../../jobs/apply/applychanges.ts";
 import { backfilling } from "../../jobs/apply/applyoperations.ts";
 import type { Command } from "../../jobs/command.ts";
-import { decodeDefinition, specOf, type Definition } from "../../jobs/definition.ts";
-import { endings } from "../../jobs/history.ts";
 import { encodeLetters, JobRangeWriter, type RedriveStepItem } from "../../jobs/operationitems.ts";
 import type { State } from "../../jobs/state.ts";
 import { liveRowsUsed } from "../../jobs/steps.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
-import { decodeDeadLetter, type DeadLetterRow } from "../../jobs/tables/deadletters.ts";
-import { definitionOf, DefinitionWalk } from "../../jobs/tables/definitionrows.ts";
-import { findEnded } from "../../jobs/tables/endedrows.ts";
+import { decodeDeadLetter } from "../../jobs/tables/deadletters.ts";
 import { jobFlags } from "../../jobs/tables/jobtable.ts";
 import type { OperationFields, OperationRow } from "../../jobs/tables/operations.ts";
-import type { JobFilter } from "../../jobs/views.ts";
-import { JobScan } from "../../jobs/views/jobscan.ts";
-import { isSelected } from "../../jobs/views/manychanges.ts";
-import { searchBy } from "../../jobs/views/searchtext.ts";
-import { jobStatus } from "../../jobs/views/show.ts";
 import { limits } from "../../limits.ts";
 import { settleItems } from "../../planner/changes.ts";
 import type { Served } from "../../planner/misfire.ts";
@@ -31,8 +21,8 @@ import { ResumedDue, refreshResumeStep } from "../../planner/operations.ts";
 import type { ScheduleBook } from "../../planner/schedulebook.ts";
 import type { System } from "../../system.ts";
 import type { ColdPages } from "../answers/stores.ts";
-import { hasTraits, TableSearch } from "../answers/search/tablesearch.ts";
-import { SYSTEM_NAMESPACE } from "../../definition/backup-job.ts";
+import { TableSearch } from "../answers/search/tablesearch.ts";
+import { JobSelector } from "../answers/search/jobselector.ts";
 
 /** `jobs` lists the step's jobs. They are checked again when the step is proposed, because some may be due by then. */
 type PreparedStep = {
@@ -310,110 +300,4 @@ export class OperationRunner {
 /** Returns how long to pause after a step. The pause is capped, because on a busy machine every step appears slow. */
 function pauseAfterMs(tookMs: number): number {
   return Math.min(limits.operationRestMaxMs, tookMs * limits.operationRestTimes);
-}
-
-class JobSelector {
-  readonly filter: JobFilter;
-  private readonly state: State;
-  private readonly operation: OperationRow;
-  private readonly rights: Rights;
-  private readonly walk: DefinitionWalk;
-  private readonly moreLabels: readonly { readonly key: string; readonly value: string }[];
-  private readonly allowed = new Map<string, boolean>();
-  private readonly parents = new Map<number, boolean>();
-
-  constructor(state: State, operation: OperationRow, rights: Rights) {
-    const { namespace, labels = {}, prefix, search, status, queue, jobType, lastStatus, owner, due } = operation.select;
-    const [label, ...moreLabels] = Object.entries(labels).map(([key, value]) => ({ key, value }));
-    const visible = rights.where("jobs:read");
-    const wanted = namespace === undefined ? visible && [...visible] : [namespace].filter((name) => visible?.has(name) ?? true);
-    this.state = state;
-    this.operation = operation;
-    this.rights = rights;
-    this.walk = new DefinitionWalk(state);
-    this.moreLabels = moreLabels;
-    this.filter = {
-      status: status as JobFilter["status"],
-      queue,
-      jobType,
-      prefix,
-      label,
-      namespaces: wanted,
-      ...searchBy(search, rights, operation.byWords),
-      lastStatus: lastStatus as JobFilter["lastStatus"],
-      owner,
-      startFromMs: due?.fromMs,
-      startToMs: due?.toMs,
-    };
-  }
-
-  /** Checks a job against the rest of the filter. The table search has checked only the columns and the filter's first label. */
-  fits(job: number): boolean {
-    const { jobs } = this.state;
-    const { action, index } = this.operation;
-    // Someone who pauses or deletes all jobs doesn't mean to stop the backups (H32).
-    if (this.state.classOf(job).spec.namespace === SYSTEM_NAMESPACE) return false;
-    if (this.state.everyNode.copies.size > 0 && this.goesWithParent(job)) return false;
-    if (action === "pause" && jobs.has(job, jobFlags.paused)) return false;
-    if (action === "resume" && !jobs.has(job, jobFlags.paused)) return false;
-    const { namespaces } = this.filter;
-    if (namespaces !== undefined && !namespaces.includes(this.state.spaceOf(job).name)) return false;
-    // Exclude jobs that were created after the operation began. New jobs take the lowest free row, so any new job in the scanned range must
-    // be reusing a row.
-    const isReused = (jobs.generation[job] as number) !== 1;
-    if (!isReused && this.moreLabels.length === 0) return true;
-    const definition = this.walk.of(job);
-    return definition.uid <= index && this.hasLabels(definition);
-  }
-
-  /** Whether the job is a copy of a selected every-node job. Such copies are changed and counted together with their parent. */
-  private goesWithParent(job: number): boolean {
-    const parent = this.state.everyNode.copies.get(job)?.parent;
-    if (parent === undefined) return false;
-    const isChanged = this.parents.get(parent) ?? this.changesParent(parent);
-    this.parents.set(parent, isChanged);
-    return isChanged;
-  }
-
-  private changesParent(parent: number): boolean {
-    const { state, filter, operation, rights } = this;
-    if (new JobScan(state, filter).next(parent, parent + 1) !== parent || !this.fits(parent) || !this.mayChange(parent)) return false;
-    const definition = definitionOf(state, parent);
-    return isSelected(operation, definition.jobId, specOf(definition), rights);
-  }
-
-  private hasLabels(definition: Definition): boolean {
-    if (this.moreLabels.length === 0) return true;
-    const spec = specOf(definition);
-    return this.moreLabels.every((label) => hasTraits(spec, { label }));
-  }
-
-  mayChange(job: number): boolean {
-    return this.mayIn(this.state.spaceOf(job).name);
-  }
-
-  private mayIn(namespace: string): boolean {
-    const { action } = this.operation;
-    const known = this.allowed.get(namespace);
-    const may = known ?? this.rights.may(action === "trigger" || action === "redrive" ? "jobs:trigger" : "jobs:write", namespace);
-    if (known === undefined) this.allowed.set(namespace, may);
-    return may;
-  }
-
-  /** Returns the redrive item for a dead letter, or undefined if it isn't selected. */
-  letter(jobId: string, { sequence, ending }: DeadLetterRow): RedriveStepItem | undefined {
-    const { state, filter, operation } = this;
-    const job = findJob(state, jobId);
-    const ended = job === 0 ? findEnded(state, jobId) : undefined;
-    if (job === 0 && ended === undefined) return undefined;
-    const definition = ended === undefined ? definitionOf(state, job) : decodeDefinition(ended.definition);
-    const spec = specOf(definition);
-    const status = ended === undefined ? jobStatus(state, job) : ended.status;
-    const statuses: readonly string[] = [status, endings[ending] as string];
-    const isVisible = filter.namespaces?.includes(spec.namespace) ?? true;
-    if (!isVisible || !isSelected(operation, jobId, spec, this.rights) || definition.uid > operation.index) return undefined;
-    if (filter.lastStatus !== undefined && filter.lastStatus !== endings[ending]) return undefined;
-    if (filter.status !== undefined && !statuses.includes(filter.status)) return undefined;
-    return { isForbidden: !this.mayIn(spec.namespace), jobId, sequence };
-  }
 }

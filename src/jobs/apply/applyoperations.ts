@@ -239,7 +239,7 @@ class Step {
 }
 
 /** Returns the refusal that a redrive of this dead letter would get because of its stored steps, so that a dry run can report it. */
-function stepsRefusal(state: State, jobId: string, steps: OperationRow["steps"]): Reply | undefined {
+export function stepsRefusal(state: State, jobId: string, steps: OperationRow["steps"]): Reply | undefined {
   const letter = findDeadLetter(state, jobId);
   if (letter === undefined || (letter.steps === undefined && steps !== "resume")) return undefined;
   const job = findJob(state, jobId);

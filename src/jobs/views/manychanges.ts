@@ -40,7 +40,12 @@ function hasReached(operation: OperationRow, job: number, { jobId, uid, spec }: 
 }
 
 /** Whether the operation selects the job, judging only by the job's id and definition. `rights` are those of the requester. */
-export function isSelected({ select, byWords }: OperationRow, jobId: string, spec: JobSpec, rights: Rights | undefined): boolean {
+export function isSelected(
+  { select, byWords }: Pick<OperationRow, "select" | "byWords">,
+  jobId: string,
+  spec: JobSpec,
+  rights: Rights | undefined,
+): boolean {
   const { namespace, labels = {}, prefix = "", search, queue, jobType } = select;
   if (spec.namespace === SYSTEM_NAMESPACE) return false;
   if (!matchesSearch(jobId, spec, searchBy(search, rights, byWords))) return false;

@@ -126,7 +126,7 @@ export function showRecord(state: State, row: HistoryRow, jobId: string): Execut
     attempt: row.attempts,
     losses: isRange ? undefined : present(row.rangeCount),
     fencingToken: row.token === 0 ? undefined : tokenText(row.token, state.shard),
-    nodeId: state.formerNodes.at(row.node, row.ordinal) ?? state.nodes.number(row.node)?.id,
+    nodeId: nodeOfRecord(state, row),
     startAtMs: present(row.startAtMs),
     endAtMs: row.endAtMs,
     error: status === "failed" ? note : undefined,
@@ -135,6 +135,10 @@ export function showRecord(state: State, row: HistoryRow, jobId: string): Execut
     rangeToMs: isRange ? row.rangeToMs : undefined,
     rangeCount: isRange ? row.rangeCount : undefined,
   };
+}
+
+export function nodeOfRecord(state: State, row: HistoryRow): string | undefined {
+  return state.formerNodes.at(row.node, row.ordinal) ?? state.nodes.number(row.node)?.id;
 }
 
 function present(value: number): number | undefined {

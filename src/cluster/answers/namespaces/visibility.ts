@@ -4,9 +4,10 @@
 // (V1) Counts and pages of lists include only visible items (`within`). Events are filtered after paging, so their pages can be short.
 
 import { PawlError } from "../../../base/errors.ts";
+import type { JobSpec } from "../../../definition/spec.ts";
 import { everything, type Permission, type Rights } from "../../../jobs/access.ts";
 import { findJob } from "../../../jobs/apply/applychanges.ts";
-import { decodeDefinition, specOf } from "../../../jobs/definition.ts";
+import { decodeDefinition, specOf, type Definition } from "../../../jobs/definition.ts";
 import type { CalendarView } from "../../../jobs/followups.ts";
 import type { State } from "../../../jobs/state.ts";
 import { definitionOf } from "../../../jobs/tables/definitionrows.ts";
@@ -18,7 +19,7 @@ import { searchBy, WORDS_VERSION } from "../../../jobs/views/searchtext.ts";
 // oxfmt-ignore
 const requiredPermissions: Readonly<Partial<Record<Query["kind"], Permission>>> = {
   job: "jobs:read", jobs: "jobs:read", graph: "jobs:read", alerts: "jobs:read", operations: "jobs:read", due_times: "jobs:read",
-  namespaces: "jobs:read",
+  namespaces: "jobs:read", job_counts: "jobs:read", suggestions: "jobs:read", execution_counts: "executions:read",
   execution: "executions:read", executions: "executions:read", dead_letters: "executions:read", failures: "executions:read",
   events: "events:read", secrets: "secrets:write", audit: "audit:read",
   queues: "cluster:read", cluster: "cluster:read", activity: "executions:read", forecast: "jobs:read",
@@ -39,7 +40,8 @@ export function narrowed(state: State, query: Query, response: Answer): Answer {
   // Callers restricted to some namespaces only see their own operations.
   if (response.kind === "operations") return { ...response, operations: response.operations.filter(({ by }) => by.number === reader) };
   const visibility = new VisibilityFilter(state, rights, permission);
-  const jobId = query.kind === "executions" ? query.filter.jobId : query.kind === "due_times" ? query.jobId : undefined;
+  const isOfRuns = query.kind === "executions" || query.kind === "execution_counts";
+  const jobId = isOfRuns ? query.filter.jobId : query.kind === "due_times" ? query.jobId : undefined;
   if (jobId !== undefined && !visibility.sees(jobId)) throw noJob(jobId);
   return visibility.of(response);
 }
@@ -61,6 +63,9 @@ export function within<Asked extends Query>(state: State, original: Asked): Aske
   switch (query.kind) {
     case "jobs":
     case "executions":
+    case "job_counts":
+    case "execution_counts":
+    case "suggestions":
       return { ...query, filter: { ...query.filter, namespaces: onlyVisible(query.filter.namespaces) } };
     case "dead_letters":
     case "failures":
@@ -78,10 +83,14 @@ export function within<Asked extends Query>(state: State, original: Asked): Aske
 }
 
 function withSearchRights<Asked extends Query>(state: State, query: Asked): Asked {
-  if (query.kind !== "jobs" || query.filter.search === undefined) return query;
-  const { reader = 0, filter } = query;
+  const asked: Query = query;
+  if (!("filter" in asked) || (asked.filter.search ?? asked.filter.label) === undefined) return query;
+  const { reader = 0, filter } = asked;
   const rights = reader === 0 ? everything : rightsOf(state, reader);
-  return { ...query, filter: { ...filter, ...searchBy(filter.search, rights, state.version >= WORDS_VERSION) } };
+  // Filtering runs by their job would reveal its definition to a caller who may read only the runs.
+  const readable = rights.where("jobs:read");
+  const search = searchBy(filter.search, rights, state.version >= WORDS_VERSION);
+  return { ...query, filter: { ...filter, ...search, definitionsIn: readable && [...readable] } };
 }
 
 /** Masks other users' search terms. Knowing that a term had matches could reveal a URL or command in a job's payload. */
@@ -176,8 +185,17 @@ class VisibilityFilter {
 
 /** Returns undefined if there is no such job, active or ended. */
 export function namespaceOf(state: State, jobId: string): string | undefined {
+  return findSpec(state, jobId)?.namespace;
+}
+
+export function findSpec(state: State, jobId: string): JobSpec | undefined {
+  const definition = findDefinition(state, jobId);
+  return definition && specOf(definition);
+}
+
+export function findDefinition(state: State, jobId: string): Definition | undefined {
   const job = findJob(state, jobId);
-  if (job !== 0) return specOf(definitionOf(state, job)).namespace;
+  if (job !== 0) return definitionOf(state, job);
   const ended = findEnded(state, jobId);
-  return ended && specOf(decodeDefinition(ended.definition)).namespace;
+  return ended && decodeDefinition(ended.definition);
 }

@@ -92,6 +92,15 @@ export class TableSearch {
     return this.at >= this.end;
   }
 
+  get readsDefinitions(): boolean {
+    return this.wanted !== undefined;
+  }
+
+  /** Reads a job's definition without filling the cache that running jobs rely on. */
+  definitionOf(job: number): Definition {
+    return this.walkIn(partOf(job)).of(job);
+  }
+
   /** Scans for a few tens of microseconds (S1). Returns the next matching job, or 0 if this step found none. */
   step(): number {
     const { end } = this;

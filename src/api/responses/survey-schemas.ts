@@ -1,0 +1,33 @@
+// Request and response schemas of counts, suggestions and previews of bulk operations.
+
+import Type from "typebox";
+import { count, input, text } from "../schema-parts.ts";
+import { executionsQuery, jobsQuery, newOperation } from "../schemas.ts";
+
+const { limit, job_ids: _ids, recent: _recent, payload: _payload, sort: _sort, ...ofJobs } = jobsQuery.properties;
+const { limit: _limit, ...ofExecutions } = executionsQuery.properties;
+const { consistency, cursor, namespace, search } = ofJobs;
+const { action, select, steps } = newOperation.properties;
+
+export const jobCountsQuery = input(ofJobs);
+export const executionCountsQuery = input(ofExecutions);
+const field = Type.Optional(Type.Enum(["label", "owner"], { description: "The default is label" }));
+export const suggestionsQuery = input({ field, search, namespace, limit, cursor, consistency });
+export const previewedOperation = input({ action, select, steps, cursor });
+
+const progress = {
+  complete: Type.Boolean({ description: "False if the scan ran out of time. Repeat the request with the cursor to continue it" }),
+  cursor: Type.Optional(text),
+};
+
+export const jobCounts = Type.Object({ total: count, finished: count, paused: count, failed: count, unknown: count, ...progress });
+export const executionCounts = Type.Object({ total: count, failed: count, ...progress });
+export const suggestions = Type.Object({ values: Type.Array(text), more: Type.Boolean(), ...progress });
+export const operationPreview = Type.Object({
+  total: count,
+  refused: count,
+  paused: count,
+  managed: count,
+  sample: Type.Array(text),
+  ...progress,
+});

@@ -1,0 +1,30 @@
+// Turns query parameters into filters. Lists and their counts share these, so that they select the same items.
+
+import type { ByJob, ExecutionFilter, JobFilter } from "../../jobs/views/filters.ts";
+import { span, startTimeSpan } from "../reading.ts";
+import type { ExecutionsQuery, JobsQuery } from "../schemas.ts";
+
+function labelOf(text: string | undefined): JobFilter["label"] {
+  if (text === undefined) return undefined;
+  const end = text.indexOf("=");
+  return end < 0 ? { key: text, value: undefined } : { key: text.slice(0, end), value: text.slice(end + 1) };
+}
+
+export function byJob({ namespace, search, label }: Pick<JobsQuery, "namespace" | "search" | "label">): ByJob {
+  return { ...(namespace && { namespaces: [namespace] }), ...(search && { search }), ...(label && { label: labelOf(label) }) };
+}
+
+export function jobFilterOf(query: JobsQuery): JobFilter {
+  const { fromMs: startFromMs, toMs: startToMs } = startTimeSpan(query.start_time);
+  const { status, last_status: lastStatus, job_type: jobType, queue, namespace, job_ids: ids, prefix, owner, search } = query;
+  const named = {
+    ...(ids !== undefined && { jobIds: [...new Set(ids.split(","))] }),
+    ...(namespace !== undefined && { namespaces: [namespace] }),
+  };
+  return { status, lastStatus, jobType, queue, ...named, prefix, owner, search, label: labelOf(query.label), startFromMs, startToMs };
+}
+
+export function executionFilterOf(query: ExecutionsQuery, jobId: string | undefined): ExecutionFilter {
+  const { node_id: nodeId, ran_on: ranOn, status, job_type: jobType, from, to } = query;
+  return { jobId, nodeId, status, jobType, ...span(from, to), ...byJob(query), ...(ranOn && { ranOn }) };
+}

@@ -1,0 +1,17 @@
+// The flags that filter runs and dead letters by their job, as in `pawl job ls`.
+
+import type { Command } from "commander";
+
+export type JobFilterFlags = { readonly search?: string; readonly label?: string };
+
+/** `items` is what the command lists, like "runs of jobs". */
+export function addJobFilter(command: Command, items: string): Command {
+  return command
+    .option("--search <text>", `only ${items} that \`pawl job ls --search\` finds`)
+    .option("--label <key=value>", `only ${items} with this label; a key alone matches any value`);
+}
+
+/** Empty values are sent, so that the server refuses them. Dropping one would select everything. */
+export function jobFilterOf({ search, label }: JobFilterFlags): JobFilterFlags {
+  return { ...(search !== undefined && { search }), ...(label !== undefined && { label }) };
+}

@@ -1,0 +1,27 @@
+// Filters runs and dead letters by their job's current definition, with the same meaning as in a list of jobs.
+
+import type { JobSpec } from "../../../definition/spec.ts";
+import type { State } from "../../../jobs/state.ts";
+import type { ByJob } from "../../../jobs/views/filters.ts";
+import { containsText, searchedTexts, searchOf } from "../../../jobs/views/searchtext.ts";
+import { findSpec } from "../namespaces/visibility.ts";
+import { hasTraits } from "./tablesearch.ts";
+
+export function specMatcher(filter: ByJob): (jobId: string, spec: JobSpec) => boolean {
+  const { namespaces, definitionsIn } = filter;
+  const search = filter.search === undefined ? undefined : searchOf(filter);
+  return (jobId, spec) => {
+    if (namespaces?.includes(spec.namespace) === false || definitionsIn?.includes(spec.namespace) === false) return false;
+    return hasTraits(spec, filter) && (search === undefined || containsText(searchedTexts(jobId, spec), search, filter));
+  };
+}
+
+/** Returns undefined if the filter says nothing about jobs. Otherwise, a job that no longer exists doesn't match. */
+export function jobMatcher(state: State, filter: ByJob): ((jobId: string) => boolean) | undefined {
+  if ((filter.namespaces ?? filter.search ?? filter.label) === undefined) return undefined;
+  const matches = specMatcher(filter);
+  return (jobId) => {
+    const spec = findSpec(state, jobId);
+    return spec !== undefined && matches(jobId, spec);
+  };
+}

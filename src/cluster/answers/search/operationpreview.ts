@@ -1,0 +1,107 @@
+// Counts and names the jobs that a bulk operation would change. Unlike a dry run, it writes nothing to the log.
+
+import { everything } from "../../../jobs/access.ts";
+import { findJob } from "../../../jobs/apply/applychanges.ts";
+import { stepsRefusal } from "../../../jobs/apply/applyoperations.ts";
+import { copiesReached, copyRefusal } from "../../../jobs/apply/operationcopies.ts";
+import type { State } from "../../../jobs/state.ts";
+import { coldKeys } from "../../../jobs/tables/cold.ts";
+import { decodeDeadLetter } from "../../../jobs/tables/deadletters.ts";
+import { jobFlags } from "../../../jobs/tables/jobtable.ts";
+import { managerOf, setCount } from "../../../jobs/tables/managedrows.ts";
+import type { OperationAction } from "../../../jobs/tables/operations.ts";
+import type { Query } from "../../../jobs/views.ts";
+import type { SurveyAnswer } from "../../../jobs/views/surveys.ts";
+import { limits } from "../../../limits.ts";
+import { selectsByWords } from "../../../planner/operations.ts";
+import { cursorOf } from "../cursor.ts";
+import type { JobList } from "../joblist.ts";
+import { findDefinition, rightsOf } from "../namespaces/visibility.ts";
+import type { Read } from "../slices.ts";
+import type { ColdPages } from "../stores.ts";
+import { JobSelector } from "./jobselector.ts";
+
+export type PreviewSources = { readonly state: State; readonly jobs: JobList; readonly cold: ColdPages };
+type PreviewQuery = Extract<Query, { kind: "operation_preview" }>;
+type Preview = {
+  readonly query: PreviewQuery;
+  readonly counts: Record<"total" | "refused" | "paused" | "managed", number>;
+  readonly selector: () => JobSelector;
+  /** Adds a job to the sample and to the managed jobs, where it belongs there. */
+  readonly name: (jobId: string, uid: number) => void;
+  readonly needsNames: () => boolean;
+};
+
+export async function previewOperation(sources: PreviewSources, read: Read, query: PreviewQuery): Promise<SurveyAnswer> {
+  const { state } = sources;
+  const { kind, action, select, reader = 0 } = query;
+  const rights = reader === 0 ? everything : rightsOf(state, reader);
+  const operation = { action, select, byWords: selectsByWords(state, query), index: state.appliedIndex };
+  const counts = { total: 0, refused: 0, paused: 0, managed: 0 };
+  const sample: string[] = [];
+  const mayBeManaged = setCount(state) > 0;
+  let [selector, madeAtIndex] = [new JobSelector(state, operation, rights), state.appliedIndex];
+  const cursor = await (action === "redrive" ? scanLetters : scanJobs)(sources, read, {
+    query,
+    counts,
+    selector: () => {
+      // A selector caches definitions, which any entry can change.
+      if (madeAtIndex !== state.appliedIndex) [selector, madeAtIndex] = [new JobSelector(state, operation, rights), state.appliedIndex];
+      return selector;
+    },
+    name: (jobId, uid) => {
+      if (sample.length < limits.previewSampleMax) sample.push(jobId);
+      if (mayBeManaged && managerOf(state, jobId, uid) !== undefined) counts.managed++;
+    },
+    needsNames: () => mayBeManaged || sample.length < limits.previewSampleMax,
+  });
+  return { kind, cursor, counts, sample };
+}
+
+function scanJobs({ state, jobs }: PreviewSources, read: Read, preview: Preview): Promise<string | undefined> {
+  const { query, counts, selector } = preview;
+  const { action } = query;
+  return jobs.scan(read, selector().filter, query.cursor, {
+    active: (job, table) => {
+      if (!selector().fits(job)) return;
+      if (!selector().mayChange(job) || copyRefusal(state, job, action) !== undefined) return void counts.refused++;
+      counts.total += 1 + copiesReached(state, job, action);
+      counts.paused += pausedReached(state, job, action);
+      if (!preview.needsNames()) return;
+      const { jobId, uid } = table.definitionOf(job);
+      preview.name(jobId, uid);
+    },
+  });
+}
+
+/** How many paused jobs the action reaches through this one. Only a deletion reaches the paused copies of a job that isn't paused. */
+function pausedReached({ jobs, everyNode }: State, job: number, action: OperationAction): number {
+  const isPaused = jobs.has(job, jobFlags.paused);
+  if (!everyNode.isParent(job) || (!isPaused && action !== "cancel")) return Number(isPaused);
+  return Number(isPaused) + everyNode.copiesOf(job).filter((copy) => jobs.has(copy, jobFlags.paused)).length;
+}
+
+async function scanLetters({ state, cold }: PreviewSources, read: Read, preview: Preview): Promise<string | undefined> {
+  let [, after = ""] = cursorOf(preview.query.cursor, "e");
+  do {
+    const rows = await cold.page({ gt: coldKeys.deadLetter(after), lt: coldKeys.deadLetter("\u{10ffff}"), limit: limits.pageMax });
+    let at = 0;
+    const step = (): boolean => {
+      const [key, value] = rows[at++] as [string, Uint8Array];
+      after = key.slice(coldKeys.deadLetters.length);
+      addLetter(state, after, value, preview);
+      return at === rows.length;
+    };
+    if (rows.length === 0 || ((await read.run(step)) && rows.length < limits.pageMax)) return undefined;
+  } while (read.leftMs > 0);
+  return `e:${after}`;
+}
+
+function addLetter(state: State, jobId: string, stored: Uint8Array, { query, counts, selector, name }: Preview): void {
+  const item = selector().letter(jobId, decodeDeadLetter(stored));
+  if (item === undefined) return;
+  if (item.isForbidden || stepsRefusal(state, jobId, query.steps) !== undefined) return void counts.refused++;
+  counts.total++;
+  if (state.jobs.has(findJob(state, jobId), jobFlags.paused)) counts.paused++;
+  name(jobId, findDefinition(state, jobId)?.uid ?? 0);
+}

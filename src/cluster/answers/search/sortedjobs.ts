@@ -1,0 +1,131 @@
+// Sorts jobs without an index. Each page scans all matches, and keeps only the first ones after the previous page's last job.
+// (O1) A page has no jobs until its scan is complete. A scan that runs out of time is saved, and the empty page's cursor names it. A node
+//      that doesn't have that scan starts it again, so a cursor works on every node.
+
+import { PawlError } from "../../../base/errors.ts";
+import { Kept } from "../../../base/kept.ts";
+import type { State } from "../../../jobs/state.ts";
+import { definitionOf } from "../../../jobs/tables/definitionrows.ts";
+import type { JobView, Page } from "../../../jobs/views.ts";
+import type { JobFilter, JobSort } from "../../../jobs/views/filters.ts";
+import { limits } from "../../../limits.ts";
+import type { System } from "../../../system.ts";
+import { cursorOf, invalidCursor } from "../cursor.ts";
+import { AFTER_TABLE, type JobList, type JobSink } from "../joblist.ts";
+import type { Slices } from "../slices.ts";
+import { ascending, Shortlist } from "./shortlist.ts";
+
+/** A job's position in the order: its id, or the rank of its next run. Equal ranks go by row, which needs no definition. */
+type Position = { readonly id: string; readonly rank: number; readonly job: number };
+type Scan = { readonly first: Shortlist<Position>; cursor: string | undefined };
+type SortQuery = { readonly filter: JobFilter; readonly limit: number; readonly cursor?: string | undefined };
+
+export class SortedJobs {
+  private readonly state: State;
+  private readonly jobs: JobList;
+  private readonly slices: Slices;
+  private readonly system: Pick<System, "random">;
+  private readonly unfinished = new Kept<string, Scan>(limits.sortsKeptMax);
+
+  constructor(state: State, jobs: JobList, slices: Slices, system: Pick<System, "random">) {
+    this.state = state;
+    this.jobs = jobs;
+    this.slices = slices;
+    this.system = system;
+  }
+
+  async page(sort: JobSort, { filter, limit, cursor }: SortQuery): Promise<Page<JobView>> {
+    const [part, place = "0/0/"] = cursorOf(cursor, "s", ...(isByName(sort) ? [] : ["n", "f", "g", "e"]));
+    if (part !== "s") return this.jobs.page(this.slices.begin(), filter, limit, cursor);
+    const [given, round, after = ""] = place.split("/");
+    if (Number(round) >= limits.sortRoundsMax) throw new PawlError("unprocessable", "sort: too many jobs; add a filter", { field: "sort" });
+    const scanId = round === "0" ? String(Math.floor(this.system.random() * 2 ** 32)) : given;
+    const key = JSON.stringify([scanId, sort, after, filter]);
+    const scan = this.unfinished.get(key) ?? { first: new Shortlist(limit, orderOf(sort)), cursor: undefined };
+    this.unfinished.forget(key);
+    const sink = this.sinkFor(sort, positionIn(after, sort), scan.first);
+    scan.cursor = await this.jobs.scan(this.slices.begin(limits.surveySpendMs), filter, scan.cursor, sink);
+    if (scan.cursor === undefined) return this.pageOf(sort, scan.first, filter, limit);
+    this.unfinished.add(key, scan);
+    return { items: [], cursor: `s:${scanId}/${Number(round) + 1}/${after}` };
+  }
+
+  private sinkFor(sort: JobSort, after: Position | undefined, first: Shortlist<Position>): JobSink {
+    const { jobs, skips, everyNode } = this.state;
+    const compare = orderOf(sort);
+    const offer = (position: Position): void => {
+      if (after === undefined || compare(position, after) > 0) first.add(position);
+    };
+    if (isByName(sort)) {
+      return {
+        active: (job, search) => void offer({ id: search.definitionOf(job).jobId, rank: 0, job: 0 }),
+        ended: ({ jobId }) => offer({ id: jobId, rank: 0, job: 0 }),
+      };
+    }
+    return {
+      active: (job) => {
+        const isPlain = !skips.has(job) && !everyNode.isParent(job);
+        offer({ id: "", rank: rankOf(sort, isPlain ? jobs.dueAtMs[job] : nextRunOf(this.jobs.show(job))), job });
+        return isPlain ? "quick" : undefined;
+      },
+    };
+  }
+
+  private async pageOf(sort: JobSort, first: Shortlist<Position>, filter: JobFilter, limit: number): Promise<Page<JobView>> {
+    const positions = first.items.slice(0, limit);
+    const items = await this.show(positions, filter);
+    // A job may have run since the scan saw it.
+    if (!isByName(sort)) items.sort((a, b) => ascending(rankOf(sort, nextRunOf(a)), rankOf(sort, nextRunOf(b))));
+    if (first.isMore || first.items.length > limit) {
+      const { id, rank, job } = positions.at(-1) as Position;
+      return { items, cursor: `s:0/0/${id || `${rank}_${job}`}` };
+    }
+    if (isByName(sort)) return { items };
+    // Finished jobs have no next run, so they follow in their usual order.
+    if (items.length === limit) return { items, cursor: AFTER_TABLE };
+    const finished = await this.jobs.page(this.slices.begin(), filter, limit - items.length, AFTER_TABLE);
+    return { ...finished, items: [...items, ...finished.items] };
+  }
+
+  /** Leaves out the jobs that no longer match. */
+  private async show(positions: readonly Position[], filter: JobFilter): Promise<JobView[]> {
+    const { state } = this;
+    const ids = new Set<string>();
+    let at = 0;
+    if (positions.length === 0) return [];
+    const read = this.slices.begin(Number.POSITIVE_INFINITY);
+    await read.run(() => {
+      const { id, job } = positions[at++] as Position;
+      if (id !== "" || state.jobs.pool.has(job)) ids.add(id || definitionOf(state, job).jobId);
+      return at === positions.length;
+    });
+    return [...(await this.jobs.page(read, { ...filter, jobIds: [...ids] }, positions.length, undefined)).items];
+  }
+}
+
+function isByName(sort: JobSort): boolean {
+  return sort === "name" || sort === "-name";
+}
+
+function orderOf(sort: JobSort): (a: Position, b: Position) => number {
+  if (!isByName(sort)) return (a, b) => a.rank - b.rank || a.job - b.job;
+  return sort === "name" ? (a, b) => ascending(a.id, b.id) : (a, b) => ascending(b.id, a.id);
+}
+
+/** Jobs without a next run come last in both directions. */
+function rankOf(sort: JobSort, nextRunAtMs = 0): number {
+  if (nextRunAtMs === 0) return Number.MAX_SAFE_INTEGER;
+  return sort === "next_run" ? nextRunAtMs : -nextRunAtMs;
+}
+
+function nextRunOf({ skipping, nextDueAtMs }: JobView): number | undefined {
+  return skipping === undefined ? nextDueAtMs : skipping.nextRunAtMs;
+}
+
+function positionIn(text: string, sort: JobSort): Position | undefined {
+  if (text === "") return undefined;
+  if (isByName(sort)) return { id: text, rank: 0, job: 0 };
+  const [rank = Number.NaN, job = Number.NaN] = text.split("_").map(Number);
+  if (!Number.isFinite(rank + job)) throw invalidCursor();
+  return { id: "", rank, job };
+}

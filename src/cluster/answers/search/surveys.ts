@@ -1,0 +1,85 @@
+// Counts and suggestions. Each uses the same scan as the list that it describes, so they agree.
+
+import { specOf } from "../../../jobs/definition.ts";
+import { endings } from "../../../jobs/history.ts";
+import { jobFlags } from "../../../jobs/tables/jobtable.ts";
+import type { ExecutionFilter, ExecutionView, JobView, Page, Query } from "../../../jobs/views.ts";
+import { JobScan } from "../../../jobs/views/jobscan.ts";
+import { containsText, searchedTexts, searchOf } from "../../../jobs/views/searchtext.ts";
+import type { SurveyAnswer } from "../../../jobs/views/surveys.ts";
+import { limits } from "../../../limits.ts";
+import type { System } from "../../../system.ts";
+import { cursorOf } from "../cursor.ts";
+import type { Read } from "../slices.ts";
+import { mayHaveTraits } from "./namefilter.ts";
+import { previewOperation, type PreviewSources } from "./operationpreview.ts";
+import { ascending, Shortlist } from "./shortlist.ts";
+
+const RUNS_PER_PAGE = 256;
+
+type Survey<Kind = SurveyAnswer["kind"]> = Extract<Query, { kind: Kind }>;
+type Lists = PreviewSources & {
+  readonly system: Pick<System, "monotonicMs">;
+  readonly runs: (read: Read, filter: ExecutionFilter, limit: number, cursor: string | undefined) => Promise<Page<ExecutionView>>;
+};
+
+export function survey(lists: Lists, read: Read, query: Survey): Promise<SurveyAnswer> {
+  if (query.kind === "job_counts") return countJobs(lists, read, query);
+  if (query.kind === "execution_counts") return countRuns(lists, read, query);
+  return query.kind === "suggestions" ? suggest(lists, read, query) : previewOperation(lists, read, query);
+}
+
+async function countJobs({ state, jobs }: Lists, read: Read, { kind, filter, cursor }: Survey<"job_counts">): Promise<SurveyAnswer> {
+  const counts = { total: 0, finished: 0, paused: 0, failed: 0, unknown: 0 };
+  const paused = new JobScan(state, { status: "paused" });
+  // The state knows how many jobs have finished, so only a filter needs to read them.
+  const isFiltered = Object.values(filter).some((value) => value !== undefined);
+  if (!isFiltered && cursor === undefined) counts.finished = state.endedJobs + state.jobs.pool.parkedCount;
+  const next = await jobs.scan(read, filter, cursor, {
+    active: (job) => {
+      const last = state.jobs.lastEnding(job);
+      const ending = last < 0 ? undefined : endings[last];
+      counts.total++;
+      if (ending === "failed" || ending === "unknown") counts[ending]++;
+      if (state.jobs.has(job, jobFlags.paused) && paused.next(job, job + 1) === job) counts.paused++;
+      return "quick";
+    },
+    ...(isFiltered && { ended: () => void counts.finished++ }),
+  });
+  return { kind, counts: { ...counts, total: counts.total + counts.finished }, cursor: next };
+}
+
+async function countRuns({ state, runs, system }: Lists, read: Read, query: Survey<"execution_counts">): Promise<SurveyAnswer> {
+  const { kind, filter, cursor } = query;
+  const counts = { total: 0, failed: 0 };
+  // Ignore newer records, or a run that ends during the count would be counted twice.
+  const [ordinal = state.lastOrdinal, first] = cursorOf(cursor, "c")[1]?.split("/") ?? [];
+  // A page can also wait for the disk, which its read doesn't measure.
+  const untilMs = system.monotonicMs() + limits.surveySpendMs;
+  let next: string | undefined = first;
+  do {
+    const page = await runs(read, { ...filter, countUpTo: Number(ordinal) }, RUNS_PER_PAGE, next);
+    for (const { rangeCount = 1 } of page.items) counts.total += Math.max(1, rangeCount);
+    counts.failed += page.items.filter(({ status }) => status === "failed").length;
+    next = page.cursor;
+  } while (next !== undefined && read.leftMs > 0 && system.monotonicMs() < untilMs);
+  return { kind, counts, cursor: next && `c:${ordinal}/${next}` };
+}
+
+async function suggest({ jobs }: Lists, read: Read, { kind, field, filter, limit, cursor }: Survey<"suggestions">): Promise<SurveyAnswer> {
+  const values = new Shortlist<string>(limit, ascending);
+  const byWords = { ...filter, byWords: true };
+  const search = searchOf(byWords);
+  const offer = ({ labels, owner }: JobView["spec"]): void => {
+    const texts = field === "owner" ? [owner] : Object.entries(labels).map(([key, value]) => `${key}=${value}`);
+    for (const text of texts) if (text && containsText(searchedTexts(text, {}), search, {})) values.add(text);
+  };
+  const next = await jobs.scan(read, byWords, cursor, {
+    active: (job, table) => {
+      const definition = table.definitionOf(job);
+      if (mayHaveTraits(definition)) offer(specOf(definition));
+    },
+    ended: ({ spec }) => offer(spec),
+  });
+  return { kind, values: values.items, isMore: values.isMore, cursor: next };
+}

@@ -1,0 +1,53 @@
+// The filters and sort orders of lists.
+
+import type { endings } from "../history.ts";
+import type { ExecutionViewStatus, JobViewStatus } from "./statuses.ts";
+
+export const jobSorts = ["name", "-name", "next_run", "-next_run"] as const;
+export type JobSort = (typeof jobSorts)[number];
+
+export type JobFilter = {
+  /** A job's or, for a one-shot, its execution's status. */
+  readonly status?: JobViewStatus | ExecutionViewStatus | undefined;
+  /** How the newest record of a job that has not ended ended; what became of one that has is its status. */
+  readonly lastStatus?: (typeof endings)[number] | undefined;
+  readonly jobType?: string | undefined;
+  /** Only these, in their order. */
+  readonly jobIds?: readonly string[] | undefined;
+  readonly queue?: string | undefined;
+  /** In one of these. */
+  readonly namespaces?: readonly string[] | undefined;
+  /** What their ids begin with. */
+  readonly prefix?: string | undefined;
+  /** A label that they have; without a value whatever it says. */
+  readonly label?: { readonly key: string; readonly value: string | undefined } | undefined;
+  readonly owner?: string | undefined;
+  /** A text that they contain (views/searchtext.ts), and the namespaces in which payloads count; the core sets those by the rights. */
+  readonly search?: string | undefined;
+  /** The search is words in any order, not one literal text. The core sets it by the state version. */
+  readonly byWords?: boolean | undefined;
+  readonly payloadsIn?: "all" | readonly string[] | undefined;
+  /** Jobs whose next (or, ended, last) scheduled time lies in [startFromMs, startToMs). */
+  readonly startFromMs?: number | undefined;
+  readonly startToMs?: number | undefined;
+};
+
+export type ExecutionFilter = ByJob & {
+  readonly jobId?: string | undefined;
+  readonly status?: ExecutionViewStatus | "warned" | undefined;
+  readonly jobType?: string | undefined;
+  /** What runs there now. */
+  readonly nodeId?: string | undefined;
+  /** What runs there now, or ended there. */
+  readonly ranOn?: string | undefined;
+  /** Set by a count. It leaves out history records after this ordinal, and the others may come without their job's id. */
+  readonly countUpTo?: number | undefined;
+  /** Scheduled times in [fromMs, toMs); of a range any of its due times. */
+  readonly fromMs?: number | undefined;
+  readonly toMs?: number | undefined;
+};
+
+/** Selects runs or dead letters by their job. The core sets `definitionsIn` to the namespaces where the caller may read jobs. */
+export type ByJob = Pick<JobFilter, "namespaces" | "label" | "search" | "byWords" | "payloadsIn"> & {
+  readonly definitionsIn?: readonly string[] | undefined;
+};
