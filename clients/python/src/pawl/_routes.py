@@ -33,15 +33,15 @@ class JobsRoutes:
             "cancelled", "unknown", "missed", "skipped"]] = None, job_type: Optional[str] = None, queue: Optional[str] = None,
             namespace: Optional[str] = None, job_ids: Optional[str] = None, prefix: Optional[str] = None, label: Optional[str] = None,
             owner: Optional[str] = None, search: Optional[str] = None, start_time: Optional[Union[str, datetime]] = None,
-            recent: Optional[int] = None, payload: Optional[bool] = None,
-            cache_control: Optional[str] = None) -> Iterator[types.JobSummary]:
+            recent: Optional[int] = None, payload: Optional[bool] = None, sort: Optional[Literal["name", "-name", "next_run",
+            "-next_run"]] = None, cache_control: Optional[str] = None) -> Iterator[types.JobSummary]:
         """GET /api/v1/jobs
 
         Lists jobs. A page can be shorter than its limit, or even empty. Keep going while the Link header has a next page
         """
         call = Call("GET", "/api/v1/jobs", query={"consistency": consistency, "limit": limit, "status": status, "last_status": last_status,
                 "job_type": job_type, "queue": queue, "namespace": namespace, "job_ids": job_ids, "prefix": prefix, "label": label,
-                "owner": owner, "search": search, "start_time": start_time, "recent": recent, "payload": payload},
+                "owner": owner, "search": search, "start_time": start_time, "recent": recent, "payload": payload, "sort": sort},
                 headers={"Cache-Control": cache_control})
         return self._caller.pages(call)
 
@@ -270,6 +270,7 @@ class ExecutionsRoutes:
             status: Optional[Literal["queued", "running", "completed", "failed", "cancelled", "missed", "skipped", "unknown", "warned",
             "retrying", "sleeping", "cancelling"]] = None, job_type: Optional[str] = None, from_: Optional[Union[str, datetime]] = None,
             to: Optional[Union[str, datetime]] = None, job_id: Optional[str] = None, node_id: Optional[str] = None,
+            ran_on: Optional[str] = None, namespace: Optional[str] = None, label: Optional[str] = None, search: Optional[str] = None,
             cache_control: Optional[str] = None) -> Iterator[types.Execution]:
         """GET /api/v1/executions
 
@@ -277,7 +278,8 @@ class ExecutionsRoutes:
         its limit, or even empty. Keep going while the Link header has a next page
         """
         call = Call("GET", "/api/v1/executions", query={"consistency": consistency, "limit": limit, "status": status, "job_type": job_type,
-                "from": from_, "to": to, "job_id": job_id, "node_id": node_id}, headers={"Cache-Control": cache_control})
+                "from": from_, "to": to, "job_id": job_id, "node_id": node_id, "ran_on": ran_on, "namespace": namespace, "label": label,
+                "search": search}, headers={"Cache-Control": cache_control})
         return self._caller.pages(call)
 
     def get(self, execution_id: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None) -> types.Execution:
@@ -375,7 +377,8 @@ class DeadLettersRoutes:
         self._caller = caller
 
     def list(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None, limit: Optional[int] = None,
-            namespace: Optional[str] = None, error: Optional[str] = None, prefix: Optional[str] = None,
+            namespace: Optional[str] = None, label: Optional[str] = None, search: Optional[str] = None, job_type: Optional[str] = None,
+            paused: Optional[bool] = None, error: Optional[str] = None, prefix: Optional[str] = None,
             cache_control: Optional[str] = None) -> Iterator[types.DeadLetter]:
         """GET /api/v1/dead-letters
 
@@ -383,18 +386,21 @@ class DeadLettersRoutes:
         or even empty. Keep going while the Link header has a next page
         """
         call = Call("GET", "/api/v1/dead-letters", query={"consistency": consistency, "limit": limit, "namespace": namespace,
-                "error": error, "prefix": prefix}, headers={"Cache-Control": cache_control})
+                "label": label, "search": search, "job_type": job_type, "paused": paused, "error": error, "prefix": prefix},
+                headers={"Cache-Control": cache_control})
         return self._caller.pages(call)
 
     def errors(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None, namespace: Optional[str] = None,
+            label: Optional[str] = None, search: Optional[str] = None, job_type: Optional[str] = None, paused: Optional[bool] = None,
             error: Optional[str] = None, prefix: Optional[str] = None,
             cache_control: Optional[str] = None) -> types.DeadLettersErrorsResponse:
         """GET /api/v1/dead-letters/errors
 
         Groups dead letters by error, most frequent first. Errors that differ only in numbers are grouped together
         """
-        call = Call("GET", "/api/v1/dead-letters/errors", query={"consistency": consistency, "namespace": namespace, "error": error,
-                "prefix": prefix}, headers={"Cache-Control": cache_control})
+        call = Call("GET", "/api/v1/dead-letters/errors", query={"consistency": consistency, "namespace": namespace, "label": label,
+                "search": search, "job_type": job_type, "paused": paused, "error": error, "prefix": prefix},
+                headers={"Cache-Control": cache_control})
         return self._caller.json(call)
 
     def redrive_many(self, *, jobs: builtins.list[types.DeadLettersRedriveManyJobsItem], steps: Optional[Literal["resume", "fresh"]] = None,
@@ -802,6 +808,68 @@ class OperationsRoutes:
         call = Call("POST", f"/api/v1/operations/{segment(operation_id)}/cancel", key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
+    def preview(self, *, action: Literal["pause", "resume", "cancel", "trigger", "redrive"], select: types.OperationsStartSelect,
+            steps: Optional[Literal["resume", "fresh"]] = None, cursor: Optional[str] = None) -> types.OperationsPreviewResponse:
+        """POST /api/v1/operations/preview
+
+        Counts the jobs that an operation would change, and names some of them
+        """
+        call = Call("POST", "/api/v1/operations/preview", body=fields_body({"action": action, "select": select}, {"steps": steps,
+                "cursor": cursor}))
+        return self._caller.json(call)
+
+
+class CountsRoutes:
+    def __init__(self, caller: Caller) -> None:
+        self._caller = caller
+
+    def jobs(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None, cursor: Optional[str] = None,
+            status: Optional[Literal["scheduled", "waiting", "paused", "queued", "running", "completed", "failed", "cancelled", "missed",
+            "skipped", "unknown", "retrying", "sleeping", "cancelling"]] = None, last_status: Optional[Literal["completed", "failed",
+            "cancelled", "unknown", "missed", "skipped"]] = None, job_type: Optional[str] = None, queue: Optional[str] = None,
+            namespace: Optional[str] = None, prefix: Optional[str] = None, label: Optional[str] = None, owner: Optional[str] = None,
+            search: Optional[str] = None, start_time: Optional[Union[str, datetime]] = None,
+            cache_control: Optional[str] = None) -> types.CountsJobsResponse:
+        """GET /api/v1/counts/jobs
+
+        Counts the jobs that match, and those that are finished or paused, or whose last result is failed or unknown
+        """
+        call = Call("GET", "/api/v1/counts/jobs", query={"consistency": consistency, "cursor": cursor, "status": status,
+                "last_status": last_status, "job_type": job_type, "queue": queue, "namespace": namespace, "prefix": prefix, "label": label,
+                "owner": owner, "search": search, "start_time": start_time}, headers={"Cache-Control": cache_control})
+        return self._caller.json(call)
+
+    def executions(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None, cursor: Optional[str] = None,
+            status: Optional[Literal["queued", "running", "completed", "failed", "cancelled", "missed", "skipped", "unknown", "warned",
+            "retrying", "sleeping", "cancelling"]] = None, job_type: Optional[str] = None, from_: Optional[Union[str, datetime]] = None,
+            to: Optional[Union[str, datetime]] = None, job_id: Optional[str] = None, node_id: Optional[str] = None,
+            ran_on: Optional[str] = None, namespace: Optional[str] = None, label: Optional[str] = None, search: Optional[str] = None,
+            cache_control: Optional[str] = None) -> types.CountsExecutionsResponse:
+        """GET /api/v1/counts/executions
+
+        Counts the executions that match, and those that failed
+        """
+        call = Call("GET", "/api/v1/counts/executions", query={"consistency": consistency, "cursor": cursor, "status": status,
+                "job_type": job_type, "from": from_, "to": to, "job_id": job_id, "node_id": node_id, "ran_on": ran_on,
+                "namespace": namespace, "label": label, "search": search}, headers={"Cache-Control": cache_control})
+        return self._caller.json(call)
+
+
+class SuggestionsRoutes:
+    def __init__(self, caller: Caller) -> None:
+        self._caller = caller
+
+    def list(self, *, field: Optional[Literal["label", "owner"]] = None, search: Optional[str] = None, namespace: Optional[str] = None,
+            limit: Optional[int] = None, cursor: Optional[str] = None, consistency: Optional[Literal["linearizable", "stale"]] = None,
+            cache_control: Optional[str] = None) -> types.SuggestionsListResponse:
+        """GET /api/v1/suggestions
+
+        Lists the labels or owners in use that contain the search's words, sorted
+        """
+        call = Call("GET", "/api/v1/suggestions", query={"field": field, "search": search, "namespace": namespace, "limit": limit,
+                "cursor": cursor, "consistency": consistency}, headers={"Cache-Control": cache_control})
+        return self._caller.json(call)
+
 
 class NodesRoutes:
     def __init__(self, caller: Caller) -> None:
@@ -1124,6 +1192,8 @@ class Routes:
         self.queues = QueuesRoutes(caller)
         self.namespaces = NamespacesRoutes(caller)
         self.operations = OperationsRoutes(caller)
+        self.counts = CountsRoutes(caller)
+        self.suggestions = SuggestionsRoutes(caller)
         self.nodes = NodesRoutes(caller)
         self.cluster = ClusterRoutes(caller)
         self.secrets = SecretsRoutes(caller)

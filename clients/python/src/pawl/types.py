@@ -932,6 +932,7 @@ class _DeadLetterRequired(TypedDict):
 class _DeadLetterOptional(TypedDict, total=False):
     steps: int
     payload_changed: bool
+    paused: bool
 
 
 class DeadLetter(_DeadLetterRequired, _DeadLetterOptional):
@@ -1729,9 +1730,18 @@ class DeadLettersErrorsResponseErrorsItem(TypedDict):
     jobs: list[str]
 
 
-class DeadLettersErrorsResponse(TypedDict):
+class _DeadLettersErrorsResponseRequired(TypedDict):
     count: int
     errors: list[DeadLettersErrorsResponseErrorsItem]
+
+
+class _DeadLettersErrorsResponseOptional(TypedDict, total=False):
+    matching: int
+    paused: int
+
+
+class DeadLettersErrorsResponse(_DeadLettersErrorsResponseRequired, _DeadLettersErrorsResponseOptional):
+    pass
 
 
 class _DeadLettersRedriveManyJobsItemRequired(TypedDict):
@@ -1972,6 +1982,68 @@ class OperationsStartSelect(TypedDict, total=False):
             "unknown", "retrying", "sleeping", "cancelling"]
     queue: str
     job_type: str
+
+
+class _OperationsPreviewResponseRequired(TypedDict):
+    total: int
+    refused: int
+    paused: int
+    managed: int
+    sample: list[str]
+    complete: bool
+
+
+class _OperationsPreviewResponseOptional(TypedDict, total=False):
+    cursor: str
+
+
+class OperationsPreviewResponse(_OperationsPreviewResponseRequired, _OperationsPreviewResponseOptional):
+    pass
+
+
+class _CountsJobsResponseRequired(TypedDict):
+    total: int
+    finished: int
+    paused: int
+    failed: int
+    unknown: int
+    complete: bool
+
+
+class _CountsJobsResponseOptional(TypedDict, total=False):
+    cursor: str
+
+
+class CountsJobsResponse(_CountsJobsResponseRequired, _CountsJobsResponseOptional):
+    pass
+
+
+class _CountsExecutionsResponseRequired(TypedDict):
+    total: int
+    failed: int
+    complete: bool
+
+
+class _CountsExecutionsResponseOptional(TypedDict, total=False):
+    cursor: str
+
+
+class CountsExecutionsResponse(_CountsExecutionsResponseRequired, _CountsExecutionsResponseOptional):
+    pass
+
+
+class _SuggestionsListResponseRequired(TypedDict):
+    values: list[str]
+    more: bool
+    complete: bool
+
+
+class _SuggestionsListResponseOptional(TypedDict, total=False):
+    cursor: str
+
+
+class SuggestionsListResponse(_SuggestionsListResponseRequired, _SuggestionsListResponseOptional):
+    pass
 
 
 class NodesDrainResponse(TypedDict):
