@@ -51,6 +51,7 @@ const queries: readonly (readonly [name: string, path: () => string])[] = [
   ["100 jobs, the last 24 runs of each", () => "/jobs?prefix=tick-&recent=24&limit=100"],
   ["scheduled times of a job", () => "/jobs/tick-0/occurrences"],
   ["runs in progress", () => "/executions?status=running&limit=100"],
+  ["job types", () => "/job-types"],
   ["nodes", () => "/nodes"],
   ["what this node is called", () => "/auth/me"],
 ];

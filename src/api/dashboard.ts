@@ -32,7 +32,7 @@ const types: Readonly<Record<string, string>> = {
 const pages = [
   "/", "/jobs", "/jobs/{job_id}", "/jobs/{job_id}/edit", "/new", "/executions", "/executions/{execution_id}", "/failures", "/queues",
   "/forecast", "/alerts", "/nodes", "/nodes/{node_id}", "/cluster", "/people", "/secrets", "/audit", "/settings", "/login",
-  OIDC_REDIRECT_PATH, "/wall",
+  OIDC_REDIRECT_PATH, "/wall", "/types",
 ];
 
 const folder = "dist/dashboard";

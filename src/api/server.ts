@@ -50,6 +50,7 @@ import { surveyRoutes } from "./routes/surveys.ts";
 import { previewRoutes } from "./preview.ts";
 import { HttpRefusal, problemOf } from "./problem.ts";
 import { haltRoutes } from "./routes/pause-drain.ts";
+import { jobTypeRoutes } from "./routes/job-types.ts";
 import { namespaceRoutes } from "./routes/namespaces.ts";
 import { queueRoutes } from "./routes/queues.ts";
 import { secretRoutes } from "./routes/secrets.ts";
@@ -135,6 +136,7 @@ export async function createApi(options: ApiOptions): Promise<Api> {
     ...access.routes,
     ...queueRoutes(backend, system),
     ...namespaceRoutes(backend),
+    ...jobTypeRoutes(backend),
     ...operationRoutes(backend),
     ...surveyRoutes(backend),
     ...backfillRoutes(backend, system),

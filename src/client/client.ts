@@ -29,6 +29,7 @@ import type { FollowedOutput, Output } from "./outputs.ts";
 import type {
   Activity, AlertState, AllRedriven, CancelledExecution, ChangeOptions, Changed, Cluster, DeadLetter, DeadLetterErrors, DeadLetterFilter,
   ClusterHealth, Execution, ExecutionFilter, ExecutionStatus, Forecast, ImportOptions, ImportProgress, Job, JobFilter, JobGraph,
+  JobTypeSummary,
   JobUpdate, ListedJob, Live, Namespace, NewJob, NewMember, Occurrence, OfNamespace, Page, PageOptions, PawlEvent, Preview,
   Dated, PreviewedSchedule, Queue, QueueChange, ReadOptions, Redriven, Secret, SpanOptions, Submitted, Triggered, UpdateOptions,
   Upserted, UpsertOptions, NamespaceChange, RedriveOptions, WokenExecution,
@@ -156,6 +157,8 @@ function jobCalls(caller: Caller, json: Json, system: System) {
     ...resultCalls(json, queryOf),
     /** Which jobs it runs after and which run after it, and so on. */
     graph: (jobId: string, read: ReadOptions = {}) => json<JobGraph>({ method: "GET", path: path(jobId, `/graph${queryOf(read)}`) }),
+    /** Lists job types with their runs and workers. */
+    types: (read: ReadOptions = {}) => json<JobTypeSummary[]>({ method: "GET", path: `${API}/job-types${queryOf(read)}` }),
     /** Who changed the job, when and how, newest first. */
     revisions: (jobId: string, read: ReadOptions = {}) => get<JobRevisions>(jobId, `/revisions${queryOf(read)}`),
     /** What differs between two revisions; `to` is the present one by default. */

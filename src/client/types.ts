@@ -3,6 +3,7 @@
 
 import type { Static } from "typebox";
 import type * as answers from "../api/answers.ts";
+import type { jobTypeList } from "../api/responses/job-type-schemas.ts";
 import type * as schemas from "../api/schemas.ts";
 import type { ChangeableFields, NewFields, ShownFields } from "../definition/table.ts";
 import type { Alert } from "./alerts.ts";
@@ -136,6 +137,7 @@ export type Job = ListedJob & {
 export type AwaitedRun = NonNullable<Shape<typeof answers.job>["awaited_run"]>;
 
 export type Execution = Override<Shape<typeof answers.execution>, { status: ExecutionStatus }>;
+export type JobTypeSummary = Shape<typeof jobTypeList>[number];
 /** `more`: jobs that belong to it and are left out, the farthest first. */
 export type JobGraph = Override<Shape<typeof answers.graph>, {
   nodes: readonly Override<Shape<typeof answers.graph>["nodes"][number], Pick<ListedJob, "detail"> & { last_status: LastStatus | null }>[];

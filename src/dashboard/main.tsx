@@ -19,6 +19,7 @@ import { Failures } from "./pages/failures.tsx";
 import { Forecast } from "./pages/forecast.tsx";
 import { Inbox, Mail } from "./pages/inbox.tsx";
 import { Job } from "./pages/job.tsx";
+import { JobTypes } from "./pages/job-types.tsx";
 import { Jobs } from "./pages/jobs.tsx";
 import { Node } from "./pages/node.tsx";
 import { Overview } from "./pages/overview.tsx";
@@ -61,6 +62,7 @@ const pages: readonly Page[] = [
   { path: ["executions"], show: Executions, title: "Runs" },
   { path: ["executions", "*"], show: Execution },
   { path: ["failures"], show: Failures, title: "Failures" },
+  { path: ["types"], show: JobTypes, title: "Types" },
   { path: ["queues"], show: Queues, title: "Queues" },
   { path: ["forecast"], show: Forecast, title: "Forecast" },
   { path: ["alerts"], show: Alerts, title: "Alerts" },

@@ -23,6 +23,7 @@ import type { Book, StoredAuditRecord } from "./auditrecord.ts";
 import type { PrincipalFields } from "./tables/principals.ts";
 import type { DemandView, Wanted, WorkerNeed } from "./views/demand.ts";
 import type { HeldBackView } from "./views/heldbackview.ts";
+import type { JobTypeView } from "./views/job-types.ts";
 import type { NodeView } from "./views/nodes.ts";
 import type { SkipChange, Skipping, TriggerChange } from "./onerun.ts";
 import type { CopiesView } from "./views/copyviews.ts";
@@ -166,6 +167,7 @@ type Question =
   | ({ readonly kind: "operations"; readonly number?: number | undefined } & Within)
   | ({ readonly kind: "due_times" } & DueTimesAsked)
   | { readonly kind: "namespaces" }
+  | ({ readonly kind: "job_types" } & Within)
   /** Their names, in order; with what is sealed where a face needs it. */
   | {
       readonly kind: "secrets";
@@ -474,6 +476,7 @@ export type Answer =
   | { readonly kind: "operations"; readonly operations: readonly OperationView[] }
   | { readonly kind: "due_times"; readonly found: DueTimesView | undefined }
   | { readonly kind: "namespaces"; readonly namespaces: readonly NamespaceView[] }
+  | { readonly kind: "job_types"; readonly types: readonly JobTypeView[] }
   | { readonly kind: "audit"; readonly page: Page<StoredAuditRecord> }
   | { readonly kind: "secrets"; readonly page: Page<SecretView> }
   | { readonly kind: "calendars"; readonly calendars: readonly CalendarView[] }

@@ -285,6 +285,7 @@ export class FakeBackend implements Backend {
     if (query.kind === "stop_waiting") return { kind: "stop_waiting" };
     if (query.kind === "ended_tokens") return { kind: "ended_tokens", idSpace: "c", ended: [] };
     if (query.kind === "audit") return { kind: "audit", page: { items: [] } };
+    if (query.kind === "job_types") return { kind: "job_types", types: [] };
     if (query.kind === "backups") return { kind: "backups", status: undefined };
     if (query.kind === "alerts") return { kind: "alerts", alerts: this.alerts };
     if (query.kind === "namespaces") return { kind: "namespaces", namespaces: this.groups.spacesInUse() };

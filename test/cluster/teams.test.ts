@@ -107,6 +107,25 @@ test("each team sees only its own statistics and queues", async () => {
   await assert.rejects(async () => cluster.figures(99), /token is unknown/);
 });
 
+test("each team's job types count only its own runs", async () => {
+  const typesFor = async (cluster: Cluster, reader?: number): Promise<string[]> => {
+    const { types } = await cluster.ask({ kind: "job_types" }, reader);
+    return types.map((each) => `${each.jobType}: ${each.due} due, ${each.running} running, ${each.failed} failed`);
+  };
+  const cluster = new Cluster();
+  const sales = { namespace: "sales" };
+  cluster.leader.machine.create("paused", spec(at(NOON), { ...sales, jobType: "http" }, { ...sales, paused: true }), NOON);
+  assert.deepEqual(await typesFor(cluster), ["http: 0 due, 0 running, 0 failed", "noop: 2 due, 2 running, 0 failed"]);
+  assert.deepEqual(await typesFor(cluster, BOTH), await typesFor(cluster));
+  assert.deepEqual(await typesFor(cluster, teams.reports), ["noop: 2 due, 1 running, 0 failed"]);
+  assert.deepEqual(await typesFor(cluster, NOBODY), []);
+  cluster.end("failed");
+  assert.deepEqual(await typesFor(cluster, teams.reports), ["noop: 0 due, 2 running, 1 failed"]);
+  const upgraded = new Cluster(1);
+  upgraded.readFirst();
+  assert.deepEqual(await typesFor(upgraded, teams.sales), ["noop: 1 due, 0 running, 0 failed"]);
+});
+
 test("each team's forecast covers only its own jobs", async () => {
   const cluster = new Cluster();
   const forecastFor = async (reader?: number): Promise<unknown> => {

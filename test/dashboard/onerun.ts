@@ -30,7 +30,7 @@ export async function checkRunOverrides(page: Page, client: Client): Promise<voi
   await page.press("View run");
   await page.sees(/Input month ?11 ?Input region ?eu/);
   await page.sees(/differs completed after/);
-  await page.press("Run the job again");
+  await page.press("Start a new run");
   await page.sees(/These values apply to this run only.*--set month=11/);
   await client.jobs.cancel("differs");
 

@@ -72,8 +72,8 @@ async function nameFailure(page: BrowserPage, client: Client): Promise<void> {
   const took = duration(Date.parse(end ?? "") - Date.parse(start ?? ""));
   assert.deepEqual(await page.tab.locator(".run-line .soft, .runs td.when").allInnerTexts(), [`after ${took}`, took]);
   await page.open(`/executions/${id}`);
-  await page.sees(new RegExp(`backup failed after ${took}\\..*${ERROR_TEXT}.*Failed 1 .{0,30} ${took} `));
-  await page.press("Run the job now");
+  await page.sees(new RegExp(`backup failed after ${took}\\..*${ERROR_TEXT}`));
+  await page.press("Start a new run");
   await page.tab.waitForURL((url) => !url.pathname.endsWith(id));
   await page.sees(new RegExp(`${ERROR_TEXT}.*Started manually`));
 }

@@ -25,7 +25,7 @@ test(
     await page.open(`/executions/${id}`);
     await page.write("Admin token", TOKEN);
     await page.press("Log in");
-    await page.sees(/order-7 is sleeping in cooling-off until .*2 steps .*Completed charge .*Sleeping cooling-off .*Went to sleep/);
+    await page.sees(/order-7 is sleeping in cooling-off until .*2 steps .*Completed charge .*Sleeping cooling-off/);
     assert.deepEqual(await findingsOn(page), []);
 
     await page.press("Wake now");

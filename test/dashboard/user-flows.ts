@@ -36,6 +36,7 @@ export function pagesWith({ failed, refused }: Failures): readonly (readonly [st
       /2 jobs ?failed with no retries left.*exit code 3.*<img src=x.*Blocked jobs ?after-hostile.*Payload.*<img src=x/,
     ],
     ["/alerts", /Nobody is notified when a job fails.*Add an alert/],
+    ["/types", /job types\..*shell.*node-a/],
     ["/queues", /No runs are waiting\..*default/],
     // Ask for a 72-hour forecast, because the jobs run at midnight. Between 00:00 and 01:00, the 24-hour forecast ends before the next
     // midnight.

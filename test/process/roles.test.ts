@@ -86,6 +86,7 @@ own        any        GET    /api/v1/tokens
 own        any        POST   /api/v1/tokens                          {"name":"x y","grants":["viewer@reports"]}
 own        any        DELETE /api/v1/tokens/nothing
 admin      list       GET    /api/v1/audit
+viewer     list       GET    /api/v1/job-types
 viewer     list       GET    /api/v1/namespaces
 admin      cluster    PUT    /api/v1/namespaces/reports                {"jobs_max":null}
 submitter  job        POST   /api/v1/jobs/JOB/backfill                {"from":"2026-01-01T00:00:00Z","dry_run":true}

@@ -10,6 +10,7 @@ import { addBackfill } from "./backfill.ts";
 import { addDefine } from "./job-add-update.ts";
 import { addExport } from "./export.ts";
 import { addGraph } from "./graph.ts";
+import { addJobTypes } from "./job-types.ts";
 import { addImport } from "./import.ts";
 import { addHistory } from "./history.ts";
 import { addJobLogs } from "./logs.ts";
@@ -53,6 +54,7 @@ export function addJob(program: Command, context: Context): void {
     if (blockers === undefined) await tellPlaces(found.placement, client, context);
   });
   addGraph(job, context);
+  addJobTypes(job, context);
   addRevisions(job, context);
   addWhy(job, context);
   addBackfill(job, context);

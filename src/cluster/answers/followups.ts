@@ -27,11 +27,14 @@ const PREFIX = coldKeys.deadLetters;
 
 type Group = { readonly error: string; count: number; newestAtMs: number; readonly jobs: string[] };
 
+/** By namespace, then by job type. */
+type LetterCounts = ReadonlyMap<string, ReadonlyMap<string, number>>;
+
 export class FollowUps {
   private readonly state: State;
   private readonly cold: ColdPages;
   private readonly slices: Slices;
-  private readonly counted: CachedQuery<ReadonlyMap<string, number>>;
+  private readonly counted: CachedQuery<LetterCounts>;
 
   constructor(state: State, cold: ColdPages, slices: Slices, system: Pick<System, "monotonicMs">) {
     this.state = state;
@@ -43,14 +46,22 @@ export class FollowUps {
   async lettersIn(namespaces: readonly string[] | undefined): Promise<number> {
     if (namespaces === undefined || this.state.deadLetters === 0) return this.state.deadLetters;
     const counted = await this.counted.newest();
-    return namespaces.reduce((sum, name) => sum + (counted.get(name) ?? 0), 0);
+    return namespaces.flatMap((name) => [...(counted.get(name)?.values() ?? [])]).reduce((sum, count) => sum + count, 0);
   }
 
-  /** Counts the dead letters per namespace, so that one scan serves every caller. */
-  private async count(): Promise<TimedValue<ReadonlyMap<string, number>>> {
-    const counts = new Map<string, number>();
+  async lettersByType(): Promise<LetterCounts> {
+    return this.state.deadLetters === 0 ? new Map() : await this.counted.newest();
+  }
+
+  /** Counts the dead letters per namespace and type, so that one scan serves every caller. */
+  private async count(): Promise<TimedValue<LetterCounts>> {
+    const counts = new Map<string, Map<string, number>>();
     const read = this.slices.begin();
-    const count = ({ namespace }: DeadLetterView): boolean => counts.set(namespace, (counts.get(namespace) ?? 0) + 1).size > 0;
+    const count = ({ namespace, jobType }: DeadLetterView): boolean => {
+      const types = counts.get(namespace) ?? new Map<string, number>();
+      counts.set(namespace, types.set(jobType, (types.get(jobType) ?? 0) + 1));
+      return true;
+    };
     for (let after: string | undefined = ""; after !== undefined;) after = await this.each(read, {}, after, count);
     return { value: counts, spentMs: limits.readSpendMs - read.leftMs };
   }

@@ -44,6 +44,7 @@ import { survey } from "./search/surveys.ts";
 import { managedAnswer } from "./managedanswers.ts";
 import { PastActivity } from "./stats/pastactivity.ts";
 import { HeldBack } from "./stats/heldback.ts";
+import { JobTypeCounts } from "./stats/job-types.ts";
 import { Owners } from "./owners.ts";
 import { RecentRuns } from "./recentruns.ts";
 import { operationViews } from "./operationviews.ts";
@@ -78,6 +79,7 @@ export class Queries {
   private readonly recent: RecentRuns;
   readonly followUps: FollowUps;
   readonly spaceCounts: SpaceCounts;
+  private readonly jobTypes: JobTypeCounts;
   readonly progress: ProgressBoard;
   readonly results: ResultWaits;
 
@@ -100,6 +102,7 @@ export class Queries {
     this.executions = new ExecutionList(state, history, this.owners);
     this.followUps = new FollowUps(state, cold, this.slices, system);
     this.recent = new RecentRuns(state, history, (jobId) => this.chainOf(jobId));
+    this.jobTypes = new JobTypeCounts(state, this.followUps, this.slices, system);
     this.progress = new ProgressBoard(state, system);
     this.results = new ResultWaits({ state, history, progress: this.progress }, this.slices, system);
   }
@@ -154,6 +157,8 @@ export class Queries {
         return managedAnswer(this.state, this.cold, read, query);
       case "namespaces":
         return { kind: "namespaces", namespaces: this.state.groups.spacesInUse(this.state.steps) };
+      case "job_types":
+        return { kind: "job_types", types: await this.jobTypes.list(query.namespaces) };
       case "secrets":
         return { kind: "secrets", page: await secretPage(this.cold, query) };
       case "calendars":

@@ -1,18 +1,20 @@
 // The page for one execution: a timeline of its steps and attempts, its outcome, and its live output.
 
 import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
+import { SECOND_MS } from "../../base/duration.ts";
 import { typeable } from "../../base/values.ts";
 import { cancelRun, executionActions, jobActions, redriveChoices } from "../actions/actions.ts";
-import { useQuery } from "../app/use-query.ts";
+import { abortableAfter, useQuery } from "../app/use-query.ts";
 import { notice } from "../actions/run-action.ts";
 import { isBad, isOpen, tookMs } from "../jobs/last-run.ts";
 import { nowMs } from "../app/live-stats.ts";
 import { ActionButton, Commands } from "../actions/buttons.tsx";
 import { Attempts } from "../runs/attempts.tsx";
-import { RelatedSections, relatedRows } from "../runs/related-runs.tsx";
+import { RelatedSections, RunPayload, RunProgress, RunResult, relatedRows } from "../runs/related-runs.tsx";
 import { FactList, type FactRow } from "../ui/description-list.tsx";
 import { Head, Link, QueryStatus, Section } from "../ui/page-layout.tsx";
+import { Menu } from "../ui/menu.tsx";
 import { LastLine } from "../runs/last-line.tsx";
 import { Outputs } from "../runs/output.tsx";
 import { SlowBadge } from "../runs/slow-badge.tsx";
@@ -21,7 +23,7 @@ import { Time } from "../ui/timestamp.tsx";
 import { navigate, currentRoute, to } from "../app/router.ts";
 import { isForPast } from "../runs/describe.ts";
 import { useRunTimes } from "../runs/fetch-durations.ts";
-import type { Execution as Run, Job } from "../app/types.ts";
+import type { DeadLetter, Execution as Run, Job } from "../app/types.ts";
 import { runWith, setOptions } from "../actions/trigger-skip.ts";
 import { sleepText, waitText } from "../format/wait-reason.ts";
 import { count, duration, outcomeText } from "../format/humanize.ts";
@@ -29,6 +31,8 @@ import { Steps } from "../runs/steps.tsx";
 
 /** A run with more steps than this is polled less often, because every response includes all of its steps. */
 const FEW_STEPS = 100;
+/** When a run ends, its buttons are disabled this long before others replace them, so a late click can't start a run. */
+const SETTLE_MS = 1_500;
 
 export function Execution() {
   const id = currentRoute.value.parts[1] ?? "";
@@ -36,8 +40,11 @@ export function Execution() {
   const [isLarge, setLarge] = useState(false);
   const result = useQuery<Run>(`/executions/${encodeURIComponent(id)}`, isOver ? 0 : isLarge ? 5_000 : 1_000, true);
   const { body: run } = result;
+  const { body: job, again: reloadJob } = useQuery<Job>(run && `/jobs/${encodeURIComponent(run.job_id)}`, 0);
   const isLive = run !== undefined && isOpen(run);
   if (run !== undefined && !isLive && !isOver) setOver(true);
+  // A one-off job ends with its run.
+  useEffect(() => (isOver && job !== undefined ? reloadJob() : undefined), [isOver]);
   if (!isLarge && (run?.steps?.length ?? 0) > FEW_STEPS) setLarge(true);
   const trail = (
     <>
@@ -65,24 +72,14 @@ export function Execution() {
       <Head
         title={`${run.job_id} ${isAsleep(run) ? "sleeping" : run.status}`}
         trail={trail}
-        below={<Buttons run={run} again={result.again} />}
+        actions={<Buttons run={run} job={job} again={result.again} />}
       >
         <Link path={["jobs", run.job_id]}>{run.job_id}</Link> {statusPhrase(run)}
         {took(run)}
       </Head>
       <SlowNotice run={run} />
       <Why run={run} />
-      <div class="two">
-        <div>
-          <Steps key={id} run={run} />
-          <Section title={count(Math.max(1, run.attempt), "attempt")}>
-            <Attempts run={run} />
-            <Outputs key={id} run={run} />
-          </Section>
-          <RelatedSections run={run} />
-        </div>
-        <Facts run={run} />
-      </div>
+      <Columns run={run} job={job} />
       <Commands
         id={id}
         actions={isLive ? [executionActions.cancel, ...(isAsleep(run) ? [executionActions.wake] : [])] : []}
@@ -93,6 +90,33 @@ export function Execution() {
         ]}
       />
     </>
+  );
+}
+
+type RunProps = { readonly run: Run; readonly job: Job | undefined };
+
+function Columns({ run, job }: RunProps) {
+  return (
+    <div class="two run-page">
+      <div>
+        <RunProgress value={run.progress} />
+        <Steps run={run} />
+        <Section title="Output">
+          <Outputs key={run.execution_id} run={run} />
+        </Section>
+        {run.attempt > 1 && run.attempts?.length ? (
+          <Section title={count(run.attempt, "attempt")}>
+            <Attempts run={run} />
+          </Section>
+        ) : null}
+        <RelatedSections run={run} />
+      </div>
+      <div>
+        {job?.payload === undefined || job.payload === null ? null : <RunPayload key={job.revision} run={run} payload={job.payload} />}
+        <RunResult value={run.result} />
+        <Facts run={run} />
+      </div>
+    </div>
   );
 }
 
@@ -111,35 +135,39 @@ function openStartedRun(from: Run): void {
   if (started !== undefined && currentRoute.value.parts[1] === from.execution_id) navigate(to(["executions", started.executionId]));
 }
 
-/** Buttons keep their positions when the run ends, so a click at that moment can't hit the wrong one. */
-function Buttons({ run, again }: { readonly run: Run; readonly again: () => void }) {
-  const [wasOpen] = useState(isOpen(run));
-  const { body: job } = useQuery<Job>(`/jobs/${encodeURIComponent(run.job_id)}`, 0);
+function Buttons({ run, job, again }: RunProps & { readonly again: () => void }) {
+  const isLive = isOpen(run);
+  const [isSettled, settle] = useState(!isLive);
+  useEffect(() => (isLive ? undefined : abortableAfter(SETTLE_MS, () => settle(true))), [isLive]);
+  const letters = useQuery<DeadLetter[]>(isBad(run) ? `/dead-letters?limit=1&prefix=${encodeURIComponent(run.job_id)}` : undefined, 0);
   const shared = { spaces: job?.namespace, ids: [run.job_id], after: () => openStartedRun(run) };
-  const trigger = (run.inputs && job && runWith(job, run.inputs)) ?? jobActions.trigger;
+  if (!isSettled) {
+    const own = { ...shared, ids: [run.execution_id ?? ""], after: again, over: isLive ? undefined : "This run has finished" };
+    return (
+      <>
+        {isAsleep(run) ? <ActionButton {...own} action={executionActions.wake} look="first" /> : null}
+        <ActionButton {...own} action={cancelRun(run, nowMs.value)} />
+      </>
+    );
+  }
+  if (isBad(run) && letters.body === undefined && letters.error === undefined) return null;
+  const action = (run.inputs && job && runWith(job, run.inputs)) ?? jobActions.trigger;
   // Disable rerunning until the job has loaded. Otherwise the new run would get the default inputs instead of this run's.
-  const unready = run.inputs !== undefined && job === undefined ? "Its job hasn't loaded" : undefined;
-  // Send this execution's id with the redrive, so that the server refuses the request if the job has run again since.
-  const redrives = redriveChoices(
-    new Map([[run.job_id, { execution_id: run.execution_id, status: "unknown", steps: run.steps?.length ?? 0 }]]),
-  );
+  const over = run.inputs !== undefined && job === undefined ? "Its job hasn't loaded" : undefined;
+  // Only a dead letter can be redriven.
+  const letter = letters.body?.find(({ execution_id: id }) => id === run.execution_id);
+  const trigger = <ActionButton {...shared} action={action} label="Start a new run" over={over} look={letter ? "" : "first"} />;
+  const canTrigger = job === undefined || ["scheduled", "waiting", "paused", "queued", "running"].includes(job.status);
+  if (letter === undefined) return canTrigger ? trigger : null;
+  // With the status "unknown", the redrive names this run, so the server refuses it if the job has run again since.
+  const redrives = redriveChoices(new Map([[run.job_id, { ...letter, status: "unknown" }]])).slice(letter.payload_changed ? -1 : 0);
   return (
-    <div class="acts">
-      {isOpen(run) ? <ActionButton {...shared} action={cancelRun(run, nowMs.value)} ids={[run.execution_id ?? ""]} after={again} /> : null}
-      {wasOpen && !isOpen(run) ? (
-        <button type="button" aria-disabled="true" title="This run has finished">
-          Cancel run
-        </button>
-      ) : null}
-      {isBad(run) && !wasOpen && run.put_aside === undefined
-        ? redrives.map((action) => <ActionButton key={action.label} {...shared} action={action} />)
-        : null}
-      <ActionButton {...shared} action={trigger} label={isBad(run) ? "Run the job now" : "Run the job again"} over={unready} />
-      <a class="button" href={to(["jobs", run.job_id])}>
-        View job
-      </a>
-      {isAsleep(run) ? <ActionButton {...shared} action={executionActions.wake} ids={[run.execution_id ?? ""]} after={again} /> : null}
-    </div>
+    <>
+      {redrives.map((each, at) => (
+        <ActionButton key={each.label} {...shared} action={each} look={at === 0 ? "first" : ""} />
+      ))}
+      {canTrigger ? <Menu label="More actions">{trigger}</Menu> : null}
+    </>
   );
 }
 
@@ -204,7 +232,7 @@ function Why({ run }: { readonly run: Run }) {
   if (why === "" || why === run.status) return null;
   return (
     <p class={run.status === "failed" ? "why" : "why calm"}>
-      <State state={run.detail ?? run.status} />{" "}
+      {run.detail === undefined ? null : <State state={run.detail} />}{" "}
       {wait === undefined ? (
         <code>
           {why}
@@ -235,10 +263,10 @@ function Facts({ run }: { readonly run: Run }) {
       </>,
     ],
     [
-      "First started",
+      run.attempt > 1 ? "First started" : "Started",
       <>
         <Time at={first} seconds none={run.attempt > 0 ? "no longer known" : "none"} />
-        {lateMs === undefined ? "" : `, ${duration(lateMs)} later`}
+        {lateMs === undefined || lateMs < SECOND_MS ? "" : `, ${duration(lateMs)} later`}
       </>,
     ],
     ["Ended", <Time at={run.end_time} seconds none="not yet" />],
@@ -247,12 +275,12 @@ function Facts({ run }: { readonly run: Run }) {
     ...Object.entries(run.inputs ?? {}).map(([name, value]) => [`Input ${name}`, <code key={name}>{value}</code>] as const),
     ["Node", run.node_id === null ? "none" : <a href={to(["nodes", run.node_id])}>{run.node_id}</a>],
     ...(run.pod ? [["Pod", `${run.pod.namespace}/${run.pod.name}`] as const] : []),
-    ["Type", run.job_type],
+    ["Type", <a href={to(["executions"], { type: run.job_type })}>{run.job_type}</a>],
     ["Run ID", <code>{run.execution_id}</code>],
     ["Fencing token", <code>{run.fencing_token ?? "none"}</code>],
   ];
   return (
-    <Section title="What happened">
+    <Section title="Details">
       <FactList rows={rows} />
     </Section>
   );

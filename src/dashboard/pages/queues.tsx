@@ -46,7 +46,8 @@ export function Queues() {
 function headline(queues: readonly Queue[], isMore: boolean) {
   const waiting = waitingIn(queues);
   const running = queues.reduce((sum, queue) => sum + queue.running, 0);
-  const runs = `${count(running, "run")} in progress${isMore ? ` in the first ${QUEUES_MAX} queues` : ""}.`;
+  const scope = isMore ? ` in the first ${QUEUES_MAX} queues` : "";
+  const runs = `${count(running, "run")} in progress${scope}.`;
   if (waiting === undefined)
     return (
       <>
@@ -59,7 +60,7 @@ function headline(queues: readonly Queue[], isMore: boolean) {
   if (waiting === 0)
     return (
       <>
-        No runs are waiting.{" "}
+        No runs are waiting{scope}.{" "}
         <span>
           {runs}
           {pauses}
@@ -71,7 +72,7 @@ function headline(queues: readonly Queue[], isMore: boolean) {
   const oldest = queues.flatMap(({ oldest_due_at: at }) => (at === null ? [] : [Date.parse(at)]));
   return (
     <>
-      <b class="retrying">{count(waiting, "run")}</b> {waiting === 1 ? "is" : "are"} waiting
+      <b class="retrying">{count(waiting, "run")}</b> {waiting === 1 ? "is" : "are"} waiting{scope}
       {why}. <span>The oldest has waited {duration(Math.max(0, nowMs.value - Math.min(...oldest)))}.</span>
     </>
   );
@@ -141,7 +142,7 @@ function Row({ queue, isGone, again }: RowProps) {
       </td>
       <td class="fit later">{describeRate(rate)}</td>
       <td class="fit num later">{weight}</td>
-      <td class="fit num">
+      <td class="fit num row-actions">
         <ActionButton action={updateQueueAction(queue)} ids={ids} after={again} look="small" />{" "}
         <ActionButton action={paused === null ? queueActions.pause : queueActions.resume} ids={ids} after={again} look="small" />
       </td>

@@ -1,6 +1,9 @@
-// Shows an execution's progress, upstream runs, alert events, result and checkpoint, and whether it is a redrive or was set aside.
+// Shows an run's payload, progress, upstream runs, alert events, result and checkpoint, and whether it is a redrive or was set aside.
 
 import type { ComponentChildren } from "preact";
+import { isObject } from "../../base/values.ts";
+import type { JobRevision } from "../../client/revisions.ts";
+import { useQuery } from "../app/use-query.ts";
 import { to } from "../app/router.ts";
 import type { Execution } from "../app/types.ts";
 import { DataTable } from "../ui/data-table.tsx";
@@ -9,21 +12,11 @@ import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
 
 export function RelatedSections({ run }: { readonly run: Execution }) {
-  const { upstream = [], news, progress, result, checkpoint, checkpoint_at: savedAt } = run;
+  const { upstream = [], news, checkpoint, checkpoint_at: savedAt } = run;
   return (
     <>
-      {progress === undefined ? null : (
-        <Section title="Progress">
-          <Json value={progress} label="Progress" />
-        </Section>
-      )}
       {upstream.length === 0 ? null : <UpstreamRuns upstream={upstream} />}
       {news === undefined ? null : <AlertEvents news={news} />}
-      {result === undefined ? null : (
-        <Section title="Result">
-          <Json value={result} label="Result" />
-        </Section>
-      )}
       {savedAt === undefined ? null : (
         <Section title="Checkpoint">
           <p class="about">
@@ -33,6 +26,41 @@ export function RelatedSections({ run }: { readonly run: Execution }) {
         </Section>
       )}
     </>
+  );
+}
+
+export function RunResult({ value }: { readonly value: unknown }) {
+  return value === undefined ? null : (
+    <Section title="Result">
+      <Json value={value} label="Result" />
+    </Section>
+  );
+}
+
+/** Progress like `{ percent: 40 }` or `{ done: 2, total: 5 }` gets a bar. */
+export function RunProgress({ value }: { readonly value: unknown }) {
+  const { percent, done, total } = isObject(value) ? value : {};
+  const [part, whole] = percent === undefined ? [done, total] : [percent, 100];
+  return value === undefined ? null : (
+    <Section title="Progress">
+      {typeof part === "number" && typeof whole === "number" ? <progress aria-label="Progress" value={part} max={whole} /> : null}
+      <Json value={typeof value === "string" ? value : JSON.stringify(value)} label="Progress" />
+    </Section>
+  );
+}
+
+/** A run's payload isn't stored with it, so this shows its job's, with a warning unless the job's revisions rule out a change. */
+export function RunPayload({ run, payload }: { readonly run: Execution; readonly payload: unknown }) {
+  const { body, error } = useQuery<{ revisions: JobRevision[] }>(`/jobs/${encodeURIComponent(run.job_id)}/revisions`, 0);
+  const mayDiffer = body?.revisions.some(({ at, action, changes, more, truncated }) => {
+    if (action === "created") return at !== null && at > (run.start_time ?? run.end_time ?? at);
+    return (at === null || at > run.scheduled_at) && (truncated || more || changes.some(({ field }) => field.startsWith("payload")));
+  });
+  return (
+    <Section title="Payload">
+      {mayDiffer || error ? <p class="about warned">This is the job's current payload. This run may have had an earlier one.</p> : null}
+      <Json value={payload} label="Payload" />
+    </Section>
   );
 }
 
@@ -101,7 +129,7 @@ function AlertEvents({ news: { events, more } }: { readonly news: NonNullable<Ex
 
 type Rows = readonly (readonly [string, ComponentChildren])[];
 
-/** Extra rows for the run's "What happened" list. */
+/** Extra rows for the run's "Details" list. */
 export function relatedRows({ redrive_of: failed, for_run: first, put_aside: aside }: Execution): Rows {
   return [
     ...(failed === undefined ? [] : [["Redrive of", <LinkTo id={failed} />] as const]),

@@ -70,7 +70,9 @@ function Row({ step: { name, kind, value, start_time: start, end_time: end }, is
         ) : (
           <details>
             <summary>{name}</summary>
-            <pre tabIndex={0}>{value}</pre>
+            <pre tabIndex={0} class="payload">
+              {value}
+            </pre>
           </details>
         )}
       </td>

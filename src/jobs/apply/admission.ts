@@ -149,7 +149,7 @@ export function lacksDefaultTemplate({ worker, tags }: NodeRow, { jobType, place
  * Whether the node has reported that it can't run this job type right now. Like a drain, this only keeps runs from starting. The node keeps
  * its copies of every-node jobs.
  */
-export function hasWithdrawn({ offer }: NodeRow, { jobType }: ClassSpec): boolean {
+export function hasWithdrawn({ offer }: NodeRow, { jobType }: Pick<ClassSpec, "jobType">): boolean {
   return offer?.withdrawn?.includes(jobType) === true;
 }
 
@@ -162,7 +162,7 @@ function supportsSteps({ worker }: Pick<NodeRow, "worker">): boolean {
 
 export function acceptsJob(
   { offer, worker, rules }: Pick<NodeRow, "offer" | "worker" | "rules">,
-  { jobType, namespace, needsSteps }: RunNeeds,
+  { jobType, namespace, needsSteps }: Pick<RunNeeds, "jobType" | "namespace" | "needsSteps">,
 ): boolean {
   // Every member can take a backup. A worker must never get its credentials, whatever types it offers (H32).
   if (namespace === SYSTEM_NAMESPACE) return worker === undefined;

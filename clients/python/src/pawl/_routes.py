@@ -767,6 +767,20 @@ class NamespacesRoutes:
         return self._caller.json(call)
 
 
+class JobTypesRoutes:
+    def __init__(self, caller: Caller) -> None:
+        self._caller = caller
+
+    def list(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None,
+            cache_control: Optional[str] = None) -> builtins.list[types.JobTypesListResponseItem]:
+        """GET /api/v1/job-types
+
+        Lists job types by name, with their unfinished executions, dead letters and workers. Large counts are cached
+        """
+        call = Call("GET", "/api/v1/job-types", query={"consistency": consistency}, headers={"Cache-Control": cache_control})
+        return self._caller.json(call)
+
+
 class OperationsRoutes:
     def __init__(self, caller: Caller) -> None:
         self._caller = caller
@@ -1191,6 +1205,7 @@ class Routes:
         self.audit = AuditRoutes(caller)
         self.queues = QueuesRoutes(caller)
         self.namespaces = NamespacesRoutes(caller)
+        self.job_types = JobTypesRoutes(caller)
         self.operations = OperationsRoutes(caller)
         self.counts = CountsRoutes(caller)
         self.suggestions = SuggestionsRoutes(caller)

@@ -1970,6 +1970,18 @@ class NamespacesListResponseItem(_NamespacesListResponseItemRequired, _Namespace
     pass
 
 
+class JobTypesListResponseItem(TypedDict):
+    job_type: str
+    due: int
+    queued: int
+    running: int
+    retrying: int
+    sleeping: int
+    failed: int
+    workers: int
+    worker_ids: list[str]
+
+
 class OperationsStartSelect(TypedDict, total=False):
     namespace: str
     labels: dict[str, str]

@@ -22,7 +22,7 @@ const requiredPermissions: Readonly<Partial<Record<Query["kind"], Permission>>> 
   namespaces: "jobs:read", job_counts: "jobs:read", suggestions: "jobs:read", execution_counts: "executions:read",
   execution: "executions:read", executions: "executions:read", dead_letters: "executions:read", failures: "executions:read",
   events: "events:read", secrets: "secrets:write", audit: "audit:read",
-  queues: "cluster:read", cluster: "cluster:read", activity: "executions:read", forecast: "jobs:read",
+  queues: "cluster:read", cluster: "cluster:read", activity: "executions:read", forecast: "jobs:read", job_types: "cluster:read",
   calendars: "jobs:read",
 };
 
@@ -73,6 +73,7 @@ export function within<Asked extends Query>(state: State, original: Asked): Aske
     case "audit":
     case "operations":
     case "queues":
+    case "job_types":
     case "cluster":
     case "activity":
     case "forecast":
